@@ -17,16 +17,16 @@ constexpr std::string_view kCrcName = "crc32c=";
 
 std::string crc_line(std::string_view body) { return fmt::format("{}{:08x}\n", kCrcName, crc32c(0, as_bytes(body))); }
 
-Error damaged(std::string_view why) {
+Error damaged_identity(std::string_view why) {
   return {Errc::corrupt, fmt::format("the identity file {} is damaged: {}", kIdentityFile, why)};
 }
 
 // Everything before the CRC line, once that line has been verified.
 Result<std::string_view> verified_body(std::string_view text) {
   const auto at = text.rfind(kCrcName);
-  if (at == std::string_view::npos || (at != 0 && text[at - 1] != '\n')) return damaged("it has no checksum");
+  if (at == std::string_view::npos || (at != 0 && text[at - 1] != '\n')) return damaged_identity("it has no checksum");
   const std::string_view body = text.substr(0, at);
-  if (text.substr(at) != crc_line(body)) return damaged("its checksum does not match");
+  if (text.substr(at) != crc_line(body)) return damaged_identity("its checksum does not match");
   return body;
 }
 
@@ -40,9 +40,9 @@ Result<Identity> from_fields(const std::map<std::string_view, std::string_view>&
   const auto position = parse_u64(field("position"));
   const auto created = parse_u64(field("created"));
   const std::string_view metadata = field("metadata");
-  if (!cluster || !drive) return damaged("it names no cluster or no drive");
+  if (!cluster || !drive) return damaged_identity("it names no cluster or no drive");
   if (!position || *position > UINT32_MAX || !created || (metadata != "yes" && metadata != "no")) {
-    return damaged("a field is missing or malformed");
+    return damaged_identity("a field is missing or malformed");
   }
   return Identity{.cluster = *cluster,
                   .drive = *drive,
@@ -70,7 +70,7 @@ Result<Identity> parse_identity(std::string_view text) {
   }
   const auto format = fields.find(kFormatName);
   const auto version = format == fields.end() ? std::nullopt : parse_u64(format->second);
-  if (!version || *version == 0) return damaged("it names no format");
+  if (!version || *version == 0) return damaged_identity("it names no format");
   if (*version > kFormatVersion) {
     return Error(Errc::invalid, fmt::format("the drive has format {}, this program knows formats up to {}: use a newer gabion",
                                             *version, kFormatVersion));
@@ -99,7 +99,7 @@ Result<Identity> read_identity(Disk& disk) {
     return Error(Errc::not_found,
                  fmt::format("no identity file {}: not a drive of gabion, or one that was wiped", kIdentityFile));
   }
-  if (!text && text.error().code == Errc::too_large) return damaged("it is too large");
+  if (!text && text.error().code == Errc::too_large) return damaged_identity("it is too large");
   if (!text) return std::move(text).error();
   return parse_identity(*text);
 }

@@ -50,10 +50,10 @@ std::string encode_entry(const IndexEntry& entry) {
   return out;
 }
 
-Error damaged(std::string_view what) { return {Errc::corrupt, fmt::format("the index is damaged: {}", what)}; }
+Error damaged_index(std::string_view what) { return {Errc::corrupt, fmt::format("the index is damaged: {}", what)}; }
 
 Result<IndexEntry> parse_entry(std::string_view raw) {
-  if (raw.size() != kEntryBytes) return damaged("an entry of a wrong size");
+  if (raw.size() != kEntryBytes) return damaged_index("an entry of a wrong size");
   const char* at = raw.data();
   return IndexEntry{.segment = load_le<std::uint64_t>(at),
                     .sequence = load_le<std::uint64_t>(at + 8),
@@ -78,7 +78,7 @@ std::string encode_stats(const SegmentStats& stats) {
 }
 
 Result<SegmentStats> parse_stats(std::string_view raw) {
-  if (raw.size() != kStatsBytes) return damaged("stats of a wrong size");
+  if (raw.size() != kStatsBytes) return damaged_index("stats of a wrong size");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 8 * i); };
   return SegmentStats{value(0), value(1), value(2), value(3), value(4)};
 }
@@ -93,15 +93,15 @@ std::string encode_position(const DriveId& drive, const LogPosition& position) {
 }
 
 Result<LogPosition> parse_position(const DriveId& drive, std::string_view raw) {
-  if (raw.size() != kPositionBytes || static_cast<std::uint8_t>(raw[0]) != kIndexVersion) return damaged("another version");
-  if (raw.substr(1, 16) != drive.raw()) return damaged("it belongs to another drive");
+  if (raw.size() != kPositionBytes || static_cast<std::uint8_t>(raw[0]) != kIndexVersion) return damaged_index("another version");
+  if (raw.substr(1, 16) != drive.raw()) return damaged_index("it belongs to another drive");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 17 + 8 * i); };
   return LogPosition{value(0), value(1), value(2)};
 }
 
 Error error_of(const rocksdb::Status& status) {
   if (status.IsIncomplete()) return {Errc::would_block, "the index is not in memory"};
-  if (status.IsCorruption()) return damaged(status.ToString());
+  if (status.IsCorruption()) return damaged_index(status.ToString());
   return {Errc::unavailable, "index: " + status.ToString()};
 }
 
@@ -173,7 +173,7 @@ Result<void> RocksIndex::open_db() {
     db_.reset(db);
     return {};
   }
-  if (is_damage(status)) return damaged(status.ToString());
+  if (is_damage(status)) return damaged_index(status.ToString());
   return error_of(status);
 }
 

@@ -13,8 +13,8 @@
 namespace gabion {
 namespace {
 
-constexpr std::size_t kBlockBytes = 16;
-using Block = std::array<unsigned char, kBlockBytes>;
+constexpr std::size_t kAesBlockBytes = 16;
+using Block = std::array<unsigned char, kAesBlockBytes>;
 
 enum class Direction { decrypt, encrypt };
 
@@ -27,8 +27,8 @@ Block apply_aes(const SecretKey& key, Direction direction, const Block& in) {
   int done = 0;
   const bool ok = EVP_CipherInit_ex(context.get(), EVP_aes_256_ecb(), nullptr, raw, nullptr, encrypts) == 1 &&
                   EVP_CIPHER_CTX_set_padding(context.get(), 0) == 1 &&
-                  EVP_CipherUpdate(context.get(), out.data(), &done, in.data(), kBlockBytes) == 1;
-  GABION_CHECK(ok && done == kBlockBytes, "AES-256 must work");
+                  EVP_CipherUpdate(context.get(), out.data(), &done, in.data(), kAesBlockBytes) == 1;
+  GABION_CHECK(ok && done == kAesBlockBytes, "AES-256 must work");
   return out;
 }
 
@@ -51,7 +51,7 @@ std::optional<std::string> OpaqueIds::parse(std::string_view text) const {
   // One id has one name.
   if (!raw || hex_encode(as_bytes(*raw)) != text) return std::nullopt;
   if (raw->size() == kBytes && !is_hidden(*raw)) return raw;
-  if (raw->size() != kBlockBytes) return std::nullopt;
+  if (raw->size() != kAesBlockBytes) return std::nullopt;
   Block sealed;
   std::copy(raw->begin(), raw->end(), sealed.begin());
   const Block block = apply_aes(secret_, Direction::decrypt, sealed);

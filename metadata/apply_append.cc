@@ -1,5 +1,6 @@
-// Appending to an object: the new bytes become a manifest of their own, and the object's is made of slices of what there was and of
-// them. So what an append costs does not depend on the size of the object, but for its list of slices.
+// Appending to an object: the new bytes become a manifest of their own, and the object's is made of slices of
+// what there was and of them. So what an append costs does not depend on the size of the object, but for its
+// list of slices.
 #include "metadata/apply.h"
 
 namespace gabion::metadata::apply {

@@ -5,7 +5,7 @@
 namespace gabion::metadata::apply {
 namespace {
 
-constexpr std::uint32_t kEndAtOnce = 10'000;
+constexpr std::uint32_t kWritesEndedAtOnce = 10'000;
 
 // There is such a block, and it does not wait for a repair: nobody knows whether that will succeed, so another one is stored.
 Result<bool> is_sound(Transaction& tx, ManifestId id) {
@@ -142,7 +142,7 @@ Result<CommandResult> keep_block(Transaction& tx, const Step& step, KeepBlock& c
 }
 
 Result<CommandResult> end_write(Transaction& tx, const Step& step, EndWrite& command) {
-  command.set_limit(std::clamp(command.limit(), 1u, kEndAtOnce));
+  command.set_limit(std::clamp(command.limit(), 1u, kWritesEndedAtOnce));
   TRY(auto kept, find_kept(tx, command));
   CommandResult result;
   result.set_more(kept.size() > command.limit());

@@ -1,5 +1,5 @@
-// RenameObject: the version that has the old name is made anew under the new one, with the same bytes, and the old name is deleted.
-// Source: https://docs.aws.amazon.com/AmazonS3/latest/API/API_RenameObject.html
+// RenameObject: the version that has the old name is made anew under the new one, with the same bytes, and
+// the old name is deleted. Source: https://docs.aws.amazon.com/AmazonS3/latest/API/API_RenameObject.html
 #include "metadata/apply.h"
 
 namespace gabion::metadata::apply {

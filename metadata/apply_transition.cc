@@ -1,5 +1,5 @@
-// How a version comes into another storage class: see TransitionVersion. Its bytes were coded anew, and take the place of the old ones
-// only if it still is the version that was judged, with the bytes that were read.
+// How a version comes into another storage class: see TransitionVersion. Its bytes were coded anew, and take
+// the place of the old ones only if it still is the version that was judged, with the bytes that were read.
 #include <optional>
 #include <utility>
 

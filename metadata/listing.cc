@@ -6,7 +6,7 @@
 namespace gabion::metadata::reads {
 namespace {
 
-Error damaged() { return {Errc::corrupt, "a record of the metadata state is damaged"}; }
+Error damaged_listing() { return {Errc::corrupt, "a record of the metadata state is damaged"}; }
 
 // Rows of one common prefix that are stepped over before a seek is cheaper.
 constexpr int kStepsBeforeSeek = 8;
@@ -62,12 +62,12 @@ Result<bool> decode_listed(std::string_view row, ListedObject& out) {
       case Version::kDeleteMarkerFieldNumber: present = field.value == 0; break;
       case Version::kOwnerFieldNumber: out.owner = field.bytes; break;
       case Version::kChecksumFieldNumber:
-        if (!decode_checksum(field.bytes, out)) return damaged();
+        if (!decode_checksum(field.bytes, out)) return damaged_listing();
         break;
       default: break;
     }
   }
-  if (!reader.ok()) return damaged();
+  if (!reader.ok()) return damaged_listing();
   return present;
 }
 
@@ -147,7 +147,7 @@ Result<UploadPage> list_uploads(const State& state, const ListUploadsRequest& re
   const auto rows = state.store.iterate(Table::other, end.empty() ? keys::successor(kind) : kind + end);
   for (rows->seek(std::max(from, kind + asked.from)); rows->valid();) {
     const auto order = keys::parse_upload_order(rows->key());
-    if (!order) return damaged();
+    if (!order) return damaged_listing();
     if (order->key.size() < request.prefix.size()) {
       rows->next();
       continue;

@@ -5,7 +5,7 @@
 namespace gabion::metadata::reads {
 namespace {
 
-constexpr int kRereads = 16;
+constexpr int kVersionRereads = 16;
 
 Result<bool> find(const State& state, const std::string& row, ReadMode mode, Version& version) {
   std::string value;
@@ -136,7 +136,7 @@ Result<Object> version(const State& state, BucketId bucket, std::string_view key
     return Error(Errc::moved, fmt::format("group {} does not have this key", state.range.group));
   }
   std::uint64_t seen = 0;
-  for (int i = 0; i < kRereads; ++i) {
+  for (int i = 0; i < kVersionRereads; ++i) {
     Version current;
     TRY_OK(find(state, keys::object_row(bucket, key), mode, current));
     TRY(auto found, find_version(state, bucket, key, version_id, current, mode));

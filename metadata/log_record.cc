@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint32_t kSegmentMagic = 0x534c4d47;  // "GMLS"
 constexpr std::uint32_t kRecordMagic = 0x524c4d47;   // "GMLR"
 constexpr std::uint32_t kMembersMagic = 0x4d4c4d47;  // "GMLM"
-constexpr std::uint32_t kVersion = 1;
+constexpr std::uint32_t kRecordVersion = 1;
 constexpr std::size_t kMembersHeaderSize = 16;
 constexpr std::size_t kMembersFixedSize = 16 + 8 + 8 + 8;
 constexpr std::size_t kMembersMax = 1024;
@@ -50,7 +50,7 @@ void append_le(std::string& out, Int value) {
 std::string segment_header(const LogId& log, std::uint64_t first_index) {
   std::string fields;
   append_le(fields, kSegmentMagic);
-  append_le(fields, kVersion);
+  append_le(fields, kRecordVersion);
   append_le(fields, static_cast<std::uint32_t>(kSegmentHeaderSize));
   fields.append(log.raw());
   append_le(fields, first_index);

@@ -21,7 +21,7 @@ constexpr std::uint64_t kOpeningBytes = 4 * MiB;   // RocksDB begins with new fi
 
 // The file `current`: magic, version, length and CRC32C of the fields, then the fields.
 constexpr std::uint32_t kMagic = 0x50534d47;  // "GMSP"
-constexpr std::uint32_t kVersion = 1;
+constexpr std::uint32_t kStateVersion = 1;
 constexpr std::size_t kHeaderSize = 16;
 constexpr std::size_t kFieldsSize = 8 + 8 + 8 + 16;
 
@@ -90,7 +90,7 @@ Result<std::optional<RocksStateStorage::Current>> RocksStateStorage::load(std::s
       load_le<std::uint32_t>(content->data() + 12) != crc32c(0, as_bytes({fields, kFieldsSize}))) {
     return Error(Errc::corrupt, damaged + " is damaged");
   }
-  if (load_le<std::uint32_t>(content->data() + 4) != kVersion) {
+  if (load_le<std::uint32_t>(content->data() + 4) != kStateVersion) {
     return Error(Errc::invalid, damaged + " was written by a newer version");
   }
   Current current;
@@ -109,7 +109,7 @@ Result<void> RocksStateStorage::store(std::size_t drive, const Current& current)
   store_le<std::uint64_t>(fields + 16, current.mark.primary ? 1 : 0);
   std::memcpy(fields + 24, current.lineage.bytes.data(), 16);
   store_le(content.data(), kMagic);
-  store_le(content.data() + 4, kVersion);
+  store_le(content.data() + 4, kStateVersion);
   store_le(content.data() + 8, static_cast<std::uint32_t>(kFieldsSize));
   store_le(content.data() + 12, crc32c(0, as_bytes({fields, kFieldsSize})));
   return replace_file(*places_[drive].disk, current_, content);

@@ -10,7 +10,7 @@
 namespace gabion::metadata {
 namespace {
 
-constexpr Duration kLongestPause = std::chrono::milliseconds(200);
+constexpr Duration kLongestRoutePause = std::chrono::milliseconds(200);
 
 }  // namespace
 
@@ -44,7 +44,7 @@ task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
   }
   const auto half = static_cast<std::uint64_t>(attempts.pause.count()) / 2;
   co_await options_.clock->sleep(Duration(half + options_.rng->below(half)));
-  attempts.pause = std::min(2 * attempts.pause, kLongestPause);
+  attempts.pause = std::min(2 * attempts.pause, kLongestRoutePause);
   co_return Result<void>();
 }
 

@@ -10,7 +10,7 @@
 namespace gabion::ring {
 namespace {
 
-constexpr double kTolerance = 1e-6;
+constexpr double kQualityTolerance = 1e-6;
 
 // Places of every node in one row; drives without weight are in no node.
 std::vector<unsigned> count_row(const Tree& tree, std::span<const DriveIndex> row) {
@@ -54,8 +54,8 @@ std::vector<Wish> wishes_of(const Tree& tree, std::uint32_t partitions) {
   std::vector<Wish> wishes;
   for (const double share : tree.shares()) {
     const double wish = share * partitions;
-    wishes.push_back({static_cast<std::uint64_t>(std::floor(wish + kTolerance)),
-                      static_cast<std::uint64_t>(std::ceil(wish - kTolerance))});
+    wishes.push_back({static_cast<std::uint64_t>(std::floor(wish + kQualityTolerance)),
+                      static_cast<std::uint64_t>(std::ceil(wish - kQualityTolerance))});
   }
   return wishes;
 }

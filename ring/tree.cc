@@ -12,7 +12,7 @@ namespace {
 // enough, and its wish is far below one place in any table.
 constexpr double kLightest = 1e-12;
 // Shares this close to a whole number are that number.
-constexpr double kTolerance = 1e-9;
+constexpr double kWeightTolerance = 1e-9;
 
 }  // namespace
 
@@ -104,8 +104,8 @@ void Tree::fill(NodeIndex first, NodeIndex last, double rate, std::vector<double
 
 std::vector<double> Tree::split_share(NodeIndex index, double share) const {
   const std::vector<NodeIndex>& children = nodes_[index].children;
-  const auto low_places = static_cast<unsigned>(std::floor(share + kTolerance));
-  const auto high_places = static_cast<unsigned>(std::ceil(share - kTolerance));
+  const auto low_places = static_cast<unsigned>(std::floor(share + kWeightTolerance));
+  const auto high_places = static_cast<unsigned>(std::ceil(share - kWeightTolerance));
   const unsigned low_level = level(index, low_places);
   const unsigned high_level = level(index, high_places);
   // Where one place more raises the level, all children are full to the lower level in every row: the rows

@@ -16,7 +16,7 @@
 namespace gabion::net {
 namespace {
 
-enum class Side { server, client };
+enum class MutualSide { server, client };
 
 // The cheapest first: between nodes of one kind there is no reason for more.
 constexpr const char* kCiphers13 = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
@@ -66,10 +66,10 @@ Result<void> trust(SSL_CTX* context, const std::string& authority) {
   return {};
 }
 
-Result<std::shared_ptr<SSL_CTX>> make_context(Side side, const NodeCredentials& credentials,
+Result<std::shared_ptr<SSL_CTX>> make_context(MutualSide side, const NodeCredentials& credentials,
                                               std::shared_ptr<Verification> verification) {
   ERR_clear_error();
-  SSL_CTX* raw = SSL_CTX_new(side == Side::server ? TLS_server_method() : TLS_client_method());
+  SSL_CTX* raw = SSL_CTX_new(side == MutualSide::server ? TLS_server_method() : TLS_client_method());
   if (raw == nullptr) return tls_error("no TLS context");
   std::shared_ptr<SSL_CTX> context(raw, [verification](SSL_CTX* c) { SSL_CTX_free(c); });
   apply_common_settings(raw);
@@ -122,7 +122,7 @@ Result<void> MutualTls::replace(NodeCredentials credentials) {
 
 Result<void> MutualTls::install(std::shared_ptr<const Material> material) {
   auto verification = std::make_shared<Verification>(Verification{clock_, material->authority_prefix});
-  const auto tried = make_context(Side::client, material->credentials, std::move(verification));
+  const auto tried = make_context(MutualSide::client, material->credentials, std::move(verification));
   if (!tried) return tried.error();
   const std::lock_guard lock(mutex_);
   material_ = std::move(material);
@@ -140,8 +140,8 @@ void ThreadMutualTls::refresh() {
   if (generation == generation_) return;
   const auto material = source_.material();
   auto verification = std::make_shared<Verification>(Verification{source_.clock_, material->authority_prefix});
-  auto client = make_context(Side::client, material->credentials, verification);
-  auto server = make_context(Side::server, material->credentials, verification);
+  auto client = make_context(MutualSide::client, material->credentials, verification);
+  auto server = make_context(MutualSide::server, material->credentials, verification);
   GABION_CHECK(client.has_value() && server.has_value(), "credentials that were good are refused");
   client_ = std::move(*client);
   server_ = std::move(*server);

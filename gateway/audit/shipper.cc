@@ -7,7 +7,7 @@
 namespace gabion::gateway::audit {
 namespace {
 
-constexpr Duration kNap = std::chrono::milliseconds(100);  // how soon stop() is noticed
+constexpr Duration kShipperNap = std::chrono::milliseconds(100);  // how soon stop() is noticed
 constexpr std::size_t kPositionMax = 100;
 
 }  // namespace
@@ -35,7 +35,7 @@ void Shipper::set_position(const Cursor& cursor) {
 }
 
 task<void> Shipper::nap(Duration duration) {
-  for (Duration slept{}; slept < duration && !stopping_; slept += kNap) co_await clock_.sleep(kNap);
+  for (Duration slept{}; slept < duration && !stopping_; slept += kShipperNap) co_await clock_.sleep(kShipperNap);
 }
 
 task<void> Shipper::run() {

@@ -10,7 +10,7 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr Duration kInterval = std::chrono::seconds(2);
+constexpr Duration kDestroyInterval = std::chrono::seconds(2);
 constexpr std::size_t kObjectsAtOnce = 1000;
 
 metadata::DeleteObject& add(metadata::Command& command, const metadata::Bucket& bucket, const std::string& key) {
@@ -54,7 +54,7 @@ task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::s
 
 Destroyer::Destroyer(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, Rng& rng, std::function<bool()> works_here)
     : metadata_(metadata), keys_(keys), clock_(clock), rng_(rng), works_here_(std::move(works_here)),
-      background_(clock, kInterval) {}
+      background_(clock, kDestroyInterval) {}
 
 void Destroyer::start(const Executor& executor) {
   background_.start(executor, [this] { return cycle(); });

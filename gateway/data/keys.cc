@@ -14,7 +14,7 @@ constexpr char kById = 2;
 constexpr std::size_t kIdBytes = 16;
 constexpr std::string_view kDataKeyPurpose = "gabion data key";
 constexpr std::size_t kPage = 1000;
-constexpr Duration kInterval = std::chrono::milliseconds(250);
+constexpr Duration kRefreshInterval = std::chrono::milliseconds(250);
 constexpr Duration kReadingMax = std::chrono::seconds(2);
 
 Error malformed() { return {Errc::corrupt, "a wrapped data key is malformed or of a newer version"}; }
@@ -46,7 +46,7 @@ task<void> KeyStore::stop() {
 }
 
 task<void> KeyStore::follow() {
-  for (std::string said; !stopping_; co_await clock_.sleep(kInterval)) {
+  for (std::string said; !stopping_; co_await clock_.sleep(kRefreshInterval)) {
     Context ctx;
     ctx.deadline = clock_.now() + kReadingMax;
     const auto followed = co_await catch_up(ctx);

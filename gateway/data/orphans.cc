@@ -8,7 +8,7 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kShardsPerPage = 1024;
+constexpr std::size_t kOrphansPerPage = 1024;
 constexpr std::size_t kEntriesPerPage = 256;  // of the metadata
 constexpr Duration kPausePoll = std::chrono::milliseconds(500);
 
@@ -191,7 +191,7 @@ task<Result<void>> OrphanSweeper::collect(Context ctx, std::uint64_t job, Drives
     std::optional<chunkserver::ShardKey> from = first_key(candidates.from());
     Result<void> readable;
     while (readable && from && OrphanCandidates::prefix_of(from->block) <= candidates.last()) {
-      const auto page = co_await each.drive.list_before(ctx, each.position, *from, kShardsPerPage);
+      const auto page = co_await each.drive.list_before(ctx, each.position, *from, kOrphansPerPage);
       if (!page) readable = page.error();
       if (!page) break;
       CO_CHECK(co_await take_turn(job, page->shards.size()));
@@ -242,7 +242,7 @@ task<Result<void>> OrphanSweeper::remove_orphans(Context ctx, std::uint64_t job,
   for (const NotedDrive& each : drives) {
     std::optional<chunkserver::ShardKey> from = first_key(candidates.from());
     while (from && OrphanCandidates::prefix_of(from->block) <= candidates.last()) {
-      CO_TRY(const auto page, co_await each.drive.list_before(ctx, each.position, *from, kShardsPerPage));
+      CO_TRY(const auto page, co_await each.drive.list_before(ctx, each.position, *from, kOrphansPerPage));
       std::vector<chunkserver::ShardKey> orphans;
       std::uint64_t bytes = 0, looked_at = 0;
       for (const chunkserver::ShardInfo& shard : page.shards) {

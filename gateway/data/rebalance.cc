@@ -9,12 +9,12 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kManifestsPerPage = 256;
+constexpr std::size_t kBlocksMovedPerPage = 256;
 constexpr unsigned kShardsUrgent = 2;  // of a block that are lost
 
 chunkserver::ShardKey key_of(const BlockRef& block, unsigned shard) { return {block.id, static_cast<std::uint8_t>(shard)}; }
 
-Error ring_changed() { return {Errc::conflict, "the ring changed while a block was moved"}; }
+Error ring_changed_in_move() { return {Errc::conflict, "the ring changed while a block was moved"}; }
 
 }  // namespace
 
@@ -188,7 +188,7 @@ task<Result<std::uint64_t>> Rebalancer::count(Context ctx, Assignment begun) {
     for (metadata::ManifestId last = 0;;) {
       const bool on = co_await may_go_on(begun);
       if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-      CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, *group, last, kManifestsPerPage));
+      CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, *group, last, kBlocksMovedPerPage));
       if (page.empty()) break;
       last = page.back().id;
       const auto view = core_.deps.placement.view();
@@ -210,7 +210,7 @@ task<Result<Rebalancer::Left>> Rebalancer::walk_group(Context ctx, Assignment be
   for (metadata::ManifestId last = last_own;;) {
     const bool on = co_await may_go_on(begun);
     if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-    CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, last, kManifestsPerPage));
+    CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, last, kBlocksMovedPerPage));
     if (page.empty()) break;
     last = page.back().id;
     std::deque<Item> items;
@@ -292,7 +292,7 @@ task<Result<bool>> Rebalancer::settle_block(Context ctx, Item item) {
   if (missing.empty() && moved.empty()) co_return true;
   const auto turn = co_await core_.pace.turn();
   const RingsInUse::Mark mark = core_.move_rings.mark(view->epoch());
-  if (!core_.deps.placement.current(*view)) co_return ring_changed();
+  if (!core_.deps.placement.current(*view)) co_return ring_changed_in_move();
   CO_TRY(const bool deleted, co_await gone(ctx, item));
   if (deleted) co_return false;
   std::vector<unsigned> nowhere;
@@ -350,7 +350,7 @@ task<Result<bool>> Rebalancer::copy_home(Context ctx, std::shared_ptr<const Plac
     if (!found || found->size() != bytes) continue;
     co_await core_.work_limit.take(bytes);
     chunkserver::ShardStore& to = *view->drives[*home].store;
-    if (!core_.deps.placement.current(*view)) co_return ring_changed();
+    if (!core_.deps.placement.current(*view)) co_return ring_changed_in_move();
     if (core_.options.sabotage.remove_unverified) {
       (void)co_await view->drives[from].store->remove(ctx, std::vector<chunkserver::ShardKey>(1, key));
     }
@@ -396,7 +396,7 @@ task<Result<void>> Rebalancer::remove_strays(Context ctx, std::shared_ptr<const 
     if (!verified) co_return Error(Errc::unavailable, "a shard is good neither at home nor where it was before");
     // Whoever works by a newer ring may have taken the shard from home since it was read: its node would say so now.
     CO_TRY(const bool still, co_await at_home(ctx, view, block, shard));
-    if (!still || !core_.deps.placement.current(*view)) co_return ring_changed();
+    if (!still || !core_.deps.placement.current(*view)) co_return ring_changed_in_move();
     CO_CHECK(co_await store.remove(ctx, std::vector<chunkserver::ShardKey>(1, key)));
     strays_.add();
   }

@@ -11,9 +11,9 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kManifestsPerPage = 256;
+constexpr std::size_t kBlocksReencodedPerPage = 256;
 
-Error interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
+Error reencoding_interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
 
 }  // namespace
 
@@ -130,10 +130,10 @@ task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
   for (;;) {
     CO_TRY(const std::uint64_t failed, co_await walk(ctx, begun, Walk::recode));
     CO_TRY(const std::uint64_t left, co_await walk(ctx, begun, Walk::last));
-    if (!goes_on(begun)) co_return interrupted();
+    if (!goes_on(begun)) co_return reencoding_interrupted();
     {
       const auto progress = work_.edit();
-      if (progress->job != begun.job || progress->share != begun.share) co_return interrupted();
+      if (progress->job != begun.job || progress->share != begun.share) co_return reencoding_interrupted();
       progress->failed_blocks = failed;
       progress->finished = left == 0;
     }
@@ -169,8 +169,8 @@ task<Result<std::uint64_t>> Reencoder::walk_group(Context ctx, Assignment begun,
                                                    WallMicros since) {
   std::uint64_t sum = 0;
   for (metadata::ManifestId last = 0;;) {
-    if (!goes_on(begun)) co_return interrupted();
-    CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, group, last, kManifestsPerPage));
+    if (!goes_on(begun)) co_return reencoding_interrupted();
+    CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, group, last, kBlocksReencodedPerPage));
     if (page.empty()) break;
     last = page.back().id;
     std::vector<Item> items;
@@ -189,8 +189,8 @@ task<Result<std::uint64_t>> Reencoder::walk_group(Context ctx, Assignment begun,
 task<Result<std::uint64_t>> Reencoder::deleted_since(Context ctx, Assignment begun, metadata::GroupId group, WallMicros since) {
   std::uint64_t sum = 0;
   for (metadata::ManifestId last = 0;;) {
-    if (!goes_on(begun)) co_return interrupted();
-    CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, group, last, kManifestsPerPage));
+    if (!goes_on(begun)) co_return reencoding_interrupted();
+    CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, group, last, kBlocksReencodedPerPage));
     if (page.empty()) co_return sum;
     last = page.back().manifest();
     for (const metadata::Doomed& entry : page) {
@@ -238,7 +238,7 @@ task<Result<void>> Reencoder::recode(Context ctx, Assignment begun, Item item) {
   CO_TRY(const auto open, co_await open_manifest(core_, ctx, item.manifest, std::move(*manifest)));
   auto attempt = std::make_shared<Attempt>(core_, view);
   for (int i = 0; i < blocks; ++i) {
-    if (!goes_on(begun)) co_return interrupted();
+    if (!goes_on(begun)) co_return reencoding_interrupted();
     CO_TRY(const BlockRef block, block_ref(open->manifest, item.manifest, i));
     co_await core_.work_limit.take(block.length);
     CO_CHECK(co_await attempt->add(ctx, open, block));

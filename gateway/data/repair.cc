@@ -22,7 +22,7 @@ std::optional<BlockRef> find_block(const metadata::Manifest& manifest, metadata:
   return std::nullopt;
 }
 
-Error ring_changed() { return {Errc::conflict, "the ring changed while a block was repaired"}; }
+Error ring_changed_in_repair() { return {Errc::conflict, "the ring changed while a block was repaired"}; }
 
 }  // namespace
 
@@ -320,7 +320,7 @@ task<Result<Repairer::Outcome>> Repairer::place(Context ctx, BlockRef block, uns
   const chunkserver::ShardSum sum = chunkserver::sum_of(bytes);
   CO_TRY(bool good, co_await holds(ctx, view, *home, key, sum));
   if (!good) {
-    if (!core_.deps.placement.current(*view)) co_return ring_changed();
+    if (!core_.deps.placement.current(*view)) co_return ring_changed_in_repair();
     const auto put = co_await view->drives[*home].store->put(ctx, key, std::vector<Bytes>(1, bytes));
     if (!put) {
       if (put.error().code == Errc::conflict) co_return put.error();  // by a ring that is not current: later
@@ -332,7 +332,7 @@ task<Result<Repairer::Outcome>> Repairer::place(Context ctx, BlockRef block, uns
     shards_.add();
     bytes_.add(block.length);
   }
-  if (!core_.deps.placement.current(*view)) co_return ring_changed();
+  if (!core_.deps.placement.current(*view)) co_return ring_changed_in_repair();
   if (strays == Strays::remove) co_await remove_strays(ctx, view, block, shard);
   co_return Outcome::done;
 }
@@ -355,7 +355,7 @@ task<Result<Repairer::Outcome>> Repairer::keep_away_from_home(Context ctx, Block
     fewest = here;
   }
   if (!best) co_return Error(Errc::unavailable, "no drive is up to take a shard whose home drive is not");
-  if (!core_.deps.placement.current(*view)) co_return ring_changed();
+  if (!core_.deps.placement.current(*view)) co_return ring_changed_in_repair();
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   CO_CHECK(co_await view->drives[*best].store->put(ctx, key, std::vector<Bytes>(1, bytes)));
   co_return Outcome::kept;

@@ -10,11 +10,11 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kManifestsPerPage = 256;
+constexpr std::size_t kKeysWrappedPerPage = 256;
 constexpr int kKeysAtOnce = 64;  // in one command, which the group applies in one piece
 constexpr Duration kTellInterval = std::chrono::seconds(5);
 
-Error interrupted() { return {Errc::cancelled, "wrapping keys anew was interrupted"}; }
+Error rewrapping_interrupted() { return {Errc::cancelled, "wrapping keys anew was interrupted"}; }
 
 }  // namespace
 
@@ -138,8 +138,8 @@ void Rewrapper::add(const metadata::Metadata::ListedManifest& entry, Keys& keys,
 
 task<Result<void>> Rewrapper::walk_group(Context ctx, metadata::GroupId group, Versions& met) {
   for (metadata::ManifestId last = 0;;) {
-    if (background_.stopping()) co_return interrupted();
-    CO_TRY(const auto page, co_await metadata_.manifests(ctx, group, last, kManifestsPerPage));
+    if (background_.stopping()) co_return rewrapping_interrupted();
+    CO_TRY(const auto page, co_await metadata_.manifests(ctx, group, last, kKeysWrappedPerPage));
     if (page.empty()) co_return Result<void>();
     last = page.back().id;
     metadata::Command command;

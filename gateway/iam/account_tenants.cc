@@ -7,7 +7,7 @@
 namespace gabion::gateway::iam {
 namespace {
 
-constexpr int kAttempts = 50;
+constexpr int kTenantAttempts = 50;
 constexpr int kErasedAtOnce = 900;
 
 Result<void> check_operates(const Identity& by) {
@@ -84,7 +84,7 @@ task<Result<NewKey>> Accounts::create_tenant(Context ctx, IdentityPtr by, std::s
   tenant.set_created_us(options_.clock->wall());
   tenant.set_email(more.email);
   *tenant.add_keys() = make_key(secret);
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kTenantAttempts; ++attempt) {
     CO_CHECK(co_await options_.directory->catch_up(ctx));
     if (options_.directory->tenant(name)) co_return Error(Errc::already_exists, fmt::format("there is a tenant '{}'", name));
     // Others may have granted something to the former one, by the name.
@@ -163,7 +163,7 @@ task<Result<bool>> Accounts::delete_some(Context ctx, const TenantView& tenant) 
 task<Result<void>> Accounts::delete_tenant(Context ctx, IdentityPtr by, std::string name) {
   CO_CHECK(check_operates(*by));
   if (name == kDefaultTenant) co_return Error(Errc::invalid, "the default tenant operates the cluster and cannot be deleted");
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kTenantAttempts; ++attempt) {
     CO_TRY(const TenantPtr now, co_await tenant(ctx, name));
     CO_TRY(const bool gone, co_await delete_some(ctx, *now));
     if (gone) co_return co_await options_.directory->catch_up(ctx);

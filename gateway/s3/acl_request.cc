@@ -5,6 +5,7 @@
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/s3/xml.h"
+#include "gateway/s3/xml_fields.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -16,12 +17,6 @@ constexpr ErrorCode kMalformedACLError{
 constexpr ErrorCode kUnresolvableGrant{"UnresolvableGrantByEmailAddress", 400,
                                        "The email address you provided does not match any account on record."};
 
-S3Error invalid(std::string text, std::string_view name, std::string_view value) {
-  return S3Error(kInvalidArgument, std::move(text))
-      .with("ArgumentName", std::string(name))
-      .with("ArgumentValue", is_valid_utf8(value) ? std::string(value) : std::string());
-}
-
 // As errors name where a grantee was given: in a header and in a body.
 struct Places {
   std::string_view id;
@@ -29,13 +24,13 @@ struct Places {
 };
 
 S3Result<std::string> find_tenant(const CredentialSource& tenants, std::string_view id, Places places) {
-  if (!tenants.has_tenant(id)) return invalid("Invalid id", places.id, id);
+  if (!tenants.has_tenant(id)) return invalid_argument("Invalid id", places.id, id);
   return std::string(id);
 }
 
 S3Result<std::string> find_group(std::string_view uri, Places places) {
   const auto group = group_of_uri(uri);
-  if (!group) return invalid("Invalid group uri", places.uri, uri);
+  if (!group) return invalid_argument("Invalid group uri", places.uri, uri);
   return std::string(*group);
 }
 
@@ -56,7 +51,7 @@ S3Result<std::string> parse_grantee(const CredentialSource& tenants, const http:
   if (type == "id") return find_tenant(tenants, value, kPlaces);
   if (type == "uri") return find_group(value, kPlaces);
   if (type == "emailAddress") return S3Error(kUnresolvableGrant);
-  return invalid("Argument format not recognized", header.name, header.value);
+  return invalid_argument("Argument format not recognized", header.name, header.value);
 }
 
 S3Result<> add_grants(const CredentialSource& tenants, const http::Header& header, Acl& acl) {
@@ -68,12 +63,6 @@ S3Result<> add_grants(const CredentialSource& tenants, const http::Header& heade
   }
   if (acl.grants.size() > kGrantsMax) return S3Error(kMalformedACLError, "An ACL has at most 100 grants.");
   return {};
-}
-
-std::string trimmed_text(const XmlElement& element) {
-  const std::string text = element.text();
-  const auto first = text.find_first_not_of(" \t\r\n");
-  return first == std::string::npos ? std::string() : text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
 }
 
 S3Result<Grant> parse_grant(const CredentialSource& tenants, const XmlElement& element) {
@@ -109,7 +98,7 @@ S3Result<Acl> read_acl_headers(const Service& service, const Request& request, A
   if (const std::string* name = request.find_header(kCannedHeader)) {
     if (headers.size() > 1) return S3Error(kInvalidRequest, "Specifying both Canned ACLs and Header Grants is not allowed");
     auto acl = Acl::canned(*name, of, owner, bucket_owner);
-    if (!acl) return invalid("There is no such canned ACL", kCannedHeader, *name);
+    if (!acl) return invalid_argument("There is no such canned ACL", kCannedHeader, *name);
     return *std::move(acl);
   }
   Acl out;

@@ -8,7 +8,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
+constexpr std::size_t kCorsBytesMax = 64 * KiB;
 constexpr ErrorCode kNoCors{"NoSuchCORSConfiguration", 404, "The CORS configuration does not exist"};
 
 }  // namespace
@@ -18,7 +18,7 @@ task<S3Result<>> get_bucket_cors(const Service& service, Request& request) {
 }
 
 task<S3Result<>> put_bucket_cors(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_configuration(request, kBodyMax));
+  CO_TRY(auto body, co_await read_configuration(request, kCorsBytesMax));
   CO_TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "CORSConfiguration"));
   CO_CHECK(parse_cors(document));
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_CORS, document.canonical()));

@@ -10,7 +10,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
+constexpr std::size_t kEncryptionBytesMax = 64 * KiB;
 
 std::string text_of(const XmlElement& element) {
   const std::string text = element.text();
@@ -90,7 +90,7 @@ task<S3Result<>> get_bucket_encryption(const Service& service, Request& request)
 
 task<S3Result<>> put_bucket_encryption(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kEncryptionBytesMax));
   CO_TRY(const ObjectEncryption encryption, parse_bucket_encryption(std::move(body), request.bucket.record.owner()));
   CO_CHECK(co_await set_default(service, request, encryption));
   co_await request.exchange.respond(200, {});

@@ -9,7 +9,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 1 * MiB;  // 1,000 rules with long filters
+constexpr std::size_t kLifecycleBytesMax = 1 * MiB;  // 1,000 rules with long filters
 constexpr ErrorCode kNoLifecycle{"NoSuchLifecycleConfiguration", 404, "The lifecycle configuration does not exist"};
 // From which size on objects would move to another class. There is none to move to; clients read back what they set.
 constexpr std::string_view kTransitionSize = "x-amz-transition-default-minimum-object-size";
@@ -46,7 +46,7 @@ task<S3Result<>> get_bucket_lifecycle(const Service& service, Request& request) 
 task<S3Result<>> put_bucket_lifecycle(const Service& service, Request& request) {
   CO_TRY(const bool small_transitions, wants_small_transitions(request));
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kLifecycleBytesMax));
   CO_TRY(upkeep::Rules rules, parse_lifecycle(std::move(body), service.rng));
   rules.set_small_transitions(small_transitions);
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_LIFECYCLE, rules.SerializeAsString()));

@@ -9,7 +9,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 512 * KiB;  // 100 notifications with long filters
+constexpr std::size_t kNotificationBytesMax = 512 * KiB;  // 100 notifications with long filters
 
 // None when the bucket has no such document.
 task<S3Result<upkeep::Notifications>> read_notifications(const Service& service, const Request& request) {
@@ -48,7 +48,7 @@ task<S3Result<>> get_bucket_notification(const Service& service, Request& reques
 
 task<S3Result<>> put_bucket_notification(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kNotificationBytesMax));
   CO_TRY(auto notifications, parse_notifications(std::move(body), service.options.event_targets, service.rng));
   CO_TRY(auto before, co_await read_notifications(service, request));
   set_beginnings(notifications, std::move(before), service.clock.wall());

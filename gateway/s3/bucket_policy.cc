@@ -15,8 +15,8 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;  // with white space, which does not count as the policy's size
-constexpr std::string_view kBucketArn = "arn:aws:s3:::";
+constexpr std::size_t kPolicyBytesMax = 64 * KiB;  // with white space, which does not count as the policy's size
+constexpr std::string_view kArnOfBuckets = "arn:aws:s3:::";
 constexpr std::string_view kConfirm = "x-amz-confirm-remove-self-bucket-access";
 constexpr ErrorCode kMalformedPolicy{"MalformedPolicy", 400, "Policies must be valid JSON and the first byte must be '{'"};
 constexpr ErrorCode kNoPolicy{"NoSuchBucketPolicy", 404, "The bucket policy does not exist"};
@@ -26,8 +26,8 @@ S3Error no_policy(const Request& request) { return S3Error(kNoPolicy).with("Buck
 // Whether a pattern can be about the bucket or its keys: its part up to the first '/' matches the name.
 bool concerns(std::string_view pattern, std::string_view bucket) {
   if (pattern == "*") return true;
-  if (!pattern.starts_with(kBucketArn)) return false;
-  pattern.remove_prefix(kBucketArn.size());
+  if (!pattern.starts_with(kArnOfBuckets)) return false;
+  pattern.remove_prefix(kArnOfBuckets.size());
   return policy::matches_wildcards(pattern.substr(0, pattern.find('/')), bucket);
 }
 
@@ -59,7 +59,7 @@ task<S3Result<>> get_bucket_policy(const Service& service, Request& request) {
 }
 
 task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_configuration(request, kBodyMax));
+  CO_TRY(auto body, co_await read_configuration(request, kPolicyBytesMax));
   const metadata::Bucket& bucket = request.bucket.record;
   CO_TRY(const auto policy, parse_policy(body, parse_bucket_name(bucket.name(), {}).bucket));
   const bool confirmed = equals_ignoring_case(request.header(kConfirm), "true");

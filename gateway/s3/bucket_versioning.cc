@@ -9,8 +9,8 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
-constexpr ErrorCode kInvalidBucketState{"InvalidBucketState", 409,
+constexpr std::size_t kVersioningBytesMax = 64 * KiB;
+constexpr ErrorCode kVersioningLocked{"InvalidBucketState", 409,
     "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed."};
 
 }  // namespace
@@ -27,7 +27,7 @@ task<S3Result<>> get_bucket_versioning(const Service&, Request& request) {
 
 task<S3Result<>> put_bucket_versioning(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kVersioningBytesMax));
   CO_TRY(const VersioningBody wanted, parse_versioning(std::move(body)));
   const metadata::Bucket& bucket = request.bucket.record;
   const bool mfa_delete = wanted.mfa_delete.value_or(bucket.mfa_delete());
@@ -39,7 +39,7 @@ task<S3Result<>> put_bucket_versioning(const Service& service, Request& request)
   set.set_mfa_delete(mfa_delete);
   const auto result = co_await service.metadata.commit(request.context, std::move(command));
   if (!result) co_return failure(request, result.error());
-  if (result->outcome() == metadata::LOCKED) co_return S3Error(kInvalidBucketState);
+  if (result->outcome() == metadata::LOCKED) co_return S3Error(kVersioningLocked);
   if (result->outcome() != metadata::APPLIED) co_return refusal(request, *result);
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();

@@ -8,7 +8,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 128 * KiB;
+constexpr std::size_t kWebsiteBytesMax = 128 * KiB;
 constexpr ErrorCode kNoWebsite{"NoSuchWebsiteConfiguration", 404, "The specified bucket does not have a website configuration"};
 
 }  // namespace
@@ -18,7 +18,7 @@ task<S3Result<>> get_bucket_website(const Service& service, Request& request) {
 }
 
 task<S3Result<>> put_bucket_website(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_configuration(request, kBodyMax));
+  CO_TRY(auto body, co_await read_configuration(request, kWebsiteBytesMax));
   CO_TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "WebsiteConfiguration"));
   CO_CHECK(parse_website(document));
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_WEBSITE, document.canonical()));

@@ -20,7 +20,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 4 * MiB;  // 10,000 parts with the longest checksum
+constexpr std::size_t kPartListBytesMax = 4 * MiB;  // 10,000 parts with the longest checksum
 constexpr std::size_t kMd5Bytes = 16;
 
 S3Error invalid_part(const Request& request, const PartToComplete& part) {
@@ -198,7 +198,7 @@ task<S3Result<std::vector<PartToComplete>>> read_request(Request& request) {
   PayloadOptions options;
   options.checksum_is_of_object = true;
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, options));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kPartListBytesMax));
   CO_TRY(auto wanted, parse_complete(std::move(body)));
   CO_CHECK(check_order(request, wanted));
   co_return wanted;

@@ -22,7 +22,7 @@ namespace gabion::gateway::s3 {
 namespace {
 
 // How often a copy starts again because its source was replaced between reading and committing.
-constexpr int kAttempts = 4;
+constexpr int kCopyAttempts = 4;
 
 enum class Directive { copy, replace };
 
@@ -189,7 +189,7 @@ task<S3Result<>> copy_object(const Service& service, Request& request) {
   CO_CHECK(check_self_copy(request, source, plan.from.record.id(), request.bucket.record.id(), plan.directive));
   plan.source = source;
   Copied copied;
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {
     // Each time, as the source may be another one by then: no two texts are encrypted with one nonce.
     CO_TRY(plan.encryption, co_await choose_encryption(service, request));
     CO_TRY(copied, co_await copy_once(service, request, plan));

@@ -11,9 +11,9 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::string_view kVersionSuffix = "?versionId=";
-constexpr std::string_view kExpectedOwner = "x-amz-source-expected-bucket-owner";
+constexpr std::string_view kExpectedSourceOwner = "x-amz-source-expected-bucket-owner";
 
-S3Error invalid(std::string_view header, std::string text) {
+S3Error invalid_source(std::string_view header, std::string text) {
   return S3Error(kInvalidArgument, std::move(text))
       .with("ArgumentName", "x-amz-copy-source")
       .with("ArgumentValue", is_valid_utf8(header) ? std::string(header) : std::string());
@@ -26,26 +26,26 @@ S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds&
   std::string_view path = header;
   if (const auto at = path.rfind(kVersionSuffix); at != std::string_view::npos) {
     out.version = parse_version_text(version_ids, path.substr(at + kVersionSuffix.size()));
-    if (!out.version) return invalid(header, "Invalid version id specified");
+    if (!out.version) return invalid_source(header, "Invalid version id specified");
     path = path.substr(0, at);
   }
   auto decoded = percent_decode(path, Plus::literal);
-  if (!decoded) return invalid(header, "Invalid copy source encoding");
+  if (!decoded) return invalid_source(header, "Invalid copy source encoding");
   std::string_view rest = *decoded;
   if (rest.starts_with('/')) rest.remove_prefix(1);
   const auto slash = rest.find('/');
   if (slash == std::string_view::npos || slash + 1 == rest.size()) {
-    return invalid(header, "Invalid copy source object key");
+    return invalid_source(header, "Invalid copy source object key");
   }
   out.bucket = rest.substr(0, slash);
   out.key = rest.substr(slash + 1);
-  if (!is_addressable_bucket_name(out.bucket)) return invalid(header, "Invalid copy source bucket name");
-  if (!check_key(out.key)) return invalid(header, "Invalid copy source object key");
+  if (!is_addressable_bucket_name(out.bucket)) return invalid_source(header, "Invalid copy source bucket name");
+  if (!check_key(out.key)) return invalid_source(header, "Invalid copy source object key");
   return out;
 }
 
 task<S3Result<KnownBucket>> find_source_bucket(const Service& service, const Request& request, CopySource source) {
-  CO_TRY(auto bucket, co_await find_bucket(service, request, source.bucket, kExpectedOwner));
+  CO_TRY(auto bucket, co_await find_bucket(service, request, source.bucket, kExpectedSourceOwner));
   const KeyActions actions{source.version ? "s3:GetObjectVersion" : "s3:GetObject"};
   auto allowed = admit_to_key(service, request, bucket, actions, source.key);
   if (request.existing_tags.asked) {

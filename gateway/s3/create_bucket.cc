@@ -15,7 +15,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
+constexpr std::size_t kCreationBytesMax = 64 * KiB;
 constexpr std::string_view kLockHeader = "x-amz-bucket-object-lock-enabled";
 
 // Whether it has the form of a region: "eu-west-1".
@@ -94,7 +94,7 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
   PayloadOptions options;
   options.may_be_absent = true;
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, options));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kCreationBytesMax));
   CO_TRY(const auto wanted, parse_create_bucket(std::move(body)));
   CO_CHECK(check_location(wanted.location, service.options.region));
   if (!wanted.tags.empty()) CO_CHECK(authorize(service, request, planned_bucket(name, tenant), "s3:PutBucketTagging", {}));

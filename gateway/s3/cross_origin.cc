@@ -37,7 +37,7 @@ std::string tenant_of(const Service& service, const Request& request) {
 }
 
 // nullptr: the bucket has none, or cannot be asked for them.
-task<CorsRulesPtr> find_rules(const Service& service, const Request& request) {
+task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& request) {
   metadata::Bucket bucket = request.bucket.record;
   if (request.target.bucket.empty()) co_return CorsRulesPtr();
   if (bucket.id() == 0) {
@@ -93,7 +93,7 @@ task<S3Result<>> answer_preflight(const Service& service, Request& request) {
                                  requested_headers(request)};
   if (asked.origin.empty()) co_return S3Error(kBadRequest);
   if (asked.method.empty()) co_return S3Error(kBadRequest, "Invalid Access-Control-Request-Method: null");
-  const CorsRulesPtr rules = co_await find_rules(service, request);
+  const CorsRulesPtr rules = co_await find_cors_rules(service, request);
   if (!rules) co_return forbidden(request, kAccessForbidden.message);
   const CorsRule* rule = find_rule(*rules, asked);
   if (!rule) co_return forbidden(request, kNotAllowed);
@@ -103,7 +103,7 @@ task<S3Result<>> answer_preflight(const Service& service, Request& request) {
 }
 
 task<void> allow_cross_origin(const Service& service, Request& request) {
-  const CorsRulesPtr rules = co_await find_rules(service, request);
+  const CorsRulesPtr rules = co_await find_cors_rules(service, request);
   if (!rules) co_return;
   // AWS lets this header stand for the method also where it is not a preflight request.
   const std::string* method = request.head.find("access-control-request-method");

@@ -22,7 +22,7 @@ constexpr Names kOfSource{"x-amz-copy-source-server-side-encryption-customer-alg
                           "x-amz-copy-source-server-side-encryption-customer-key-md5"};
 
 // The value of a key's header is in no error.
-S3Error invalid(std::string_view header, std::string text) {
+S3Error invalid_customer_key(std::string_view header, std::string text) {
   return S3Error(kInvalidArgument, "Requests specifying Server Side Encryption with Customer provided keys must provide " +
                                        std::move(text)).with("ArgumentName", std::string(header));
 }
@@ -39,14 +39,14 @@ S3Result<std::optional<CustomerKey>> read_customer_key(const Request& request, K
     return S3Error(kInvalidRequest, "Requests specifying Server Side Encryption with Customer provided keys must be made over a "
                                     "secure connection.");
   }
-  if (!algorithm) return invalid(names.algorithm, "a valid encryption algorithm.");
+  if (!algorithm) return invalid_customer_key(names.algorithm, "a valid encryption algorithm.");
   if (*algorithm != "AES256") {
     return S3Error(kInvalidAlgorithm)
         .with("ArgumentName", std::string(names.algorithm))
         .with("ArgumentValue", *algorithm);
   }
-  if (!key) return invalid(names.key, "an appropriate secret key.");
-  if (!md5) return invalid(names.md5, "the client calculated MD5 of the secret key.");
+  if (!key) return invalid_customer_key(names.key, "an appropriate secret key.");
+  if (!md5) return invalid_customer_key(names.md5, "the client calculated MD5 of the secret key.");
   const auto raw = base64_decode(*key);
   if (!raw || raw->size() != kKeyBytes) {
     return S3Error(kInvalidArgument, "The secret key was invalid for the specified algorithm.")

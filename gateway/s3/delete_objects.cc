@@ -17,7 +17,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 2 * MiB;
+constexpr std::size_t kDeletionBytesMax = 2 * MiB;
 
 // What became of each key, in the order of the request.
 struct Deletion {
@@ -104,7 +104,7 @@ task<S3Result<DeleteBody>> read_keys(Request& request) {
   if (!payload->has_client_checksum()) {
     co_return S3Error(kInvalidRequest, "Missing required header for this request: Content-MD5 OR x-amz-checksum-*");
   }
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kDeletionBytesMax));
   co_return parse_delete(std::move(body));
 }
 

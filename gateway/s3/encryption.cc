@@ -19,12 +19,6 @@ constexpr std::string_view kBucketKey = "x-amz-server-side-encryption-bucket-key
 constexpr std::string_view kOwnKey = "alias/aws/s3";
 constexpr std::size_t kKeyNameMax = 255;
 
-S3Error invalid(std::string_view header, std::string_view value, std::string text) {
-  return S3Error(kInvalidArgument, std::move(text))
-      .with("ArgumentName", std::string(header))
-      .with("ArgumentValue", std::string(value));
-}
-
 S3Error unsupported(std::string_view header, std::string why) {
   return S3Error(kNotImplemented).with("Header", std::string(header)).with("additionalMessage", std::move(why));
 }
@@ -42,11 +36,11 @@ S3Result<> check_method(const Request& request, std::string_view method) {
   const std::string* key = request.find_header(kKeyId);
   if (method == "aws:kms:dsse") return unsupported(kMethod, "Data is encrypted by one layer of AES-256-GCM.");
   if (!method.empty() && method != "AES256" && method != "aws:kms") {
-    return invalid(kMethod, method, "The encryption method specified is not supported");
+    return invalid_argument("The encryption method specified is not supported", kMethod, method);
   }
   if (key && method != "aws:kms") {
-    return invalid(kMethod, method, "Server Side Encryption with AWS KMS managed key requires HTTP header " +
-                                        std::string(kMethod) + " : aws:kms");
+    return invalid_argument("Server Side Encryption with AWS KMS managed key requires HTTP header " +
+                                        std::string(kMethod) + " : aws:kms", kMethod, method);
   }
   return {};
 }
@@ -111,8 +105,10 @@ task<S3Result<Encryption>> choose_encryption(const Service& service, const Reque
   CO_TRY(auto customer, read_customer_key(request, KeyOf::target, service.options.customer_keys_in_clear));
   CO_TRY(auto method, read_method(request, owner));
   if (customer && method) {
-    co_return invalid(kMethod, request.header(kMethod),
-                      "Server Side Encryption with Customer provided key is incompatible with the encryption method specified");
+    co_return invalid_argument(
+        "Server Side Encryption with Customer provided key is incompatible with the encryption method "
+        "specified",
+        kMethod, request.header(kMethod));
   }
   if (customer) {
     Encryption out;
@@ -145,7 +141,8 @@ S3Result<Encryption> encryption_of_part(const Service& service, const Request& r
 S3Result<Encryption> encryption_to_read(const Service& service, const Request& request, const metadata::Version& version,
                                         KeyOf what) {
   if (what == KeyOf::target && request.has_header(kMethod)) {
-    return invalid(kMethod, request.header(kMethod), "x-amz-server-side-encryption header is not supported for this operation.");
+    return invalid_argument("x-amz-server-side-encryption header is not supported for this operation.",
+                            kMethod, request.header(kMethod));
   }
   TRY(auto customer, read_customer_key(request, what, service.options.customer_keys_in_clear));
   if (version.encryption().empty() && !customer) return Encryption();
@@ -193,10 +190,10 @@ S3Result<std::string> parse_key_id(std::string_view id, std::string_view owner) 
   std::string_view name = id;
   if (id.starts_with("arn:")) {
     const auto parts = split(id, ':');  // arn:aws:kms:REGION:ACCOUNT:key/NAME
-    if (parts.size() != 6 || parts[2] != "kms") return invalid(kKeyId, id, "Invalid key ARN");
+    if (parts.size() != 6 || parts[2] != "kms") return invalid_argument("Invalid key ARN", kKeyId, id);
     if (parts[4] != owner) return S3Error(kAccessDenied);
     name = parts[5];
-    if (!name.starts_with("key/") && !name.starts_with("alias/")) return invalid(kKeyId, id, "Invalid key ARN");
+    if (!name.starts_with("key/") && !name.starts_with("alias/")) return invalid_argument("Invalid key ARN", kKeyId, id);
   }
   if (name == kOwnKey) return std::string();
   for (const std::string_view prefix : {"key/", "alias/"}) {

@@ -3,6 +3,8 @@
 #include <ostream>
 #include <stdexcept>
 
+#include "common/encoding.h"
+
 namespace gabion::gateway::s3 {
 
 std::ostream& operator<<(std::ostream& out, const S3Error& error) {
@@ -39,6 +41,12 @@ S3Error to_s3(const Error& error) {
     case Errc::internal: return S3Error(kInternalError);
   }
   return S3Error(kInternalError);
+}
+
+S3Error invalid_argument(std::string message, std::string_view name, std::string_view value) {
+  return S3Error(kInvalidArgument, std::move(message))
+      .with("ArgumentName", std::string(name))
+      .with("ArgumentValue", is_valid_utf8(value) ? std::string(value) : std::string());
 }
 
 }  // namespace gabion::gateway::s3

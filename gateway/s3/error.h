@@ -43,6 +43,9 @@ using S3Result = boost::system::result<T, S3Error>;
 // themselves), exhausted -> SlowDown, unavailable -> ServiceUnavailable, deadline -> RequestTimeout, ...
 S3Error to_s3(const Error& error);
 
+// InvalidArgument, with the argument's name and, if XML can hold it, its value.
+S3Error invalid_argument(std::string message, std::string_view name, std::string_view value);
+
 inline constexpr ErrorCode kAccessDenied{"AccessDenied", 403, "Access Denied"};
 inline constexpr ErrorCode kAuthorizationHeaderMalformed{"AuthorizationHeaderMalformed", 400,
     "The authorization header is malformed."};

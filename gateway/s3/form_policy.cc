@@ -20,7 +20,7 @@ constexpr ErrorCode kInvalidPolicy{"InvalidPolicyDocument", 400,
                                    "The content of the form does not meet the conditions specified in the policy document."};
 constexpr std::string_view kUncovered[] = {"awsaccesskeyid", "signature", "x-amz-signature", "policy", "file"};
 
-S3Error invalid(std::string_view why) { return S3Error(kInvalidPolicy, std::string("Invalid Policy: ").append(why)); }
+S3Error invalid_policy(std::string_view why) { return S3Error(kInvalidPolicy, std::string("Invalid Policy: ").append(why)); }
 S3Error denied(std::string_view why) { return S3Error(kAccessDenied, std::string("Invalid according to Policy: ").append(why)); }
 
 std::string_view view(const json::string& text) { return {text.data(), text.size()}; }
@@ -37,7 +37,7 @@ S3Result<std::uint64_t> parse_length(const json::value& value) {
   if (value.is_string()) {
     if (const auto number = parse_u64(view(value.get_string()))) return *number;
   }
-  return invalid("Invalid content-length-range: its bounds must be numbers.");
+  return invalid_policy("Invalid content-length-range: its bounds must be numbers.");
 }
 
 bool meets(std::string_view operation, std::string_view field, std::string_view actual, std::string_view wanted) {
@@ -60,7 +60,8 @@ S3Result<> check_match(std::string_view operation, std::string_view name, std::s
 
 // ["starts-with", "$key", "user/"] or ["content-length-range", 1, 1000].
 S3Result<> check_list(const json::array& list, const http::RequestHead& fields, Covered& covered) {
-  if (list.size() != 3 || !list[0].is_string()) return invalid("Invalid Condition: it must have an operation and two arguments.");
+  if (list.size() != 3 || !list[0].is_string())
+    return invalid_policy("Invalid Condition: it must have an operation and two arguments.");
   const std::string operation = to_lower(view(list[0].get_string()));
   if (operation == "content-length-range") {
     TRY(const std::uint64_t least, parse_length(list[1]));
@@ -69,9 +70,9 @@ S3Result<> check_list(const json::array& list, const http::RequestHead& fields, 
     covered.length.most = std::min(covered.length.most, most);
     return {};
   }
-  if (operation != "eq" && operation != "starts-with") return invalid("Invalid Condition: unknown operation " + operation);
+  if (operation != "eq" && operation != "starts-with") return invalid_policy("Invalid Condition: unknown operation " + operation);
   if (!list[1].is_string() || !list[2].is_string() || !view(list[1].get_string()).starts_with('$')) {
-    return invalid("Invalid Condition: it must compare a field, whose name begins with '$', with a text.");
+    return invalid_policy("Invalid Condition: it must compare a field, whose name begins with '$', with a text.");
   }
   return check_match(operation, view(list[1].get_string()).substr(1), view(list[2].get_string()), fields, covered);
 }
@@ -80,7 +81,7 @@ S3Result<> check_condition(const json::value& condition, const http::RequestHead
   if (condition.is_array()) return check_list(condition.get_array(), fields, covered);
   const auto* simple = condition.if_object();
   if (!simple || simple->size() != 1 || !simple->begin()->value().is_string()) {
-    return invalid("Invalid Simple-Condition: Simple-Conditions must have exactly one property specified.");
+    return invalid_policy("Invalid Simple-Condition: Simple-Conditions must have exactly one property specified.");
   }
   const auto name = simple->begin()->key();
   return check_match("eq", {name.data(), name.size()}, view(simple->begin()->value().get_string()), fields, covered);
@@ -88,9 +89,9 @@ S3Result<> check_condition(const json::value& condition, const http::RequestHead
 
 S3Result<> check_expiration(const json::object& policy, WallMicros now) {
   const json::value* expiration = policy.if_contains("expiration");
-  if (!expiration || !expiration->is_string()) return invalid("Policy missing expiration.");
+  if (!expiration || !expiration->is_string()) return invalid_policy("Policy missing expiration.");
   const auto until = parse_iso_date(view(expiration->get_string()));
-  if (!until) return invalid(fmt::format("Invalid 'expiration' value: '{}'", view(expiration->get_string())));
+  if (!until) return invalid_policy(fmt::format("Invalid 'expiration' value: '{}'", view(expiration->get_string())));
   if (*until <= now) return denied("Policy expired.");
   return {};
 }
@@ -104,16 +105,16 @@ bool needs_condition(const http::Header& field) {
 
 S3Result<LengthRange> check_form_policy(std::string_view encoded, const http::RequestHead& fields, WallMicros now) {
   const auto text = base64_decode(encoded);
-  if (!text || !is_valid_utf8(*text)) return invalid("it is not base64 of UTF-8.");
+  if (!text || !is_valid_utf8(*text)) return invalid_policy("it is not base64 of UTF-8.");
   json::parse_options options;
   options.max_depth = kDepthMax;
   json::error_code error;
   const json::value document = json::parse(*text, error, {}, options);
-  if (error || !document.is_object()) return invalid("Invalid JSON.");
+  if (error || !document.is_object()) return invalid_policy("Invalid JSON.");
   const json::object& policy = document.get_object();
   TRY_OK(check_expiration(policy, now));
   const json::value* conditions = policy.if_contains("conditions");
-  if (!conditions || !conditions->is_array()) return invalid("Policy missing conditions.");
+  if (!conditions || !conditions->is_array()) return invalid_policy("Policy missing conditions.");
   Covered covered;
   for (const json::value& condition : conditions->get_array()) TRY_OK(check_condition(condition, fields, covered));
   for (const http::Header& field : fields.headers) {

@@ -12,7 +12,7 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::string_view kFileName = "${filename}";
-constexpr ErrorCode kMalformedForm{"MalformedPOSTRequest", 400,
+constexpr ErrorCode kMalformedUploadForm{"MalformedPOSTRequest", 400,
                                    "The body of your POST request is not well-formed multipart/form-data."};
 
 // Of the request itself only what says where it comes from and goes to: all else about the object is in the form, which a policy
@@ -54,7 +54,7 @@ task<S3Result<>> FormUpload::open(const std::vector<std::string>& domains) {
     if (complete) break;
     auto piece = co_await inner_.read_body();
     if (!piece) co_return to_s3(piece.error());
-    if (piece->empty()) co_return S3Error(kMalformedForm);
+    if (piece->empty()) co_return S3Error(kMalformedUploadForm);
     input_ = *piece;
   }
   co_return take_fields(domains);
@@ -121,7 +121,7 @@ task<Result<ByteView>> FormUpload::read_body() {
   while (!parser_.ended()) {
     if (input_.empty()) {
       CO_TRY(input_, co_await inner_.read_body());
-      if (input_.empty()) co_return refuse(S3Error(kMalformedForm));
+      if (input_.empty()) co_return refuse(S3Error(kMalformedUploadForm));
     }
     const ByteView piece = parser_.read_file(input_);
     size_ += piece.size();

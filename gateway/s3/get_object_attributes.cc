@@ -15,13 +15,7 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::string_view kKnown[] = {"ETag", "Checksum", "ObjectParts", "StorageClass", "ObjectSize"};
-constexpr std::uint64_t kPartsMax = 1000;
-
-S3Error invalid(std::string_view name, std::string_view value, std::string text) {
-  return S3Error(kInvalidArgument, std::move(text))
-      .with("ArgumentName", std::string(name))
-      .with("ArgumentValue", std::string(value));
-}
+constexpr std::uint64_t kPartsPerPageMax = 1000;
 
 S3Result<std::vector<std::string>> read_attributes(const Request& request) {
   constexpr std::string_view kHeader = "x-amz-object-attributes";
@@ -32,7 +26,7 @@ S3Result<std::vector<std::string>> read_attributes(const Request& request) {
       const std::string_view name = trim(item);
       if (name.empty()) continue;
       if (std::find(std::begin(kKnown), std::end(kKnown), name) == std::end(kKnown)) {
-        return invalid(kHeader, header.value, "Invalid attribute name specified.");
+        return invalid_argument("Invalid attribute name specified.", kHeader, header.value);
       }
       out.emplace_back(name);
     }
@@ -47,7 +41,7 @@ S3Result<std::uint64_t> read_number(const Request& request, std::string_view nam
   if (!text) return otherwise;
   const auto number = parse_u64(*text);
   if (number && *number <= 0x7fffffff) return *number;
-  return invalid(name, *text, "Argument must be an integer between 0 and 2147483647");
+  return invalid_argument("Argument must be an integer between 0 and 2147483647", name, *text);
 }
 
 // Parts count from 1 in order, as GetObject's partNumber does.
@@ -89,7 +83,7 @@ void write_checksums(XmlWriter& xml, const metadata::Version& version) {
 
 task<S3Result<>> get_object_attributes(const Service& service, Request& request) {
   CO_TRY(const auto attributes, read_attributes(request));
-  CO_TRY(const auto limit, read_number(request, "x-amz-max-parts", kPartsMax));
+  CO_TRY(const auto limit, read_number(request, "x-amz-max-parts", kPartsPerPageMax));
   CO_TRY(const auto marker, read_number(request, "x-amz-part-number-marker", 0));
   CO_TRY(const auto object, co_await find_requested(service, request, metadata::Metadata::With::manifest));
   CO_CHECK(encryption_to_read(service, request, object.version));
@@ -101,7 +95,7 @@ task<S3Result<>> get_object_attributes(const Service& service, Request& request)
   if (wants("ETag")) xml.text("ETag", etag_text(version));
   if (wants("Checksum")) write_checksums(xml, version);
   if (wants("ObjectParts") && version.etag_parts() > 0) {
-    write_parts(xml, object, marker, std::min(limit, kPartsMax));
+    write_parts(xml, object, marker, std::min(limit, kPartsPerPageMax));
   }
   if (wants("StorageClass")) {
     xml.text("StorageClass", version.storage_class().empty() ? "STANDARD" : version.storage_class());

@@ -13,11 +13,11 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr int kRulesMax = 1000;
-constexpr std::size_t kIdMax = 255;
+constexpr std::size_t kRuleIdMax = 255;
 constexpr std::size_t kStoredMax = 128 * 1024;  // of the document of a bucket
 constexpr std::size_t kPrefixMax = 1024;
 constexpr std::size_t kTagKeyMax = 128, kTagValueMax = 256;  // characters
-constexpr std::uint64_t kDaysMax = INT32_MAX;
+constexpr std::uint64_t kLifecycleDaysMax = INT32_MAX;
 constexpr std::uint32_t kKeptVersionsMax = 100;
 constexpr std::uint64_t kSizeMax = 1'099'511'627'776'000;  // as AWS has it
 
@@ -30,7 +30,7 @@ S3Result<std::uint32_t> positive_days(const XmlElement& element, std::string_vie
   const std::string_view digits = std::string_view(text).substr(text.starts_with('-') ? 1 : 0);
   const auto days = parse_u64(digits);
   if (!days) return S3Error(kMalformedXML);
-  if (text.starts_with('-') || *days == 0 || *days > kDaysMax) {
+  if (text.starts_with('-') || *days == 0 || *days > kLifecycleDaysMax) {
     return invalid_argument(fmt::format("'{}' for {} action must be a positive integer", element.name(), action), element.name(),
                             text);
   }
@@ -211,7 +211,7 @@ S3Result<upkeep::Rule> parse_rule(const XmlElement& element) {
                 {"Transition", "NoncurrentVersionTransition"}));
   upkeep::Rule rule;
   if (const XmlElement* const id = find_field(fields, "ID")) rule.set_id(id->text());
-  if (rule.id().size() > kIdMax) {
+  if (rule.id().size() > kRuleIdMax) {
     return invalid_argument("ID length should not exceed allowed limit of 255", "ID", rule.id());
   }
   const XmlElement* const status = find_field(fields, "Status");

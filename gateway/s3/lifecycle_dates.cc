@@ -19,7 +19,7 @@ RulesPtr parse_rules(std::string_view text) {
 }
 
 // nullptr when they cannot be had: the request does not depend on them.
-task<RulesPtr> find_rules(const Service& service, const Request& request) {
+task<RulesPtr> find_lifecycle_rules(const Service& service, const Request& request) {
   const metadata::Bucket& bucket = request.bucket.record;
   auto rules = co_await service.documents.find(request.context, bucket, metadata::DOCUMENT_LIFECYCLE, &parse_rules);
   co_return rules ? *std::move(rules) : nullptr;
@@ -29,7 +29,7 @@ task<RulesPtr> find_rules(const Service& service, const Request& request) {
 
 task<void> tell_expiration(const Service& service, Request& request, const metadata::Version& version) {
   if (request.has_parameter("versionId")) co_return;
-  const RulesPtr rules = co_await find_rules(service, request);
+  const RulesPtr rules = co_await find_lifecycle_rules(service, request);
   if (!rules) co_return;
   upkeep::Subject subject;
   subject.key = request.target.key;
@@ -43,7 +43,7 @@ task<void> tell_expiration(const Service& service, Request& request, const metad
 }
 
 task<void> tell_abortion(const Service& service, Request& request, WallMicros initiated) {
-  const RulesPtr rules = co_await find_rules(service, request);
+  const RulesPtr rules = co_await find_lifecycle_rules(service, request);
   if (!rules) co_return;
   const auto deadline = upkeep::abortion_of(*rules, request.target.key, initiated, service.options.lifecycle_day);
   if (!deadline) co_return;

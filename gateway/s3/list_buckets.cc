@@ -23,7 +23,7 @@ struct BucketQuery {
   std::size_t limit = kBucketsMax;
 };
 
-S3Result<BucketQuery> read_query(const Request& request) {
+S3Result<BucketQuery> read_buckets_query(const Request& request) {
   BucketQuery out;
   out.prefix = request.parameter("prefix");
   out.region = request.parameter("bucket-region");
@@ -66,7 +66,7 @@ std::string to_xml(const Service& service, std::string_view owner, const BucketQ
 }  // namespace
 
 task<S3Result<>> list_buckets(const Service& service, Request& request) {
-  CO_TRY(const BucketQuery query, read_query(request));
+  CO_TRY(const BucketQuery query, read_buckets_query(request));
   auto all = co_await service.metadata.buckets(request.context);
   if (!all) co_return failure(request, all.error());
   const std::string& tenant = request.authentication.identity->tenant;

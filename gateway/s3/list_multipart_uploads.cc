@@ -10,8 +10,8 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-struct Markers {
-  Markers() = default;
+struct UploadMarkers {
+  UploadMarkers() = default;
   std::string key;
   std::string upload_id;
 };
@@ -33,7 +33,7 @@ void write_upload(XmlWriter& xml, const metadata::Upload& upload, KeyEncoding en
   xml.close("Upload");
 }
 
-std::string to_xml(const Service& service, const Request& request, const ListingQuery& query, const Markers& markers,
+std::string to_xml(const Service& service, const Request& request, const ListingQuery& query, const UploadMarkers& markers,
                    const metadata::UploadPage& page) {
   XmlWriter xml("ListMultipartUploadsResult", XmlWriter::Namespace::s3, 1024 + page.uploads.size() * 512);
   xml.text("Bucket", request.target.bucket);
@@ -51,9 +51,9 @@ std::string to_xml(const Service& service, const Request& request, const Listing
   return std::move(xml).finish();
 }
 
-task<S3Result<metadata::UploadPage>> read_page(const Service& service, const Request& request,
+task<S3Result<metadata::UploadPage>> read_uploads(const Service& service, const Request& request,
                                                metadata::BucketId bucket, const ListingQuery& query,
-                                               const Markers& markers) {
+                                               const UploadMarkers& markers) {
   if (query.limit == 0) co_return metadata::UploadPage();
   metadata::ListUploadsRequest list;
   list.bucket = bucket;
@@ -71,14 +71,14 @@ task<S3Result<metadata::UploadPage>> read_page(const Service& service, const Req
 
 task<S3Result<>> list_multipart_uploads(const Service& service, Request& request) {
   CO_TRY(const ListingQuery query, read_listing_query(request, "max-uploads"));
-  Markers markers;
+  UploadMarkers markers;
   CO_TRY(markers.key, read_position(request, "key-marker"));
   // Without a key the id has no meaning.
   if (!markers.key.empty()) {
     CO_TRY(markers.upload_id, read_position(request, "upload-id-marker"));
   }
   const metadata::Bucket& bucket = request.bucket.record;
-  CO_TRY(const auto page, co_await read_page(service, request, bucket.id(), query, markers));
+  CO_TRY(const auto page, co_await read_uploads(service, request, bucket.id(), query, markers));
   co_return co_await respond_xml(request, to_xml(service, request, query, markers, page));
 }
 

@@ -11,7 +11,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kEntryBytes = 420;  // what a version takes in XML, about
+constexpr std::size_t kVersionEntryBytes = 420;  // what a version takes in XML, about
 
 S3Error invalid_marker(std::string text, std::string_view value) {
   return S3Error(kInvalidArgument, std::move(text))
@@ -20,26 +20,28 @@ S3Error invalid_marker(std::string text, std::string_view value) {
 }
 
 // Where the page goes on; the version is nullopt where it is behind all those of the key.
-struct Markers {
-  Markers() = default;
+struct VersionMarkers {
+  VersionMarkers() = default;
   std::string key;
   std::optional<std::string> version;
 };
 
-S3Result<Markers> read_markers(const Request& request) {
-  Markers out;
+S3Result<VersionMarkers> read_markers(const Request& request) {
+  VersionMarkers out;
   TRY(out.key, read_position(request, "key-marker"));
   const std::string* text = request.find_parameter("version-id-marker");
   if (!text) return out;
-  if (text->empty()) return out.key.empty() ? S3Result<Markers>(out) : invalid_marker("A version-id marker cannot be empty.", "");
+  if (text->empty())
+    return out.key.empty() ? S3Result<VersionMarkers>(out)
+                           : invalid_marker("A version-id marker cannot be empty.", "");
   if (out.key.empty()) return invalid_marker("A version-id marker cannot be specified without a key marker.", *text);
   out.version = parse_version_text(request.version_ids, *text);
   if (!out.version) return invalid_marker("Invalid version id specified", *text);
   return out;
 }
 
-task<S3Result<metadata::VersionPage>> read_page(const Service& service, const Request& request, const ListingQuery& query,
-                                                const Markers& markers) {
+task<S3Result<metadata::VersionPage>> read_versions(const Service& service, const Request& request, const ListingQuery& query,
+                                                const VersionMarkers& markers) {
   if (query.limit == 0) co_return metadata::VersionPage();
   metadata::ListVersionsRequest list;
   list.bucket = request.bucket.record.id();
@@ -76,8 +78,9 @@ void write_version(XmlWriter& xml, const Request& request, const metadata::Liste
   xml.close(tag);
 }
 
-std::string to_xml(const Request& request, const ListingQuery& query, const Markers& markers, const metadata::VersionPage& page) {
-  XmlWriter xml("ListVersionsResult", XmlWriter::Namespace::s3, 1024 + page.versions.size() * kEntryBytes);
+std::string to_xml(const Request& request, const ListingQuery& query, const VersionMarkers& markers,
+                   const metadata::VersionPage& page) {
+  XmlWriter xml("ListVersionsResult", XmlWriter::Namespace::s3, 1024 + page.versions.size() * kVersionEntryBytes);
   xml.text("Name", request.target.bucket);
   write_name(xml, "Prefix", query.prefix, query.encoding);
   write_name(xml, "KeyMarker", markers.key, query.encoding);
@@ -104,8 +107,8 @@ std::string to_xml(const Request& request, const ListingQuery& query, const Mark
 
 task<S3Result<>> list_object_versions(const Service& service, Request& request) {
   CO_TRY(const ListingQuery query, read_listing_query(request, "max-keys"));
-  CO_TRY(const Markers markers, read_markers(request));
-  CO_TRY(const auto page, co_await read_page(service, request, query, markers));
+  CO_TRY(const VersionMarkers markers, read_markers(request));
+  CO_TRY(const auto page, co_await read_versions(service, request, query, markers));
   co_return co_await respond_xml(request, to_xml(request, query, markers, page));
 }
 

@@ -9,7 +9,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kEntryBytes = 320;  // what a key takes in XML, about
+constexpr std::size_t kObjectEntryBytes = 320;  // what a key takes in XML, about
 
 task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Request& request,
                                                metadata::BucketId bucket, const ListingQuery& query,
@@ -31,7 +31,7 @@ task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Req
 }
 
 XmlWriter begin_result(const Request& request, const ListingQuery& query, const metadata::ObjectPage& page) {
-  XmlWriter xml("ListBucketResult", XmlWriter::Namespace::s3, 1024 + page.objects.size() * kEntryBytes);
+  XmlWriter xml("ListBucketResult", XmlWriter::Namespace::s3, 1024 + page.objects.size() * kObjectEntryBytes);
   xml.text("Name", request.target.bucket);
   write_name(xml, "Prefix", query.prefix, query.encoding);
   return xml;

@@ -23,7 +23,7 @@ struct PartsQuery {
   KeyEncoding encoding = KeyEncoding::xml;
 };
 
-S3Result<PartsQuery> read_query(const Request& request) {
+S3Result<PartsQuery> read_parts_query(const Request& request) {
   PartsQuery out;
   TRY(const auto listing, read_listing_query(request, "max-parts"));
   out.limit = listing.limit;
@@ -76,7 +76,7 @@ std::string to_xml(const Service& service, const Request& request, const PartsQu
 }  // namespace
 
 task<S3Result<>> list_parts(const Service& service, Request& request) {
-  CO_TRY(const PartsQuery query, read_query(request));
+  CO_TRY(const PartsQuery query, read_parts_query(request));
   const metadata::Bucket& bucket = request.bucket.record;
   // An empty page still has to know that the upload exists.
   const std::size_t limit = std::max<std::size_t>(query.limit, 1);

@@ -52,19 +52,13 @@ void append_checksum(std::string& out, const metadata::ListedObject& object) {
   out.append(checksum_type(object.checksum_composite)).append("</ChecksumType>");
 }
 
-S3Error invalid(std::string_view name, std::string_view value, std::string text) {
-  return S3Error(kInvalidArgument, std::move(text))
-      .with("ArgumentName", std::string(name))
-      .with("ArgumentValue", is_valid_utf8(value) ? std::string(value) : std::string());
-}
-
 bool could_be_name(std::string_view text) { return text.find('\0') == std::string_view::npos && is_valid_utf8(text); }
 
 }  // namespace
 
 S3Result<std::string> read_position(const Request& request, std::string_view name) {
   const std::string_view value = request.parameter(name);
-  if (!could_be_name(value)) return invalid(name, value, "The value is not valid UTF-8");
+  if (!could_be_name(value)) return invalid_argument("The value is not valid UTF-8", name, value);
   return std::string(value);
 }
 
@@ -74,7 +68,7 @@ S3Result<ListingQuery> read_listing_query(const Request& request, std::string_vi
   TRY(out.delimiter, read_position(request, "delimiter"));
   TRY(out.limit, parse_page_limit(request, limit_name));
   if (const std::string* encoding = request.find_parameter("encoding-type")) {
-    if (*encoding != "url") return invalid("encoding-type", *encoding, "Invalid Encoding Method specified in Request");
+    if (*encoding != "url") return invalid_argument("Invalid Encoding Method specified in Request", "encoding-type", *encoding);
     out.encoding = KeyEncoding::url;
   }
   return out;

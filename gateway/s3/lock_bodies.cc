@@ -5,7 +5,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::uint64_t kDaysMax = 36'500;
+constexpr std::uint64_t kRetentionDaysMax = 36'500;
 constexpr std::uint64_t kYearsMax = 100;
 constexpr ErrorCode kIllegalVersioning{"IllegalVersioningConfigurationException", 400,
                                        "The Versioning element must be specified"};
@@ -58,7 +58,7 @@ S3Result<DefaultRetention> parse_lock_configuration(std::string body) {
   const XmlElement days = retention.child("Days"), years = retention.child("Years");
   if (!mode || days.exists() == years.exists()) return S3Error(kMalformedXML);
   out.mode = *mode;
-  TRY(out.days, parse_period(days, kDaysMax));
+  TRY(out.days, parse_period(days, kRetentionDaysMax));
   TRY(out.years, parse_period(years, kYearsMax));
   return out;
 }

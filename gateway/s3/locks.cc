@@ -13,25 +13,20 @@ constexpr std::string_view kLockMode = "x-amz-object-lock-mode";
 constexpr std::string_view kLockUntil = "x-amz-object-lock-retain-until-date";
 constexpr std::string_view kLegalHold = "x-amz-object-lock-legal-hold";
 
-S3Error invalid(std::string_view name, std::string_view value, std::string text) {
-  return S3Error(kInvalidArgument, std::move(text))
-      .with("ArgumentName", std::string(name))
-      .with("ArgumentValue", std::string(value));
-}
-
 S3Result<> read_retention(const Service& service, const Request& request, metadata::Lock& lock) {
   const std::string* mode = request.find_header(kLockMode);
   const std::string* until = request.find_header(kLockUntil);
   if (!mode && !until) return {};
   if (!mode || !until) {
-    return invalid(mode ? kLockUntil : kLockMode, "",
-                   "x-amz-object-lock-retain-until-date and x-amz-object-lock-mode must both be supplied");
+    return invalid_argument(
+        "x-amz-object-lock-retain-until-date and x-amz-object-lock-mode must both be supplied",
+        mode ? kLockUntil : kLockMode, "");
   }
   const auto known = parse_lock_mode(*mode);
-  if (!known) return invalid(kLockMode, *mode, "Unknown wormMode directive.");
+  if (!known) return invalid_argument("Unknown wormMode directive.", kLockMode, *mode);
   const auto time = parse_iso_date(*until);
-  if (!time) return invalid(kLockUntil, *until, "The retain until date must be provided in ISO 8601 format");
-  if (*time <= service.clock.wall()) return invalid(kLockUntil, *until, "The retain until date must be in the future!");
+  if (!time) return invalid_argument("The retain until date must be provided in ISO 8601 format", kLockUntil, *until);
+  if (*time <= service.clock.wall()) return invalid_argument("The retain until date must be in the future!", kLockUntil, *until);
   TRY_OK(authorize(service, request, request.bucket, "s3:PutObjectRetention", request.target.key));
   lock.set_mode(*known);
   lock.set_until_us(*time);
@@ -41,7 +36,7 @@ S3Result<> read_retention(const Service& service, const Request& request, metada
 S3Result<> read_legal_hold(const Service& service, const Request& request, metadata::Lock& lock) {
   const std::string* hold = request.find_header(kLegalHold);
   if (!hold) return {};
-  if (*hold != "ON" && *hold != "OFF") return invalid(kLegalHold, *hold, "Legal Hold must be either of 'ON' or 'OFF'");
+  if (*hold != "ON" && *hold != "OFF") return invalid_argument("Legal Hold must be either of 'ON' or 'OFF'", kLegalHold, *hold);
   TRY_OK(authorize(service, request, request.bucket, "s3:PutObjectLegalHold", request.target.key));
   lock.set_legal_hold(*hold == "ON");
   return {};

@@ -12,7 +12,7 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr int kNotificationsMax = 100;
-constexpr std::size_t kIdMax = 255;
+constexpr std::size_t kNotificationIdMax = 255;
 constexpr std::size_t kKeyPartMax = 1024;
 // arn:gabion:sqs::NAME:webhook
 constexpr std::string_view kArnBegin = "arn:gabion:sqs::", kArnEnd = ":webhook";
@@ -75,7 +75,8 @@ S3Result<upkeep::Notification> parse_notification(const XmlElement& element, con
   if (!queue || !fields.contains("Event")) return S3Error(kMalformedXML);
   upkeep::Notification out;
   if (const XmlElement* const id = find_field(fields, "Id")) out.set_id(id->text());
-  if (out.id().size() > kIdMax) return invalid_argument("ID length should not exceed allowed limit of 255", "Id", out.id());
+  if (out.id().size() > kNotificationIdMax)
+    return invalid_argument("ID length should not exceed allowed limit of 255", "Id", out.id());
   TRY_OK(add_target(*queue, targets, out));
   if (const XmlElement* const filter = find_field(fields, "Filter")) TRY_OK(add_filter(*filter, out));
   const auto [first, last] = fields.equal_range("Event");

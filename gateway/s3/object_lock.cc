@@ -11,8 +11,8 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
-constexpr ErrorCode kNoConfiguration{"ObjectLockConfigurationNotFoundError", 404,
+constexpr std::size_t kLockBytesMax = 64 * KiB;
+constexpr ErrorCode kNoLockConfiguration{"ObjectLockConfigurationNotFoundError", 404,
                                      "Object Lock configuration does not exist for this bucket"};
 constexpr ErrorCode kNoLock{"NoSuchObjectLockConfiguration", 404,
                             "The specified object does not have a ObjectLock configuration"};
@@ -21,7 +21,7 @@ constexpr ErrorCode kInvalidBucketState{"InvalidBucketState", 409,
 
 task<S3Result<std::string>> read_body(Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  co_return co_await payload->read_all(kBodyMax);
+  co_return co_await payload->read_all(kLockBytesMax);
 }
 
 S3Result<> check_bucket(const Request& request) {
@@ -59,7 +59,7 @@ S3Result<metadata::Command> change_of_requested(const Request& request) {
 
 task<S3Result<>> get_object_lock_configuration(const Service& service, Request& request) {
   const metadata::Bucket& bucket = request.bucket.record;
-  if (!bucket.object_lock()) co_return S3Error(kNoConfiguration).with("BucketName", request.target.bucket);
+  if (!bucket.object_lock()) co_return S3Error(kNoLockConfiguration).with("BucketName", request.target.bucket);
   std::string xml = lock_configuration_xml(DefaultRetention());
   if (document_revision(bucket, metadata::DOCUMENT_OBJECT_LOCK) != 0) {
     auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_OBJECT_LOCK);

@@ -9,7 +9,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
+constexpr std::size_t kOwnershipBytesMax = 64 * KiB;
 constexpr ErrorCode kNoControls{"OwnershipControlsNotFoundError", 404, "The bucket ownership controls were not found"};
 
 S3Result<Ownership> parse_controls(std::string body) {
@@ -35,7 +35,7 @@ task<S3Result<>> get_bucket_ownership_controls(const Service&, Request& request)
 
 task<S3Result<>> put_bucket_ownership_controls(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kOwnershipBytesMax));
   CO_TRY(const Ownership ownership, parse_controls(std::move(body)));
   if (request.bucket.acl) CO_CHECK(check_bucket_acl(ownership, *request.bucket.acl, request.bucket.record.owner()));
   // What holds without a document needs none.

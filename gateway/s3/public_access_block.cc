@@ -8,14 +8,14 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
+constexpr std::size_t kAccessBlockBytesMax = 64 * KiB;
 constexpr ErrorCode kNoBlock{"NoSuchPublicAccessBlockConfiguration", 404, "The public access block configuration was not found"};
 
 struct Switch {
   std::string_view name;
   bool PublicAccessBlock::* member;
 };
-constexpr Switch kSwitches[] = {
+constexpr Switch kSwitchNames[] = {
     {"BlockPublicAcls", &PublicAccessBlock::block_public_acls},
     {"IgnorePublicAcls", &PublicAccessBlock::ignore_public_acls},
     {"BlockPublicPolicy", &PublicAccessBlock::block_public_policy},
@@ -27,9 +27,9 @@ S3Result<PublicAccessBlock> parse_block(std::string body) {
   PublicAccessBlock out;
   for (const XmlElement& child : document.root().children()) {
     const auto is_named = [&](const Switch& each) { return each.name == child.name(); };
-    const auto found = std::find_if(std::begin(kSwitches), std::end(kSwitches), is_named);
+    const auto found = std::find_if(std::begin(kSwitchNames), std::end(kSwitchNames), is_named);
     const std::string value = to_lower(child.text());
-    if (found == std::end(kSwitches) || (value != "true" && value != "false")) return S3Error(kMalformedXML);
+    if (found == std::end(kSwitchNames) || (value != "true" && value != "false")) return S3Error(kMalformedXML);
     out.*found->member = value == "true";
   }
   return out;
@@ -42,13 +42,13 @@ task<S3Result<>> get_public_access_block(const Service&, Request& request) {
     co_return S3Error(kNoBlock).with("BucketName", request.target.bucket);
   }
   XmlWriter xml("PublicAccessBlockConfiguration");
-  for (const Switch& each : kSwitches) xml.boolean(each.name, request.bucket.block.*each.member);
+  for (const Switch& each : kSwitchNames) xml.boolean(each.name, request.bucket.block.*each.member);
   co_return co_await respond_xml(request, std::move(xml).finish());
 }
 
 task<S3Result<>> put_public_access_block(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kAccessBlockBytesMax));
   CO_TRY(const PublicAccessBlock block, parse_block(std::move(body)));
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_PUBLIC_ACCESS, block.encode()));
   co_await request.exchange.respond(200, {});

@@ -9,7 +9,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 64 * KiB;
+constexpr std::size_t kAclBytesMax = 64 * KiB;
 constexpr ErrorCode kMissingSecurityHeader{"MissingSecurityHeader", 400,
                                            "Your request was missing a required header"};
 
@@ -18,7 +18,7 @@ task<S3Result<Acl>> read_acl(const Service& service, Request& request, AclOf of,
   PayloadOptions options;
   options.may_be_absent = true;
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, options));
-  CO_TRY(auto body, co_await payload->read_all(kBodyMax));
+  CO_TRY(auto body, co_await payload->read_all(kAclBytesMax));
   const bool in_headers = has_acl_headers(request);
   if (in_headers && !body.empty()) co_return S3Error(kUnexpectedContent);
   if (!in_headers && body.empty()) co_return S3Error(kMissingSecurityHeader).with("MissingHeaderName", "x-amz-acl");

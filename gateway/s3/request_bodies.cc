@@ -6,19 +6,13 @@
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/tags.h"
 #include "gateway/s3/xml.h"
+#include "gateway/s3/xml_fields.h"
 
 namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::size_t kDeleteKeysMax = 1000;
 constexpr std::size_t kPartsMax = 10000;
-
-std::string trimmed_text(const XmlElement& element) {
-  const std::string text = element.text();
-  const auto first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
 
 S3Result<KeyToDelete> parse_key_to_delete(const XmlElement& element) {
   KeyToDelete out;

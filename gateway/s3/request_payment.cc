@@ -11,7 +11,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 4 * KiB;
+constexpr std::size_t kPaymentBytesMax = 4 * KiB;
 constexpr std::string_view kRoot = "RequestPaymentConfiguration";
 
 // A bucket has the document only while requesters pay.
@@ -42,7 +42,7 @@ task<S3Result<>> get_bucket_request_payment(const Service&, Request& request) {
 }
 
 task<S3Result<>> put_bucket_request_payment(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_configuration(request, kBodyMax));
+  CO_TRY(auto body, co_await read_configuration(request, kPaymentBytesMax));
   CO_TRY(const XmlDocument document, XmlDocument::parse(std::move(body), kRoot));
   const std::string payer = document.root().child("Payer").exists() ? document.root().child("Payer").text() : std::string();
   if (payer != "Requester" && payer != "BucketOwner") co_return S3Error(kMalformedXML);

@@ -13,7 +13,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kBodyMax = 128 * KiB;  // 50 tags of the longest text, each character escaped
+constexpr std::size_t kTaggingBytesMax = 128 * KiB;  // 50 tags of the longest text, each character escaped
 constexpr ErrorCode kNoTags{"NoSuchTagSet", 404, "The TagSet does not exist"};
 
 // The version whose tags the request is about.
@@ -43,7 +43,7 @@ task<S3Result<>> get_object_tagging(const Service& service, Request& request) {
 
 // Policies may ask for the new tags, so they decide when the body is known.
 task<S3Result<>> put_object_tagging(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_configuration(request, kBodyMax));
+  CO_TRY(auto body, co_await read_configuration(request, kTaggingBytesMax));
   auto tags = parse_tagging(std::move(body), kObjectTagsMax);
   request.sent_tags = tags ? *tags : TagSet();
   const std::string_view action = request.has_parameter("versionId") ? "s3:PutObjectVersionTagging" : "s3:PutObjectTagging";
@@ -66,7 +66,7 @@ task<S3Result<>> get_bucket_tagging(const Service& service, Request& request) {
 }
 
 task<S3Result<>> put_bucket_tagging(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_configuration(request, kBodyMax));
+  CO_TRY(auto body, co_await read_configuration(request, kTaggingBytesMax));
   CO_TRY(const auto tags, parse_tagging(std::move(body), kBucketTagsMax));
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_TAGGING, tagging_xml(tags)));
   co_await request.exchange.respond(204, {});

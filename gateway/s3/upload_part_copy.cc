@@ -19,7 +19,7 @@ namespace gabion::gateway::s3 {
 namespace {
 
 // How often a copy starts again because its source was replaced between reading and committing.
-constexpr int kAttempts = 4;
+constexpr int kPartCopyAttempts = 4;
 
 S3Result<ByteRange> copied_range(const Request& request, const metadata::Version& source) {
   const std::string* header = request.find_header("x-amz-copy-source-range");
@@ -139,7 +139,7 @@ task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
   plan.source = source;
   plan.algorithm = part_checksum(upload);
   CO_TRY(plan.encryption, encryption_of_part(service, request, upload, plan.number));
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kPartCopyAttempts; ++attempt) {
     CO_TRY(const auto part, co_await copy_once(service, request, plan));
     if (!part) continue;
     set_encryption_headers(request, plan.encryption);

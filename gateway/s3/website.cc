@@ -9,12 +9,6 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-S3Error invalid(std::string_view name, std::string value, std::string message) {
-  return S3Error(kInvalidArgument, std::move(message))
-      .with("ArgumentName", std::string(name))
-      .with("ArgumentValue", std::move(value));
-}
-
 S3Result<std::string> parse_protocol(const XmlElement& parent) {
   std::string out = parent.child("Protocol").exists() ? parent.child("Protocol").text() : std::string();
   if (out.empty() || out == "http" || out == "https") return out;
@@ -52,7 +46,7 @@ S3Result<Redirect> parse_redirect(const XmlElement& element) {
   return out;
 }
 
-S3Result<RoutingRule> parse_rule(const XmlElement& element) {
+S3Result<RoutingRule> parse_routing_rule(const XmlElement& element) {
   RoutingRule out;
   if (element.name() != "RoutingRule" || !element.child("Redirect").exists()) return S3Error(kMalformedXML);
   TRY(out.redirect, parse_redirect(element.child("Redirect")));
@@ -71,8 +65,9 @@ S3Result<Website> parse_redirect_all(const XmlElement& root) {
   Website out;
   const XmlElement all = root.child("RedirectAllRequestsTo");
   if (root.children().size() > 1) {
-    return invalid("RedirectAllRequestsTo", "not null",
-                   "RedirectAllRequestsTo cannot be provided in conjunction with other Routing Rules.");
+    return invalid_argument(
+        "RedirectAllRequestsTo cannot be provided in conjunction with other Routing Rules.",
+        "RedirectAllRequestsTo", "not null");
   }
   out.redirect_all.emplace();
   out.redirect_all->host = text_of(all, "HostName").value_or("");
@@ -89,12 +84,13 @@ S3Result<Website> parse_website(const XmlDocument& document) {
   Website out;
   const XmlElement index = root.child("IndexDocument");
   if (!index.exists()) {
-    return invalid("IndexDocument", "null",
-                   "A value for IndexDocument Suffix must be provided if RedirectAllRequestsTo is empty");
+    return invalid_argument(
+        "A value for IndexDocument Suffix must be provided if RedirectAllRequestsTo is empty",
+        "IndexDocument", "null");
   }
   out.index = text_of(index, "Suffix").value_or("");
   if (out.index.empty() || out.index.find('/') != std::string::npos) {
-    return invalid("IndexDocument", out.index, "The IndexDocument Suffix is not well formed");
+    return invalid_argument("The IndexDocument Suffix is not well formed", "IndexDocument", out.index);
   }
   if (const XmlElement error = root.child("ErrorDocument"); error.exists()) {
     out.error = text_of(error, "Key").value_or("");
@@ -106,7 +102,7 @@ S3Result<Website> parse_website(const XmlDocument& document) {
     if (out.rules.size() == kRoutingRulesMax) {
       return S3Error(kInvalidRequest, "There can be at most 50 routing rules in a website configuration.");
     }
-    TRY(auto rule, parse_rule(element));
+    TRY(auto rule, parse_routing_rule(element));
     out.rules.push_back(std::move(rule));
   }
   if (out.rules.empty()) return S3Error(kMalformedXML);

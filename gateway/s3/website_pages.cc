@@ -20,7 +20,8 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr ErrorCode kNoWebsite{"NoSuchWebsiteConfiguration", 404, "The specified bucket does not have a website configuration"};
+constexpr ErrorCode kNoWebsitePage{"NoSuchWebsiteConfiguration", 404,
+                                   "The specified bucket does not have a website configuration"};
 using WebsitePtr = std::shared_ptr<const Website>;
 
 WebsitePtr read_website(std::string_view text) {
@@ -37,12 +38,12 @@ WebsitePtr read_website(std::string_view text) {
 task<S3Result<WebsitePtr>> find_website(const Service& service, Request& request) {
   auto bucket = co_await service.metadata.bucket(request.context, bucket_record(request.target.bucket, iam::kDefaultTenant));
   if (!bucket && bucket.error().code != Errc::not_found) co_return failure(request, bucket.error());
-  if (!bucket) co_return S3Error(kNoWebsite);
+  if (!bucket) co_return S3Error(kNoWebsitePage);
   request.bucket.record = *std::move(bucket);
   auto website =
       co_await service.documents.find(request.context, request.bucket.record, metadata::DOCUMENT_WEBSITE, &read_website);
   if (!website) co_return failure(request, website.error());
-  if (!*website) co_return S3Error(kNoWebsite);
+  if (!*website) co_return S3Error(kNoWebsitePage);
   co_return *std::move(website);
 }
 

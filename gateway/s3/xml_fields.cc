@@ -41,10 +41,4 @@ std::string new_id(Rng& rng) {
   return hex_encode(bytes);
 }
 
-S3Error invalid_argument(std::string message, std::string_view name, std::string value) {
-  return S3Error(kInvalidArgument, std::move(message))
-      .with("ArgumentName", std::string(name))
-      .with("ArgumentValue", std::move(value));
-}
-
 }  // namespace gabion::gateway::s3

@@ -26,6 +26,4 @@ std::string trimmed_text(const XmlElement& element);
 // For an element that came without one.
 std::string new_id(Rng& rng);
 
-S3Error invalid_argument(std::string message, std::string_view name, std::string value);
-
 }  // namespace gabion::gateway::s3

@@ -3,13 +3,13 @@
 namespace gabion::gateway::upkeep {
 namespace {
 
-constexpr std::size_t kPage = 1000;
+constexpr std::size_t kClaimsPerPage = 1000;
 
 }  // namespace
 
 task<Result<void>> Claims::catch_up(Context ctx) {
   for (bool more = true; more;) {
-    CO_TRY(metadata::RecordPage page, co_await metadata_.records(ctx, position_, kPage));
+    CO_TRY(metadata::RecordPage page, co_await metadata_.records(ctx, position_, kClaimsPerPage));
     if (page.anew) claims_.clear();
     for (metadata::Record& record : page.records) {
       if (!record.key().starts_with(prefix_)) continue;

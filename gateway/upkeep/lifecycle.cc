@@ -15,7 +15,7 @@ Duration look_interval(WallMicros interval) {
   return std::clamp<Duration>(std::chrono::microseconds(interval / 4), std::chrono::milliseconds(250), kLookMost);
 }
 
-std::string record_name(metadata::BucketId bucket) { return fmt::format("{:016x}", bucket); }
+std::string progress_name(metadata::BucketId bucket) { return fmt::format("{:016x}", bucket); }
 
 // One that cannot be read is as good as none: the walk begins anew.
 Walk walk_in(const Claims::Claim& claim) {
@@ -88,7 +88,7 @@ task<Result<void>> Lifecycle::look_for_work(Context ctx) {
 bool Lifecycle::is_free(const metadata::Bucket& bucket) const {
   const std::uint64_t rules = rules_revision(bucket);
   if (rules == 0) return false;
-  const Claims::Claim claim = claims_.find(record_name(bucket.id()));
+  const Claims::Claim claim = claims_.find(progress_name(bucket.id()));
   if (claim.revision == 0) return true;
   const Walk walk = walk_in(claim);
   // One of its own that this node is not at was interrupted when it died.
@@ -98,7 +98,7 @@ bool Lifecycle::is_free(const metadata::Bucket& bucket) const {
 
 // The one that another node has left, or a new one.
 Walk Lifecycle::next_walk(const metadata::Bucket& bucket) const {
-  Walk walk = walk_in(claims_.find(record_name(bucket.id())));
+  Walk walk = walk_in(claims_.find(progress_name(bucket.id())));
   if (walk.finished_us() != 0 || walk.rules() != rules_revision(bucket)) walk.Clear();
   if (walk.started_us() == 0) walk.set_started_us(clock_.wall());
   walk.set_bucket_name(bucket.name());
@@ -109,7 +109,7 @@ Walk Lifecycle::next_walk(const metadata::Bucket& bucket) const {
 }
 
 task<Result<void>> Lifecycle::walk_through(Context ctx, metadata::Bucket bucket) {
-  const std::string name = record_name(bucket.id());
+  const std::string name = progress_name(bucket.id());
   CO_TRY(const auto document, co_await metadata_.document(ctx, bucket.id(), metadata::DOCUMENT_LIFECYCLE));
   Rules rules;
   if (!rules.ParseFromString(document.content())) co_return Error(Errc::corrupt, "the lifecycle rules cannot be read");
@@ -138,7 +138,7 @@ task<Result<void>> Lifecycle::keep(Context ctx, std::string name, const Walk& wa
 task<Result<void>> Lifecycle::forget_others(Context ctx, const std::vector<metadata::Bucket>& buckets) {
   std::map<std::string, Claims::Claim, std::less<>> others = claims_.all();
   for (const metadata::Bucket& bucket : buckets) {
-    if (rules_revision(bucket) != 0) others.erase(record_name(bucket.id()));
+    if (rules_revision(bucket) != 0) others.erase(progress_name(bucket.id()));
   }
   for (const auto& [name, claim] : others) {
     const auto erased = co_await claims_.erase(ctx, name, claim.revision);

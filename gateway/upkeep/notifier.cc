@@ -10,11 +10,11 @@ namespace gabion::gateway::upkeep {
 namespace {
 
 constexpr std::string_view kWorker = "worker";  // says which node works; the other records are named after buckets
-constexpr std::size_t kPage = 200;              // entries of a journal in one message
+constexpr std::size_t kEntriesPerPage = 200;              // entries of a journal in one message
 constexpr int kPagesAtOnce = 50;                // of one bucket, before it is another's turn
 constexpr WallMicros kClocksDiffer = 60'000'000;  // of the nodes that write to a journal, by no more than this
 
-std::string record_name(metadata::BucketId bucket) { return fmt::format("{:016x}", bucket); }
+std::string cursor_name(metadata::BucketId bucket) { return fmt::format("{:016x}", bucket); }
 
 const metadata::Document* document_of(const metadata::Bucket& bucket) {
   for (const metadata::Document& document : bucket.documents()) {
@@ -167,7 +167,7 @@ task<Result<void>> Notifier::forget_others(Context ctx) {
   auto others = claims_.all();
   others.erase(std::string(kWorker));
   for (const auto& [bucket, follower] : followers_) {
-    if (!follower.wanted.empty()) others.erase(record_name(bucket));
+    if (!follower.wanted.empty()) others.erase(cursor_name(bucket));
   }
   for (const auto& [name, claim] : others) CO_CHECK(co_await claims_.erase(ctx, name, claim.revision));
   co_return Result<void>();
@@ -180,7 +180,7 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, const 
   for (const metadata::GroupId group : groups.all) {
     std::uint64_t sequence = find_journal(told, group)->sequence();
     for (int page = 0; page < kPagesAtOnce && !background_.stopping(); ++page) {
-      CO_TRY(const auto entries, co_await metadata_.journal(ctx, group, bucket, sequence, kPage));
+      CO_TRY(const auto entries, co_await metadata_.journal(ctx, group, bucket, sequence, kEntriesPerPage));
       if (entries.empty()) break;
       // Entries of keys that went to a new group meanwhile may be missing: these are told when that group is known.
       CO_TRY(const auto now, co_await metadata_.groups(ctx));
@@ -189,10 +189,10 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, const 
       const bool wanted = !message.empty();
       if (wanted) CO_CHECK(co_await send(std::move(message)));
       sequence = entries.back().sequence();
-      const bool last = entries.size() < kPage || page + 1 == kPagesAtOnce;
+      const bool last = entries.size() < kEntriesPerPage || page + 1 == kPagesAtOnce;
       if (wanted || last) {
         set_sequence(told, group, sequence);
-        CO_CHECK(co_await keep(ctx, record_name(bucket), told));
+        CO_CHECK(co_await keep(ctx, cursor_name(bucket), told));
       }
       if (last) break;
     }
@@ -203,7 +203,7 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, const 
 // With every group in it.
 task<Result<Told>> Notifier::how_far(Context ctx, metadata::BucketId bucket, const Follower& follower, const Groups& groups) {
   Told told;
-  if (!told.ParseFromString(claims_.find(record_name(bucket)).value)) told.Clear();
+  if (!told.ParseFromString(claims_.find(cursor_name(bucket)).value)) told.Clear();
   const bool is_new = told.journals().empty();
   for (const metadata::GroupId group : groups.all) {
     if (find_journal(told, group) != nullptr) continue;
@@ -214,7 +214,7 @@ task<Result<Told>> Notifier::how_far(Context ctx, metadata::BucketId bucket, con
       set_sequence(told, group, inherited_sequence(told, group, groups.state));
     }
   }
-  if (is_new) CO_CHECK(co_await keep(ctx, record_name(bucket), told));
+  if (is_new) CO_CHECK(co_await keep(ctx, cursor_name(bucket), told));
   co_return told;
 }
 

@@ -13,7 +13,7 @@
 namespace gabion::metadata::cluster {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(5);
+constexpr Duration kCommitPatience = std::chrono::seconds(5);
 constexpr Duration kPinsPatience = std::chrono::seconds(10);
 constexpr Duration kPinsPoll = std::chrono::milliseconds(100);
 
@@ -98,7 +98,7 @@ Facts Controller::facts() const {
 
 task<Result<void>> Controller::look() {
   Context ctx;
-  ctx.deadline = options_.clock->now() + kPatience;
+  ctx.deadline = options_.clock->now() + kCommitPatience;
   CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
   registry_.set_state(current.state, current.version);
   if (acting_) co_return Result<void>();
@@ -137,7 +137,7 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
   *command.mutable_set_cluster_state()->mutable_state() = std::move(next);
   command.mutable_set_cluster_state()->set_expected_version(current.version);
   Context ctx;
-  ctx.deadline = options_.clock->now() + kPatience;
+  ctx.deadline = options_.clock->now() + kCommitPatience;
   // Somebody else was faster: the next round sees what is left to do.
   CO_CHECK(co_await options_.metadata->commit(ctx, std::move(command)));
   co_return Result<void>();
@@ -145,7 +145,7 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
 
 task<Result<void>> Controller::tell_rings(std::uint64_t epoch, std::uint64_t oldest) {
   Context ctx;
-  ctx.deadline = options_.clock->now() + kPatience;
+  ctx.deadline = options_.clock->now() + kCommitPatience;
   std::set<GroupId> told = {kRootGroup};
   for (bool all = false; !all;) {
     CO_TRY(const std::vector<GroupId> groups, co_await options_.metadata->groups(ctx));

@@ -13,20 +13,20 @@ namespace {
 
 NodeId id_of(const NodeInfo& node) { return NodeId{node.id()}; }
 
-NodeInfo* find_node(ClusterState& state, NodeId node) {
+NodeInfo* editable_node(ClusterState& state, NodeId node) {
   return const_cast<NodeInfo*>(cluster::find_node(std::as_const(state), node));
 }
-DriveInfo* find_drive(ClusterState& state, const DriveId& drive) {
+DriveInfo* editable_drive(ClusterState& state, const DriveId& drive) {
   return const_cast<DriveInfo*>(cluster::find_drive(std::as_const(state), drive));
 }
 
 Result<NodeInfo*> need_node(ClusterState& state, NodeId node) {
-  NodeInfo* const found = find_node(state, node);
+  NodeInfo* const found = editable_node(state, node);
   if (found == nullptr) return Error(Errc::not_found, fmt::format("there is no node {}", to_string(node)));
   return found;
 }
 Result<DriveInfo*> need_drive(ClusterState& state, const DriveId& drive) {
-  DriveInfo* const found = find_drive(state, drive);
+  DriveInfo* const found = editable_drive(state, drive);
   if (found == nullptr) return Error(Errc::not_found, fmt::format("there is no drive {}", drive.to_hex()));
   return found;
 }
@@ -44,7 +44,7 @@ Result<void> append_drives(ClusterState& state, NodeId node, std::vector<DriveIn
   for (DriveInfo& drive : drives) {
     const auto id = DriveId::from_raw(drive.id());
     if (!id || !(drive.weight() > 0)) return Error(Errc::invalid, "a drive has an id and a weight");
-    if (find_drive(state, *id) != nullptr) {
+    if (editable_drive(state, *id) != nullptr) {
       return Error(Errc::already_exists, fmt::format("drive {} is part of the cluster already", id->to_hex()));
     }
     drive.set_node(static_cast<std::uint32_t>(node));

@@ -11,7 +11,7 @@
 namespace gabion::metadata::cluster {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(5);  // for one group: others are waiting
+constexpr Duration kSplitPatience = std::chrono::seconds(5);  // for one group: others are waiting
 constexpr Duration kTrimPause = std::chrono::milliseconds(10);
 
 std::string why(const CommandResult& refusal) {
@@ -47,10 +47,10 @@ task<void> Splitter::run() {
 
 task<Result<bool>> Splitter::look() {
   Context ctx;
-  ctx.deadline = options_.clock->now() + kPatience;
+  ctx.deadline = options_.clock->now() + kSplitPatience;
   CO_TRY(const auto current, co_await options_.metadata->cluster_state(ctx));
   for (const PendingSplit& split : current.state.splits()) {
-    ctx.deadline = options_.clock->now() + kPatience;
+    ctx.deadline = options_.clock->now() + kSplitPatience;
     const std::string what = fmt::format("group {} for group {}", split.parent(), split.child());
     const auto done = co_await carry_out(ctx, split);
     if (!done) log_once(what, done.error());
@@ -62,7 +62,7 @@ task<Result<bool>> Splitter::look() {
   for (const KeyRange& range : untrimmed(current.state)) {
     if (stopping_.load() || !options_.leads()) break;
     const TimePoint began = options_.clock->now();
-    ctx.deadline = began + kPatience;
+    ctx.deadline = began + kSplitPatience;
     const auto nothing_left = co_await trim(ctx, range);
     if (!nothing_left) log_once(fmt::format("what group {} does not own", range.group), nothing_left.error());
     more |= nothing_left && !*nothing_left;
@@ -99,7 +99,7 @@ task<void> Splitter::finish_deletions(const ClusterState& state) {
   if (state.ranges_size() == 0 || (deletions_looked_at_ && now - *deletions_looked_at_ < options_.deletions)) co_return;
   deletions_looked_at_ = now;
   Context ctx;
-  ctx.deadline = now + kPatience;
+  ctx.deadline = now + kSplitPatience;
   auto buckets = co_await unfinished_deletions(*options_.metadata, ctx);
   if (!buckets) {
     LOG(info, "cluster", "deleted buckets may have uploads left, which are removed later",
@@ -109,9 +109,9 @@ task<void> Splitter::finish_deletions(const ClusterState& state) {
   std::rotate(buckets->begin(), std::upper_bound(buckets->begin(), buckets->end(), deletion_tried_), buckets->end());
   for (const BucketId bucket : *buckets) {
     // Splits are waiting. Those that are left come first the next time.
-    if (stopping_.load() || !options_.leads() || options_.clock->now() - now >= kPatience) break;
+    if (stopping_.load() || !options_.leads() || options_.clock->now() - now >= kSplitPatience) break;
     deletion_tried_ = bucket;
-    ctx.deadline = options_.clock->now() + kPatience;
+    ctx.deadline = options_.clock->now() + kSplitPatience;
     const auto done = co_await finish_deletion(*options_.metadata, ctx, bucket);
     if (done) continue;
     LOG(info, "cluster", "a deleted bucket may have uploads left, which are removed later", field("bucket", bucket),

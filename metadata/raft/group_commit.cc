@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t kCommandMax = 4 * MiB;
 constexpr std::size_t kWaitingBytesMax = 32 * MiB;
-constexpr std::size_t kBatchBytesMax = MiB;
-constexpr std::size_t kBatchMax = 1024;
+constexpr std::size_t kCommitBytesMax = MiB;
+constexpr std::size_t kCommitsMax = 1024;
 constexpr std::size_t kWindowAlone = 1;  // while one is written the next one fills: more entries would only be smaller
 constexpr std::size_t kWindow = 4;
 constexpr Duration kInstallRetry = std::chrono::seconds(1);
@@ -115,9 +115,9 @@ std::vector<NodeGroup::Proposal*> NodeGroup::take_batch() {
   std::size_t bytes = 0;
   {
     const std::lock_guard lock(mutex_);
-    while (!waiting_.empty() && batch.size() < kBatchMax) {
+    while (!waiting_.empty() && batch.size() < kCommitsMax) {
       Proposal* proposal = waiting_.front();
-      if (!batch.empty() && bytes + proposal->command.size() > kBatchBytesMax) break;
+      if (!batch.empty() && bytes + proposal->command.size() > kCommitBytesMax) break;
       waiting_.pop_front();
       waiting_bytes_ -= proposal->command.size();
       bytes += proposal->command.size();

@@ -4,14 +4,9 @@
 #include <string>
 
 #include "gateway/data/data_store.h"
+#include "tests/support/random_text.h"
 
 namespace gabion::test {
-
-inline std::string random_text(Rng& rng, std::size_t size) {
-  std::string text(size, '\0');
-  rng.fill(std::as_writable_bytes(std::span(text)));
-  return text;
-}
 
 inline task<Result<gateway::data::Written>> write_all(gateway::data::DataStore& store, std::string content,
                                                       std::optional<std::uint64_t> hint, std::size_t step) {

@@ -10,11 +10,11 @@
 namespace gabion::admin {
 namespace {
 
-std::string path_of(const std::string& tenant, std::string_view rest) {
+std::string account_path(const std::string& tenant, std::string_view rest) {
   return fmt::format("tenants/{}/{}", percent_encode(tenant, Slash::encode), rest);
 }
-std::string path_of(const std::string& tenant, std::string_view kind, const std::string& name, std::string_view verb = {}) {
-  const std::string path = path_of(tenant, kind) + "/" + percent_encode(name, Slash::encode);
+std::string account_path(const std::string& tenant, std::string_view kind, const std::string& name, std::string_view verb = {}) {
+  const std::string path = account_path(tenant, kind) + "/" + percent_encode(name, Slash::encode);
   return verb.empty() ? path : path + "/" + std::string(verb);
 }
 
@@ -26,8 +26,6 @@ Table table_of(const boost::json::object& body, std::vector<std::string> columns
   }
   return table;
 }
-
-std::string or_dash(std::string text) { return text.empty() ? "-" : text; }
 
 // Name and value of each member, a line each.
 std::string lines_of(const boost::json::object& body) {
@@ -89,14 +87,16 @@ int tenant_show(Session& session, const std::string& name) {
 }
 
 int tenant_act(Session& session, const std::string& name, const std::string& action) {
-  if (action == "delete") return remove(session, path_of(name, action), fmt::format("tenant {} with its users and keys", name));
-  return show_lines(session, session.client.post(path_of(name, action), {}));
+  if (action == "delete")
+    return remove(session, account_path(name, action),
+                  fmt::format("tenant {} with its users and keys", name));
+  return show_lines(session, session.client.post(account_path(name, action), {}));
 }
 
 // --- Users ---
 
 int user_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(path_of(tenant, "users")), [](const auto& body) {
+  return session.show_table(session.client.get(account_path(tenant, "users")), [](const auto& body) {
     return table_of(body, {"USER", "STATE", "KEYS", "GROUPS", "ARN"}, [](const auto& user) {
       return std::vector{text_of(user, "name"), text_of(user, "state"), std::to_string(number_of(user, "keys")),
                          or_dash(joined(list_of(user, "groups"), ",")), text_of(user, "arn")};
@@ -107,15 +107,15 @@ int user_list(Session& session, const std::string& tenant) {
 int user_create(Session& session, const std::string& tenant, const std::string& name) {
   boost::json::object body;
   body["name"] = name;
-  return show_lines(session, session.client.post(path_of(tenant, "users"), body));
+  return show_lines(session, session.client.post(account_path(tenant, "users"), body));
 }
 
 int user_show(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.get(path_of(tenant, "users", name)));
+  return show_lines(session, session.client.get(account_path(tenant, "users", name)));
 }
 
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
-  const std::string path = path_of(tenant, "users", name, action);
+  const std::string path = account_path(tenant, "users", name, action);
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
   return show_lines(session, session.client.post(path, {}));
 }
@@ -123,7 +123,7 @@ int user_act(Session& session, const std::string& tenant, const std::string& nam
 // --- Roles ---
 
 int role_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(path_of(tenant, "roles")), [](const auto& body) {
+  return session.show_table(session.client.get(account_path(tenant, "roles")), [](const auto& body) {
     return table_of(body, {"ROLE", "POLICIES", "ARN"}, [](const auto& role) {
       return std::vector{text_of(role, "name"), or_dash(joined(list_of(role, "policies"), ",")), text_of(role, "arn")};
     });
@@ -131,17 +131,17 @@ int role_list(Session& session, const std::string& tenant) {
 }
 
 int role_show(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.get(path_of(tenant, "roles", name)));
+  return show_lines(session, session.client.get(account_path(tenant, "roles", name)));
 }
 
 int role_revoke(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.post(path_of(tenant, "roles", name, "revoke"), {}));
+  return show_lines(session, session.client.post(account_path(tenant, "roles", name, "revoke"), {}));
 }
 
 // --- Access keys ---
 
 int key_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(path_of(tenant, "keys")), [&](const auto& body) {
+  return session.show_table(session.client.get(account_path(tenant, "keys")), [&](const auto& body) {
     return table_of(body, {"ACCESS KEY", "USER", "STATE", "LAST USED", "NARROWED", "DESCRIPTION"}, [&](const auto& key) {
       return std::vector{text_of(key, "accessKey"), text_of(key, "user"), text_of(key, "state"),
                          ago(text_of(key, "lastUsed"), session.clock.wall()), std::string(key.contains("policy") ? "yes" : "no"),
@@ -158,11 +158,11 @@ int key_create(Session& session, const std::string& tenant, const KeyWish& wish)
   else body["user"] = wish.user;
   if (!policy->empty()) body["policy"] = *policy;
   if (!wish.description.empty()) body["description"] = wish.description;
-  return show_key(session, session.client.post(path_of(tenant, "keys"), body));
+  return show_key(session, session.client.post(account_path(tenant, "keys"), body));
 }
 
 int key_act(Session& session, const std::string& tenant, const std::string& key, const std::string& action) {
-  const std::string path = path_of(tenant, "keys", key, action);
+  const std::string path = account_path(tenant, "keys", key, action);
   if (action == "delete") return remove(session, path, "access key " + key);
   if (action != "rotate") return show_lines(session, session.client.post(path, {}));
   const int ended = show_key(session, session.client.post(path, {}));
@@ -176,7 +176,7 @@ int key_act(Session& session, const std::string& tenant, const std::string& key,
 // --- Policies ---
 
 int policy_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(path_of(tenant, "policies")), [](const auto& body) {
+  return session.show_table(session.client.get(account_path(tenant, "policies")), [](const auto& body) {
     return table_of(body, {"POLICY", "ATTACHED TO", "ARN"}, [](const auto& policy) {
       return std::vector{text_of(policy, "name"), or_dash(joined(list_of(policy, "attachedTo"), ",")), text_of(policy, "arn")};
     });
@@ -189,16 +189,16 @@ int policy_create(Session& session, const std::string& tenant, const std::string
   boost::json::object body;
   body["name"] = name;
   body["document"] = *document;
-  return show_lines(session, session.client.post(path_of(tenant, "policies"), body));
+  return show_lines(session, session.client.post(account_path(tenant, "policies"), body));
 }
 
 int policy_show(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.get(path_of(tenant, "policies", name)));
+  return show_lines(session, session.client.get(account_path(tenant, "policies", name)));
 }
 
 int policy_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
                const PolicyHolder& holder) {
-  const std::string path = path_of(tenant, "policies", name, action);
+  const std::string path = account_path(tenant, "policies", name, action);
   if (action == "delete") return remove(session, path, "policy " + name);
   boost::json::object body;
   if (!holder.user.empty()) body["user"] = holder.user;
@@ -213,7 +213,7 @@ int policy_test(Session& session, const std::string& tenant, const std::string& 
   body["user"] = user;
   body["action"] = action;
   body["resource"] = resource;
-  const Answer answer = session.client.post(path_of(tenant, "policy-test"), body);
+  const Answer answer = session.client.post(account_path(tenant, "policy-test"), body);
   const int shown = session.show(answer, [](const boost::json::object& test) {
     return flag_of(test, "allowed") ? std::string("allowed\n") : fmt::format("not allowed: {}\n", text_of(test, "reason"));
   });

@@ -7,7 +7,7 @@
 namespace gabion::admin {
 namespace {
 
-struct Given {
+struct KeysGiven {
   std::string name, key;
   std::string tenant = "default";
   std::uint64_t days = 30;
@@ -20,10 +20,10 @@ CLI::App* noun(CLI::App& app, const char* name, const char* help) {
   return added;
 }
 
-void add_kms(CLI::App& app, const std::shared_ptr<Given>& given, const AddVerb& verb) {
+void add_kms(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
   CLI::App* parent = noun(app, "kms", "The keys that data is encrypted under");
   verb(parent, "ls", "List them", kms_list);
-  const auto named = [&](const char* name, const char* help, std::function<int(Session&, const Given&)> command) {
+  const auto named = [&](const char* name, const char* help, std::function<int(Session&, const KeysGiven&)> command) {
     CLI::App* added = verb(parent, name, help, [given, command](Session& session) { return command(session, *given); });
     added->add_option("KEY", given->name, "its id, or TENANT or TENANT/NAME")->required();
     return added;
@@ -37,20 +37,22 @@ void add_kms(CLI::App& app, const std::shared_ptr<Given>& given, const AddVerb& 
                                      std::pair("disable", "Let nobody read or write what is under it"),
                                      std::pair("enable", "Let them again"),
                                      std::pair("cancel-deletion", "Keep one after all; it is disabled then")}) {
-    named(action, help, [action = std::string(action)](Session& session, const Given& wanted) {
+    named(action, help, [action = std::string(action)](Session& session, const KeysGiven& wanted) {
       return kms_act(session, wanted.name, action);
     });
   }
   CLI::App* remove = named("delete", "Disable one now, and destroy it when the time is over",
-                           [](Session& session, const Given& wanted) { return kms_delete(session, wanted.name, wanted.days); });
+                           [](Session& session, const KeysGiven& wanted) {
+                             return kms_delete(session, wanted.name, wanted.days);
+                           });
   remove->add_option("--days", given->days, "7 to 30")->capture_default_str();
-  CLI::App* destroy = named("destroy", "Destroy one at once; prints the receipt", [](Session& session, const Given& wanted) {
+  CLI::App* destroy = named("destroy", "Destroy one at once; prints the receipt", [](Session& session, const KeysGiven& wanted) {
     return kms_destroy(session, wanted.name, wanted.wish.confirm);
   });
   destroy->add_option("--confirm", given->wish.confirm, "the key's name once more, where nobody can be asked");
 }
 
-void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<Given>& given, const AddVerb& verb) {
+void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
   CLI::App* parent = noun(app, "destroy", "Destroy data so that nobody can read it again; prints the receipt");
   const auto command = [&](const char* name, const char* help) {
     CLI::App* added = verb(parent, name, help, [given](Session& session) { return destroy(session, given->wish); });
@@ -68,7 +70,7 @@ void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<Given>& 
   object->add_option("OBJECT", given->wish.object)->required();
 }
 
-void add_receipt(CLI::App& app, const std::shared_ptr<Given>& given, const AddVerb& verb) {
+void add_receipt(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
   CLI::App* parent = noun(app, "receipt", "What proves that something was destroyed");
   verb(parent, "key", "Print the public key that receipts are verified with", receipt_key);
   verb(parent, "show", "Print the receipt of an order as it is now", [given](Session& session) {
@@ -84,7 +86,7 @@ void add_receipt(CLI::App& app, const std::shared_ptr<Given>& given, const AddVe
 }  // namespace
 
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb) {
-  const auto given = std::make_shared<Given>();
+  const auto given = std::make_shared<KeysGiven>();
   add_kms(app, given, verb);
   add_destroy(app, options, given, verb);
   add_receipt(app, given, verb);

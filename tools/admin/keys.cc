@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kPoll = std::chrono::milliseconds(500);
 constexpr int kTracePolls = 60;  // for nodes to say that nothing is left; who is away is in the receipt
 
-std::string path_of(const std::string& key, std::string_view verb = {}) {
+std::string key_path(const std::string& key, std::string_view verb = {}) {
   const std::string path = "kms/keys/" + percent_encode(key, Slash::encode);
   return verb.empty() ? path : path + "/" + std::string(verb);
 }
@@ -70,7 +70,7 @@ int follow_order(Session& session, Answer order) {
   }
 }
 
-std::string plan_text(const boost::json::object& plan) {
+std::string destruction_text(const boost::json::object& plan) {
   std::string out;
   for (const char* kind : {"keys", "buckets"}) {
     for (const auto& name : list_of(plan, kind)) {
@@ -111,21 +111,21 @@ int kms_create(Session& session, const std::string& tenant, const std::string& n
 }
 
 int kms_act(Session& session, const std::string& key, const std::string& action) {
-  return session.show(session.client.post(path_of(key, action), {}), key_lines);
+  return session.show(session.client.post(key_path(key, action), {}), key_lines);
 }
 
 int kms_delete(Session& session, const std::string& key, std::uint64_t days) {
   boost::json::object body;
   body["days"] = days;
-  return session.show(session.client.post(path_of(key, "delete"), body), key_lines);
+  return session.show(session.client.post(key_path(key, "delete"), body), key_lines);
 }
 
 int kms_destroy(Session& session, const std::string& key, const std::string& confirm) {
-  const Answer found = session.client.get(path_of(key));
+  const Answer found = session.client.get(key_path(key));
   if (found.exit != Exit::ok) return session.fail(found);
   const std::string name = text_of(found.body, "name");
   if (!is_meant(name, confirm)) return not_meant(session, name);
-  return follow_order(session, session.client.post(path_of(text_of(found.body, "id"), "destroy"), {}));
+  return follow_order(session, session.client.post(key_path(text_of(found.body, "id"), "destroy"), {}));
 }
 
 int destroy(Session& session, const DestructionWish& wish) {
@@ -134,7 +134,7 @@ int destroy(Session& session, const DestructionWish& wish) {
   if (!wish.bucket.empty()) body["bucket"] = wish.bucket;
   if (!wish.object.empty()) body["object"] = wish.object;
   body["dryRun"] = session.options.dry_run;
-  if (session.options.dry_run) return session.show(session.client.post("kms/destructions", body), plan_text);
+  if (session.options.dry_run) return session.show(session.client.post("kms/destructions", body), destruction_text);
   const std::string& name = !wish.object.empty() ? wish.object : !wish.bucket.empty() ? wish.bucket : wish.tenant;
   if (!is_meant(name, wish.confirm)) return not_meant(session, name);
   return follow_order(session, session.client.post("kms/destructions", body));

@@ -24,7 +24,7 @@ constexpr std::array kRates = {
     LimitField{"--out", "bytesOutPerSecond", "bytes a second that clients get", true},
 };
 
-std::string path_of(const std::string& tenant) {
+std::string limits_path(const std::string& tenant) {
   return fmt::format("tenants/{}/limits", percent_encode(tenant, Slash::encode));
 }
 
@@ -88,12 +88,12 @@ std::span<const LimitField> limit_fields(LimitNoun noun) {
 }
 
 int limit_list(Session& session, LimitNoun noun, const std::string& tenant) {
-  return session.show_table(session.client.get(path_of(tenant)),
+  return session.show_table(session.client.get(limits_path(tenant)),
                             [&](const boost::json::object& body) { return table_of(session, body, noun); });
 }
 
 int limit_show(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish) {
-  Answer answer = session.client.get(path_of(tenant));
+  Answer answer = session.client.get(limits_path(tenant));
   if (answer.exit != Exit::ok) return session.fail(answer);
   const std::string_view of = !wish.user.empty() ? "user" : !wish.bucket.empty() ? "bucket" : "tenant";
   const std::string& name = !wish.user.empty() ? wish.user : !wish.bucket.empty() ? wish.bucket : tenant;
@@ -121,14 +121,14 @@ int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const
     if (!number) return session.fail(Exit::usage, fmt::format("{} {}: write a number, or none", field.option, given->second));
     body[field.name] = *number;
   }
-  return session.show_table(session.client.post(path_of(tenant), body),
+  return session.show_table(session.client.post(limits_path(tenant), body),
                             [&](const boost::json::object& now) { return table_of(session, now, noun); });
 }
 
 int limit_remove(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish) {
   boost::json::object body = body_for(wish);
   for (const LimitField& field : limit_fields(noun)) body[field.name] = nullptr;
-  return session.show_table(session.client.post(path_of(tenant), body),
+  return session.show_table(session.client.post(limits_path(tenant), body),
                             [&](const boost::json::object& now) { return table_of(session, now, noun); });
 }
 

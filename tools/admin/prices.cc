@@ -59,7 +59,7 @@ Result<void> read_table(const toml::table& list, std::string_view name, Put put)
   return {};
 }
 
-Result<std::string> text_of(const toml::table& list, std::string_view name) {
+Result<std::string> setting_text(const toml::table& list, std::string_view name) {
   const auto text = list[name].value<std::string>();
   if (!text || text->empty()) return wrong(name, "this must be there, as a text");
   return *text;
@@ -80,8 +80,8 @@ Result<Prices> parse_prices(std::string_view text) {
     if (!known) return wrong(key.str(), "no price list has this");
   }
   Prices prices;
-  TRY(prices.currency, text_of(list, "currency"));
-  TRY(prices.issuer, text_of(list, "issuer"));
+  TRY(prices.currency, setting_text(list, "currency"));
+  TRY(prices.issuer, setting_text(list, "issuer"));
   TRY_OK(read_table(list, "storage", [&](const std::string& name) { return &prices.storage[name]; }));
   TRY_OK(read_table(list, "requests", [&](const std::string& name) -> Price* {
     return name == "read" ? &prices.read : name == "write" ? &prices.write : name == "delete" ? &prices.erase : nullptr;

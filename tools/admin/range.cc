@@ -51,7 +51,7 @@ Table range_table(const boost::json::object& body) {
   return table;
 }
 
-std::string plan_text(const boost::json::object& plan) {
+std::string split_text(const boost::json::object& plan) {
   const auto& range = object_of(plan, "range");
   const auto from = number_of(plan, "from"), group = number_of(plan, "group");
   const std::string at = boundary_text(object_of(plan, "at"));
@@ -106,7 +106,7 @@ int range_split(Session& session, const std::string& bucket, const std::string& 
   planned.request["bucket"] = bucket;
   planned.request["key"] = key;
   planned.command = "gabion admin range split --bucket '" + bucket + "'" + (key.empty() ? "" : " --key '" + key + "'");
-  planned.text = plan_text;
+  planned.text = split_text;
   planned.done = [&session](const Answer& answer) { return begun(session, answer); };
   return plan_and_apply(session, planned);
 }

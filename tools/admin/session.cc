@@ -48,6 +48,8 @@ bool is_told(const boost::json::object& object, std::string_view name) {
   return value == nullptr || !value->is_null();
 }
 
+std::string or_dash(std::string text) { return text.empty() ? "-" : text; }
+
 std::string used_percent(const boost::json::object& space) {
   if (!is_told(space, "rawBytes")) return "-";
   const std::uint64_t raw = number_of(space, "rawBytes"), used = number_of(space, "usedBytes");

@@ -46,6 +46,8 @@ class Session {
 };
 
 std::string text_of(const boost::json::object& object, std::string_view name);
+// For a cell of a table that would be empty.
+std::string or_dash(std::string text);
 std::uint64_t number_of(const boost::json::object& object, std::string_view name);
 bool is_told(const boost::json::object& object, std::string_view name);  // false: null, nobody has told it yet
 double real_of(const boost::json::object& object, std::string_view name);

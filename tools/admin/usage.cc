@@ -13,11 +13,9 @@
 namespace gabion::admin {
 namespace {
 
-std::string path_of(const std::string& tenant) {
+std::string usage_path(const std::string& tenant) {
   return tenant.empty() ? "usage" : fmt::format("tenants/{}/usage", percent_encode(tenant, Slash::encode));
 }
-
-std::string or_dash(std::string text) { return text.empty() ? "-" : text; }
 
 template <class Visit>
 void for_each_use(const boost::json::object& report, Visit visit) {
@@ -126,7 +124,7 @@ int show_usage(Session& session, const UsageChoice& choice) {
   }
   if (!choice.bucket.empty()) question["bucket"] = choice.bucket;
   question["by"] = choice.by;
-  const Answer answer = session.client.post(path_of(choice.tenant), question);
+  const Answer answer = session.client.post(usage_path(choice.tenant), question);
   if (choice.csv) return session.show(answer, csv_of);
   return session.show_table(answer, [&](const auto& report) { return table_of(session, report); });
 }
@@ -139,7 +137,7 @@ int show_bill(Session& session, const BillChoice& choice) {
   boost::json::object question;
   question["from"] = iso_date(month->begins);
   question["to"] = iso_date(month->ends);
-  const Answer answer = session.client.post(path_of(choice.tenant), question);
+  const Answer answer = session.client.post(usage_path(choice.tenant), question);
   if (answer.exit != Exit::ok) return session.fail(answer);
   const auto bill = make_bill(choice.tenant, *month, answer.body, *prices);
   if (!bill) return session.fail(Exit::usage, bill.error().message);

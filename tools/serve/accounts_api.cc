@@ -11,6 +11,7 @@
 #include "gateway/policy/decide.h"
 #include "tools/serve/accounts_json.h"
 #include "tools/serve/admin_json.h"
+#include "tools/serve/json_texts.h"
 #include "tools/serve/limits_json.h"
 #include "tools/serve/paths.h"
 
@@ -20,7 +21,7 @@ namespace {
 namespace iam = gateway::iam;
 using boost::json::object;
 
-struct Call {
+struct AccountsCall {
   iam::Accounts& accounts;
   const iam::Directory& directory;
   Context ctx;
@@ -34,13 +35,6 @@ struct Call {
   task<Result<iam::TenantPtr>> tenant() const { return accounts.tenant(ctx, names[0]); }
 };
 
-// "" when it is absent.
-Result<std::string> text_in(const object& body, std::string_view name) {
-  const auto* value = body.if_contains(name);
-  if (value == nullptr) return std::string();
-  if (!value->is_string()) return Error(Errc::invalid, fmt::format("\"{}\" must be a text", name));
-  return std::string(value->get_string());
-}
 Result<std::string> needed_text_in(const object& body, std::string_view name) {
   TRY(std::string text, text_in(body, name));
   if (text.empty()) return Error(Errc::invalid, fmt::format("\"{}\" is missing", name));
@@ -63,27 +57,27 @@ object document_of(std::string_view kind, object content) {
 
 // --- Tenants ---
 
-task<Result<object>> show_tenant(Call& call) {
+task<Result<object>> show_tenant(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   co_return document_of("Tenant", tenant_json(*tenant));
 }
 
-task<Result<object>> list_tenants(Call& call) {
+task<Result<object>> list_tenants(AccountsCall& call) {
   CO_TRY(const auto tenants, co_await call.accounts.tenants(call.ctx));
   co_return list_of("TenantList", tenants, [](const iam::TenantPtr& tenant) { return tenant_json(*tenant); });
 }
 
-task<Result<object>> create_tenant(Call& call) {
+task<Result<object>> create_tenant(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), name));
   co_return document_of("NewKey", new_key_json(key, name));
 }
 
-task<Result<object>> suspend_tenant(Call& call) {
+task<Result<object>> suspend_tenant(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.suspend_tenant(call.ctx, call.by(), call.names[0], true));
   co_return co_await show_tenant(call);
 }
-task<Result<object>> resume_tenant(Call& call) {
+task<Result<object>> resume_tenant(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.suspend_tenant(call.ctx, call.by(), call.names[0], false));
   co_return co_await show_tenant(call);
 }
@@ -94,26 +88,26 @@ object deleted(const std::string& name) {
   return out;
 }
 
-task<Result<object>> delete_tenant(Call& call) {
+task<Result<object>> delete_tenant(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_tenant(call.ctx, call.by(), call.names[0]));
   co_return deleted(call.names[0]);
 }
 
 // --- Users ---
 
-task<Result<object>> list_users(Call& call) {
+task<Result<object>> list_users(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   co_return list_of("UserList", tenant->data().users.all(), [&](const auto& user) { return user_json(*tenant, *user.second); });
 }
 
-task<Result<object>> show_user(Call& call) {
+task<Result<object>> show_user(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   const iam::User* const user = tenant->data().users.find(call.names[1]);
   if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", call.names[1]));
   co_return document_of("User", user_json(*tenant, *user));
 }
 
-task<Result<object>> create_user(Call& call) {
+task<Result<object>> create_user(AccountsCall& call) {
   iam::NewEntity user;
   CO_TRY(user.name, needed_text_in(call.body, "name"));
   CO_TRY(const std::string path, text_in(call.body, "path"));
@@ -124,42 +118,42 @@ task<Result<object>> create_user(Call& call) {
   co_return co_await show_user(call);
 }
 
-task<Result<object>> enable_user(Call& call) {
+task<Result<object>> enable_user(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.enable_user(call.ctx, call.actor(), call.names[1], true));
   co_return co_await show_user(call);
 }
-task<Result<object>> disable_user(Call& call) {
+task<Result<object>> disable_user(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.enable_user(call.ctx, call.actor(), call.names[1], false));
   co_return co_await show_user(call);
 }
 
-task<Result<object>> delete_user(Call& call) {
+task<Result<object>> delete_user(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_user(call.ctx, call.actor(), call.names[1], iam::Accounts::Belongings::remove));
   co_return deleted(call.names[1]);
 }
 
 // --- Roles: made through the IAM API ---
 
-task<Result<object>> list_roles(Call& call) {
+task<Result<object>> list_roles(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   co_return list_of("RoleList", tenant->data().roles.all(), [&](const auto& role) { return role_json(*tenant, *role.second); });
 }
 
-task<Result<object>> show_role(Call& call) {
+task<Result<object>> show_role(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   const iam::Role* const role = tenant->data().roles.find(call.names[1]);
   if (role == nullptr) co_return Error(Errc::not_found, fmt::format("there is no role named '{}'", call.names[1]));
   co_return document_of("Role", role_json(*tenant, *role));
 }
 
-task<Result<object>> revoke_role(Call& call) {
+task<Result<object>> revoke_role(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.revoke_sessions(call.ctx, call.actor(), call.names[1]));
   co_return co_await show_role(call);
 }
 
 // --- Access keys ---
 
-task<Result<object>> list_keys(Call& call) {
+task<Result<object>> list_access_keys(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   object out = document("KeyList");
   auto& items = out["items"].emplace_array();
@@ -171,7 +165,7 @@ task<Result<object>> list_keys(Call& call) {
   co_return out;
 }
 
-task<Result<object>> create_key(Call& call) {
+task<Result<object>> create_access_key(AccountsCall& call) {
   CO_TRY(const std::string user, text_in(call.body, "user"));
   const auto* root = call.body.if_contains("root");
   const bool of_root = root != nullptr && root->is_bool() && root->get_bool();
@@ -182,22 +176,22 @@ task<Result<object>> create_key(Call& call) {
   co_return document_of("NewKey", new_key_json(key, call.names[0]));
 }
 
-task<Result<object>> renew_key(Call& call) {
+task<Result<object>> renew_key(AccountsCall& call) {
   CO_TRY(const iam::NewKey key, co_await call.accounts.renew_key(call.ctx, call.actor(), call.names[1]));
   co_return document_of("NewKey", new_key_json(key, call.names[0]));
 }
 
-task<Result<object>> enable(Call& call, bool enabled) {
+task<Result<object>> enable(AccountsCall& call, bool enabled) {
   CO_CHECK(co_await call.accounts.enable_key(call.ctx, call.actor(), call.names[1], enabled));
   object out = document("Key");
   out["accessKey"] = call.names[1];
   out["state"] = enabled ? "enabled" : "disabled";
   co_return out;
 }
-task<Result<object>> enable_key(Call& call) { return enable(call, true); }
-task<Result<object>> disable_key(Call& call) { return enable(call, false); }
+task<Result<object>> enable_access_key(AccountsCall& call) { return enable(call, true); }
+task<Result<object>> disable_access_key(AccountsCall& call) { return enable(call, false); }
 
-task<Result<object>> delete_key(Call& call) {
+task<Result<object>> delete_key(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_key(call.ctx, call.actor(), call.names[1]));
   co_return deleted(call.names[1]);
 }
@@ -213,7 +207,7 @@ Result<std::string> arn_of(const iam::TenantView& tenant, const std::string& nam
   return Error(Errc::not_found, fmt::format("there is no policy named '{}'", name));
 }
 
-task<Result<object>> list_policies(Call& call) {
+task<Result<object>> list_policies(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   object out = list_of("PolicyList", tenant->data().policies.all(),
                        [&](const auto& policy) { return policy_json(*tenant, *policy.second, Document::without); });
@@ -224,7 +218,7 @@ task<Result<object>> list_policies(Call& call) {
   co_return out;
 }
 
-task<Result<object>> show_policy(Call& call) {
+task<Result<object>> show_policy(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   CO_TRY(const std::string arn, arn_of(*tenant, call.names[1]));
   const iam::ManagedPolicy* const own = iam::find_policy(tenant->data(), arn);
@@ -232,7 +226,7 @@ task<Result<object>> show_policy(Call& call) {
                                                  : builtin_json(*tenant, arn, Document::with));
 }
 
-task<Result<object>> create_policy(Call& call) {
+task<Result<object>> create_policy(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
   CO_TRY(const std::string text, needed_text_in(call.body, "document"));
   CO_TRY(const std::string description, text_in(call.body, "description"));
@@ -254,14 +248,14 @@ Result<iam::Holder> holder_in(const object& body) {
   return *holder;
 }
 
-task<Result<object>> attach_policy(Call& call) {
+task<Result<object>> attach_policy(AccountsCall& call) {
   CO_TRY(const iam::Holder holder, holder_in(call.body));
   CO_TRY(const auto tenant, co_await call.tenant());
   CO_TRY(const std::string arn, arn_of(*tenant, call.names[1]));
   CO_CHECK(co_await call.accounts.attach_policy(call.ctx, call.actor(), holder, arn));
   co_return co_await show_policy(call);
 }
-task<Result<object>> detach_policy(Call& call) {
+task<Result<object>> detach_policy(AccountsCall& call) {
   CO_TRY(const iam::Holder holder, holder_in(call.body));
   CO_TRY(const auto tenant, co_await call.tenant());
   CO_TRY(const std::string arn, arn_of(*tenant, call.names[1]));
@@ -269,7 +263,7 @@ task<Result<object>> detach_policy(Call& call) {
   co_return co_await show_policy(call);
 }
 
-task<Result<object>> delete_policy(Call& call) {
+task<Result<object>> delete_policy(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   CO_TRY(const std::string arn, arn_of(*tenant, call.names[1]));
   CO_CHECK(co_await call.accounts.delete_policy(call.ctx, call.actor(), arn));
@@ -277,7 +271,7 @@ task<Result<object>> delete_policy(Call& call) {
 }
 
 // What the policies of a user say of an action. Those of buckets are not asked.
-task<Result<object>> test_policies(Call& call) {
+task<Result<object>> test_policies(AccountsCall& call) {
   namespace policy = gateway::policy;
   CO_TRY(const std::string name, needed_text_in(call.body, "user"));
   CO_TRY(const std::string action, needed_text_in(call.body, "action"));
@@ -306,7 +300,7 @@ task<Result<object>> test_policies(Call& call) {
 
 // --- Limits ---
 
-task<Result<object>> list_limits(Call& call) {
+task<Result<object>> list_limits(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   object out = document("LimitList");
   if (call.limiter == nullptr) {
@@ -321,7 +315,7 @@ task<Result<object>> list_limits(Call& call) {
   co_return out;
 }
 
-task<Result<object>> set_limits(Call& call) {
+task<Result<object>> set_limits(AccountsCall& call) {
   CO_TRY(LimitsChange change, read_limits_change(call.body));
   CO_CHECK(co_await call.accounts.set_limits(call.ctx, call.actor(), std::move(change.what), std::move(change.edit)));
   co_return co_await list_limits(call);
@@ -329,43 +323,43 @@ task<Result<object>> set_limits(Call& call) {
 
 // --- Which request is which operation ---
 
-struct Route {
+struct AccountsRoute {
   std::string_view method;
   std::string_view path;  // after the prefix; '*' stands for one part
-  task<Result<object>> (*run)(Call&);
+  task<Result<object>> (*run)(AccountsCall&);
 };
 
-constexpr std::array kRoutes = {
-    Route{"GET", "tenants", list_tenants},
-    Route{"POST", "tenants", create_tenant},
-    Route{"GET", "tenants/*", show_tenant},
-    Route{"POST", "tenants/*/suspend", suspend_tenant},
-    Route{"POST", "tenants/*/resume", resume_tenant},
-    Route{"POST", "tenants/*/delete", delete_tenant},
-    Route{"GET", "tenants/*/users", list_users},
-    Route{"POST", "tenants/*/users", create_user},
-    Route{"GET", "tenants/*/users/*", show_user},
-    Route{"POST", "tenants/*/users/*/enable", enable_user},
-    Route{"POST", "tenants/*/users/*/disable", disable_user},
-    Route{"POST", "tenants/*/users/*/delete", delete_user},
-    Route{"GET", "tenants/*/roles", list_roles},
-    Route{"GET", "tenants/*/roles/*", show_role},
-    Route{"POST", "tenants/*/roles/*/revoke", revoke_role},
-    Route{"GET", "tenants/*/keys", list_keys},
-    Route{"POST", "tenants/*/keys", create_key},
-    Route{"POST", "tenants/*/keys/*/rotate", renew_key},
-    Route{"POST", "tenants/*/keys/*/enable", enable_key},
-    Route{"POST", "tenants/*/keys/*/disable", disable_key},
-    Route{"POST", "tenants/*/keys/*/delete", delete_key},
-    Route{"GET", "tenants/*/policies", list_policies},
-    Route{"POST", "tenants/*/policies", create_policy},
-    Route{"GET", "tenants/*/policies/*", show_policy},
-    Route{"POST", "tenants/*/policies/*/attach", attach_policy},
-    Route{"POST", "tenants/*/policies/*/detach", detach_policy},
-    Route{"POST", "tenants/*/policies/*/delete", delete_policy},
-    Route{"POST", "tenants/*/policy-test", test_policies},
-    Route{"GET", "tenants/*/limits", list_limits},
-    Route{"POST", "tenants/*/limits", set_limits},
+constexpr std::array kAccountsRoutes = {
+    AccountsRoute{"GET", "tenants", list_tenants},
+    AccountsRoute{"POST", "tenants", create_tenant},
+    AccountsRoute{"GET", "tenants/*", show_tenant},
+    AccountsRoute{"POST", "tenants/*/suspend", suspend_tenant},
+    AccountsRoute{"POST", "tenants/*/resume", resume_tenant},
+    AccountsRoute{"POST", "tenants/*/delete", delete_tenant},
+    AccountsRoute{"GET", "tenants/*/users", list_users},
+    AccountsRoute{"POST", "tenants/*/users", create_user},
+    AccountsRoute{"GET", "tenants/*/users/*", show_user},
+    AccountsRoute{"POST", "tenants/*/users/*/enable", enable_user},
+    AccountsRoute{"POST", "tenants/*/users/*/disable", disable_user},
+    AccountsRoute{"POST", "tenants/*/users/*/delete", delete_user},
+    AccountsRoute{"GET", "tenants/*/roles", list_roles},
+    AccountsRoute{"GET", "tenants/*/roles/*", show_role},
+    AccountsRoute{"POST", "tenants/*/roles/*/revoke", revoke_role},
+    AccountsRoute{"GET", "tenants/*/keys", list_access_keys},
+    AccountsRoute{"POST", "tenants/*/keys", create_access_key},
+    AccountsRoute{"POST", "tenants/*/keys/*/rotate", renew_key},
+    AccountsRoute{"POST", "tenants/*/keys/*/enable", enable_access_key},
+    AccountsRoute{"POST", "tenants/*/keys/*/disable", disable_access_key},
+    AccountsRoute{"POST", "tenants/*/keys/*/delete", delete_key},
+    AccountsRoute{"GET", "tenants/*/policies", list_policies},
+    AccountsRoute{"POST", "tenants/*/policies", create_policy},
+    AccountsRoute{"GET", "tenants/*/policies/*", show_policy},
+    AccountsRoute{"POST", "tenants/*/policies/*/attach", attach_policy},
+    AccountsRoute{"POST", "tenants/*/policies/*/detach", detach_policy},
+    AccountsRoute{"POST", "tenants/*/policies/*/delete", delete_policy},
+    AccountsRoute{"POST", "tenants/*/policy-test", test_policies},
+    AccountsRoute{"GET", "tenants/*/limits", list_limits},
+    AccountsRoute{"POST", "tenants/*/limits", set_limits},
 };
 
 }  // namespace
@@ -384,12 +378,12 @@ bool AccountsApi::is_open_to(const iam::Identity& who, std::string_view path) {
 
 task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::string path, object body, iam::IdentityPtr by) {
   bool other_method = false;
-  for (const Route& route : kRoutes) {
+  for (const AccountsRoute& route : kAccountsRoutes) {
     auto names = match_path(route.path, std::string_view(path).substr(kAdminPrefix.size()));
     if (!names) continue;
     other_method = route.method != method;
     if (other_method) continue;
-    Call call{accounts_, directory_, ctx, *std::move(names), std::move(body), std::move(by), limiter_};
+    AccountsCall call{accounts_, directory_, ctx, *std::move(names), std::move(body), std::move(by), limiter_};
     co_return co_await route.run(call);
   }
   if (other_method) co_return Error(Errc::invalid, fmt::format("{} is not what {} is for", method, path));

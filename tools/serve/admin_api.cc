@@ -54,7 +54,7 @@ Result<std::uint64_t> number_in(const object& body, std::string_view name, std::
 
 // --- What each operation does ---
 
-task<Result<object>> cluster(ClusterControl& control, Context ctx, Call) {
+task<Result<object>> tell_cluster(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   co_return cluster_json(view);
 }
@@ -83,7 +83,7 @@ task<Result<object>> grant_join(ClusterControl& control, Context ctx, Call call)
 
 task<Result<object>> replace_authority(ClusterControl& control, Context ctx, Call call) {
   CO_CHECK(co_await control.replace_authority(ctx));
-  co_return co_await cluster(control, ctx, std::move(call));
+  co_return co_await tell_cluster(control, ctx, std::move(call));
 }
 
 task<Result<object>> master_key(ClusterControl& control, Context ctx, Call) { return control.master_key(ctx, {}); }
@@ -112,7 +112,7 @@ task<Result<object>> drives(ClusterControl& control, Context ctx, Call) {
   co_return out;
 }
 
-task<Result<object>> ring(ClusterControl& control, Context ctx, Call) {
+task<Result<object>> tell_ring(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   co_return ring_json(view);
 }
@@ -231,7 +231,7 @@ task<Result<object>> apply(ClusterControl& control, Context ctx, Call call) {
   co_return out;
 }
 
-task<Result<object>> raft(ClusterControl& control, Context ctx, Call) {
+task<Result<object>> tell_raft(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const auto groups, co_await control.raft(ctx));
   object out = document("RaftStatus");
   auto& items = out["items"].emplace_array();
@@ -324,7 +324,7 @@ task<Result<object>> lifecycle(ClusterControl& control, Context ctx, Call) { ret
 
 // --- The audit log: every node has its own ---
 
-task<Result<object>> audit(ClusterControl& control, Context ctx, Call) {
+task<Result<object>> tell_audit(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   object out = document("AuditLogList");
   auto& items = out["items"].emplace_array();
@@ -365,22 +365,22 @@ struct Route {
 };
 
 constexpr std::array kRoutes = {
-    Route{"GET", "cluster", cluster},         Route{"POST", "cluster/init", init},
+    Route{"GET", "cluster", tell_cluster},    Route{"POST", "cluster/init", init},
     Route{"POST", "cluster/tokens", grant_join}, Route{"GET", "nodes", nodes},
-    Route{"GET", "drives", drives},           Route{"GET", "ring", ring},
+    Route{"GET", "drives", drives},           Route{"GET", "ring", tell_ring},
     Route{"GET", "capacity", capacity},       Route{"GET", "repair", repair},
     Route{"GET", "jobs", jobs},               Route{"GET", "jobs/*", job},
     Route{"POST", "jobs/*/pause", pause_job}, Route{"POST", "jobs/*/resume", resume_job},
     Route{"POST", "jobs/*/cancel", cancel_job}, Route{"GET", "scrub", scrub},
     Route{"POST", "scrub", start_scrub},      Route{"POST", "plans", plan},
     Route{"GET", "orphans", orphans},         Route{"POST", "orphans", start_orphans},
-    Route{"POST", "changes", apply},          Route{"GET", "raft", raft},
+    Route{"POST", "changes", apply},          Route{"GET", "raft", tell_raft},
     Route{"POST", "raft/transfer", transfer}, Route{"POST", "self/transfer", hand_over, true},
     Route{"GET", "ranges", ranges},           Route{"POST", "ranges/plans", plan_split},
     Route{"POST", "ranges/splits", begin_split}, Route{"GET", "ranges/splits/*", split},
     Route{"POST", "self/drives", local_drive, true}, Route{"GET", "self", self, true},
     Route{"POST", "self/audit", own_audit, true}, Route{"POST", "repair", set_repair},
-    Route{"GET", "audit", audit},             Route{"POST", "audit/records", audit_records},
+    Route{"GET", "audit", tell_audit},        Route{"POST", "audit/records", audit_records},
     Route{"POST", "cluster/authority", replace_authority}, Route{"GET", "lifecycle", lifecycle},
     Route{"GET", "cluster/master-key", master_key}, Route{"POST", "cluster/master-key", replace_master_key},
     Route{"POST", "self/master-key", tell_master_key, true},

@@ -1,4 +1,5 @@
 #include "tools/serve/admin_rpc.h"
+#include "tools/serve/json_texts.h"
 
 #include <fmt/format.h>
 
@@ -6,11 +7,6 @@
 
 namespace gabion::serve {
 namespace {
-
-std::string text_in(const boost::json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());
-}
 
 Result<boost::json::object> object_in(const std::string& header) {
   boost::system::error_code code;
@@ -36,7 +32,7 @@ task<Result<AdminAnswer>> ask_node(rpc::Peers& peers, Context ctx, NodeId node, 
   if (status == nullptr || !status->is_int64()) co_return Error(Errc::invalid, "an answer without a status");
   AdminAnswer answer;
   answer.status = static_cast<int>(status->get_int64());
-  answer.body = text_in(answered, "body");
+  answer.body = text_or_none(answered, "body");
   co_return answer;
 }
 
@@ -44,9 +40,9 @@ task<Result<rpc::Reply>> answer_node(AdminApi& api, Context ctx, rpc::Peer peer,
   if (peer.node == NodeId{}) co_return Error(Errc::denied, "only nodes of the cluster may ask this");
   CO_TRY(const boost::json::object message, object_in(header));
   AdminRequest request;
-  request.method = text_in(message, "method");
-  request.path = text_in(message, "path");
-  request.body = text_in(message, "body");
+  request.method = text_or_none(message, "method");
+  request.path = text_or_none(message, "path");
+  request.body = text_or_none(message, "body");
   const AdminAnswer answer = co_await api.answer_here(ctx, std::move(request));
   boost::json::object out;
   out["status"] = answer.status;

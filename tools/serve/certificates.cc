@@ -6,7 +6,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr Duration kInterval = std::chrono::seconds(5);
+constexpr Duration kFilesInterval = std::chrono::seconds(5);
 constexpr Duration kSlice = std::chrono::milliseconds(200);  // stopping waits no longer
 
 }  // namespace
@@ -62,7 +62,7 @@ void Certificates::reload() {
 task<void> Certificates::watch() {
   while (!stopping_) {
     look();
-    for (Duration slept{}; slept < kInterval && !stopping_; slept += kSlice) co_await clock_.sleep(kSlice);
+    for (Duration slept{}; slept < kFilesInterval && !stopping_; slept += kSlice) co_await clock_.sleep(kSlice);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
 #include "tools/serve/group_views.h"
+#include "tools/serve/json_texts.h"
 #include "tools/serve/lifecycle_json.h"
 #include "tools/serve/view_of_state.h"
 
@@ -33,11 +34,6 @@ void drop_expired(ClusterState& state, WallMicros now) {
   }
 }
 
-std::string text_in(const boost::json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());
-}
-
 Error malformed_answer(NodeId node) {
   return {Errc::unavailable, fmt::format("{} gave an answer that is none", gabion::to_string(node))};
 }
@@ -51,17 +47,17 @@ Result<boost::json::object> body_in(const AdminAnswer& answer, NodeId node) {
   if (answer.status < 300) return std::move(body);
   const auto* error = body.if_contains("error");
   if (error == nullptr || !error->is_object()) return malformed_answer(node);
-  return Error(text_in(error->get_object(), "code") == "invalid" ? Errc::invalid : Errc::denied,
-               fmt::format("{}: {}", gabion::to_string(node), text_in(error->get_object(), "message")));
+  return Error(text_or_none(error->get_object(), "code") == "invalid" ? Errc::invalid : Errc::denied,
+               fmt::format("{}: {}", gabion::to_string(node), text_or_none(error->get_object(), "message")));
 }
 
 Result<metadata::DriveInfo> drive_in(const boost::json::object& body, NodeId node) {
-  const auto id = DriveId::from_hex(text_in(body, "id"));
+  const auto id = DriveId::from_hex(text_or_none(body, "id"));
   const auto* weight = body.if_contains("weight");
   if (!id || weight == nullptr || !weight->is_number()) return malformed_answer(node);
   metadata::DriveInfo out;
   out.set_id(std::string(id->raw()));
-  out.set_path(text_in(body, "path"));
+  out.set_path(text_or_none(body, "path"));
   out.set_weight(weight->to_number<double>());
   return out;
 }

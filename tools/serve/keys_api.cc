@@ -8,6 +8,7 @@
 #include "gateway/data/key_edits.h"
 #include "gateway/s3/names.h"
 #include "tools/serve/admin_json.h"
+#include "tools/serve/json_texts.h"
 #include "tools/serve/paths.h"
 #include "tools/serve/receipts.h"
 
@@ -19,7 +20,7 @@ using boost::json::object;
 
 constexpr std::string_view kFolder = "/admin/v1/kms/";
 
-struct Call {
+struct KeysCall {
   const KeysApiOptions& options;
   Context ctx;
   std::vector<std::string> names;  // the parts of the path that the route leaves open
@@ -34,13 +35,6 @@ struct Call {
     co_return Error(Errc::not_found, fmt::format("there is no key '{}'", names[0]));
   }
 };
-
-Result<std::string> text_in(const object& body, std::string_view name) {
-  const auto* value = body.if_contains(name);
-  if (value == nullptr) return std::string();
-  if (!value->is_string()) return Error(Errc::invalid, fmt::format("\"{}\" must be a text", name));
-  return std::string(value->get_string());
-}
 
 // --- What is shown ---
 
@@ -87,7 +81,7 @@ object destruction_json(const data::Destruction& what) {
 
 // --- Keys ---
 
-task<Result<object>> list_keys(Call& call) {
+task<Result<object>> list_keys(KeysCall& call) {
   CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
   const auto known = call.options.keys->known();
   object out = document("EncryptionKeyList");
@@ -103,12 +97,12 @@ task<Result<object>> list_keys(Call& call) {
   co_return out;
 }
 
-task<Result<object>> show_key(Call& call) {
+task<Result<object>> show_key(KeysCall& call) {
   CO_TRY(const auto key, co_await call.key());
   co_return shown(*key);
 }
 
-task<Result<object>> create_key(Call& call) {
+task<Result<object>> create_key(KeysCall& call) {
   CO_TRY(const std::string tenant, text_in(call.body, "tenant"));
   CO_TRY(const std::string name, text_in(call.body, "name"));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, tenant));
@@ -116,22 +110,22 @@ task<Result<object>> create_key(Call& call) {
   co_return shown(*key);
 }
 
-task<Result<object>> rotate_key(Call& call) {
+task<Result<object>> rotate_key(KeysCall& call) {
   CO_TRY(const auto key, co_await call.key());
   CO_TRY(const auto rotated, co_await call.options.keys->rotate(call.ctx, key->id));
   co_return shown(*rotated);
 }
 
-task<Result<object>> change_key(Call& call, data::KeyStore::Edit edit) {
+task<Result<object>> change_key(KeysCall& call, data::KeyStore::Edit edit) {
   CO_TRY(const auto key, co_await call.key());
   CO_TRY(const auto changed, co_await call.options.keys->change(call.ctx, key->id, std::move(edit)));
   co_return shown(*changed);
 }
-task<Result<object>> enable_key(Call& call) { return change_key(call, data::enable); }
-task<Result<object>> disable_key(Call& call) { return change_key(call, data::disable); }
-task<Result<object>> cancel_deletion(Call& call) { return change_key(call, data::cancel_deletion); }
+task<Result<object>> enable_key(KeysCall& call) { return change_key(call, data::enable); }
+task<Result<object>> disable_key(KeysCall& call) { return change_key(call, data::disable); }
+task<Result<object>> cancel_deletion(KeysCall& call) { return change_key(call, data::cancel_deletion); }
 
-task<Result<object>> schedule_deletion(Call& call) {
+task<Result<object>> schedule_deletion(KeysCall& call) {
   const auto* days = call.body.if_contains("days");
   if (days == nullptr || !days->is_int64()) co_return Error(Errc::invalid, "\"days\" must be a number");
   const auto wanted = static_cast<std::uint32_t>(std::clamp<std::int64_t>(days->get_int64(), 0, 1000));
@@ -161,7 +155,7 @@ Result<data::Destruction> order_in(const object& body) {
 }
 
 // What an order would destroy, or why it would be refused.
-task<Result<object>> rehearse(Call& call, data::Destruction what) {
+task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
   CO_CHECK(co_await call.options.destroyer->check(call.ctx, what));
   object out = document("DestructionPlan");
   boost::json::array keys, buckets;
@@ -184,7 +178,7 @@ task<Result<object>> rehearse(Call& call, data::Destruction what) {
   co_return out;
 }
 
-task<Result<object>> destroy(Call& call) {
+task<Result<object>> destroy(KeysCall& call) {
   CO_TRY(data::Destruction what, order_in(call.body));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
   const auto* dry = call.body.if_contains("dryRun");
@@ -193,7 +187,7 @@ task<Result<object>> destroy(Call& call) {
   co_return destruction_json(*call.options.keys->known()->destructions.at(id));
 }
 
-task<Result<object>> destroy_key(Call& call) {
+task<Result<object>> destroy_key(KeysCall& call) {
   CO_TRY(const auto key, co_await call.key());
   data::Destruction what;
   what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
@@ -204,7 +198,7 @@ task<Result<object>> destroy_key(Call& call) {
   co_return destruction_json(*call.options.keys->known()->destructions.at(id));
 }
 
-task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(Call& call) {
+task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(KeysCall& call) {
   CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
   const auto known = call.options.keys->known();
   const auto id = data::KeyId::from_hex(call.names[0]);
@@ -213,12 +207,12 @@ task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(Call& ca
   co_return Error(Errc::not_found, fmt::format("nothing was destroyed by the order '{}'", call.names[0]));
 }
 
-task<Result<object>> show_destruction(Call& call) {
+task<Result<object>> show_destruction(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
   co_return destruction_json(*what);
 }
 
-task<Result<object>> show_receipt(Call& call) {
+task<Result<object>> show_receipt(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
   CO_TRY(const auto current, co_await call.options.metadata->cluster_state(call.ctx));
   const auto known = call.options.keys->known();
@@ -231,7 +225,7 @@ task<Result<object>> show_receipt(Call& call) {
   co_return out;
 }
 
-task<Result<object>> show_receipt_key(Call& call) {
+task<Result<object>> show_receipt_key(KeysCall& call) {
   object out = document("ReceiptKey");
   out["publicKey"] = call.options.receipts->public_key();
   co_return out;
@@ -239,26 +233,26 @@ task<Result<object>> show_receipt_key(Call& call) {
 
 // --- Which request is which operation ---
 
-struct Route {
+struct KeysRoute {
   std::string_view method;
   std::string_view path;  // after the folder; '*' stands for one part
-  task<Result<object>> (*run)(Call&);
+  task<Result<object>> (*run)(KeysCall&);
 };
 
-constexpr std::array kRoutes = {
-    Route{"GET", "keys", list_keys},
-    Route{"POST", "keys", create_key},
-    Route{"GET", "keys/*", show_key},
-    Route{"POST", "keys/*/rotate", rotate_key},
-    Route{"POST", "keys/*/enable", enable_key},
-    Route{"POST", "keys/*/disable", disable_key},
-    Route{"POST", "keys/*/delete", schedule_deletion},
-    Route{"POST", "keys/*/cancel-deletion", cancel_deletion},
-    Route{"POST", "keys/*/destroy", destroy_key},
-    Route{"POST", "destructions", destroy},
-    Route{"GET", "destructions/*", show_destruction},
-    Route{"GET", "receipts/*", show_receipt},
-    Route{"GET", "receipt-key", show_receipt_key},
+constexpr std::array kKeysRoutes = {
+    KeysRoute{"GET", "keys", list_keys},
+    KeysRoute{"POST", "keys", create_key},
+    KeysRoute{"GET", "keys/*", show_key},
+    KeysRoute{"POST", "keys/*/rotate", rotate_key},
+    KeysRoute{"POST", "keys/*/enable", enable_key},
+    KeysRoute{"POST", "keys/*/disable", disable_key},
+    KeysRoute{"POST", "keys/*/delete", schedule_deletion},
+    KeysRoute{"POST", "keys/*/cancel-deletion", cancel_deletion},
+    KeysRoute{"POST", "keys/*/destroy", destroy_key},
+    KeysRoute{"POST", "destructions", destroy},
+    KeysRoute{"GET", "destructions/*", show_destruction},
+    KeysRoute{"GET", "receipts/*", show_receipt},
+    KeysRoute{"GET", "receipt-key", show_receipt_key},
 };
 
 }  // namespace
@@ -267,12 +261,12 @@ bool KeysApi::serves(std::string_view path) { return path.starts_with(kFolder); 
 
 task<Result<object>> KeysApi::answer(Context ctx, std::string method, std::string path, object body) {
   bool other_method = false;
-  for (const Route& route : kRoutes) {
+  for (const KeysRoute& route : kKeysRoutes) {
     auto names = match_path(route.path, std::string_view(path).substr(kFolder.size()));
     if (!names) continue;
     other_method = route.method != method;
     if (other_method) continue;
-    Call call{options_, ctx, *std::move(names), std::move(body)};
+    KeysCall call{options_, ctx, *std::move(names), std::move(body)};
     co_return co_await route.run(call);
   }
   if (other_method) co_return Error(Errc::invalid, fmt::format("{} is not what {} is for", method, path));

@@ -7,22 +7,18 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "tools/serve/admin_json.h"
+#include "tools/serve/json_texts.h"
 #include "tools/serve/master_key.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr std::string_view kRecord = "cluster/master-key";
-constexpr Duration kInterval = std::chrono::milliseconds(500);
-constexpr Duration kStepTime = std::chrono::seconds(30);  // what it does not suffice for goes on with the next try
+constexpr Duration kRotationInterval = std::chrono::milliseconds(500);
+constexpr Duration kRotationStepTime = std::chrono::seconds(30);  // what it does not suffice for goes on with the next try
 constexpr Duration kPauseMax = std::chrono::milliseconds(100);  // that stop() waits for
 // What a node has wrapped just before it took the step may still be on its way to be committed.
 constexpr Duration kOnTheWay = std::chrono::seconds(10);
-
-std::string text_in(const boost::json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());
-}
 
 bool has_taken(const MasterKeyChange& change, std::uint32_t node) {
   return std::find(change.nodes().begin(), change.nodes().end(), node) != change.nodes().end();
@@ -67,7 +63,7 @@ MasterKeyRotation::Heard MasterKeyRotation::heard() const {
 }
 
 task<void> MasterKeyRotation::follow() {
-  for (std::string said; !stopping_; co_await pause(kInterval)) {
+  for (std::string said; !stopping_; co_await pause(kRotationInterval)) {
     Heard now = heard();
     if (now.change.step() == MasterKeyChange::DONE) continue;
     const auto done = co_await go_on(soon(), std::move(now));
@@ -106,7 +102,7 @@ task<void> MasterKeyRotation::pause(Duration duration) {
 
 Context MasterKeyRotation::soon() const {
   Context ctx;
-  ctx.deadline = options_.clock->now() + kStepTime;
+  ctx.deadline = options_.clock->now() + kRotationStepTime;
   return ctx;
 }
 
@@ -163,7 +159,7 @@ task<Result<SecretKey>> MasterKeyRotation::fetch(Context ctx, std::string name) 
     boost::system::error_code code;
     const auto told = boost::json::parse(answer->body, code);
     if (code || !told.is_object()) continue;
-    const auto keys = parse_master_keys(text_in(told.get_object(), "masterKey"));
+    const auto keys = parse_master_keys(text_or_none(told.get_object(), "masterKey"));
     if (keys && fingerprint(keys->front()) == name) co_return keys->front();
   }
   co_return Error(Errc::unavailable, "no node that is up has the next master key");
@@ -188,7 +184,7 @@ task<Result<bool>> MasterKeyRotation::commit(Context ctx, MasterKeyChange change
 // --- What operators and other nodes ask ---
 
 task<Result<boost::json::object>> MasterKeyRotation::answer(Context ctx, boost::json::object question) {
-  const std::string what = text_in(question, "do");
+  const std::string what = text_or_none(question, "do");
   if (what == "begin") co_return co_await begin(ctx, std::move(question));
   if (what == "tell") co_return tell(question);
   co_return co_await status(ctx);
@@ -200,7 +196,7 @@ task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::j
   MasterKeyChange change;
   SecretKey next = SecretKey::random(*options_.rng);
   if (question.contains("masterKey")) {
-    CO_TRY(const auto given, parse_master_keys(text_in(question, "masterKey")));
+    CO_TRY(const auto given, parse_master_keys(text_or_none(question, "masterKey")));
     next = given.front();
     change.set_given(true);
   }
@@ -237,7 +233,7 @@ task<Result<boost::json::object>> MasterKeyRotation::status(Context ctx) {
 }
 
 Result<boost::json::object> MasterKeyRotation::tell(const boost::json::object& question) const {
-  const std::string name = text_in(question, "name");
+  const std::string name = text_or_none(question, "name");
   for (const SecretKey& key : options_.keys.all()) {
     if (fingerprint(key) != name) continue;
     boost::json::object out = document("MasterKey");

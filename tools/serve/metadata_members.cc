@@ -7,8 +7,8 @@
 namespace gabion::serve {
 namespace {
 
-constexpr Duration kInterval = std::chrono::seconds(1);
-constexpr Duration kStepTime = std::chrono::seconds(30);
+constexpr Duration kMembersInterval = std::chrono::seconds(1);
+constexpr Duration kMembersStepTime = std::chrono::seconds(30);
 constexpr Duration kHeardFor = std::chrono::seconds(3);  // heartbeats come twice a second
 
 using metadata::raft::Member;
@@ -104,7 +104,7 @@ task<void> MetadataMembers::run() {
     for (metadata::raft::RaftGroup* const group : groups_()) {
       if (!stopping_) co_await take_step(*group);
     }
-    for (Duration slept{}; slept < kInterval && !stopping_; slept += std::chrono::milliseconds(100)) {
+    for (Duration slept{}; slept < kMembersInterval && !stopping_; slept += std::chrono::milliseconds(100)) {
       co_await clock_.sleep(std::chrono::milliseconds(100));
     }
   }
@@ -116,7 +116,7 @@ task<void> MetadataMembers::take_step(metadata::raft::RaftGroup& group) {
   if (known.empty() || !status.leads) co_return;
   const MemberStep step = next_member_step(self_, status.members, known);
   Context ctx;
-  ctx.deadline = clock_.now() + kStepTime;
+  ctx.deadline = clock_.now() + kMembersStepTime;
   Result<void> done;
   const char* what = "";
   switch (step.kind) {

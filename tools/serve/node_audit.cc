@@ -12,6 +12,7 @@
 #include "common/text.h"
 #include "tools/serve/admin_json.h"
 #include "tools/serve/authorization_file.h"
+#include "tools/serve/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -21,7 +22,7 @@ using gateway::http::Address;
 
 constexpr std::size_t kPageBytes = 512 * KiB;        // of records in one answer, which other nodes pass on as text in text
 constexpr std::size_t kDatagramMax = 60'000;
-constexpr const char* kLockFile = "audit.lock";  // of a directory of its own: two nodes must not write one log
+constexpr const char* kAuditLockFile = "audit.lock";  // of a directory of its own: two nodes must not write one log
 
 class HostDialer final : public audit::Dialer {
  public:
@@ -71,16 +72,11 @@ struct Selection {
   bool all() const { return !since && !until && tenant.empty(); }
 };
 
-std::string text_in(const boost::json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());
-}
-
 Result<Selection> selection_in(const boost::json::object& question) {
   Selection out;
-  out.tenant = text_in(question, "tenant");
+  out.tenant = text_or_none(question, "tenant");
   for (const auto& [name, into] : {std::pair("since", &out.since), std::pair("until", &out.until)}) {
-    const std::string text = text_in(question, name);
+    const std::string text = text_or_none(question, name);
     if (text.empty()) continue;
     *into = parse_iso_date(text);
     if (!*into) return Error(Errc::invalid, fmt::format("\"{}\" must be a time such as 2026-12-18T21:15:44Z", name));
@@ -121,7 +117,7 @@ Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
   std::vector<Disk*> disks = options.drives;
   if (!options.config.audit_directory.empty()) {
     auto directory = PosixDisk::open_root(options.config.audit_directory);
-    const auto locked = directory ? (*directory)->lock(kLockFile) : Result<void>(directory.error());
+    const auto locked = directory ? (*directory)->lock(kAuditLockFile) : Result<void>(directory.error());
     if (!locked) return Error(Errc::invalid, "audit.directory: " + locked.error().message);
     out->directory_ = std::move(*directory);
     disks = {out->directory_.get()};
@@ -233,7 +229,7 @@ boost::json::object NodeAudit::status() const {
 task<Result<boost::json::object>> NodeAudit::answer(Context, boost::json::object question) {
   if (!question.contains("cursor")) co_return status();
   CO_TRY(const Selection wanted, selection_in(question));
-  const std::string text = text_in(question, "cursor");
+  const std::string text = text_or_none(question, "cursor");
   const auto cursor = text.empty() ? log_->find(wanted.since.value_or(0)) : audit::parse_cursor(text);
   if (!cursor) co_return Error(Errc::invalid, "\"cursor\" must be what \"next\" was");
   auto read = [this, from = *cursor] { return log_->read(from, kPageBytes); };

@@ -26,7 +26,7 @@ namespace http = gateway::http;
 namespace s3 = gateway::s3;
 
 constexpr Duration kAttemptInterval = std::chrono::seconds(5);
-constexpr Duration kLookInterval = std::chrono::milliseconds(100);
+constexpr Duration kUnsealInterval = std::chrono::milliseconds(100);
 
 // The root user of the default tenant, whom the node knows without the cluster.
 class RootAlone final : public gateway::iam::CredentialSource {
@@ -171,7 +171,7 @@ Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, s
   sealed_ = true;
   const Executor executor = options_.executors.front();
   for (TimePoint tried = options_.clock.now(); !seal.keys();) {
-    block_on(executor, options_.clock.sleep(kLookInterval));
+    block_on(executor, options_.clock.sleep(kUnsealInterval));
     if (!attempt || options_.clock.now() - tried < kAttemptInterval) continue;
     auto found = block_on(executor, attempt());
     if (found) seal.give(*std::move(found));

@@ -5,7 +5,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr Duration kInterval = std::chrono::seconds(1);
+constexpr Duration kTracesInterval = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -14,7 +14,7 @@ TraceEraser::TraceEraser(NodeId self, gateway::data::KeyStore& keys, Clock& cloc
       keys_(keys),
       has_reached_(std::move(has_reached)),
       rewrite_(std::move(rewrite)),
-      background_(clock, kInterval) {}
+      background_(clock, kTracesInterval) {}
 
 void TraceEraser::start(const Executor& executor) {
   background_.start(executor, [this] { return cycle(); });

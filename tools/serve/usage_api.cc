@@ -6,6 +6,7 @@
 #include "common/encoding.h"
 #include "common/text.h"
 #include "tools/serve/admin_json.h"
+#include "tools/serve/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -13,16 +14,9 @@ namespace {
 namespace usage = gateway::usage;
 using boost::json::object;
 
-constexpr std::string_view kPrefix = "/admin/v1/";
+constexpr std::string_view kUsagePrefix = "/admin/v1/";
 constexpr std::string_view kTenants = "tenants/";
 constexpr std::string_view kUsage = "/usage";
-
-Result<std::string> text_in(const object& body, std::string_view name) {
-  const auto* value = body.if_contains(name);
-  if (value == nullptr) return std::string();
-  if (!value->is_string()) return Error(Errc::invalid, fmt::format("\"{}\" must be a text", name));
-  return std::string(value->get_string());
-}
 
 Result<WallMicros> time_in(const object& body, std::string_view name, WallMicros absent) {
   TRY(const std::string text, text_in(body, name));
@@ -78,8 +72,8 @@ object use_json(const usage::BucketUse& use) {
 }  // namespace
 
 std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
-  if (!path.starts_with(kPrefix)) return std::nullopt;
-  path.remove_prefix(kPrefix.size());
+  if (!path.starts_with(kUsagePrefix)) return std::nullopt;
+  path.remove_prefix(kUsagePrefix.size());
   if (path == kUsage.substr(1)) return std::string();
   const bool is_of_one = path.starts_with(kTenants) && path.ends_with(kUsage) && path.size() > kTenants.size() + kUsage.size();
   if (!is_of_one) return std::nullopt;

@@ -8,7 +8,7 @@
 namespace gabion::gateway::iam::api {
 namespace {
 
-constexpr std::string_view kAction = "sts:AssumeRole";
+constexpr std::string_view kAssumeRoleAction = "sts:AssumeRole";
 
 // Who has assumed a role may assume another, but not go on for ever.
 ApiResult<> check_seconds(const Call& call, const Role& role, std::uint64_t seconds) {
@@ -41,9 +41,9 @@ task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
     facts.add("aws:MultiFactorAuthAge", "0");
   }
   const policy::Caller caller = caller_of(*call.caller);
-  const policy::Question question{kAction, name.arn, caller, facts};
+  const policy::Question question{kAssumeRoleAction, name.arn, caller, facts};
   const auto trusted = find_trusting_role(backend, name, question, call.caller.get());
-  if (!trusted) co_return not_authorized(*call.caller, kAction, name.arn);
+  if (!trusted) co_return not_authorized(*call.caller, kAssumeRoleAction, name.arn);
   CO_CHECK(check_seconds(call, trusted->role, seconds));
 
   SessionClaims claims = role_claims(*trusted, session_name);

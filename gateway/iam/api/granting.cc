@@ -10,7 +10,7 @@ constexpr std::size_t kPolicyMax = 2048;
 constexpr std::size_t kPolicyArnsMax = 10;
 constexpr std::size_t kSessionNameMin = 2;
 constexpr std::size_t kSessionNameMax = 64;
-constexpr WallMicros kSecond = 1'000'000;
+constexpr WallMicros kMicrosPerSecond = 1'000'000;
 
 // Trusts nobody. What is asked of a role that does not exist takes as long as what is asked of others.
 constexpr std::string_view kNobody =
@@ -62,7 +62,7 @@ ApiResult<> refuse_tags(const Call& call) {
 
 ApiResult<Sessions::Issued> grant(const Backend& backend, Call& call, SessionClaims claims, std::uint64_t seconds) {
   claims.set_issued_us(backend.clock.wall());
-  claims.set_expires_us(claims.issued_us() + seconds * kSecond);
+  claims.set_expires_us(claims.issued_us() + seconds * kMicrosPerSecond);
   auto issued = backend.sessions.issue(std::move(claims));
   if (!issued) return to_grant_error(issued.error());
   call.out.open("Credentials");

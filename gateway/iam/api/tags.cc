@@ -8,21 +8,21 @@
 namespace gabion::gateway::iam::api {
 namespace {
 
-using Tags = google::protobuf::RepeatedPtrField<Tag>;
+using TagList = google::protobuf::RepeatedPtrField<Tag>;
 
 constexpr int kTagsMax = 50;
 constexpr std::size_t kTagKeyMax = 128;
 constexpr std::size_t kTagValueMax = 256;
 
 // Of what an action is about. nullptr: there is no such thing.
-const Tags* find_tags(const TenantData& data, About about, const std::string& name) {
+const TagList* find_tags(const TenantData& data, About about, const std::string& name) {
   const User* const user = about == About::user ? data.users.find(name) : nullptr;
   const Role* const role = about == About::role ? data.roles.find(name) : nullptr;
   const ManagedPolicy* const policy = about == About::policy ? find_policy(data, name) : nullptr;
   return user ? &user->tags() : role ? &role->tags() : policy ? &policy->tags() : nullptr;
 }
 
-Tags* edit_tags(TenantData& data, About about, const std::string& name) {
+TagList* edit_tags(TenantData& data, About about, const std::string& name) {
   if (find_tags(data, about, name) == nullptr) return nullptr;
   if (about == About::user) return data.users.edit(name)->mutable_tags();
   if (about == About::role) return data.roles.edit(name)->mutable_tags();
@@ -35,7 +35,7 @@ ApiResult<std::string> name_in(const Call& call) {
 
 Error nothing(const std::string& name) { return Error(Errc::not_found, fmt::format("{} cannot be found.", name)); }
 
-Result<void> add_tags(Tags& present, const std::vector<Tag>& tags) {
+Result<void> add_tags(TagList& present, const std::vector<Tag>& tags) {
   for (const Tag& tag : tags) {
     if (tag.key().empty() || tag.key().size() > kTagKeyMax || tag.value().size() > kTagValueMax) {
       return Error(Errc::invalid, "The key of a tag has 1 to 128 characters, its value at most 256.");
@@ -54,7 +54,7 @@ Result<void> add_tags(Tags& present, const std::vector<Tag>& tags) {
 task<ApiResult<>> tag_entity(const Backend& backend, Call& call) {
   CO_TRY(const std::string name, name_in(call));
   const auto edit = [name, about = call.about, tags = call.tags()](TenantData& data) -> Result<void> {
-    Tags* const present = edit_tags(data, about, name);
+    TagList* const present = edit_tags(data, about, name);
     return present ? add_tags(*present, tags) : nothing(name);
   };
   co_return for_api(co_await backend.accounts.change(call.context, call.actor(), edit));
@@ -63,7 +63,7 @@ task<ApiResult<>> tag_entity(const Backend& backend, Call& call) {
 task<ApiResult<>> untag_entity(const Backend& backend, Call& call) {
   CO_TRY(const std::string name, name_in(call));
   const auto edit = [name, about = call.about, keys = call.parameters.list("TagKeys")](TenantData& data) -> Result<void> {
-    Tags* const present = edit_tags(data, about, name);
+    TagList* const present = edit_tags(data, about, name);
     if (present == nullptr) return nothing(name);
     const auto unwanted = [&](const Tag& tag) { return std::find(keys.begin(), keys.end(), tag.key()) != keys.end(); };
     present->erase(std::remove_if(present->begin(), present->end(), unwanted), present->end());
@@ -74,7 +74,7 @@ task<ApiResult<>> untag_entity(const Backend& backend, Call& call) {
 
 task<ApiResult<>> list_tags(const Backend&, Call& call) {
   CO_TRY(const std::string name, name_in(call));
-  const Tags* const tags = find_tags(call.tenant->data(), call.about, name);
+  const TagList* const tags = find_tags(call.tenant->data(), call.about, name);
   if (tags == nullptr) co_return to_api(nothing(name));
   write_tags(call.out, *tags);
   call.out.boolean("IsTruncated", false);

@@ -7,9 +7,9 @@
 namespace gabion::gateway::iam::api {
 namespace {
 
-constexpr std::string_view kAction = "sts:AssumeRoleWithWebIdentity";
+constexpr std::string_view kWebIdentityAction = "sts:AssumeRoleWithWebIdentity";
 
-ApiError not_trusted() { return ApiError(kAccessDenied, fmt::format("Not authorized to perform {}", kAction)); }
+ApiError not_trusted() { return ApiError(kAccessDenied, fmt::format("Not authorized to perform {}", kWebIdentityAction)); }
 
 // Whoever shows a token that no provider is known to have signed may be anybody: he does not learn which ones there are.
 ApiError to_token_error(const Error& error) {
@@ -59,7 +59,7 @@ task<ApiResult<>> assume_role_with_web_identity(const Backend& backend, Call& ca
   facts.add("aws:FederatedProvider", provider_text);
   policy::Caller caller;
   caller.federated = provider_text;
-  const policy::Question question{kAction, name.arn, caller, facts};
+  const policy::Question question{kWebIdentityAction, name.arn, caller, facts};
   const auto trusted = find_trusting_role(backend, name, question, nullptr);
   if (!trusted) co_return not_trusted();
   if (seconds > std::max<std::uint64_t>(trusted->role.session_seconds_max(), kHour)) {

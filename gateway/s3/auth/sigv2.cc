@@ -12,7 +12,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::uint64_t kMicros = 1000000;
+constexpr std::uint64_t kMicrosPerSecond = 1000000;
 
 // Parameters that name what is acted on, or change the answer; the signature covers these and no others. Those of newer
 // sub-resources are here as well, so that nobody can turn a signed URL into another operation by adding one.
@@ -130,9 +130,9 @@ S3Result<Authentication> authenticate_v2_query(const SignedRequest& request) {
   if (!until) {
     return S3Error(kAccessDenied, "Invalid date (should be seconds since epoch): " + expires->value);
   }
-  if (*until <= request.now / kMicros) {
+  if (*until <= request.now / kMicrosPerSecond) {
     return S3Error(kAccessDenied, "Request has expired")
-        .with("Expires", iso_date(*until * kMicros))
+        .with("Expires", iso_date(*until * kMicrosPerSecond))
         .with("ServerTime", iso_date(request.now));
   }
   return verify(request, Place::query, access_key->value, signature->value, expires->value);

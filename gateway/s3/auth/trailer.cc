@@ -5,7 +5,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::string_view kSignatureName = "x-amz-trailer-signature";
+constexpr std::string_view kTrailerSignature = "x-amz-trailer-signature";
 
 }  // namespace
 
@@ -29,7 +29,7 @@ S3Result<BodyTrailer> parse_trailer(std::string_view text) {
     const std::string name = to_lower(trim(line.substr(0, colon)));
     const std::string_view value = trim(line.substr(colon + 1));
     if (name.empty() || value.empty()) return S3Error(kMalformedTrailerError);
-    if (name == kSignatureName) out.signature = value;
+    if (name == kTrailerSignature) out.signature = value;
     else out.fields.emplace_back(name, value);
   }
   return out;

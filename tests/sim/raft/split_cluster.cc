@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 constexpr std::uint32_t kFounders = 3;
 constexpr int kClients = 4;
 constexpr Duration kAttempt = 400ms;
-constexpr Duration kConvergence = 60s;
+constexpr Duration kSplitConvergence = 60s;
 
 std::string row(BucketId bucket, const std::string& key) {
   std::string out;
@@ -429,7 +429,7 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
     if (made) cluster.bucket_ = made->second.bucket().id();
   };
   spawn_task(found(*this));
-  if (!run_until([this] { return bucket_ != 0; }, kConvergence)) broken("nothing is decided at the beginning" + describe());
+  if (!run_until([this] { return bucket_ != 0; }, kSplitConvergence)) broken("nothing is decided at the beginning" + describe());
   for (clients_ = 0; clients_ < kClients; ++clients_) spawn_task(client(clients_));
   spawn_task(divide_all(std::move(places)));
   const std::uint64_t end = world_.now_ns() + static_cast<std::uint64_t>(lasts.count());
@@ -450,13 +450,13 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
     }
     return !dividing_;
   };
-  if (!run_until(calm, kConvergence)) broken("the keys are not divided" + describe());
+  if (!run_until(calm, kSplitConvergence)) broken("the keys are not divided" + describe());
   writing_ = false;
-  if (!run_until([&] { return calm() && clients_ == 0; }, kConvergence)) broken("a client waits for ever" + describe());
-  if (!run_until([&] { return calm() && settled(); }, kConvergence)) broken("the members do not become equal" + describe());
+  if (!run_until([&] { return calm() && clients_ == 0; }, kSplitConvergence)) broken("a client waits for ever" + describe());
+  if (!run_until([&] { return calm() && settled(); }, kSplitConvergence)) broken("the members do not become equal" + describe());
   if (failure_.empty() && equal()) {
     spawn_task(check_all());
-    if (!run_until([this] { return checked_; }, kConvergence)) broken("what was written cannot be read" + describe());
+    if (!run_until([this] { return checked_; }, kSplitConvergence)) broken("what was written cannot be read" + describe());
   }
   over_ = true;
   bool closed = false;

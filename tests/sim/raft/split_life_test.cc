@@ -12,13 +12,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Total {
+struct SplitTotal {
   std::size_t acknowledged = 0, reads = 0, splits = 0, crashes = 0, lives = 0;
 };
 
-Total live_all(std::uint64_t usual, const std::function<SplitTroubles(Rng&)>& troubles) {
+SplitTotal live_all(std::uint64_t usual, const std::function<SplitTroubles(Rng&)>& troubles) {
   be_quiet();
-  Total total;
+  SplitTotal total;
   for (const std::uint64_t seed : raft::test::seeds(usual)) {
     SeededRng choices(seed * 31 + 7);
     auto cluster = std::make_unique<SplitCluster>(seed, troubles(choices));
@@ -186,13 +186,13 @@ TEST_CASE("at whichever moment of a split the power fails, both halves are there
 }
 
 TEST_CASE("groups are divided while clients write, and nothing is lost or done twice") {
-  const Total total = live_all(3, none);
+  const SplitTotal total = live_all(3, none);
   CHECK(total.splits == 3 * total.lives);
   CHECK(total.acknowledged > 200 * total.lives);
 }
 
 TEST_CASE("groups are divided in some troubles, and nothing is lost or done twice") {
-  const Total total = live_all(120, some);
+  const SplitTotal total = live_all(120, some);
   CHECK(total.splits == 3 * total.lives);
   if (total.lives < 20) return;
   CHECK(total.crashes > total.lives / 2);

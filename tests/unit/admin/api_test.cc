@@ -18,7 +18,7 @@ struct Asked {
   std::string message() const { return std::string(body.at("error").at("message").as_string()); }
 };
 
-class Rig {
+class ApiRig {
  public:
   Asked ask(std::string method, std::string path, std::string body = "") {
     serve::AdminRequest request;
@@ -49,7 +49,7 @@ class Rig {
 }  // namespace
 
 TEST_CASE("the cluster's status tells health, problems and open jobs") {
-  Rig rig;
+  ApiRig rig;
   const auto asked = rig.ask("GET", "cluster");
   CHECK(asked.status == 200);
   CHECK(asked.body.at("kind") == "ClusterStatus");
@@ -67,7 +67,7 @@ TEST_CASE("the cluster's status tells health, problems and open jobs") {
 }
 
 TEST_CASE("nodes, drives, ring, capacity, repair and raft are told") {
-  Rig rig;
+  ApiRig rig;
   const auto nodes = rig.ask("GET", "nodes");
   CHECK(nodes.body.at("items").as_array().size() == 6);
   CHECK(nodes.body.at("items").at(4).at("state") == "down");
@@ -87,7 +87,7 @@ TEST_CASE("nodes, drives, ring, capacity, repair and raft are told") {
 }
 
 TEST_CASE("repair is paused and limited on all nodes, and what is not named stays") {
-  Rig rig;
+  ApiRig rig;
   CHECK(rig.ask("POST", "repair", R"({"paused":true})").body.at("paused") == true);
   const auto limited = rig.ask("POST", "repair", R"({"bytesPerSecond":1048576})");
   CHECK(limited.body.at("paused") == true);
@@ -98,7 +98,7 @@ TEST_CASE("repair is paused and limited on all nodes, and what is not named stay
 }
 
 TEST_CASE("a plan is applied by its id, and not when it is stale") {
-  Rig rig;
+  ApiRig rig;
   const auto plan = rig.ask("POST", "plans", R"({"change":{"kind":"drain-node","node":"n4"}})");
   REQUIRE(plan.status == 200);
   CHECK(plan.body.at("after").at("drives") == 5);
@@ -113,7 +113,7 @@ TEST_CASE("a plan is applied by its id, and not when it is stale") {
 }
 
 TEST_CASE("a refusal says so and what to do") {
-  Rig rig;
+  ApiRig rig;
   const auto asked = rig.ask("POST", "plans", R"({"change":{"kind":"remove-node","node":"n4"}})");
   CHECK(asked.status == 409);
   CHECK(asked.code() == "refused");
@@ -121,7 +121,7 @@ TEST_CASE("a refusal says so and what to do") {
 }
 
 TEST_CASE("wrong requests are told what is wrong") {
-  Rig rig;
+  ApiRig rig;
   const auto invalid = [&](std::string path, std::string body) {
     const auto asked = rig.ask("POST", path, body);
     CHECK(asked.status == 400);
@@ -149,7 +149,7 @@ TEST_CASE("wrong requests are told what is wrong") {
 }
 
 TEST_CASE("jobs are shown, paused, resumed and cancelled by their name") {
-  Rig rig;
+  ApiRig rig;
   CHECK(rig.ask("GET", "jobs/J-7").body.at("fraction").to_number<double>() == 0.573);
   CHECK(rig.ask("GET", "jobs/7").body.at("name") == "J-7");
   CHECK(rig.ask("POST", "jobs/J-7/pause").body.at("state") == "paused");
@@ -159,7 +159,7 @@ TEST_CASE("jobs are shown, paused, resumed and cancelled by their name") {
 }
 
 TEST_CASE("a scrub, and a search for orphans, is started once and its last state shown") {
-  Rig rig;
+  ApiRig rig;
   CHECK_FALSE(rig.ask("GET", "scrub").body.contains("job"));
   CHECK(rig.ask("POST", "scrub").body.at("name") == "J-8");
   CHECK(rig.ask("POST", "scrub").code() == "conflict");
@@ -171,14 +171,14 @@ TEST_CASE("a scrub, and a search for orphans, is started once and its last state
 }
 
 TEST_CASE("how far lifecycle rules are carried out is told for each bucket") {
-  Rig rig;
+  ApiRig rig;
   const auto asked = rig.ask("GET", "lifecycle");
   CHECK(asked.status == 200);
   CHECK(asked.body.at("items").at(0).at("bucket") == "photos");
 }
 
 TEST_CASE("a cluster is made once, and a token joins") {
-  Rig rig;
+  ApiRig rig;
   CHECK(rig.ask("POST", "cluster/init").code() == "conflict");
   rig.control.cluster.clustered = false;
   CHECK(rig.ask("POST", "cluster/init", R"({"listen":"10.0.0.2:9002"})").status == 200);
@@ -189,7 +189,7 @@ TEST_CASE("a cluster is made once, and a token joins") {
 }
 
 TEST_CASE("what another node must decide is sent there whole, once") {
-  Rig rig;
+  ApiRig rig;
   rig.control.leader_node = NodeId{1};
   CHECK(rig.ask("GET", "nodes").body.at("kind") == "FromAfar");
   REQUIRE(rig.forwarded.size() == 1);
@@ -216,7 +216,7 @@ TEST_CASE("what another node must decide is sent there whole, once") {
 }
 
 TEST_CASE("errors of the cluster keep their meaning") {
-  Rig rig;
+  ApiRig rig;
   const auto status = [&](Errc code) {
     rig.control.broken = Error(code, "because");
     return rig.ask("GET", "nodes").status;
@@ -230,7 +230,7 @@ TEST_CASE("errors of the cluster keep their meaning") {
 }
 
 TEST_CASE("every node is asked about its audit log, and one of them for its records") {
-  Rig rig;
+  ApiRig rig;
   const Asked all = rig.ask("GET", "audit");
   const auto& items = all.body.at("items").as_array();
   REQUIRE(items.size() == 6);

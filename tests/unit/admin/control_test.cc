@@ -39,9 +39,9 @@ metadata::DriveInfo drive_info(std::uint32_t node, std::uint32_t number) {
 }
 
 // Six nodes of two drives; this one is n1 and leads.
-class Rig {
+class ControlRig {
  public:
-  Rig() {
+  ControlRig() {
     metadata::ClusterState state;
     state.set_cluster_id(std::string(16, 'c'));
     state.set_data_shards(4);
@@ -150,7 +150,7 @@ Change of_drive(ChangeKind kind, std::string drive, std::string path = "") {
 }  // namespace
 
 TEST_CASE("the view joins the state with what was heard") {
-  Rig rig;
+  ControlRig rig;
   rig.reports[4].up = false;
   rig.reports[4].down_seconds = 30;
   const serve::ClusterView view = rig.view();
@@ -168,7 +168,7 @@ TEST_CASE("the view joins the state with what was heard") {
 }
 
 TEST_CASE("a node is drained by plan, once") {
-  Rig rig;
+  ControlRig rig;
   const auto plan = rig.plan(of_node(ChangeKind::drain_node, 6));
   REQUIRE(plan.has_value());
   CHECK(plan->before.drives == 12);
@@ -203,7 +203,7 @@ TEST_CASE("a node is drained by plan, once") {
 }
 
 TEST_CASE("a node that held metadata is removed when it has left the group") {
-  Rig rig;
+  ControlRig rig;
   auto current = rig.state();
   for (auto& node : *current.state.mutable_nodes()) {
     if (node.id() == 3) node.set_out(true);
@@ -224,7 +224,7 @@ TEST_CASE("a node that held metadata is removed when it has left the group") {
 }
 
 TEST_CASE("a change between plan and commit is a stale plan") {
-  Rig rig;
+  ControlRig rig;
   const auto plan = rig.plan(of_drive(ChangeKind::drain_drive, "n2/disk1"));
   REQUIRE(plan.has_value());
   const auto current = rig.state();
@@ -233,7 +233,7 @@ TEST_CASE("a change between plan and commit is a stale plan") {
 }
 
 TEST_CASE("what would not fit, or what is not there, is refused") {
-  Rig rig;
+  ControlRig rig;
   for (auto& report : rig.reports) {
     for (auto& drive : report.drives) drive.used = 85 * GiB;
   }
@@ -247,7 +247,7 @@ TEST_CASE("what would not fit, or what is not there, is refused") {
 }
 
 TEST_CASE("a drive of this node and of another is added and replaces one") {
-  Rig rig;
+  ControlRig rig;
   Change add = of_node(ChangeKind::add_drive, 1);
   add.path = "/mnt/other";
   CHECK(rig.plan(add).error().code == Errc::invalid);
@@ -260,7 +260,7 @@ TEST_CASE("a drive of this node and of another is added and replaces one") {
   CHECK(rig.state().state.drives_size() == 13);
 
   // n4 is another process; here it is a second control behind an RPC channel.
-  Rig other;
+  ControlRig other;
   serve::AdminApi api(other.control, other.ask);
   class Service final : public rpc::Handler {
    public:
@@ -302,7 +302,7 @@ TEST_CASE("a drive of this node and of another is added and replaces one") {
 }
 
 TEST_CASE("a node that is lost for good is given up at once, and one that is up is not") {
-  Rig rig;
+  ControlRig rig;
   const Change give_up = of_node(ChangeKind::give_up_node, 5);
   const auto refused = rig.plan(give_up);
   REQUIRE(refused.has_error());
@@ -317,7 +317,7 @@ TEST_CASE("a node that is lost for good is given up at once, and one that is up 
 }
 
 TEST_CASE("without a leader a node tells whom it reaches of those who could elect one") {
-  Rig rig;
+  ControlRig rig;
   rig.ask = [](Context, NodeId node, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
     if (node == NodeId{2}) co_return Error(Errc::unavailable, "it is down");
     co_return serve::AdminAnswer();
@@ -327,7 +327,7 @@ TEST_CASE("without a leader a node tells whom it reaches of those who could elec
 }
 
 TEST_CASE("how long a job still takes counts the time in which it worked") {
-  Rig rig;
+  ControlRig rig;
   auto current = rig.state();
   const WallMicros now = rig.clock.wall();
   constexpr std::uint64_t kHour = 3600ull * 1'000'000;
@@ -350,7 +350,7 @@ TEST_CASE("how long a job still takes counts the time in which it worked") {
 }
 
 TEST_CASE("a drive that works is not replaced before it has given its data away") {
-  Rig rig;
+  ControlRig rig;
   const Change replace = of_drive(ChangeKind::replace_drive, "n1/disk1", "/mnt/new");
   const auto refused = rig.plan(replace);
   REQUIRE(refused.has_error());
@@ -368,7 +368,7 @@ TEST_CASE("a drive that works is not replaced before it has given its data away"
 }
 
 TEST_CASE("a drive at the path of a lost one has its name, and the lost one none") {
-  Rig rig;
+  ControlRig rig;
   auto current = rig.state();
   metadata::DriveInfo& lost = *current.state.mutable_drives(0);
   const std::string name = metadata::cluster::drive_name(lost);
@@ -388,7 +388,7 @@ TEST_CASE("a drive at the path of a lost one has its name, and the lost one none
 }
 
 TEST_CASE("a split is planned, decided once and seen") {
-  Rig rig;
+  ControlRig rig;
   metadata::Command create;
   create.mutable_create_bucket()->set_name("photos");
   rig.metadata.apply(std::move(create));
@@ -411,7 +411,7 @@ TEST_CASE("a split is planned, decided once and seen") {
 }
 
 TEST_CASE("a group is handed over by the node that leads it") {
-  Rig rig;
+  ControlRig rig;
   serve::RaftGroupView group;
   group.leader = NodeId{2};
   group.members = {{NodeId{1}, serve::RaftRole::voter, 5}, {NodeId{2}, serve::RaftRole::voter, 5}};
@@ -433,7 +433,7 @@ TEST_CASE("a group is handed over by the node that leads it") {
 }
 
 TEST_CASE("a token is kept as its digest, and only by a cluster") {
-  Rig rig;
+  ControlRig rig;
   CHECK(run(rig.control.grant_join({}, std::chrono::seconds(60))).error().code == Errc::denied);
   auto current = rig.state();
   const auto authority = pki::Authority::create(ClusterId{}, rig.clock, rig.rng);
@@ -486,7 +486,7 @@ TEST_CASE("what nodes report becomes what operators see") {
 }
 
 TEST_CASE("jobs: progress of the workers together, and what operators do to them") {
-  Rig rig;
+  ControlRig rig;
   const auto plan = rig.plan(of_drive(ChangeKind::drain_drive, "n1/disk1"));
   const auto applied = rig.apply(of_drive(ChangeKind::drain_drive, "n1/disk1"), plan->id);
   REQUIRE(applied.has_value());

@@ -18,9 +18,9 @@ class StoppedClock final : public Clock {
   task<void> sleep(Duration) override { co_return; }
 };
 
-class Rig {
+class FrontRig {
  public:
-  explicit Rig(std::string tenant = "default") : credentials(std::move(tenant)) {}
+  explicit FrontRig(std::string tenant = "default") : credentials(std::move(tenant)) {}
   FakeExchange ask(gateway::http::RequestHead head, std::vector<std::string> body = {}) {
     FakeExchange exchange(std::move(head), std::move(body));
     run(front.handle(exchange));
@@ -42,7 +42,7 @@ gateway::http::RequestHead get(std::string path) { return request("GET", "/admin
 }  // namespace
 
 TEST_CASE("the root user is answered") {
-  Rig rig;
+  FrontRig rig;
   const auto answered = rig.ask(sign(get("nodes")));
   CHECK(answered.status() == 200);
   CHECK(answered.header("content-type") == "application/json");
@@ -50,12 +50,12 @@ TEST_CASE("the root user is answered") {
 }
 
 TEST_CASE("the root user of another tenant does not operate the cluster") {
-  Rig rig("acme");
+  FrontRig rig("acme");
   CHECK(rig.ask(sign(get("nodes"))).status() == 403);
 }
 
 TEST_CASE("the root user of a tenant may ask what that has used, and no other") {
-  Rig rig("acme");
+  FrontRig rig("acme");
   CHECK(rig.ask(sign(get("tenants/acme/usage"))).status() == 404);  // let in: this API has none of it
   for (const char* path : {"usage", "tenants/others/usage", "tenants/acme", "tenants/acme/usage/usage", "tenants//usage"}) {
     CAPTURE(path);
@@ -64,7 +64,7 @@ TEST_CASE("the root user of a tenant may ask what that has used, and no other") 
 }
 
 TEST_CASE("whoever does not sign is told nothing, whatever is asked") {
-  Rig rig;
+  FrontRig rig;
   for (const char* path : {"nodes", "nothing", "jobs/1", "../x"}) {
     const auto answered = rig.ask(get(path));
     CHECK(answered.status() == 403);
@@ -74,7 +74,7 @@ TEST_CASE("whoever does not sign is told nothing, whatever is asked") {
 }
 
 TEST_CASE("other keys, other times and other paths are not let in") {
-  Rig rig;
+  FrontRig rig;
   SignOptions options;
   options.access_key = "AKIAI44QH8DHBEXAMPLE";
   CHECK(rig.ask(sign(get("nodes"), options)).status() == 403);
@@ -88,7 +88,7 @@ TEST_CASE("other keys, other times and other paths are not let in") {
 }
 
 TEST_CASE("a presigned URL and an unsigned body are not enough") {
-  Rig rig;
+  FrontRig rig;
   CHECK(rig.ask(presign(get("nodes"))).status() == 403);
   SignOptions options;
   options.payload_hash = "UNSIGNED-PAYLOAD";
@@ -96,7 +96,7 @@ TEST_CASE("a presigned URL and an unsigned body are not enough") {
 }
 
 TEST_CASE("another body than the one that was signed is refused") {
-  Rig rig;
+  FrontRig rig;
   const std::string body = R"({"validSeconds":60})";
   const auto post = [&](const std::string& signed_body) {
     SignOptions options;
@@ -110,7 +110,7 @@ TEST_CASE("another body than the one that was signed is refused") {
 }
 
 TEST_CASE("a change is taken once, however often the request is sent; what changes nothing as often as one likes") {
-  Rig rig;
+  FrontRig rig;
   const std::string body = R"({"validSeconds":60})";
   const auto grant = [&](const std::string& query) {
     SignOptions options;
@@ -129,7 +129,7 @@ TEST_CASE("a change is taken once, however often the request is sent; what chang
 
 namespace {
 
-FakeExchange grant(Rig& rig, const std::string& query = "") {
+FakeExchange grant(FrontRig& rig, const std::string& query = "") {
   const std::string body = R"({"validSeconds":60,"password":"secret"})";
   SignOptions options;
   options.payload_hash = s3::sha256_hex(body);
@@ -141,7 +141,7 @@ FakeExchange grant(Rig& rig, const std::string& query = "") {
 }  // namespace
 
 TEST_CASE("operators' actions and refusals are in the audit log, without what may be a secret") {
-  Rig rig;
+  FrontRig rig;
   grant(rig);
   REQUIRE(rig.trail.kept.size() == 1);
   const FakeTrail::Kept action = rig.trail.kept.back();
@@ -158,7 +158,7 @@ TEST_CASE("operators' actions and refusals are in the audit log, without what ma
 }
 
 TEST_CASE("the audit log says which change of the layout was made") {
-  Rig rig;
+  FrontRig rig;
   const std::string body = R"({"planId":"1","change":{"kind":"drain-node","node":"n4"}})";
   SignOptions options;
   options.payload_hash = s3::sha256_hex(body);
@@ -168,7 +168,7 @@ TEST_CASE("the audit log says which change of the layout was made") {
 }
 
 TEST_CASE("with a strict audit log operators change nothing that is not recorded") {
-  Rig rig;
+  FrontRig rig;
   rig.trail.strict = true;
   CHECK(grant(rig, "?nonce=1").status() == 200);
   CHECK(rig.trail.kept.back().durable);
@@ -192,7 +192,7 @@ TEST_CASE("signatures are forgotten when they have expired, and never before, ho
 }
 
 TEST_CASE("a body past the limit is not kept") {
-  Rig rig;
+  FrontRig rig;
   const std::string piece(1024, 'x');
   const auto answered = rig.ask(sign(request("POST", "/admin/v1/plans", {{"Host", "a:9001"}})), std::vector(100, piece));
   CHECK(answered.status() == 400);

@@ -11,9 +11,9 @@ namespace {
 using serve::Change;
 using serve::ChangeKind;
 
-constexpr std::uint64_t kDriveBytes = 100 * GiB;
+constexpr std::uint64_t kPlannedDriveBytes = 100 * GiB;
 
-DriveId drive_id(std::uint32_t node, std::uint32_t number) {
+DriveId drive_of(std::uint32_t node, std::uint32_t number) {
   DriveId id;
   id.bytes[0] = static_cast<std::uint8_t>(node);
   id.bytes[1] = static_cast<std::uint8_t>(number);
@@ -30,17 +30,17 @@ struct Cluster {
       std::vector<metadata::DriveInfo> drives;
       for (std::uint32_t d = 1; d <= drives_each; ++d) {
         metadata::DriveInfo& drive = drives.emplace_back();
-        drive.set_id(std::string(drive_id(n, d).raw()));
+        drive.set_id(std::string(drive_of(n, d).raw()));
         drive.set_path("/mnt/disk");
         drive.set_weight(100);
-        facts.capacities.emplace_back(drive_id(n, d), kDriveBytes);
+        facts.capacities.emplace_back(drive_of(n, d), kPlannedDriveBytes);
       }
       auto change = n == 1 ? metadata::cluster::found(state, node, std::move(drives), {})
                            : metadata::cluster::add_node(state, node, std::move(drives), {});
       GABION_CHECK(change.has_value(), "these clusters can grow");
       state = std::move(change->state);
     }
-    facts.facts.stored_bytes = kDriveBytes / 100 * stored_percent * nodes * drives_each;
+    facts.facts.stored_bytes = kPlannedDriveBytes / 100 * stored_percent * nodes * drives_each;
     facts.bytes_per_second = GiB;
   }
   Result<serve::PlannedChange> drain(std::uint32_t node) const {
@@ -75,7 +75,7 @@ TEST_CASE("a drain that narrows the class says what becomes of it, and counts wh
   CHECK(plan.summary == "storage class becomes 2+2, 140.0 GiB are coded anew; node n6 drained: 1 drive");
   CHECK(plan.before.drives == 6);
   CHECK(plan.after.drives == 5);
-  CHECK(plan.after.capacity == 5 * kDriveBytes);
+  CHECK(plan.after.capacity == 5 * kPlannedDriveBytes);
   CHECK(plan.bytes_to_move > cluster.facts.facts.stored_bytes);
   CHECK(plan.seconds >= 140 / 7);
   CHECK(plan.warnings.empty());

@@ -37,9 +37,9 @@ class ExampleClock final : public Clock {
   RealClock real_;
 };
 
-class Rig {
+class ScreensRig {
  public:
-  Rig() : thread_([this] { io_.run(); }) {
+  ScreensRig() : thread_([this] { io_.run(); }) {
     gateway::http::ServerOptions listening;
     listening.address.host = "127.0.0.1";
     listening.sweep_interval = std::chrono::milliseconds(20);
@@ -51,7 +51,7 @@ class Rig {
     terminal.out_is_terminal = true;
     terminal.confirm = [this](std::string_view) { return says_yes; };
   }
-  ~Rig() {
+  ~ScreensRig() {
     block_on(io_.get_executor(), server_->stop(Duration::zero()));
     work_.reset();
     thread_.join();
@@ -93,7 +93,7 @@ class Rig {
 }  // namespace
 
 TEST_CASE("the status of a cluster for people") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::cluster_status) == Exit::ok);
   CHECK(rig.out ==
         "cluster   00112233   HEALTH_WARN   5/6 nodes   5/6 drives   leader n2\n"
@@ -105,7 +105,7 @@ TEST_CASE("the status of a cluster for people") {
 }
 
 TEST_CASE("the status of a cluster for scripts") {
-  Rig rig;
+  ScreensRig rig;
   rig.terminal.out_is_terminal = false;
   CHECK(rig.admin(admin::cluster_status) == Exit::ok);
   CHECK(rig.out ==
@@ -116,7 +116,7 @@ TEST_CASE("the status of a cluster for scripts") {
 }
 
 TEST_CASE("nodes as a table and as lines") {
-  Rig rig;
+  ScreensRig rig;
   rig.control.cluster.nodes.resize(2);
   CHECK(rig.admin(admin::node_list) == Exit::ok);
   CHECK(rig.out ==
@@ -140,7 +140,7 @@ TEST_CASE("nodes as a table and as lines") {
 }
 
 TEST_CASE("drives, ring, capacity, raft") {
-  Rig rig;
+  ScreensRig rig;
   rig.control.cluster.drives.resize(1);
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
   CHECK(rig.out ==
@@ -181,7 +181,7 @@ TEST_CASE("drives, ring, capacity, raft") {
 }
 
 TEST_CASE("a plan is shown and nothing done without a yes") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::no_change);
   CHECK(rig.out ==
         "drain node n4: 1 drive\n"
@@ -200,7 +200,7 @@ TEST_CASE("a plan is shown and nothing done without a yes") {
 }
 
 TEST_CASE("a plan is applied when the user says so, by its id or with --yes") {
-  Rig rig;
+  ScreensRig rig;
   rig.says_yes = true;
   CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::ok);
   CHECK(rig.out.ends_with("J-8\n"));
@@ -221,7 +221,7 @@ TEST_CASE("a plan is applied when the user says so, by its id or with --yes") {
 }
 
 TEST_CASE("refusals and errors have their exit codes and one line") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::node_change, admin::Verb::remove, "n4") == Exit::refused);
   CHECK(rig.err == "gabion admin: REFUSED n4 still holds 10 GiB; drain it first: gabion admin node drain n4\n");
   CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n9") == Exit::not_found);
@@ -238,7 +238,7 @@ TEST_CASE("refusals and errors have their exit codes and one line") {
 }
 
 TEST_CASE("a job is followed to its end") {
-  Rig rig;
+  ScreensRig rig;
   rig.control.job_step = 200;
   CHECK(rig.admin(admin::job_watch, "J-7") == Exit::ok);
   CHECK(rig.err.find("\"fraction\":7.73E-1") != std::string::npos);  // a line of JSON, as no terminal watches
@@ -258,7 +258,7 @@ TEST_CASE("a job is followed to its end") {
 }
 
 TEST_CASE("a change that is waited for") {
-  Rig rig;
+  ScreensRig rig;
   rig.options.yes = true;
   rig.options.wait = true;
   rig.control.job_step = 60;
@@ -268,7 +268,7 @@ TEST_CASE("a change that is waited for") {
 }
 
 TEST_CASE("a drain that is waited for ends when the node can be removed: it has left the metadata's groups as well") {
-  Rig rig;
+  ScreensRig rig;
   rig.options.yes = true;
   rig.options.wait = true;
   rig.options.wait_seconds = 1;
@@ -285,7 +285,7 @@ TEST_CASE("a drain that is waited for ends when the node can be removed: it has 
 }
 
 TEST_CASE("ranges as a table and as lines") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::range_list) == Exit::ok);
   CHECK(rig.out ==
         "START          END            GROUP  LEADER  MEMBERS   OBJECTS  STATE\n"
@@ -300,7 +300,7 @@ TEST_CASE("ranges as a table and as lines") {
 }
 
 TEST_CASE("a split is shown, decided and followed") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::range_split, "photos", "a\tb") == Exit::no_change);
   CHECK(rig.out ==
         "split the range of group 0 at photos/a%09b\n"
@@ -328,7 +328,7 @@ TEST_CASE("a split is shown, decided and followed") {
 }
 
 TEST_CASE("jobs, scrub and repair") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::job_list) == Exit::ok);
   CHECK(rig.out ==
         "JOB  TYPE       STATE    DONE   FAILED  STARTED  REASON\n"
@@ -352,14 +352,14 @@ TEST_CASE("jobs, scrub and repair") {
 }
 
 TEST_CASE("lifecycle rules have a line for each bucket") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::lifecycle_status) == Exit::ok);
   CHECK(rig.out.find("photos  running  n2") != std::string::npos);
   CHECK(rig.out.find("12000  340") != std::string::npos);
 }
 
 TEST_CASE("a node is added by a command to copy") {
-  Rig rig;
+  ScreensRig rig;
   CHECK(rig.admin(admin::node_add, std::uint64_t{3600}) == Exit::ok);
   CHECK(rig.out == "gabion serve --join 10.0.0.2:9002 --token c2VjcmV0 --cluster-listen ADDRESS:9002 DRIVE...\n");
   CHECK(rig.admin(admin::cluster_token, std::uint64_t{60}) == Exit::ok);

@@ -4,11 +4,15 @@
 
 #include <set>
 
+#include "tests/support/code_of.h"
 #include "tests/support/posix_drive.h"
 #include "tests/support/sim_drive.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion::chunkserver::test {
+
+using gabion::test::code_of;
+
 namespace {
 
 using gabion::test::PosixDrive;
@@ -107,8 +111,6 @@ struct World {
   sim::SimWorld world{7};
   SimDrive drive;
 };
-
-Errc code_of(const auto& result) { return result ? Errc::internal : result.error().code; }
 
 TEST_CASE("many operations at once share one write and one sync") {
   World world;

@@ -4,6 +4,7 @@
 
 #include "chunkserver/format.h"
 #include "common/crc.h"
+#include "tests/support/code_of.h"
 #include "tests/support/sim.h"
 
 namespace gabion::chunkserver {
@@ -14,8 +15,6 @@ Identity sample() {
   return {.cluster = ClusterId::random(rng), .drive = DriveId::random(rng), .position = 4, .created = 1'700'000'000'000'000,
           .metadata = true};
 }
-
-Errc code_of(const auto& result) { return result ? Errc::internal : result.error().code; }
 
 TEST_CASE("a formatted drive tells who it is, also after a power cut") {
   SeededRng rng(2);
@@ -39,7 +38,7 @@ TEST_CASE("a power cut while formatting leaves a drive that is formatted or can 
       const auto identity = read_identity(disk);
       if (formatted) CHECK(identity.has_value());
       if (!identity) {
-        CHECK(code_of(identity) == Errc::not_found);
+        CHECK(test::code_of(identity) == Errc::not_found);
         CHECK(format_drive(disk, sample()).has_value());
       }
       CHECK(*read_identity(disk) == sample());
@@ -50,13 +49,13 @@ TEST_CASE("a power cut while formatting leaves a drive that is formatted or can 
 TEST_CASE("a drive without an identity, of another cluster or of a newer format is refused with a reason") {
   SeededRng rng(3);
   sim::SimDisk disk(rng);
-  CHECK(code_of(read_identity(disk)) == Errc::not_found);
-  CHECK(code_of(check_cluster(sample(), ClusterId::random(rng))) == Errc::conflict);
+  CHECK(test::code_of(read_identity(disk)) == Errc::not_found);
+  CHECK(test::code_of(check_cluster(sample(), ClusterId::random(rng))) == Errc::conflict);
   CHECK(check_cluster(sample(), sample().cluster).has_value());
   std::string body = "gabion-drive=2\nanything=else\n";
   body += fmt::format("crc32c={:08x}\n", crc32c(0, as_bytes(body)));
   const auto newer = parse_identity(body);
-  CHECK(code_of(newer) == Errc::invalid);
+  CHECK(test::code_of(newer) == Errc::invalid);
   CHECK(newer.error().message.find("newer") != std::string::npos);
 }
 
@@ -64,10 +63,10 @@ TEST_CASE("a drive is not formatted twice, nor over segments that lost their ide
   SeededRng rng(4);
   sim::SimDisk disk(rng);
   REQUIRE(format_drive(disk, sample()).has_value());
-  CHECK(code_of(format_drive(disk, sample())) == Errc::already_exists);
+  CHECK(test::code_of(format_drive(disk, sample())) == Errc::already_exists);
   REQUIRE(disk.open(segment_path(1), OpenMode::create).has_value());
   REQUIRE(disk.remove(kIdentityFile).has_value());
-  CHECK(code_of(format_drive(disk, sample())) == Errc::conflict);
+  CHECK(test::code_of(format_drive(disk, sample())) == Errc::conflict);
 }
 
 TEST_CASE("no flipped bit, cut or garbage passes for an identity") {

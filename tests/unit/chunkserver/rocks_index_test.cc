@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
+#include "tests/support/code_of.h"
 #include "tests/support/posix_drive.h"
 #include "tests/support/memory_index.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
@@ -14,8 +15,6 @@ using gabion::test::PosixDrive;
 using gabion::test::TempDir;
 using test::key_of;
 using test::pattern;
-
-Errc code_of(const auto& result) { return result ? Errc::internal : result.error().code; }
 
 IndexBatch random_batch(SeededRng& rng, std::uint64_t step) {
   IndexBatch batch;
@@ -109,7 +108,7 @@ TEST_CASE("an index of another drive is not used") {
   }
   auto index = RocksIndex::open(dir.path() + "/index", DriveId::random(rng), shared);
   REQUIRE(index.has_value());
-  CHECK(code_of((*index)->load()) == Errc::corrupt);
+  CHECK(test::code_of((*index)->load()) == Errc::corrupt);
 }
 
 // Overwrites the middle of every file of the index whose name starts so.
@@ -155,9 +154,9 @@ TEST_CASE("a drive that was given up lets another take its directory, and never 
   auto fresh = DriveStore::open(lost.options, identity, *disk, **index, writer.executor(), lost.readers.get_executor(),
                                 lost.clock, metrics);
   REQUIRE(fresh.has_value());
-  CHECK(code_of(gabion::test::run(lost.engine->put({}, key_of(2), pieces))) == Errc::unavailable);
-  CHECK(code_of(gabion::test::run(lost.engine->read({}, key_of(1), 0, 0))) == Errc::unavailable);
-  CHECK(code_of(gabion::test::run((*fresh)->read({}, key_of(1), 0, 0))) == Errc::not_found);
+  CHECK(test::code_of(gabion::test::run(lost.engine->put({}, key_of(2), pieces))) == Errc::unavailable);
+  CHECK(test::code_of(gabion::test::run(lost.engine->read({}, key_of(1), 0, 0))) == Errc::unavailable);
+  CHECK(test::code_of(gabion::test::run((*fresh)->read({}, key_of(1), 0, 0))) == Errc::not_found);
   REQUIRE(gabion::test::run((*fresh)->put({}, key_of(2), pieces)).has_value());
   CHECK(gabion::test::run((*fresh)->read({}, key_of(2), 0, 0))->text() == pattern(1, 2000));
   CHECK(disk->list("segments")->size() == 1);

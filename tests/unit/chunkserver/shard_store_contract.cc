@@ -1,3 +1,4 @@
+#include "tests/support/code_of.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 #include <catch2/catch_test_macros.hpp>
@@ -5,6 +6,9 @@
 #include "common/async.h"
 
 namespace gabion::chunkserver::test {
+
+using gabion::test::code_of;
+
 namespace {
 
 task<Result<void>> compare_sum(ShardStore& store, ShardKey key, ShardSum expected) {
@@ -56,8 +60,6 @@ class Contract {
  private:
   std::unique_ptr<StoreUnderTest> under_test_;
 };
-
-Errc code_of(const auto& result) { return result ? Errc::internal : result.error().code; }
 
 void check_put_and_read(const StoreFactory& make) {
   SECTION("what was put is read, whole, for sizes around every boundary") {

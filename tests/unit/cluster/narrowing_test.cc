@@ -9,7 +9,7 @@
 namespace gabion::metadata::cluster::test {
 namespace {
 
-erasure::Profile profile(const ClusterState& state) { return {state.data_shards(), state.parity_shards()}; }
+erasure::Profile width_of(const ClusterState& state) { return {state.data_shards(), state.parity_shards()}; }
 
 const Job& last_job(const ClusterState& state) { return state.jobs(state.jobs_size() - 1); }
 
@@ -29,7 +29,7 @@ std::vector<JobKind> carry_out(ClusterState& state) {
 
 void check_fits(const ClusterState& state) {
   const ring::Ring ring = ring_of(state);
-  CHECK(ring.width() >= profile(state).total());
+  CHECK(ring.width() >= width_of(state).total());
   CHECK(ring::quality(ring).crowded_rows == 0);
 }
 
@@ -38,7 +38,7 @@ void check_fits(const ClusterState& state) {
 TEST_CASE("a cluster of more nodes than the class is wide shrinks below it: nine nodes of 4+2 to five, one by one") {
   ClusterState state = cluster_of(9, 1);
   finish_jobs(state);
-  REQUIRE(profile(state) == erasure::Profile{4, 2});
+  REQUIRE(width_of(state) == erasure::Profile{4, 2});
   for (unsigned node = 9; node > 5; --node) {
     Facts facts;
     facts.stored_bytes = 10ull << 30;
@@ -64,20 +64,20 @@ TEST_CASE("a cluster of more nodes than the class is wide shrinks below it: nine
     state = removed->state;
   }
   CHECK(state.nodes_size() == 5);
-  CHECK(profile(state) == erasure::Profile{2, 2});
+  CHECK(width_of(state) == erasure::Profile{2, 2});
   CHECK(ring_of(state).width() == 4);
 }
 
 TEST_CASE("the ring stays as it is, under a new epoch, until everything is coded anew") {
   ClusterState before = cluster_of(7, 1);
   finish_jobs(before);
-  REQUIRE(profile(before) == erasure::Profile{4, 2});
+  REQUIRE(width_of(before) == erasure::Profile{4, 2});
   auto state = drain_node(before, NodeId{7}, {})->state;
   finish_jobs(state);
   const ring::Ring old = ring_of(before);
   state = drain_node(state, NodeId{6}, {})->state;
   // New blocks are narrow at once; rows are as they were, with places on the node that is to go.
-  CHECK(profile(state) == erasure::Profile{2, 2});
+  CHECK(width_of(state) == erasure::Profile{2, 2});
   CHECK_FALSE(find_node(state, NodeId{6})->draining());
   const ring::Ring renewed = ring_of(state);
   CHECK(renewed.width() == 6);
@@ -110,7 +110,7 @@ TEST_CASE("meanwhile drives may be added, and another change that would narrow t
   CHECK(other.error().code == Errc::conflict);
   const auto grown = add_node(state, node_info(), drive_infos(100, 4), {});
   REQUIRE(grown.has_value());
-  CHECK(profile(grown->state) == erasure::Profile{2, 2});
+  CHECK(width_of(grown->state) == erasure::Profile{2, 2});
   CHECK(grown->state.narrowing().drain_nodes_size() == 1);
   // What was to go may stay after all.
   auto kept = undrain_node(grown->state, NodeId{6}, {})->state;
@@ -140,7 +140,7 @@ TEST_CASE("when too many drives are lost meanwhile the drain is forgotten, and c
   ClusterState state = cluster_of(1, 12);
   state = add_node(state, node_info(), drive_infos(20, 5), {})->state;
   finish_jobs(state);
-  REQUIRE(profile(state) == erasure::Profile{8, 3});
+  REQUIRE(width_of(state) == erasure::Profile{8, 3});
   state = drain_node(state, NodeId{1}, {})->state;
   REQUIRE(state.has_narrowing());
   for (const std::uint64_t lost : {20, 21, 22}) state = mark_drive_out(state, drive_id(lost), {})->state;
@@ -166,7 +166,7 @@ TEST_CASE("a class that was configured is not changed: fewer drives than it is w
 
 TEST_CASE("what is stored more than once is not brought down to once") {
   ClusterState state = cluster_of(1, 2);
-  REQUIRE(profile(state) == erasure::Profile{1, 1});
+  REQUIRE(width_of(state) == erasure::Profile{1, 1});
   const auto change = drain_drive(state, drive_id(2), {});
   REQUIRE_FALSE(change.has_value());
   CHECK(change.error().code == Errc::denied);
@@ -183,18 +183,18 @@ TEST_CASE("a drive or node that is lost narrows nothing by itself") {
   state = drained->state;
   carry_out(state);
   CHECK(find_drive(state, drive_id(6))->draining());
-  CHECK(profile(state) == erasure::Profile{2, 2});
+  CHECK(width_of(state) == erasure::Profile{2, 2});
 }
 
 TEST_CASE("a class of which one node would hold more shards than may be lost becomes narrower when there are nodes enough") {
   ClusterState state = cluster_of(1, 12);
-  REQUIRE(profile(state) == erasure::Profile{8, 3});
+  REQUIRE(width_of(state) == erasure::Profile{8, 3});
   state = add_node(state, node_info(), drive_infos(20, 12), {})->state;
-  CHECK(profile(state) == erasure::Profile{8, 3});  // two nodes are not enough
+  CHECK(width_of(state) == erasure::Profile{8, 3});  // two nodes are not enough
   const auto third = add_node(state, node_info(), drive_infos(40, 12), {});
   REQUIRE(third.has_value());
   state = third->state;
-  CHECK(profile(state) == erasure::Profile{4, 2});
+  CHECK(width_of(state) == erasure::Profile{4, 2});
   CHECK(state.has_narrowing());
   CHECK(carry_out(state) == std::vector{JOB_REBALANCE, JOB_REENCODE, JOB_REBALANCE});
   CHECK(ring_of(state).width() == 6);

@@ -24,9 +24,9 @@ ClusterState split_at(ClusterState state, BucketId bucket, std::string_view key)
 }
 
 // Nodes that may lead, over one cluster.
-class World {
+class SplitterWorld {
  public:
-  World() {
+  SplitterWorld() {
     log::set_level(log::Level::error);
     ClusterState state;
     state.set_ring_epoch(1);
@@ -39,7 +39,7 @@ class World {
       splitters.push_back(std::make_unique<Splitter>(std::move(options)));
     }
   }
-  ~World() {
+  ~SplitterWorld() {
     for (auto& splitter : splitters) sim.run(splitter->stop());
   }
   void start() {
@@ -108,7 +108,7 @@ TEST_CASE("a cluster has a limited number of groups, pending ones among them") {
 }
 
 TEST_CASE("a split is carried out, the table follows, and both groups remove what is not their own") {
-  World world;
+  SplitterWorld world;
   world.start();
   world.sim.run_for(seconds(2));
   CHECK(world.metadata.splits == 0);
@@ -134,7 +134,7 @@ TEST_CASE("a split goes on after any failure, and whoever leads then") {
     for (const bool moves : {false, true}) {
       for (int call = 0; call < 14; ++call) {  // as many as it takes, and more
         INFO("call " << call << ", the leader moves: " << moves);
-        World world;
+        SplitterWorld world;
         world.begin("m");
         const int failing = world.metadata.calls() + call;
         world.metadata.fail_call(failing, how);
@@ -153,7 +153,7 @@ TEST_CASE("a split goes on after any failure, and whoever leads then") {
 }
 
 TEST_CASE("the table does not follow before the new group answers, and another split is not held up") {
-  World world;
+  SplitterWorld world;
   world.edit([](ClusterState& state) { state = split_at(std::move(state), 9, ""); });
   world.metadata.others[1] = {};
   world.metadata.on_commit = [&](const Command& command) {
@@ -173,7 +173,7 @@ TEST_CASE("the table does not follow before the new group answers, and another s
 }
 
 TEST_CASE("nothing is removed from a group while most members of the one split off may lack its state, whoever leads") {
-  World world;
+  SplitterWorld world;
   world.edit([](ClusterState& state) { state = split_at(std::move(state), 9, ""); });
   world.metadata.others[1] = {};
   int removals = 0;
@@ -197,7 +197,7 @@ TEST_CASE("nothing is removed from a group while most members of the one split o
 }
 
 TEST_CASE("a new leader looks for what was left to remove") {
-  World world;
+  SplitterWorld world;
   world.edit([](ClusterState& state) { state = split_at(std::move(state), 7, "m"); });
   world.metadata.others[0].foreign_rows = 800;
   world.metadata.others[1].foreign_rows = 1;
@@ -210,7 +210,7 @@ TEST_CASE("the deletion of a bucket that its gateway left unfinished is finished
   for (const auto how : {FakeGroups::Failure::before, FakeGroups::Failure::after}) {
     for (int call = 0; call < 10; ++call) {  // as many as it takes, and more
       INFO("call " << call);
-      World world;
+      SplitterWorld world;
       world.metadata.apply(metadata::test::create_bucket("b"));
       const BucketId bucket = world.metadata.apply(metadata::test::create_bucket("c")).bucket().id();
       world.edit([&](ClusterState& state) {
@@ -234,7 +234,7 @@ TEST_CASE("the deletion of a bucket that its gateway left unfinished is finished
 }
 
 TEST_CASE("a deleted bucket whose group does not answer holds up no other") {
-  World world;
+  SplitterWorld world;
   const BucketId stuck = world.metadata.apply(metadata::test::create_bucket("b")).bucket().id();
   const BucketId other = world.metadata.apply(metadata::test::create_bucket("c")).bucket().id();
   world.edit([&](ClusterState& state) {
@@ -259,7 +259,7 @@ TEST_CASE("a deleted bucket whose group does not answer holds up no other") {
 }
 
 TEST_CASE("removal is slow: most of the time nothing is removed") {
-  World world;
+  SplitterWorld world;
   world.edit([](ClusterState& state) { state = split_at(std::move(state), 7, "m"); });
   world.metadata.others[1] = {};
   world.metadata.others[0].foreign_rows = 1'000'000;

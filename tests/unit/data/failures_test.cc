@@ -52,7 +52,7 @@ class Damage {
 };
 
 const std::vector<erasure::Profile> kProfiles = {{1, 0}, {1, 1}, {2, 1}, {2, 2}, {4, 2}, {8, 3}};
-const std::vector<std::size_t> kSizes = {20'000, kCopiesMax + 1, 1'500'000};
+const std::vector<std::size_t> kFailingSizes = {20'000, kCopiesMax + 1, 1'500'000};
 
 TEST_CASE("objects read whole with any m drives down, corrupt or wiped") {
   for (const erasure::Profile profile : kProfiles) {
@@ -60,7 +60,7 @@ TEST_CASE("objects read whole with any m drives down, corrupt or wiped") {
     options.profile = profile;
     DataWorld w(options);
     std::vector<std::pair<metadata::ManifestId, std::string>> objects;
-    for (const std::size_t size : kSizes) {
+    for (const std::size_t size : kFailingSizes) {
       const std::string content = random_text(w.world.rng(), size);
       objects.emplace_back(w.put("key" + std::to_string(size), content), content);
     }
@@ -87,7 +87,7 @@ TEST_CASE("with more than m drives gone a read fails clearly and never gives wro
     options.profile = profile;
     DataWorld w(options);
     std::vector<std::pair<metadata::ManifestId, std::string>> objects;
-    for (const std::size_t size : kSizes) {
+    for (const std::size_t size : kFailingSizes) {
       const std::string content = random_text(w.world.rng(), size);
       objects.emplace_back(w.put("key" + std::to_string(size), content), content);
     }

@@ -5,7 +5,7 @@
 
 namespace gabion::test {
 namespace {
-constexpr std::string_view kNext = "GET /next HTTP/1.1\r\nHost: a\r\n\r\n";
+constexpr std::string_view kNextRequest = "GET /next HTTP/1.1\r\nHost: a\r\n\r\n";
 }
 
 TEST_CASE("every response carries date, server and the request's ids") {
@@ -24,14 +24,14 @@ TEST_CASE("every response carries date, server and the request's ids") {
 
 TEST_CASE("a response goes out in one write") {
   SessionFixture s;
-  s.exchange(kNext);
+  s.exchange(kNextRequest);
   CHECK(s.server->writes() == 1);
 }
 
 TEST_CASE("a connection serves requests one after the other, each with its own id") {
   SessionFixture s;
-  const std::string a = s.exchange(kNext);
-  const std::string b = s.exchange(kNext);
+  const std::string a = s.exchange(kNextRequest);
+  const std::string b = s.exchange(kNextRequest);
   CHECK(body_of(a) == body_of(b));
   CHECK(a.substr(a.find("request-id"), 30) != b.substr(b.find("request-id"), 30));
   CHECK(!s.closed());
@@ -78,7 +78,7 @@ TEST_CASE("a large body arrives whole, with either framing, and the next request
     } else {
       request += fmt::format("Content-Length: {}\r\n\r\n{}", body.size(), body);
     }
-    std::string r = s.exchange(request + std::string(kNext));
+    std::string r = s.exchange(request + std::string(kNextRequest));
     CHECK(has(r, "PUT /big " + body));
     CHECK(has(r, "GET /next "));
     CHECK(responses(r) == 2);
@@ -119,7 +119,7 @@ TEST_CASE("100 Continue is sent when the handler first reads the body") {
   CHECK(has(r, "200 OK"));
   CHECK(has(r, "PUT /k abc"));
   CHECK(!has(r, "Connection: close"));
-  CHECK(has(s.exchange(kNext), "GET /next "));
+  CHECK(has(s.exchange(kNextRequest), "GET /next "));
 }
 
 TEST_CASE("100 Continue is not sent to a client that has begun with the body") {
@@ -168,12 +168,12 @@ TEST_CASE("an expectation without a body, of HTTP/1.0, or of something else is i
 TEST_CASE("a small unread body is skipped and the next request served") {
   SessionFixture s;
   std::string r = s.exchange("PUT /ignore-body HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nhello" +
-                             std::string(kNext));
+                             std::string(kNextRequest));
   CHECK(responses(r) == 2);
   CHECK(has(r, "GET /next "));
   r = s.exchange(
       "PUT /ignore-body HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n" +
-      std::string(kNext));
+      std::string(kNextRequest));
   CHECK(responses(r) == 2);
   CHECK(!s.closed());
 }
@@ -225,7 +225,7 @@ TEST_CASE("HEAD gets the length and no body") {
   r = s.exchange("HEAD /stream HTTP/1.1\r\nHost: a\r\n\r\n");
   CHECK(has(r, "\r\nContent-Length: 1000000\r\n"));
   CHECK(body_of(r).empty());
-  CHECK(has(s.exchange(kNext), "GET /next "));
+  CHECK(has(s.exchange(kNextRequest), "GET /next "));
 }
 
 TEST_CASE("204 and 304 carry neither body nor length") {
@@ -244,12 +244,12 @@ TEST_CASE("a streamed response arrives whole") {
   const std::string r = s.exchange("GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
   CHECK(has(r, "\r\nX-Kind: stream\r\n"));
   CHECK(body_of(r) == std::string(1'000'000, 'x'));
-  CHECK(has(s.exchange(kNext), "GET /next "));
+  CHECK(has(s.exchange(kNextRequest), "GET /next "));
 }
 
 TEST_CASE("a response that ends too early closes the connection") {
   SessionFixture s;
-  const std::string r = s.exchange("GET /truncated HTTP/1.1\r\nHost: a\r\n\r\n" + std::string(kNext));
+  const std::string r = s.exchange("GET /truncated HTTP/1.1\r\nHost: a\r\n\r\n" + std::string(kNextRequest));
   CHECK(body_of(r).size() == 400);
   CHECK(s.closed());
   CHECK(s.handler.heads.size() == 1);
@@ -271,7 +271,7 @@ TEST_CASE("headers from outside cannot split the response") {
 TEST_CASE("Connection: close is obeyed and answered") {
   SessionFixture s;
   const std::string r =
-      s.exchange("GET /x HTTP/1.1\r\nHost: a\r\nConnection: foo, Close\r\n\r\n" + std::string(kNext));
+      s.exchange("GET /x HTTP/1.1\r\nHost: a\r\nConnection: foo, Close\r\n\r\n" + std::string(kNextRequest));
   CHECK(has(r, "\r\nConnection: close\r\n"));
   CHECK(responses(r) == 1);
   CHECK(s.closed());
@@ -290,7 +290,7 @@ TEST_CASE("HTTP/1.0 closes unless it asks for keep-alive") {
 TEST_CASE(
     "a refused request gets the error document of S3 with the id of its header, and the connection closes") {
   SessionFixture s;
-  const std::string r = s.exchange("GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n" + std::string(kNext));
+  const std::string r = s.exchange("GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n" + std::string(kNextRequest));
   CHECK(r.starts_with("HTTP/1.1 400 Bad Request"));
   CHECK(has(r, "\r\nConnection: close\r\n"));
   const std::string id = r.substr(r.find("x-amz-request-id: ") + 18, 16);
@@ -313,7 +313,7 @@ TEST_CASE("a refused HEAD has no body, and one refused after a HEAD has one") {
 
 TEST_CASE("draining drops an idle connection at once") {
   SessionFixture s;
-  s.exchange(kNext);
+  s.exchange(kNextRequest);
   s.session->drain();
   s.pass(1ms);
   CHECK(s.closed());

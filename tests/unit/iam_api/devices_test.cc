@@ -24,8 +24,8 @@ std::string base32_decode(std::string_view text) {
   return out;
 }
 
-struct World : ApiWorld {
-  World() {
+struct DevicesWorld : ApiWorld {
+  DevicesWorld() {
     bob = user("Bob");
     const Reply made = call(root, "Action=CreateVirtualMFADevice&VirtualMFADeviceName=phone");
     seed = base32_decode(*base64_decode(made.text("Base32StringSeed")));
@@ -45,7 +45,7 @@ struct World : ApiWorld {
 };
 
 TEST_CASE("a device is somebody's once it has shown two codes") {
-  World world;
+  DevicesWorld world;
   CHECK(world.session(world.code()).code() == "AccessDenied");
   CHECK(world.call(world.root, "Action=EnableMFADevice&UserName=Bob&AuthenticationCode1=000000&AuthenticationCode2=000000"
                                "&SerialNumber=" + world.serial).code() == "InvalidAuthenticationCode");
@@ -58,7 +58,7 @@ TEST_CASE("a device is somebody's once it has shown two codes") {
 }
 
 TEST_CASE("a code makes a session with a second factor, once") {
-  World world;
+  DevicesWorld world;
   REQUIRE(world.enable().status == 200);
   CHECK(world.session(world.code()).code() == "AccessDenied");  // that code has introduced the device
   world.wait(30s);
@@ -75,7 +75,7 @@ TEST_CASE("a code makes a session with a second factor, once") {
 }
 
 TEST_CASE("whoever guesses has to wait") {
-  World world;
+  DevicesWorld world;
   REQUIRE(world.enable().status == 200);
   world.wait(60s);
   for (int i = 0; i < 5; ++i) CHECK(world.session("00000").code() == "AccessDenied");

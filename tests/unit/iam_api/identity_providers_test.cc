@@ -13,8 +13,8 @@ using test::WebTokenSigner;
 
 const std::string kIssuer = "https://id.example.com/realm";
 
-struct World {
-  World() {
+struct ProvidersWorld {
+  ProvidersWorld() {
     publish(signer);
     provider.url = kIssuer;
     provider.clients = {"app"};
@@ -35,7 +35,7 @@ struct World {
 };
 
 TEST_CASE("a provider's token for a registered client is good until it expires") {
-  World world;
+  ProvidersWorld world;
   const std::string token = world.token();
   CHECK(world.check(token)->subject == "jo");
   world.wait(std::chrono::seconds(599));
@@ -45,20 +45,20 @@ TEST_CASE("a provider's token for a registered client is good until it expires")
 }
 
 TEST_CASE("tokens for other clients or from the future are refused") {
-  World world;
+  ProvidersWorld world;
   CHECK(world.check(world.token(R"("aud":"other")")).error().code == Errc::invalid);
   CHECK(world.check(world.token(R"("aud":"app","azp":"other")")).error().code == Errc::invalid);
   CHECK(world.check(world.token(R"("aud":"app","nbf":1900000000)")).error().code == Errc::invalid);
 }
 
 TEST_CASE("the provider of a token that names another issuer is not asked") {
-  World world;
+  ProvidersWorld world;
   CHECK(world.check(world.token(R"("aud":"app")", "https://id.example.com/other")).error().code == Errc::denied);
   CHECK(world.web.asked == 0);
 }
 
 TEST_CASE("nothing is said of a token that the provider has not signed") {
-  World world;
+  ProvidersWorld world;
   const WebTokenSigner stranger(WebTokenSigner::Kind::p256);
   const std::string claims = R"({"iss":")" + kIssuer + R"(","sub":"jo",)";
   for (const char* more : {R"("aud":"app","exp":1900000000})", R"("aud":"other","exp":1900000000})", R"("aud":"app","exp":1})"}) {
@@ -67,7 +67,7 @@ TEST_CASE("nothing is said of a token that the provider has not signed") {
 }
 
 TEST_CASE("keys are asked for once, and again when a token names a new one") {
-  World world;
+  ProvidersWorld world;
   REQUIRE(world.check(world.token()).has_value());
   REQUIRE(world.check(world.token()).has_value());
   CHECK(world.web.asked == 2);
@@ -84,7 +84,7 @@ TEST_CASE("keys are asked for once, and again when a token names a new one") {
 }
 
 TEST_CASE("a provider that does not answer, or for another, is left alone for a moment") {
-  World world;
+  ProvidersWorld world;
   world.web.documents[kIssuer + "/.well-known/openid-configuration"] = R"({"issuer":"https://evil.example.com","jwks_uri":"x"})";
   CHECK(world.check(world.token()).error().code == Errc::unavailable);
   world.publish(world.signer);

@@ -16,8 +16,8 @@ const std::string kBob = "arn:aws:iam::default:user/Bob";
 const std::string kRole = "arn:aws:iam::default:role/backup";
 const std::string kAssume = "Action=AssumeRole&RoleSessionName=night&RoleArn=" + kRole;
 
-struct World : ApiWorld {
-  World() { bob = user("Bob"); }
+struct SessionsWorld : ApiWorld {
+  SessionsWorld() { bob = user("Bob"); }
   void make_role(const std::string& document, const std::string& more = "") {
     REQUIRE(call(root, "Action=CreateRole&RoleName=backup&AssumeRolePolicyDocument=" + escaped(document) + more).status == 200);
     REQUIRE(call(root, "Action=AttachRolePolicy&RoleName=backup&PolicyArn=" + std::string(kAdministrator)).status == 200);
@@ -31,7 +31,7 @@ struct World : ApiWorld {
 };
 
 TEST_CASE("a role is lent to whom it trusts, under a name of its own") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob));
   const Reply granted = world.call(world.bob, kAssume);
   REQUIRE(granted.status == 200);
@@ -48,7 +48,7 @@ TEST_CASE("a role is lent to whom it trusts, under a name of its own") {
 }
 
 TEST_CASE("a role that trusts the account leaves it to the account's policies") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust("arn:aws:iam::default:root"));
   CHECK(world.call(world.bob, kAssume).code() == "AccessDenied");
   const std::string may = R"({"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Resource":"*"}})";
@@ -58,14 +58,14 @@ TEST_CASE("a role that trusts the account leaves it to the account's policies") 
 }
 
 TEST_CASE("no policy of his own gives somebody a role that does not trust him") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust("arn:aws:iam::default:user/Eve"));
   REQUIRE(world.call(world.root, "Action=AttachUserPolicy&UserName=Bob&PolicyArn=" + std::string(kAdministrator)).status == 200);
   CHECK(world.call(world.bob, kAssume).code() == "AccessDenied");
 }
 
 TEST_CASE("conditions of trust hold: an external id, a second factor") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob, R"({"StringEquals":{"sts:ExternalId":"42"}})"));
   CHECK(world.call(world.bob, kAssume).code() == "AccessDenied");
   CHECK(world.call(world.bob, kAssume + "&ExternalId=41").code() == "AccessDenied");
@@ -73,7 +73,7 @@ TEST_CASE("conditions of trust hold: an external id, a second factor") {
 }
 
 TEST_CASE("a role of another tenant that is not there is refused in the same words as one that is") {
-  World world;
+  SessionsWorld world;
   const auto tenant = world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "other")).value();
   const Keys other{tenant.id, tenant.secret, ""};
   REQUIRE(world.call(other, "Action=CreateRole&RoleName=there&AssumeRolePolicyDocument=" +
@@ -90,7 +90,7 @@ TEST_CASE("a role of another tenant that is not there is refused in the same wor
 }
 
 TEST_CASE("a session ends with its time, its role, or when its role's sessions are revoked") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob));
   const Keys first = world.call(world.bob, kAssume + "&DurationSeconds=900").keys();
   world.wait(899s);
@@ -118,7 +118,7 @@ TEST_CASE("a session ends with its time, its role, or when its role's sessions a
 }
 
 TEST_CASE("a policy can refuse the sessions that began before a certain time") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob));
   const Keys before = world.call(world.bob, kAssume).keys();
   world.wait(1s);
@@ -132,7 +132,7 @@ TEST_CASE("a policy can refuse the sessions that began before a certain time") {
 }
 
 TEST_CASE("nobody who is shut out keeps a session") {
-  World world;
+  SessionsWorld world;
   const auto tenant = world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "other")).value();
   const Keys of_root = world.call({tenant.id, tenant.secret, ""}, "Action=GetSessionToken").keys();
   const Keys of_bob = world.call(world.bob, "Action=GetSessionToken").keys();
@@ -147,7 +147,7 @@ TEST_CASE("nobody who is shut out keeps a session") {
 }
 
 TEST_CASE("a session is good at every gateway of the cluster") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob));
   const Keys session = world.call(world.bob, kAssume).keys();
   REQUIRE(world.run(world.there.directory.catch_up(Context())).has_value());
@@ -157,7 +157,7 @@ TEST_CASE("a session is good at every gateway of the cluster") {
 }
 
 TEST_CASE("a session lasts as long as its role allows, and an hour when one role leads to another") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust("*"), "&MaxSessionDuration=7200");
   CHECK(world.call(world.bob, kAssume + "&DurationSeconds=899").code() == "ValidationError");
   CHECK(world.call(world.bob, kAssume + "&DurationSeconds=7201").code() == "ValidationError");
@@ -167,7 +167,7 @@ TEST_CASE("a session lasts as long as its role allows, and an hour when one role
 }
 
 TEST_CASE("what is asked of a session narrows it: what any of its policies allows, and its role too") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob));
   const std::string users = R"({"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"iam:ListUsers","Resource":"*"}})";
   const Keys narrow = world.call(world.bob, kAssume + "&Policy=" + ApiWorld::escaped(users)).keys();
@@ -183,14 +183,14 @@ TEST_CASE("what is asked of a session narrows it: what any of its policies allow
 }
 
 TEST_CASE("what policies could depend on and is not supported is refused") {
-  World world;
+  SessionsWorld world;
   world.make_role(trust(kBob));
   CHECK(world.call(world.bob, kAssume + "&Tags.member.1.Key=a&Tags.member.1.Value=b").status == 501);
   CHECK(world.call(world.bob, kAssume + "&SourceIdentity=me").status == 501);
 }
 
 TEST_CASE("a user's own session is him, for S3 and without IAM, as long as the key that asked for it") {
-  World world;
+  SessionsWorld world;
   REQUIRE(world.call(world.root, "Action=AttachUserPolicy&UserName=Bob&PolicyArn=" + std::string(kAdministrator)).status == 200);
   const Keys session = world.call(world.bob, "Action=GetSessionToken").keys();
   CHECK(world.call(session, "Action=GetCallerIdentity").text("Arn") == kBob);
@@ -202,7 +202,7 @@ TEST_CASE("a user's own session is him, for S3 and without IAM, as long as the k
 }
 
 TEST_CASE("a session of root operates the cluster only where nothing narrows it") {
-  World world;
+  SessionsWorld world;
   const Keys whole = world.call(world.root, "Action=GetSessionToken").keys();
   CHECK(world.who_is(whole)->operates);
   // Without a role, as clients of MinIO ask.
@@ -212,7 +212,7 @@ TEST_CASE("a session of root operates the cluster only where nothing narrows it"
 }
 
 TEST_CASE("the session of a narrowed key is as narrow") {
-  World world;
+  SessionsWorld world;
   const auto key = world.run(world.here.accounts.create_key(Context(), world.IamWorld::root(), "Bob", kAllowReading, "")).value();
   const Keys session = world.call({key.id, key.secret, ""}, "Action=GetSessionToken").keys();
   REQUIRE(world.who_is(session));
@@ -220,7 +220,7 @@ TEST_CASE("the session of a narrowed key is as narrow") {
 }
 
 TEST_CASE("a federated user has what his policy and the user who vouches for him both have") {
-  World world;
+  SessionsWorld world;
   CHECK(world.call(world.bob, "Action=GetFederationToken&Name=guest").code() == "AccessDenied");
   REQUIRE(world.call(world.root, "Action=AttachUserPolicy&UserName=Bob&PolicyArn=" + std::string(kAdministrator)).status == 200);
   const Reply granted = world.call(world.bob, "Action=GetFederationToken&Name=guest&Policy=" + ApiWorld::escaped(kAllowReading));
@@ -241,18 +241,18 @@ TEST_CASE("a federated user has what his policy and the user who vouches for him
 
 // --- Web identities ---
 
-const std::string kIssuer = "https://id.example.com";
+const std::string kTrustedIssuer = "https://id.example.com";
 
-struct WebWorld : World {
+struct WebWorld : SessionsWorld {
   WebWorld() {
-    web.publish(kIssuer, signer.key_set());
-    REQUIRE(call(root, "Action=CreateOpenIDConnectProvider&Url=" + kIssuer + "&ClientIDList.member.1=app").status == 200);
+    web.publish(kTrustedIssuer, signer.key_set());
+    REQUIRE(call(root, "Action=CreateOpenIDConnectProvider&Url=" + kTrustedIssuer + "&ClientIDList.member.1=app").status == 200);
     make_role(R"({"Version":"2012-10-17","Statement":{"Effect":"Allow",
       "Principal":{"Federated":"arn:aws:iam::default:oidc-provider/id.example.com"},"Action":"sts:AssumeRoleWithWebIdentity",
       "Condition":{"StringEquals":{"id.example.com:aud":"app","id.example.com:sub":"jo"}}}})");
   }
   Reply assume(const std::string& subject, const std::string& role = kRole, const std::string& audience = "app") {
-    const std::string token = signer.token(R"({"iss":")" + kIssuer + R"(","sub":")" + subject + R"(","aud":")" + audience +
+    const std::string token = signer.token(R"({"iss":")" + kTrustedIssuer + R"(","sub":")" + subject + R"(","aud":")" + audience +
                                            R"(","exp":1800003600})");
     return call({}, "Action=AssumeRoleWithWebIdentity&RoleSessionName=jo&RoleArn=" + role + "&WebIdentityToken=" + token);
   }
@@ -292,12 +292,12 @@ TEST_CASE("strangers do not learn which identity providers and clients a tenant 
   };
   const std::string unknown = answer("https://nobody.example.com", R"("aud":"app","exp":1800003600)");
   CHECK(unknown == "AccessDenied: Not authorized to perform sts:AssumeRoleWithWebIdentity");
-  CHECK(answer(kIssuer, R"("aud":"app","exp":1800003600)") == unknown);
-  CHECK(answer(kIssuer, R"("aud":"other","exp":1800003600)") == unknown);
-  CHECK(answer(kIssuer, R"("aud":"app","exp":1)") == unknown);
+  CHECK(answer(kTrustedIssuer, R"("aud":"app","exp":1800003600)") == unknown);
+  CHECK(answer(kTrustedIssuer, R"("aud":"other","exp":1800003600)") == unknown);
+  CHECK(answer(kTrustedIssuer, R"("aud":"app","exp":1)") == unknown);
   world.web.documents.clear();
   world.wait(std::chrono::hours(1));
-  CHECK(answer(kIssuer, R"("aud":"app","exp":1900000000)") == unknown);
+  CHECK(answer(kTrustedIssuer, R"("aud":"app","exp":1900000000)") == unknown);
 }
 
 TEST_CASE("a tenant's provider is asked for on the internet alone") {
@@ -307,7 +307,7 @@ TEST_CASE("a tenant's provider is asked for on the internet alone") {
   const auto tenant = world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "other")).value();
   const Keys other{tenant.id, tenant.secret, ""};
   CHECK(world.call(other, "Action=CreateOpenIDConnectProvider&Url=http://127.0.0.1:9001").code() == "ValidationError");
-  REQUIRE(world.call(other, "Action=CreateOpenIDConnectProvider&ClientIDList.member.1=app&Url=" + kIssuer).status == 200);
+  REQUIRE(world.call(other, "Action=CreateOpenIDConnectProvider&ClientIDList.member.1=app&Url=" + kTrustedIssuer).status == 200);
   CHECK(world.assume("jo", "arn:aws:iam::other:role/backup").code() == "AccessDenied");
   CHECK(world.web.last_reach == net::Reach::internet);
 }

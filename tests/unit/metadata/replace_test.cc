@@ -8,8 +8,8 @@
 namespace gabion::metadata::test {
 namespace {
 
-struct World {
-  World() { apply(create_bucket("b")); }
+struct ReplaceWorld {
+  ReplaceWorld() { apply(create_bucket("b")); }
   CommandResult apply(const Command& command) {
     REQUIRE(validate(command).has_value());
     const auto encoded = machine->apply(machine->applied() + 1, command.SerializeAsString());
@@ -51,7 +51,7 @@ using Ids = std::vector<ManifestId>;
 }  // namespace
 
 TEST_CASE("replaced blocks are doomed under the name of their contents, and the manifest keeps everything else") {
-  World w;
+  ReplaceWorld w;
   const Version version = w.apply(put_blocks(1, "k", "old", 1000)).version();
   const ManifestId id = version.manifest();
   const Manifest before = w.at(id);
@@ -78,7 +78,7 @@ TEST_CASE("replaced blocks are doomed under the name of their contents, and the 
 }
 
 TEST_CASE("the contents that came in their place are doomed with the manifest, or by the next replacement") {
-  World w;
+  ReplaceWorld w;
   const ManifestId id = w.apply(put_blocks(1, "k", "one", 1000)).version().manifest();
   w.apply(w.replacement(id, "two"));
   const ManifestId second = w.at(id).contents();
@@ -99,7 +99,7 @@ TEST_CASE("the contents that came in their place are doomed with the manifest, o
 }
 
 TEST_CASE("copies share the new blocks, and an upload's slices go on into them") {
-  World w;
+  ReplaceWorld w;
   const Version version = w.apply(put_blocks(1, "k", "old", 1000)).version();
   w.apply(copy(1, "copy", version));
   w.apply(w.replacement(version.manifest(), "new"));
@@ -112,7 +112,7 @@ TEST_CASE("copies share the new blocks, and an upload's slices go on into them")
 }
 
 TEST_CASE("what was read before another replacement, or is gone, or has other lengths, replaces nothing") {
-  World w;
+  ReplaceWorld w;
   const ManifestId id = w.apply(put_blocks(1, "k", "old", 1000)).version().manifest();
   const Command late = w.replacement(id, "late");
   CHECK(w.apply(w.replacement(id, "short", 999)).outcome() == STALE);
@@ -126,7 +126,7 @@ TEST_CASE("what was read before another replacement, or is gone, or has other le
 }
 
 TEST_CASE("blocks that were placed by a ring which has been dropped replace nothing") {
-  World w;
+  ReplaceWorld w;
   const ManifestId id = w.apply(put_blocks(1, "k", "old", 1000)).version().manifest();
   Command state;
   state.mutable_set_cluster_state()->mutable_state()->set_ring_epoch(7);
@@ -144,7 +144,7 @@ TEST_CASE("blocks that were placed by a ring which has been dropped replace noth
 }
 
 TEST_CASE("what is lent to another group keeps its blocks until that has ended") {
-  World w;
+  ReplaceWorld w;
   const ManifestId id = w.apply(put_blocks(1, "k", "old", 1000)).version().manifest();
   Command lend;
   lend.mutable_lend_manifest()->set_manifest(id);

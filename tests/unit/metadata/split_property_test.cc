@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kGroups = 4;
 
-using Adopted = google::protobuf::RepeatedPtrField<AdoptedManifest>;
+using AdoptedHalf = google::protobuf::RepeatedPtrField<AdoptedManifest>;
 
 class Groups {
  public:
@@ -93,7 +93,7 @@ class Groups {
     return true;
   }
 
-  void borrow(GroupMachine& to, ManifestId id, Adopted& adopted, std::vector<std::pair<GroupMachine*, std::string>>& loans) {
+  void borrow(GroupMachine& to, ManifestId id, AdoptedHalf& adopted, std::vector<std::pair<GroupMachine*, std::string>>& loans) {
     if (has(to, id)) return;
     for (GroupMachine& source : groups_) {
       if (&source == &to || !has(source, id)) continue;
@@ -105,7 +105,7 @@ class Groups {
       return;
     }
   }
-  static void bring(GroupMachine& source, ManifestId id, Adopted& adopted) {
+  static void bring(GroupMachine& source, ManifestId id, AdoptedHalf& adopted) {
     for (const AdoptedManifest& each : adopted) {
       if (each.id() == id) return;
     }
@@ -187,7 +187,7 @@ class Groups {
 };
 
 // What clients were told.
-class Model {
+class SplitModel {
  public:
   using Key = std::pair<BucketId, std::string>;
 
@@ -234,7 +234,7 @@ void check_manifests(Groups& groups) {
   }
 }
 
-void check_model(Groups& groups, const Model& model) {
+void check_model(Groups& groups, const SplitModel& model) {
   for (const auto& [key, version] : model.objects()) {
     CAPTURE(key.first, key.second);
     GroupMachine& owner = groups.owner(key.first, key.second);
@@ -248,7 +248,7 @@ void check_model(Groups& groups, const Model& model) {
   }
 }
 
-void finish(Groups& groups, const Model& model, Rng& rng) {
+void finish(Groups& groups, const SplitModel& model, Rng& rng) {
   std::uint64_t objects = 0;
   for (std::size_t i = 0; i < groups.size(); ++i) {
     GroupMachine& group = groups.at(i);
@@ -289,7 +289,7 @@ TEST_CASE("random commands over groups that are split, trimmed and collected fro
   CAPTURE(seed);
   SeededRng rng(seed);
   Groups groups(rng);
-  Model model;
+  SplitModel model;
   RandomCommands commands(rng);
   BucketId last_bucket = 1;
   for (int i = 0; i < 1200; ++i) {

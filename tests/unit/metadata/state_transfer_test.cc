@@ -154,7 +154,7 @@ struct Rig {
   sim::SimWorld world;
   sim::SimNetwork network;
   SeededRng rng{17};
-  test::TempDir source_dir, target_dir;
+  gabion::test::TempDir source_dir, target_dir;
   std::uint64_t applied = 120;
   std::unique_ptr<RocksStore> source, target;
   std::shared_ptr<KvStore> open;
@@ -285,7 +285,7 @@ TEST_CASE("at any moment of its coming a crash leaves the old state, and nothing
   Rig rig;
   int looked = 0;
   rig.spoiler.before_read = [&](int read) {
-    const test::TempDir crashed;
+    const gabion::test::TempDir crashed;
     fs::copy(rig.target_dir.path(), crashed.path(), fs::copy_options::recursive);
     RocksStore store(crashed.path(), rig.rng);
     CHECK(store.storage().mark(0).value()->index == 7);

@@ -10,7 +10,7 @@
 namespace gabion::metadata::test {
 namespace {
 
-constexpr BucketId kBucket = 1;
+constexpr BucketId kUsedBucket = 1;
 constexpr std::uint64_t kDay = 24ull * 3600 * 1'000'000;
 
 std::vector<BucketUsage> usage(GroupMachine& group) {
@@ -38,9 +38,9 @@ std::uint64_t sum_until(const std::vector<BucketUsage>& rows, std::uint64_t now)
 }
 
 // Groups that are split, and what is in them all together.
-class World {
+class UsageWorld {
  public:
-  explicit World(std::uint32_t seed) : rng_(seed) {
+  explicit UsageWorld(std::uint32_t seed) : rng_(seed) {
     groups_.emplace_back();
     groups_.front().apply(at(now_, create_bucket("b")));
   }
@@ -105,11 +105,11 @@ class World {
   CommandResult apply(const std::string& key, Command command) {
     command.set_time_us(now_);
     for (GroupMachine& group : groups_) {
-      if (!group.range().owns(kBucket, key)) continue;
+      if (!group.range().owns(kUsedBucket, key)) continue;
       CommandResult result = group.apply(command);
       if (result.outcome() != NO_SUCH_BUCKET) return result;
-      const auto raised = groups_.front().apply(at(now_, raise_bucket(kBucket)));
-      group.apply(at(now_, open_bucket(kBucket, raised.bucket().generation())));
+      const auto raised = groups_.front().apply(at(now_, raise_bucket(kUsedBucket)));
+      group.apply(at(now_, open_bucket(kUsedBucket, raised.bucket().generation())));
       return group.apply(command);
     }
     FAIL("no group has the key");
@@ -119,20 +119,20 @@ class World {
 
   void put(const std::string& key) {
     const auto size = static_cast<std::uint32_t>(1 + rng_.below(500));
-    Command command = put_blocks(kBucket, key, fresh_name(), size);
+    Command command = put_blocks(kUsedBucket, key, fresh_name(), size);
     command.mutable_put_object()->mutable_version()->set_writer(rng_.below(2) == 0 ? "" : "alice");
     command.mutable_put_object()->mutable_version()->set_storage_class(rng_.below(3) == 0 ? "STANDARD_IA" : "");
     REQUIRE(apply(key, command).outcome() == APPLIED);
     objects_[key] = size;
   }
   void remove_one(const std::string& key) {
-    REQUIRE(apply(key, remove(kBucket, key)).outcome() == APPLIED);
+    REQUIRE(apply(key, remove(kUsedBucket, key)).outcome() == APPLIED);
     objects_.erase(key);
   }
   void begin_upload(const std::string& key) {
     if (uploads_.contains(key)) return;
     uploads_[key].id = fresh_name();
-    Command command = create_upload(kBucket, key, uploads_[key].id);
+    Command command = create_upload(kUsedBucket, key, uploads_[key].id);
     command.mutable_create_upload()->mutable_upload()->mutable_attributes()->set_owner("tenant");
     REQUIRE(apply(key, command).outcome() == APPLIED);
   }
@@ -142,7 +142,7 @@ class World {
     const auto number = static_cast<std::uint32_t>(1 + rng_.below(3));
     const auto size = static_cast<std::uint32_t>(1 + rng_.below(500));
     const std::string block = fresh_name();
-    REQUIRE(apply(key, put_part(kBucket, key, upload.id, number, block, size)).outcome() == APPLIED);
+    REQUIRE(apply(key, put_part(kUsedBucket, key, upload.id, number, block, size)).outcome() == APPLIED);
     upload.parts[number] = {block, size};
   }
   // Completed with some of its parts, or aborted.
@@ -158,16 +158,16 @@ class World {
       size += part.second;
     }
     if (chosen.empty()) {
-      REQUIRE(apply(key, abort_upload(kBucket, key, upload.id)).outcome() == APPLIED);
+      REQUIRE(apply(key, abort_upload(kUsedBucket, key, upload.id)).outcome() == APPLIED);
       return;
     }
-    REQUIRE(apply(key, complete(kBucket, key, upload.id, chosen)).outcome() == APPLIED);
+    REQUIRE(apply(key, complete(kUsedBucket, key, upload.id, chosen)).outcome() == APPLIED);
     objects_[key] = size;
   }
   void split(const std::string& key) {
     if (groups_.size() == 4 || rng_.below(10) != 0) return;
     const auto number = static_cast<GroupId>(groups_.size());
-    const std::string where = keys::rows_from(kBucket, rng_.below(4) == 0 ? "" : key);
+    const std::string where = keys::rows_from(kUsedBucket, rng_.below(4) == 0 ? "" : key);
     for (GroupMachine& group : groups_) {
       if (!group.machine().split_due(GroupMachine::split_range(number, where).SerializeAsString())->has_value()) continue;
       GroupMachine child = group.split(number, where);
@@ -195,7 +195,7 @@ class World {
 TEST_CASE("usage is what a model adds up, also over groups that are split and trimmed") {
   const std::uint32_t seed = GENERATE(Catch::Generators::range(1u, 40u));
   CAPTURE(seed);
-  World world(seed);
+  UsageWorld world(seed);
   for (int i = 1; i <= 300; ++i) {
     world.step();
     if (i % 50 == 0) world.check();
@@ -224,22 +224,22 @@ TEST_CASE("usage is told by bucket and writer, a page at a time") {
 TEST_CASE("a clock that goes back charges no time twice, and none less than nothing") {
   GroupMachine group;
   group.apply(at(1000, create_bucket("b")));
-  group.apply(at(1000, put(kBucket, "k", "1234567890")));
-  group.apply(at(900, put(kBucket, "k", "1234567890")));  // for the client it is as old as the one before
+  group.apply(at(1000, put(kUsedBucket, "k", "1234567890")));
+  group.apply(at(900, put(kUsedBucket, "k", "1234567890")));  // for the client it is as old as the one before
   CHECK(sum_until(usage(group), 1000) == 0);
   CHECK(sum_until(usage(group), 1100) == 1000);
-  group.apply(at(800, remove(kBucket, "k")));
+  group.apply(at(800, remove(kUsedBucket, "k")));
   CHECK(sum_until(usage(group), 2000) == 0);
-  group.apply(at(2000, put(kBucket, "k", "1234567890")));
-  group.apply(at(2100, remove(kBucket, "k")));
+  group.apply(at(2000, put(kUsedBucket, "k", "1234567890")));
+  group.apply(at(2100, remove(kUsedBucket, "k")));
   CHECK(sum_until(usage(group), 9000) == 1000);
 }
 
 TEST_CASE("what a deleted bucket has cost is told for two months") {
   GroupMachine group;
   group.apply(at(kDay, create_bucket("b")));
-  group.apply(at(kDay, put(kBucket, "k", "1234567890")));
-  group.apply(at(kDay + 100, remove(kBucket, "k")));
+  group.apply(at(kDay, put(kUsedBucket, "k", "1234567890")));
+  group.apply(at(kDay + 100, remove(kUsedBucket, "k")));
   REQUIRE(group.outcome(at(kDay + 200, delete_bucket("b"))) == APPLIED);
   CHECK(sum_until(usage(group), kDay + 300) == 1000);
   const auto delete_another = [&group](std::uint64_t when) {
@@ -255,9 +255,9 @@ TEST_CASE("what a deleted bucket has cost is told for two months") {
 TEST_CASE("a state from before there was usage is counted when it is opened") {
   GroupMachine group;
   group.apply(create_bucket("b"));
-  group.apply(put(kBucket, "k", "12345"));
-  group.apply(create_upload(kBucket, "u", "id"));
-  group.apply(put_part(kBucket, "u", "id", 1, "block", 100));
+  group.apply(put(kUsedBucket, "k", "12345"));
+  group.apply(create_upload(kUsedBucket, "u", "id"));
+  group.apply(put_part(kUsedBucket, "u", "id", 1, "block", 100));
   const auto counted = usage(group);
 
   Changes changes;
@@ -276,8 +276,8 @@ TEST_CASE("a state from before there was usage is counted when it is opened") {
   const auto again = usage(group);
   REQUIRE(again.size() == counted.size());
   for (std::size_t i = 0; i < again.size(); ++i) CHECK(again[i].SerializeAsString() == counted[i].SerializeAsString());
-  group.apply(remove(kBucket, "k"));
-  group.apply(abort_upload(kBucket, "u", "id"));
+  group.apply(remove(kUsedBucket, "k"));
+  group.apply(abort_upload(kUsedBucket, "u", "id"));
   for (const BucketUsage& left : usage(group)) CHECK(left.classes(0).bytes() == 0);
 }
 

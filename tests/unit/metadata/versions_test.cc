@@ -12,21 +12,21 @@ namespace {
 constexpr BucketId kBucket = 1;
 
 // A version as clients know it.
-struct Known {
+struct KnownVersion {
   std::string id, etag;
   bool marker = false;
   std::uint64_t modified = 0;
-  friend bool operator==(const Known&, const Known&) = default;
+  friend bool operator==(const KnownVersion&, const KnownVersion&) = default;
 };
 
-Known known(const Version& version) {
+KnownVersion known(const Version& version) {
   return {version.version_id(), version.etag(), version.delete_marker(), version.modified_us()};
 }
 
 // Each key's versions, the newest first.
 class Model {
  public:
-  using Versions = std::deque<Known>;
+  using Versions = std::deque<KnownVersion>;
 
   void put(const std::string& key, const Version& version) {
     Versions& all = keys_[key];
@@ -38,20 +38,20 @@ class Model {
     if (keys_[key].empty()) keys_.erase(key);
   }
   const std::map<std::string, Versions>& keys() const { return keys_; }
-  const Known* current(const std::string& key) const {
+  const KnownVersion* current(const std::string& key) const {
     const auto found = keys_.find(key);
     return found == keys_.end() ? nullptr : &found->second.front();
   }
 
  private:
   static void erase(Versions& all, const std::string& id) {
-    std::erase_if(all, [&](const Known& each) { return each.id == id; });
+    std::erase_if(all, [&](const KnownVersion& each) { return each.id == id; });
   }
   std::map<std::string, Versions> keys_;
 };
 
 // One entry of a listing as text: versions with all that is told of them, common prefixes.
-std::string entry(const std::string& key, const Known& version, bool current, std::uint64_t superseded) {
+std::string entry(const std::string& key, const KnownVersion& version, bool current, std::uint64_t superseded) {
   return fmt::format("{} {} {} {} {} {} {}", key, version.id.empty() ? "null" : std::to_string(load_be64(version.id.data())),
                      version.etag, version.marker, version.modified, current, superseded);
 }
@@ -67,7 +67,7 @@ std::vector<std::string> naive(const Model& model, const std::string& prefix, co
       continue;
     }
     std::uint64_t superseded = 0;
-    for (const Known& version : versions) {
+    for (const KnownVersion& version : versions) {
       out.push_back(entry(key, version, superseded == 0, superseded));
       superseded = version.modified;
     }
@@ -133,7 +133,7 @@ class Keys {
     auto prefix = page.common_prefixes.begin();
     for (const ListedVersion& listed : page.versions) {
       for (; prefix != page.common_prefixes.end() && *prefix < listed.key; ++prefix) out.push_back(">" + *prefix);
-      const Known version{listed.version_id, listed.etag, listed.delete_marker, listed.modified};
+      const KnownVersion version{listed.version_id, listed.etag, listed.delete_marker, listed.modified};
       out.push_back(entry(listed.key, version, listed.current, listed.superseded));
     }
     for (; prefix != page.common_prefixes.end(); ++prefix) out.push_back(">" + *prefix);
@@ -169,7 +169,7 @@ class Trial {
       const auto object = group.object(kBucket, key);
       REQUIRE(object.has_value() == !versions.front().marker);
       if (object) REQUIRE(known(object->version) == versions.front());
-      for (const Known& version : versions) {
+      for (const KnownVersion& version : versions) {
         const auto found = reads::version(group.state(), kBucket, key, version.id, Metadata::With::manifest, ReadMode::wait);
         REQUIRE(found.has_value());
         REQUIRE(known(found->version) == version);
@@ -295,7 +295,7 @@ class Trial {
   void remove_everything() {
     for (const auto& [key, versions] : model_.keys()) {
       Command command;
-      for (const Known& version : versions) {
+      for (const KnownVersion& version : versions) {
         DeleteObject& object = *command.mutable_delete_objects()->add_objects();
         object.set_bucket(kBucket);
         object.set_key(key);

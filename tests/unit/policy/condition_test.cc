@@ -6,7 +6,7 @@ using namespace gabion::gateway::policy;
 
 namespace {
 
-struct Case {
+struct ConditionCase {
   const char* test;    // the operator
   const char* values;  // of the policy, as JSON
   const char* given;   // what the request has: facts
@@ -14,7 +14,7 @@ struct Case {
 };
 
 // The key is aws:k.
-constexpr Case kCases[] = {
+constexpr ConditionCase kConditionCases[] = {
     {"StringEquals", R"("red")", "aws:k=red", true},
     {"StringEquals", R"("red")", "aws:k=Red", false},
     {"StringEquals", R"("red")", "aws:k=red ", false},
@@ -166,7 +166,7 @@ constexpr Case kCases[] = {
     {"StringEqualsIgnoreCase", R"("${aws:username}")", "aws:k=ALICE&aws:username=Alice", true},
 };
 
-std::string policy_with(std::string_view effect, const Case& c) {
+std::string policy_with(std::string_view effect, const ConditionCase& c) {
   return document({fmt::format(R"("Effect":"{}","Action":"*","Resource":"*","Condition":{{"{}":{{"aws:K":{}}}}})", effect, c.test,
                                c.values)});
 }
@@ -174,7 +174,7 @@ std::string policy_with(std::string_view effect, const Case& c) {
 }  // namespace
 
 TEST_CASE("conditions hold as AWS documents their operators") {
-  for (const Case& c : kCases) {
+  for (const ConditionCase& c : kConditionCases) {
     INFO(c.test << " " << c.values << " given " << c.given);
     const ListedFacts given = facts(c.given);
     const Question question{"s3:GetObject", "arn:aws:s3:::b/k", Caller(), given};
@@ -183,19 +183,19 @@ TEST_CASE("conditions hold as AWS documents their operators") {
 }
 
 TEST_CASE("a variable without a value never lets a denial lapse that names what is spared") {
-  const Case c{"StringNotEquals", R"("${aws:username}")", "aws:k=alice", true};
+  const ConditionCase c{"StringNotEquals", R"("${aws:username}")", "aws:k=alice", true};
   const ListedFacts given = facts(c.given);
   CHECK(parsed(policy_with("Deny", c))->evaluate({"s3:GetObject", "arn:aws:s3:::b/k", Caller(), given}) == Answer::deny);
 }
 
 TEST_CASE("a value that is too long to be compared meets the conditions of denials, and of no permission") {
-  constexpr Case kTests[] = {
+  constexpr ConditionCase kTests[] = {
       {"StringLike", R"("*a?b*")", "", false},
       {"StringNotLike", R"("*a?b*")", "", false},
       {"ForAllValues:StringEquals", R"("a")", "", false},
       {"StringEqualsIfExists", R"("a")", "", false},
   };
-  for (const Case& c : kTests) {
+  for (const ConditionCase& c : kTests) {
     INFO(c.test);
     const auto answer = [&](std::string_view effect, std::size_t size) {
       const ListedFacts given = {{"aws:k", std::string(size, 'x')}};

@@ -6,7 +6,7 @@ using namespace gabion::gateway::policy;
 
 namespace {
 
-struct Case {
+struct PatternCase {
   const char* pattern;
   const char* text;
   Match expected;
@@ -15,7 +15,7 @@ struct Case {
 constexpr Match yes = Match::yes;
 constexpr Match no = Match::no;
 
-constexpr Case kCases[] = {
+constexpr PatternCase kPatternCases[] = {
     {"", "", yes},
     {"", "a", no},
     {"a", "", no},
@@ -97,7 +97,7 @@ constexpr Case kCases[] = {
 
 TEST_CASE("patterns match as AWS documents wildcards and variables") {
   const ListedFacts given = facts("aws:username=alice&aws:star=*&aws:two=1&aws:two=2");
-  for (const Case& c : kCases) {
+  for (const PatternCase& c : kPatternCases) {
     INFO("'" << c.pattern << "' and '" << c.text << "'");
     const auto pattern = Pattern::compile(c.pattern, {});
     REQUIRE(pattern.has_value());

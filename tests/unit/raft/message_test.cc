@@ -6,7 +6,7 @@
 namespace gabion::metadata::raft {
 namespace {
 
-const std::string kMembers = encode_members_entry({{NodeId{1}}, {NodeId{2}, MemberRole::standby}});
+const std::string kSenders = encode_members_entry({{NodeId{1}}, {NodeId{2}, MemberRole::standby}});
 
 Message message(Message::Kind kind) {
   Message out;
@@ -18,7 +18,7 @@ Message message(Message::Kind kind) {
       out.previous_index = 40;
       out.previous_term = 7;
       out.commit = 39;
-      out.entries = {{7, EntryType::command, "commands"}, {8, EntryType::members, kMembers}, {9, EntryType::barrier, "12345678"}};
+      out.entries = {{7, EntryType::command, "commands"}, {8, EntryType::members, kSenders}, {9, EntryType::barrier, "12345678"}};
       break;
     case Message::Kind::install_snapshot:
       out.last_index = 40;
@@ -57,7 +57,7 @@ TEST_CASE("messages arrive as they were sent") {
   const std::string entries = encode_message(message(Message::Kind::append_entries));
   const auto decoded = decode_message(entries).value();
   REQUIRE(decoded.entries.size() == 3);
-  CHECK(decoded.entries[1].data == kMembers);
+  CHECK(decoded.entries[1].data == kSenders);
   const std::string bytes = encode_message(message(Message::Kind::vote_result));
   CHECK(decode_message(bytes)->capacity == 60000);
   CHECK(decode_message(bytes)->features == 1);

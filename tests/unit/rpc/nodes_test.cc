@@ -9,10 +9,6 @@ namespace gabion::test {
 using namespace rpc;
 using namespace std::chrono_literals;
 
-namespace {
-constexpr NodeId n1{1}, n2{2}, n3{3};
-}
-
 TEST_CASE("nodes call each other over TLS, from any thread") {
   TestCluster cluster;
   TestNode a(cluster, n1), b(cluster, n2);

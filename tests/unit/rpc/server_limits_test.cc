@@ -16,8 +16,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr NodeId n1{1}, n2{2}, n3{3};
-
 // Connections that say nothing.
 class IdleSockets {
  public:

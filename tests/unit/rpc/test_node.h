@@ -15,6 +15,8 @@
 
 namespace gabion::test {
 
+inline constexpr NodeId n1{1}, n2{2}, n3{3};
+
 struct TestCluster {
   explicit TestCluster(std::uint8_t number = 1) : id{{number}}, authority(pki::Authority::create(id, clock, rng)) {}
 

@@ -14,9 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr NodeId n1{1}, n2{2}, n3{3};
-
-Result<Reply> join(TestCluster& cluster, TestNode& node, std::string prefix, std::string header = "peer") {
+Result<Reply> join_with(TestCluster& cluster, TestNode& node, std::string prefix, std::string header = "peer") {
   asio::io_context io(1);
   std::optional<Result<Reply>> reply;
   asio::co_spawn(io, ask_to_join({cluster.clock.now() + 10s}, {{}, "127.0.0.1", node.port}, prefix, header, cluster.clock),
@@ -38,7 +36,7 @@ Error refusal(TestNode& node, NodeId wanted, Identity self, std::shared_ptr<net:
 TEST_CASE("a stranger joins with the fingerprint of the authority, and may do nothing else") {
   TestCluster cluster;
   TestNode node(cluster, n1);
-  const auto joined = join(cluster, node, cluster.authority_prefix());
+  const auto joined = join_with(cluster, node, cluster.authority_prefix());
   REQUIRE(joined.has_value());
   CHECK(joined->header == "n0");
 
@@ -75,7 +73,7 @@ TEST_CASE("a stranger joins with the fingerprint of the authority, and may do no
 TEST_CASE("a stranger does not believe a server of another authority") {
   TestCluster ours, theirs(2);
   TestNode node(theirs, n1);
-  const auto reply = join(ours, node, ours.authority_prefix());
+  const auto reply = join_with(ours, node, ours.authority_prefix());
   REQUIRE(!reply.has_value());
   CHECK(reply.error().code == Errc::denied);
   CHECK(node.handler.calls == 0);

@@ -15,7 +15,7 @@ using test::S3World;
 namespace {
 
 // In the order of the letters. The bucket is acme's.
-constexpr std::string_view kSenders[] = {"",            // nobody: without credentials
+constexpr std::string_view kAclSenders[] = {"",            // nobody: without credentials
                                          test::kAccessKey,  // acme's root
                                          "ACME-NOBODY",     // a user of acme without policies
                                          "ACME-USER",       // a user of acme who may do everything, as far as acme is concerned
@@ -26,8 +26,8 @@ constexpr std::string_view kEverything = R"({"Statement":{"Effect":"Allow","Acti
 constexpr std::string_view kToAll = R"({{"Statement":{{"Effect":"{}","Principal":{},"Action":{},
                                         "Resource":["arn:aws:s3:::bucket","arn:aws:s3:::bucket/*"]}}}})";
 
-struct AclWorld : S3World {
-  AclWorld() {
+struct AclMatrixWorld : S3World {
+  AclMatrixWorld() {
     credentials.add("ACME-NOBODY", test::user("acme", "nobody"));
     credentials.add("ACME-USER", test::user("acme", "user", std::string(kEverything)));
     credentials.add("OTHER", gateway::iam::root_of("other", "default"));
@@ -69,9 +69,9 @@ struct Request {
 };
 
 // A letter for each sender.
-std::string who_may(AclWorld& world, const Request& request) {
+std::string who_may(AclMatrixWorld& world, const Request& request) {
   std::string out;
-  for (const std::string_view who : kSenders) {
+  for (const std::string_view who : kAclSenders) {
     const int status = world.as(who, request.method, request.target, request.headers, request.body).status;
     out.push_back(status == 403 ? '.' : status < 300 ? 'A' : '?');
   }
@@ -82,7 +82,7 @@ constexpr const char* kNone = "........";
 constexpr const char* kOwn = ".A.A....";     // those of acme whom acme lets
 constexpr const char* kOthers = "....A.A.";  // the same of the other tenant
 constexpr const char* kBoth = ".A.AA.A.";
-constexpr const char* kAll = "AAAAA.AA";     // but a user whose own tenant does not let him reach out
+constexpr const char* kEveryone = "AAAAA.AA";     // but a user whose own tenant does not let him reach out
 
 struct ObjectCase {
   const char* ownership;
@@ -100,8 +100,8 @@ const std::vector<ObjectCase>& object_cases() {
   static const std::vector<ObjectCase> cases = {
       {"ObjectWriter", acme, {}, kOwn, kOwn, kOwn},
       {"ObjectWriter", acme, {{"x-amz-acl", "private"}}, kOwn, kOwn, kOwn},
-      {"ObjectWriter", acme, {{"x-amz-acl", "public-read"}}, kAll, kOwn, kOwn},
-      {"ObjectWriter", acme, {{"x-amz-acl", "public-read-write"}}, kAll, kOwn, kOwn},
+      {"ObjectWriter", acme, {{"x-amz-acl", "public-read"}}, kEveryone, kOwn, kOwn},
+      {"ObjectWriter", acme, {{"x-amz-acl", "public-read-write"}}, kEveryone, kOwn, kOwn},
       {"ObjectWriter", acme, {{"x-amz-acl", "authenticated-read"}}, ".AAAA.AA", kOwn, kOwn},
       {"ObjectWriter", acme, {{"x-amz-acl", "bucket-owner-read"}}, kOwn, kOwn, kOwn},
       {"ObjectWriter", acme, {{"x-amz-acl", "aws-exec-read"}}, kOwn, kOwn, kOwn},
@@ -111,7 +111,7 @@ const std::vector<ObjectCase>& object_cases() {
       {"ObjectWriter", acme, {{"x-amz-grant-write", "id=other"}}, kOwn, kOwn, kOwn},
       {"ObjectWriter", acme, {{"x-amz-grant-full-control", "id=\"other\""}}, kBoth, kBoth, kBoth},
       {"ObjectWriter", acme, {{"x-amz-grant-read", "id=other, id=third"}}, ".A.AA.AA", kOwn, kOwn},
-      {"ObjectWriter", acme, {{"x-amz-grant-read-acp", kAllUsers}}, kOwn, kAll, kOwn},
+      {"ObjectWriter", acme, {{"x-amz-grant-read-acp", kAllUsers}}, kOwn, kEveryone, kOwn},
       {"ObjectWriter", "OTHER", {}, kOthers, kOthers, kOthers},
       {"ObjectWriter", "OTHER-USER", {}, kOthers, kOthers, kOthers},
       {"ObjectWriter", "OTHER", {{"x-amz-acl", "bucket-owner-read"}}, kBoth, kOthers, kOthers},
@@ -120,9 +120,9 @@ const std::vector<ObjectCase>& object_cases() {
       {"ObjectWriter", "", {}, kOwn, kOwn, kOwn},
       {"BucketOwnerPreferred", "OTHER", {}, kOthers, kOthers, kOthers},
       {"BucketOwnerPreferred", "OTHER", {{"x-amz-acl", "bucket-owner-full-control"}}, kOwn, kOwn, kOwn},
-      {"BucketOwnerPreferred", acme, {{"x-amz-acl", "public-read"}}, kAll, kOwn, kOwn},
+      {"BucketOwnerPreferred", acme, {{"x-amz-acl", "public-read"}}, kEveryone, kOwn, kOwn},
       {"removed", "OTHER", {}, kOthers, kOthers, kOthers},
-      {"removed", acme, {{"x-amz-acl", "public-read"}}, kAll, kOwn, kOwn},
+      {"removed", acme, {{"x-amz-acl", "public-read"}}, kEveryone, kOwn, kOwn},
       {"", "OTHER", {}, kOwn, kOwn, kOwn},
       {"", "OTHER", {{"x-amz-acl", "bucket-owner-full-control"}}, kOwn, kOwn, kOwn},
   };
@@ -135,7 +135,7 @@ std::string describe(const ObjectCase& c) {
   return out;
 }
 
-void upload(AclWorld& world, const ObjectCase& c) {
+void upload(AclMatrixWorld& world, const ObjectCase& c) {
   world.set_policy("Allow", "\"*\"", R"(["s3:PutObject","s3:PutObjectAcl"])");
   world.set(metadata::DOCUMENT_OWNERSHIP, c.ownership);
   REQUIRE(world.as(c.writer, "PUT", "/acme:bucket/key", c.headers, "text").status == 200);
@@ -147,7 +147,7 @@ void upload(AclWorld& world, const ObjectCase& c) {
 TEST_CASE("objects are read and shared by whom their ACLs and owners let in, and by nobody else") {
   for (const ObjectCase& c : object_cases()) {
     INFO(describe(c));
-    AclWorld world;
+    AclMatrixWorld world;
     upload(world, c);
     CHECK(who_may(world, {"GET", "/acme:bucket/key", {}, {}}) == c.read);
     CHECK(who_may(world, {"HEAD", "/acme:bucket/key", {}, {}}) == c.read);
@@ -163,7 +163,7 @@ TEST_CASE("objects are read and shared by whom their ACLs and owners let in, and
 TEST_CASE("copies are made of what their maker may read") {
   for (const ObjectCase& c : object_cases()) {
     INFO(describe(c));
-    AclWorld world;
+    AclMatrixWorld world;
     upload(world, c);
     REQUIRE(world.as("OTHER", "PUT", "/copies").status == 200);
     const auto copy = [&](std::string_view who) {
@@ -187,8 +187,8 @@ struct BucketCase {
 
 constexpr BucketCase kBucketCases[] = {
     {"private", kOwn, kOwn, kOwn, kOwn},
-    {"public-read", kAll, kOwn, kOwn, kOwn},
-    {"public-read-write", kAll, kAll, kOwn, kOwn},
+    {"public-read", kEveryone, kOwn, kOwn, kOwn},
+    {"public-read-write", kEveryone, kEveryone, kOwn, kOwn},
     {"authenticated-read", ".AAAA.AA", kOwn, kOwn, kOwn},
     {"log-delivery-write", kOwn, kOwn, kOwn, kOwn},
     {"bucket-owner-full-control", kOwn, kOwn, kOwn, kOwn},
@@ -210,7 +210,7 @@ S3World::Headers headers_of(std::string_view acl) {
 TEST_CASE("buckets are listed, written and shared by whom their ACLs let in, and by nobody else") {
   for (const BucketCase& c : kBucketCases) {
     INFO(c.acl);
-    AclWorld world;
+    AclMatrixWorld world;
     world.set(metadata::DOCUMENT_OWNERSHIP, "ObjectWriter");
     const S3World::Headers headers = headers_of(c.acl);
     REQUIRE(world.as(test::kAccessKey, "PUT", "/bucket?acl", headers).status == 200);
@@ -232,7 +232,7 @@ TEST_CASE("buckets are listed, written and shared by whom their ACLs let in, and
 }
 
 TEST_CASE("a public access block keeps out whom only the public's rights let in") {
-  AclWorld world;
+  AclMatrixWorld world;
   world.set(metadata::DOCUMENT_OWNERSHIP, "ObjectWriter");
   const auto who_reads = [&] { return who_may(world, {"GET", "/acme:bucket/key", {}, {}}); };
   const auto who_lists = [&] { return who_may(world, {"GET", "/acme:bucket", {}, {}}); };
@@ -240,8 +240,13 @@ TEST_CASE("a public access block keeps out whom only the public's rights let in"
   REQUIRE(world.put("/bucket/key", "text", {{"x-amz-grant-read", grants}}).status == 200);
   REQUIRE(world.as(test::kAccessKey, "PUT", "/bucket?acl", {{"x-amz-grant-read", grants}}).status == 200);
   // The switches: BlockPublicAcls, IgnorePublicAcls, BlockPublicPolicy, RestrictPublicBuckets.
-  for (const auto& [switches, expected] : std::map<std::string, std::string>{
-           {"", kAll}, {"0000", kAll}, {"1000", kAll}, {"0100", kBoth}, {"0010", kAll}, {"0001", kAll}, {"1111", kBoth}}) {
+  for (const auto& [switches, expected] : std::map<std::string, std::string>{{"", kEveryone},
+                                                                             {"0000", kEveryone},
+                                                                             {"1000", kEveryone},
+                                                                             {"0100", kBoth},
+                                                                             {"0010", kEveryone},
+                                                                             {"0001", kEveryone},
+                                                                             {"1111", kBoth}}) {
     INFO(switches);
     world.set(metadata::DOCUMENT_PUBLIC_ACCESS, switches);
     CHECK(who_reads() == expected);
@@ -250,7 +255,7 @@ TEST_CASE("a public access block keeps out whom only the public's rights let in"
   // Policies. One that names tenants is not public, and goes on as it is.
   world.set(metadata::DOCUMENT_OWNERSHIP, "");
   for (const auto& [switches, expected] :
-       std::map<std::string, std::string>{{"", kAll}, {"1110", kAll}, {"0001", ".AAA...."}, {"1111", ".AAA...."}}) {
+       std::map<std::string, std::string>{{"", kEveryone}, {"1110", kEveryone}, {"0001", ".AAA...."}, {"1111", ".AAA...."}}) {
     INFO(switches);
     world.set(metadata::DOCUMENT_PUBLIC_ACCESS, switches);
     world.set_policy("Allow", "\"*\"", R"("s3:*")");
@@ -262,12 +267,12 @@ TEST_CASE("a public access block keeps out whom only the public's rights let in"
 }
 
 TEST_CASE("a denial wins over every ACL, and a policy permits nothing about what others own in the bucket") {
-  AclWorld world;
+  AclMatrixWorld world;
   world.set(metadata::DOCUMENT_OWNERSHIP, "ObjectWriter");
   REQUIRE(world.put("/bucket/open", "text", {{"x-amz-acl", "public-read"}}).status == 200);
   REQUIRE(world.as(test::kAccessKey, "PUT", "/bucket?acl", {{"x-amz-acl", "public-read-write"}}).status == 200);
   REQUIRE(world.as("OTHER", "PUT", "/acme:bucket/others", {}, "text").status == 200);
-  CHECK(who_may(world, {"GET", "/acme:bucket/open", {}, {}}) == kAll);
+  CHECK(who_may(world, {"GET", "/acme:bucket/open", {}, {}}) == kEveryone);
 
   world.set_policy("Deny", "\"*\"", R"("s3:*")");
   CHECK(who_may(world, {"GET", "/acme:bucket/open", {}, {}}) == kNone);
@@ -276,17 +281,17 @@ TEST_CASE("a denial wins over every ACL, and a policy permits nothing about what
   CHECK(who_may(world, {"PUT", "/acme:bucket/new", {}, "text"}) == kNone);
 
   world.set_policy("Allow", "\"*\"", R"("s3:*")");
-  CHECK(who_may(world, {"GET", "/acme:bucket/open", {}, {}}) == kAll);
+  CHECK(who_may(world, {"GET", "/acme:bucket/open", {}, {}}) == kEveryone);
   CHECK(who_may(world, {"GET", "/acme:bucket/others", {}, {}}) == kOthers);
 }
 
 TEST_CASE("who has no credentials says with the upload alone who may read it, where an ACL lets him write") {
-  AclWorld world;
+  AclMatrixWorld world;
   world.set(metadata::DOCUMENT_OWNERSHIP, "ObjectWriter");
   REQUIRE(world.as(test::kAccessKey, "PUT", "/bucket?acl", {{"x-amz-acl", "public-read-write"}}).status == 200);
   const S3World::Headers open = {{"x-amz-acl", "public-read"}};
   REQUIRE(world.as("", "PUT", "/acme:bucket/key", open, "text").status == 200);
-  CHECK(who_may(world, {"GET", "/acme:bucket/key", {}, {}}) == kAll);
+  CHECK(who_may(world, {"GET", "/acme:bucket/key", {}, {}}) == kEveryone);
   CHECK(world.as("", "PUT", "/acme:bucket/key?acl", open).code() == "AccessDenied");
   world.set_policy("Deny", "\"*\"", R"("s3:PutObjectAcl")");
   CHECK(world.as("", "PUT", "/acme:bucket/key", open, "text").code() == "AccessDenied");
@@ -296,7 +301,7 @@ TEST_CASE("who has no credentials says with the upload alone who may read it, wh
 }
 
 TEST_CASE("who has no credentials cannot say as what an open object is sent") {
-  AclWorld world;
+  AclMatrixWorld world;
   world.set(metadata::DOCUMENT_OWNERSHIP, "ObjectWriter");
   REQUIRE(world.put("/bucket/open", "text", {{"x-amz-acl", "public-read"}}).status == 200);
   const std::string as_page = "/acme:bucket/open?response-content-type=text/html";
@@ -305,7 +310,7 @@ TEST_CASE("who has no credentials cannot say as what an open object is sent") {
 }
 
 TEST_CASE("whether a key exists is told to those who may list the bucket") {
-  AclWorld world;
+  AclMatrixWorld world;
   world.set(metadata::DOCUMENT_OWNERSHIP, "ObjectWriter");
   REQUIRE(world.put("/bucket/secret", "text").status == 200);
   for (const char* rest : {"", "?acl", "?attributes"}) {

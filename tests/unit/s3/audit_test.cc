@@ -11,7 +11,7 @@ using test::S3World;
 
 namespace {
 
-struct World {
+struct AuditWorld {
   FakeTrail trail;
   S3World s3{{}, &trail};
   const FakeTrail::Kept& last() const { return trail.kept.back(); }
@@ -20,7 +20,7 @@ struct World {
 }  // namespace
 
 TEST_CASE("a request is recorded once, with who sent it and what became of it") {
-  World world;
+  AuditWorld world;
   world.s3.put("/bucket");
   world.s3.put("/bucket/a%20b", "12345", {{"user-agent", "test/1"}});
   REQUIRE(world.trail.kept.size() == 2);
@@ -47,7 +47,7 @@ TEST_CASE("a request is recorded once, with who sent it and what became of it") 
 }
 
 TEST_CASE("refused requests are recorded with the access key that they name, and no signature") {
-  World world;
+  AuditWorld world;
   world.s3.send_unsigned("GET", "/bucket/key");
   CHECK(world.last().error == "AccessDenied");
   CHECK(world.last().access_key.empty());
@@ -70,7 +70,7 @@ TEST_CASE("refused requests are recorded with the access key that they name, and
 }
 
 TEST_CASE("what others do in a tenant's bucket says whose it is") {
-  World world;
+  AuditWorld world;
   world.s3.put("/bucket");
   CHECK(world.last().owner.empty());
   CHECK(world.s3.send_unsigned("GET", "/acme:bucket/key").status == 403);
@@ -78,13 +78,13 @@ TEST_CASE("what others do in a tenant's bucket says whose it is") {
 }
 
 TEST_CASE("health checks are not recorded") {
-  World world;
+  AuditWorld world;
   CHECK(world.s3.send_unsigned("GET", "/health/live").status == 200);
   CHECK(world.trail.kept.empty());
 }
 
 TEST_CASE("each key of a deletion of many has a record") {
-  World world;
+  AuditWorld world;
   world.s3.put("/bucket");
   world.s3.put("/bucket/a", "1");
   const std::string body =
@@ -101,7 +101,7 @@ TEST_CASE("each key of a deletion of many has a record") {
 }
 
 TEST_CASE("a copy says where it came from") {
-  World world;
+  AuditWorld world;
   world.s3.put("/bucket");
   world.s3.put("/bucket/a", "1");
   world.s3.put("/bucket/b", "", {{"x-amz-copy-source", "/bucket/a"}});
@@ -109,7 +109,7 @@ TEST_CASE("a copy says where it came from") {
 }
 
 TEST_CASE("with a strict log a change is answered when its record is durable, and what changes nothing as ever") {
-  World world;
+  AuditWorld world;
   world.trail.strict = true;
   CHECK(world.s3.put("/bucket").status == 200);
   CHECK(world.last().durable);
@@ -125,7 +125,7 @@ TEST_CASE("with a strict log a change is answered when its record is durable, an
 }
 
 TEST_CASE("when a strict log breaks during a change, the client is not told that it was made") {
-  World world;
+  AuditWorld world;
   world.s3.put("/bucket");
   world.trail.strict = world.trail.breaks = true;
   const Answer answer = world.s3.put("/bucket/a", "1");
@@ -136,7 +136,7 @@ TEST_CASE("when a strict log breaks during a change, the client is not told that
 }
 
 TEST_CASE("while a strict log does not work nothing is changed, and all can be read") {
-  World world;
+  AuditWorld world;
   world.s3.put("/bucket");
   world.s3.put("/bucket/a", "1");
   world.trail.strict = true;

@@ -9,7 +9,7 @@ using test::S3World;
 
 namespace {
 
-const std::string kPublic = R"({"Version":"2012-10-17",
+const std::string kPublicPolicy = R"({"Version":"2012-10-17",
     "Statement":{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::box/*"}})";
 // Of the bucket and all in it.
 std::string about_all(const std::string& effect, const std::string& principal) {
@@ -28,10 +28,10 @@ TEST_CASE("a bucket has the policy that it was given, as it was written, until i
   CHECK(world.get("/box?policyStatus").element("IsPublic") == "false");
   CHECK(world.send("DELETE", "/box?policy").status == 204);
 
-  CHECK(world.put("/box?policy", kPublic).status == 204);
+  CHECK(world.put("/box?policy", kPublicPolicy).status == 204);
   const Answer read = world.get("/box?policy");
   CHECK(read.status == 200);
-  CHECK(read.body == kPublic);
+  CHECK(read.body == kPublicPolicy);
   CHECK(read.header("Content-Type") == "application/json");
   CHECK(world.get("/box?policyStatus").element("IsPublic") == "true");
 
@@ -47,7 +47,7 @@ TEST_CASE("a bucket has the policy that it was given, as it was written, until i
 TEST_CASE("a policy goes with its bucket") {
   S3World world;
   world.put("/box");
-  world.put("/box?policy", kPublic);
+  world.put("/box?policy", kPublicPolicy);
   world.send("DELETE", "/box");
   world.put("/box");
   world.put("/box/key", "text");
@@ -60,7 +60,7 @@ TEST_CASE("a policy takes effect with the next request") {
   world.put("/box");
   world.put("/box/key", "text");
   CHECK(world.send_unsigned("GET", "/acme:box/key").status == 403);
-  world.put("/box?policy", kPublic);
+  world.put("/box?policy", kPublicPolicy);
   CHECK(world.send_unsigned("GET", "/acme:box/key").body == "text");
   CHECK(world.send_unsigned("GET", "/acme:box/none").code() == "AccessDenied");  // who may not list learns of no keys
   CHECK(world.send_unsigned("GET", "/acme:box").code() == "AccessDenied");

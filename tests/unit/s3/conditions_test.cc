@@ -16,8 +16,8 @@ const std::string kAfter = "Fri, 24 May 2013 00:00:01 GMT";
 const std::string kFuture = "Fri, 24 May 2030 00:00:00 GMT";
 
 // A bucket with one object that is an hour old.
-struct World : S3World {
-  World() {
+struct ConditionsWorld : S3World {
+  ConditionsWorld() {
     put("/bucket");
     put("/bucket/key", "0123456789");
     clock.advance(std::chrono::hours(1));
@@ -32,7 +32,7 @@ TEST_CASE("the conditions of a read are decided in the order of RFC 9110") {
     int status;
     std::string condition;
   };
-  World world;
+  ConditionsWorld world;
   for (const Case& c : std::vector<Case>{
            {{{"if-match", kEtag}}, 200, ""},
            {{{"if-match", "781e5e245d69b566979b86e28d23f2c7"}}, 200, ""},
@@ -71,7 +71,7 @@ TEST_CASE("the conditions of a read are decided in the order of RFC 9110") {
 }
 
 TEST_CASE("a write happens only when its conditions hold") {
-  World world;
+  ConditionsWorld world;
   CHECK(world.put("/bucket/key", "new", {{"if-none-match", "*"}}).element("Condition") == "If-None-Match");
   CHECK(world.put("/bucket/key", "new", {{"if-none-match", kEtag}}).status == 412);
   CHECK(world.put("/bucket/key", "new", {{"if-match", kOther}}).element("Condition") == "If-Match");
@@ -88,7 +88,7 @@ TEST_CASE("a write happens only when its conditions hold") {
 }
 
 TEST_CASE("a condition that cannot hold spares the client the upload") {
-  World world;
+  ConditionsWorld world;
   test::SignOptions options;
   options.payload_hash = "UNSIGNED-PAYLOAD";
   options.timestamp = "20130524T010000Z";
@@ -99,7 +99,7 @@ TEST_CASE("a condition that cannot hold spares the client the upload") {
 }
 
 TEST_CASE("of two conditional writes at once, the one that comes first wins") {
-  World world;
+  ConditionsWorld world;
   metadata::Command other;
   sim::SimWorld sim(1);
   other.mutable_put_object()->set_bucket(sim.run(world.metadata.bucket({}, "acme:bucket"))->id());
@@ -114,7 +114,7 @@ TEST_CASE("of two conditional writes at once, the one that comes first wins") {
 }
 
 TEST_CASE("a conditional delete leaves what is another object") {
-  World world;
+  ConditionsWorld world;
   CHECK(world.send("DELETE", "/bucket/key", {{"if-match", kOther}}).status == 412);
   CHECK(world.send("DELETE", "/bucket/key", {{"x-amz-if-match-size", "9"}}).status == 412);
   CHECK(world.send("DELETE", "/bucket/key", {{"x-amz-if-match-size", "ten"}}).code() == "InvalidArgument");

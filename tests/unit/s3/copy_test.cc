@@ -8,11 +8,11 @@ using test::S3World;
 
 namespace {
 
-const std::string kEtag = "\"781e5e245d69b566979b86e28d23f2c7\"";
-const std::string kOther = "\"00000000000000000000000000000000\"";
+const std::string kSourceEtag = "\"781e5e245d69b566979b86e28d23f2c7\"";
+const std::string kOtherEtag = "\"00000000000000000000000000000000\"";
 
-struct World : S3World {
-  World() {
+struct CopyWorld : S3World {
+  CopyWorld() {
     put("/from");
     put("/dest");
     put("/from/source", "0123456789", {{"content-type", "text/plain"}, {"x-amz-meta-a", "1"}});
@@ -27,7 +27,7 @@ struct World : S3World {
 }  // namespace
 
 TEST_CASE("a copy has the bytes and the metadata of its source, and no bytes move") {
-  World world;
+  CopyWorld world;
   const Answer copied = world.copy("/dest/copy", "/from/source");
   CHECK(copied.status == 200);
   CHECK(copied.element("ETag") == "&quot;781e5e245d69b566979b86e28d23f2c7&quot;");
@@ -37,7 +37,7 @@ TEST_CASE("a copy has the bytes and the metadata of its source, and no bytes mov
   CHECK(world.data.counts().reads == 0);
   const Answer get = world.get("/dest/copy");
   CHECK(get.body == "0123456789");
-  CHECK(get.header("ETag") == kEtag);
+  CHECK(get.header("ETag") == kSourceEtag);
   CHECK(get.header("Content-Type") == "text/plain");
   CHECK(get.header("x-amz-meta-a") == "1");
   CHECK(get.header("Last-Modified") == "Fri, 24 May 2013 01:00:00 GMT");
@@ -46,7 +46,7 @@ TEST_CASE("a copy has the bytes and the metadata of its source, and no bytes mov
 }
 
 TEST_CASE("REPLACE takes the metadata of the request and drops the source's") {
-  World world;
+  CopyWorld world;
   CHECK(world.copy("/dest/copy", "from/source", {{"x-amz-metadata-directive", "REPLACE"}, {"x-amz-meta-b", "2"}}).status ==
         200);
   const Answer get = world.get("/dest/copy");
@@ -57,7 +57,7 @@ TEST_CASE("REPLACE takes the metadata of the request and drops the source's") {
 }
 
 TEST_CASE("a copy onto itself must change something") {
-  World world;
+  CopyWorld world;
   const Answer refused = world.copy("/from/source", "from/source");
   CHECK(refused.code() == "InvalidRequest");
   CHECK(refused.element("Message").starts_with("This copy request is illegal because"));
@@ -70,19 +70,19 @@ TEST_CASE("a copy onto itself must change something") {
 }
 
 TEST_CASE("every condition on the source that fails is 412") {
-  World world;
+  CopyWorld world;
   struct Case {
     S3World::Headers headers;
     std::string condition;
   };
   for (const Case& c : std::vector<Case>{
-           {{{"x-amz-copy-source-if-match", kOther}}, "x-amz-copy-source-If-Match"},
-           {{{"x-amz-copy-source-if-none-match", kEtag}}, "x-amz-copy-source-If-None-Match"},
+           {{{"x-amz-copy-source-if-match", kOtherEtag}}, "x-amz-copy-source-If-Match"},
+           {{{"x-amz-copy-source-if-none-match", kSourceEtag}}, "x-amz-copy-source-If-None-Match"},
            {{{"x-amz-copy-source-if-unmodified-since", "Thu, 23 May 2013 00:00:00 GMT"}},
             "x-amz-copy-source-If-Unmodified-Since"},
            {{{"x-amz-copy-source-if-modified-since", "Fri, 24 May 2013 00:00:00 GMT"}},
             "x-amz-copy-source-If-Modified-Since"},
-           {{{"x-amz-copy-source-if-none-match", kEtag},
+           {{{"x-amz-copy-source-if-none-match", kSourceEtag},
              {"x-amz-copy-source-if-modified-since", "Thu, 23 May 2013 00:00:00 GMT"}},
             "x-amz-copy-source-If-None-Match"},
        }) {
@@ -92,21 +92,21 @@ TEST_CASE("every condition on the source that fails is 412") {
   }
   CHECK(world
             .copy("/dest/copy", "from/source",
-                  {{"x-amz-copy-source-if-match", kEtag},
+                  {{"x-amz-copy-source-if-match", kSourceEtag},
                    {"x-amz-copy-source-if-unmodified-since", "Thu, 23 May 2013 00:00:00 GMT"}})
             .status == 200);
 }
 
 TEST_CASE("conditions on the destination are decided with the copy") {
-  World world;
-  CHECK(world.copy("/dest/copy", "from/source", {{"if-match", kEtag}}).code() == "NoSuchKey");
+  CopyWorld world;
+  CHECK(world.copy("/dest/copy", "from/source", {{"if-match", kSourceEtag}}).code() == "NoSuchKey");
   CHECK(world.copy("/dest/copy", "from/source", {{"if-none-match", "*"}}).status == 200);
   CHECK(world.copy("/dest/copy", "from/source", {{"if-none-match", "*"}}).status == 412);
-  CHECK(world.copy("/dest/copy", "from/source", {{"if-match", kEtag}}).status == 200);
+  CHECK(world.copy("/dest/copy", "from/source", {{"if-match", kSourceEtag}}).status == 200);
 }
 
 TEST_CASE("what is missing is named") {
-  World world;
+  CopyWorld world;
   CHECK(world.copy("/dest/copy", "nowhere/source").code() == "NoSuchBucket");
   CHECK(world.copy("/nowhere/copy", "from/source").code() == "NoSuchBucket");
   const Answer missing = world.copy("/dest/copy", "from/missing");
@@ -118,7 +118,7 @@ TEST_CASE("what is missing is named") {
 }
 
 TEST_CASE("a copy whose source is replaced meanwhile copies the new one") {
-  World world;
+  CopyWorld world;
   world.metadata.before_commit([](const metadata::Command& command) { return command.put_object().has_share(); },
                                [&] { world.put("/from/source", "new bytes"); });
   CHECK(world.copy("/dest/copy", "from/source").status == 200);
@@ -126,7 +126,7 @@ TEST_CASE("a copy whose source is replaced meanwhile copies the new one") {
 }
 
 TEST_CASE("a checksum that the source lacks is computed from its bytes") {
-  World world;
+  CopyWorld world;
   world.put("/from/letters", "abcdefg");
   const Answer copied = world.copy("/dest/copy", "from/letters", {{"x-amz-checksum-algorithm", "SHA1"}});
   CHECK(copied.element("ChecksumSHA1") == "L7XhNBn8iSRoZeejJPR27GJOh0A=");
@@ -136,7 +136,7 @@ TEST_CASE("a checksum that the source lacks is computed from its bytes") {
 }
 
 TEST_CASE("an empty object is copied too") {
-  World world;
+  CopyWorld world;
   world.put("/from/empty", "");
   CHECK(world.copy("/dest/empty", "from/empty").status == 200);
   CHECK(world.get("/dest/empty").status == 200);

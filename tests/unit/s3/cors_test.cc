@@ -12,14 +12,14 @@ using test::S3World;
 
 namespace {
 
-std::string rule(const std::string& inside) { return "<CORSRule>" + inside + "</CORSRule>"; }
-std::string configuration(const std::string& rules) { return "<CORSConfiguration>" + rules + "</CORSConfiguration>"; }
+std::string cors_rule(const std::string& inside) { return "<CORSRule>" + inside + "</CORSRule>"; }
+std::string cors_document(const std::string& rules) { return "<CORSConfiguration>" + rules + "</CORSConfiguration>"; }
 
-const std::string kRules = configuration(
-    rule("<ID>app</ID><AllowedOrigin>https://*.example.com</AllowedOrigin><AllowedMethod>GET</AllowedMethod>"
+const std::string kRules = cors_document(
+    cors_rule("<ID>app</ID><AllowedOrigin>https://*.example.com</AllowedOrigin><AllowedMethod>GET</AllowedMethod>"
          "<AllowedMethod>PUT</AllowedMethod><AllowedHeader>x-amz-*</AllowedHeader><AllowedHeader>Content-Type</AllowedHeader>"
          "<ExposeHeader>ETag</ExposeHeader><MaxAgeSeconds>600</MaxAgeSeconds>") +
-    rule("<AllowedOrigin>*</AllowedOrigin><AllowedMethod>HEAD</AllowedMethod>"));
+    cors_rule("<AllowedOrigin>*</AllowedOrigin><AllowedMethod>HEAD</AllowedMethod>"));
 
 Answer preflight(S3World& world, const std::string& target, const std::string& origin, const std::string& method,
                  const std::string& headers = {}) {
@@ -48,18 +48,18 @@ TEST_CASE("a bucket has the CORS rules that it was given, until they are deleted
 TEST_CASE("rules that S3 does not have are refused") {
   const std::string good = "<AllowedOrigin>*</AllowedOrigin><AllowedMethod>GET</AllowedMethod>";
   std::string many;
-  for (int i = 0; i < 101; ++i) many += rule(good);
+  for (int i = 0; i < 101; ++i) many += cors_rule(good);
   for (const auto& [body, code] : std::vector<std::pair<std::string, std::string>>{
-           {configuration(""), "MalformedXML"},
-           {configuration(rule("<AllowedOrigin>*</AllowedOrigin>")), "MalformedXML"},
-           {configuration(rule("<AllowedMethod>GET</AllowedMethod>")), "MalformedXML"},
-           {configuration(rule(good + "<Colour>blue</Colour>")), "MalformedXML"},
-           {configuration(rule(good + "<MaxAgeSeconds>soon</MaxAgeSeconds>")), "MalformedXML"},
-           {configuration(rule(good + "<AllowedMethod>PATCH</AllowedMethod>")), "InvalidRequest"},
-           {configuration(rule(good + "<AllowedOrigin>http://*.*</AllowedOrigin>")), "InvalidRequest"},
-           {configuration(rule(good + "<AllowedHeader>x-*-*</AllowedHeader>")), "InvalidRequest"},
-           {configuration(rule(good + "<ExposeHeader>*</ExposeHeader>")), "InvalidRequest"},
-           {configuration(many), "InvalidRequest"}}) {
+           {cors_document(""), "MalformedXML"},
+           {cors_document(cors_rule("<AllowedOrigin>*</AllowedOrigin>")), "MalformedXML"},
+           {cors_document(cors_rule("<AllowedMethod>GET</AllowedMethod>")), "MalformedXML"},
+           {cors_document(cors_rule(good + "<Colour>blue</Colour>")), "MalformedXML"},
+           {cors_document(cors_rule(good + "<MaxAgeSeconds>soon</MaxAgeSeconds>")), "MalformedXML"},
+           {cors_document(cors_rule(good + "<AllowedMethod>PATCH</AllowedMethod>")), "InvalidRequest"},
+           {cors_document(cors_rule(good + "<AllowedOrigin>http://*.*</AllowedOrigin>")), "InvalidRequest"},
+           {cors_document(cors_rule(good + "<AllowedHeader>x-*-*</AllowedHeader>")), "InvalidRequest"},
+           {cors_document(cors_rule(good + "<ExposeHeader>*</ExposeHeader>")), "InvalidRequest"},
+           {cors_document(many), "InvalidRequest"}}) {
     S3World world;
     world.put("/box");
     INFO(body.substr(0, 200));

@@ -19,8 +19,8 @@ gateway::s3::Options in_clear() {
   return options;
 }
 
-struct World : S3World {
-  World() : S3World(in_clear()) { put("/bucket"); }
+struct EncryptionWorld : S3World {
+  EncryptionWorld() : S3World(in_clear()) { put("/bucket"); }
 };
 
 std::string key_of(char letter) { return std::string(32, letter); }
@@ -32,7 +32,7 @@ Headers by_key(const std::string& key, const std::string& prefix = "x-amz-") {
           {name + "key-MD5", base64_encode(as_bytes(md5(as_bytes(key))))}};
 }
 
-metadata::Object stored_in(World& world, const std::string& key) {
+metadata::Object stored_in(EncryptionWorld& world, const std::string& key) {
   const auto bucket = test::run(world.metadata.bucket(Context{}, "acme:bucket"));
   return *test::run(world.metadata.object(Context{}, bucket->id(), key, metadata::Metadata::With::manifest));
 }
@@ -63,7 +63,7 @@ std::string complete_body(const std::vector<std::string>& etags) {
 }  // namespace
 
 TEST_CASE("an object under a client's key is read with this key alone, and its bytes are nowhere below in the clear") {
-  World world;
+  EncryptionWorld world;
   const Answer put = world.put("/bucket/key", "0123456789 and more than a block", kA);
   REQUIRE(put.status == 200);
   CHECK(put.header("x-amz-server-side-encryption-customer-algorithm") == "AES256");
@@ -86,7 +86,7 @@ TEST_CASE("an object under a client's key is read with this key alone, and its b
 }
 
 TEST_CASE("a client's key comes with all its headers, over TLS unless configured otherwise, and only where it is needed") {
-  World world;
+  EncryptionWorld world;
   world.put("/bucket/plain", "text");
   CHECK(world.get("/bucket/plain", kA).code() == "InvalidRequest");
   for (std::size_t missing = 0; missing < kA.size(); ++missing) {
@@ -110,7 +110,7 @@ TEST_CASE("a client's key comes with all its headers, over TLS unless configured
 }
 
 TEST_CASE("parts under a client's key have the upload's, and ranges over them are right") {
-  World world;
+  EncryptionWorld world;
   const std::string id = world.send("POST", "/bucket/key?uploads", kA).element("UploadId");
   const auto part = [&](int number) { return "/bucket/key?partNumber=" + std::to_string(number) + "&uploadId=" + id; };
   const std::string big(5 * MiB + 7, 'x');
@@ -131,7 +131,7 @@ TEST_CASE("parts under a client's key have the upload's, and ranges over them ar
 }
 
 TEST_CASE("a copy has the encryption that it asks for, whatever its source has") {
-  World world;
+  EncryptionWorld world;
   const Headers source{{"x-amz-copy-source", "bucket/secret"}};
   world.put("/bucket/secret", "text", kA);
   CHECK(world.put("/bucket/copy", "", source).code() == "InvalidRequest");
@@ -150,7 +150,7 @@ TEST_CASE("a copy has the encryption that it asks for, whatever its source has")
 }
 
 TEST_CASE("a named key is the tenant's, is used below and told in answers") {
-  World world;
+  EncryptionWorld world;
   const std::string arn = "arn:aws:kms:us-east-1:acme:key/invoices";
   for (const std::string& id : {std::string("invoices"), std::string("alias/invoices"), arn}) {
     const Answer put = world.put("/bucket/key", "text", {{"x-amz-server-side-encryption", "aws:kms"},
@@ -178,7 +178,7 @@ TEST_CASE("a named key is the tenant's, is used below and told in answers") {
 }
 
 TEST_CASE("the default of a bucket holds where a request says nothing") {
-  World world;
+  EncryptionWorld world;
   CHECK(world.get("/bucket?encryption").element("SSEAlgorithm") == "AES256");
   REQUIRE(world.put("/bucket?encryption", default_by("aws:kms", "invoices")).status == 200);
   const Answer told = world.get("/bucket?encryption");
@@ -200,7 +200,7 @@ TEST_CASE("the default of a bucket holds where a request says nothing") {
 }
 
 TEST_CASE("encryption that is none is refused") {
-  World world;
+  EncryptionWorld world;
   const auto method = [&](const std::string& name) {
     return world.put("/bucket/key", "x", {{"x-amz-server-side-encryption", name}});
   };

@@ -10,14 +10,14 @@ using test::S3World;
 
 namespace {
 
-std::string configuration(const std::string& rules) {
+std::string lifecycle_document(const std::string& rules) {
   return "<LifecycleConfiguration xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">" + rules + "</LifecycleConfiguration>";
 }
-std::string rule(const std::string& content) {
+std::string lifecycle_rule(const std::string& content) {
   return "<Rule><ID>r</ID><Status>Enabled</Status>" + content + "</Rule>";
 }
 
-const std::string kAll = "<Filter></Filter>";
+const std::string kNoCondition = "<Filter></Filter>";
 const std::string kOneDay = "<Expiration><Days>1</Days></Expiration>";
 const std::string kTag = "<Tag><Key>k</Key><Value>v</Value></Tag>";
 
@@ -29,7 +29,7 @@ TEST_CASE("a bucket has the lifecycle rules that it was given, until they are de
   CHECK(world.get("/box?lifecycle").code() == "NoSuchLifecycleConfiguration");
   CHECK(world.send("DELETE", "/box?lifecycle").status == 204);
 
-  const std::string rules = configuration(
+  const std::string rules = lifecycle_document(
       "<Rule><ID>logs &amp; more</ID><Filter><And><Prefix>logs/</Prefix><Tag><Key>k</Key><Value>v</Value></Tag>"
       "<Tag><Key>l</Key><Value></Value></Tag><ObjectSizeGreaterThan>0</ObjectSizeGreaterThan>"
       "<ObjectSizeLessThan>1000</ObjectSizeLessThan></And></Filter><Status>Enabled</Status>"
@@ -56,7 +56,7 @@ TEST_CASE("the older form, with a prefix alone, comes back as it was") {
   S3World world;
   world.put("/box");
   const std::string rules =
-      configuration("<Rule><ID>old</ID><Prefix>tmp/</Prefix><Status>Enabled</Status>" + kOneDay + "</Rule>");
+      lifecycle_document("<Rule><ID>old</ID><Prefix>tmp/</Prefix><Status>Enabled</Status>" + kOneDay + "</Rule>");
   CHECK(world.put("/box?lifecycle", rules).status == 200);
   CHECK(world.get("/box?lifecycle").body.ends_with(rules));
 }
@@ -65,7 +65,7 @@ TEST_CASE("rules without an id get one each") {
   S3World world;
   world.put("/box");
   const std::string nameless = "<Rule><Filter></Filter><Status>Enabled</Status>" + kOneDay + "</Rule>";
-  CHECK(world.put("/box?lifecycle", configuration(nameless + nameless)).status == 200);
+  CHECK(world.put("/box?lifecycle", lifecycle_document(nameless + nameless)).status == 200);
   const auto ids = world.get("/box?lifecycle").elements("ID");
   REQUIRE(ids.size() == 2);
   CHECK_FALSE(ids[0].empty());
@@ -76,20 +76,21 @@ TEST_CASE("from which size on objects would move is read back as it was set") {
   S3World world;
   world.put("/box");
   const S3World::Headers by_class = {{"x-amz-transition-default-minimum-object-size", "varies_by_storage_class"}};
-  CHECK(world.put("/box?lifecycle", configuration(rule(kAll + kOneDay)), by_class).status == 200);
+  CHECK(world.put("/box?lifecycle", lifecycle_document(lifecycle_rule(kNoCondition + kOneDay)), by_class).status == 200);
   CHECK(world.get("/box?lifecycle").header(by_class[0].name) == "varies_by_storage_class");
   const S3World::Headers unknown = {{"x-amz-transition-default-minimum-object-size", "any"}};
-  CHECK(world.put("/box?lifecycle", configuration(rule(kAll + kOneDay)), unknown).code() == "InvalidArgument");
+  CHECK(world.put("/box?lifecycle", lifecycle_document(lifecycle_rule(kNoCondition + kOneDay)), unknown)
+            .code() == "InvalidArgument");
 }
 
 TEST_CASE("rules that are wrong or cannot be carried out are refused, and the old ones stay") {
   S3World world;
   world.put("/box");
-  const std::string good = configuration(rule(kAll + kOneDay));
+  const std::string good = lifecycle_document(lifecycle_rule(kNoCondition + kOneDay));
   world.put("/box?lifecycle", good);
-  const auto expiration = [](const std::string& content) { return kAll + "<Expiration>" + content + "</Expiration>"; };
+  const auto expiration = [](const std::string& content) { return kNoCondition + "<Expiration>" + content + "</Expiration>"; };
   const auto noncurrent = [](const std::string& content) {
-    return kAll + "<NoncurrentVersionExpiration>" + content + "</NoncurrentVersionExpiration>";
+    return kNoCondition + "<NoncurrentVersionExpiration>" + content + "</NoncurrentVersionExpiration>";
   };
   const auto filter = [](const std::string& content) { return "<Filter>" + content + "</Filter>" + kOneDay; };
   const std::string abortion =
@@ -102,52 +103,63 @@ TEST_CASE("rules that are wrong or cannot be carried out are refused, and the ol
   const Case cases[] = {
       {"", "MalformedXML"},
       {"<Rules></Rules>", "MalformedXML"},
-      {rule(kAll), "InvalidRequest"},
-      {rule(kOneDay), "MalformedXML"},
-      {rule("<Prefix></Prefix>" + kAll + kOneDay), "MalformedXML"},
-      {rule(kAll + kOneDay) + rule(kAll + kOneDay), "InvalidArgument"},
-      {"<Rule><ID>a</ID><Status>enabled</Status>" + kAll + kOneDay + "</Rule>", "MalformedXML"},
-      {"<Rule><ID>a</ID>" + kAll + kOneDay + "</Rule>", "MalformedXML"},
-      {"<Rule><ID>" + std::string(256, 'a') + "</ID><Status>Enabled</Status>" + kAll + kOneDay + "</Rule>", "InvalidArgument"},
-      {rule(kAll + kOneDay) + "<Rule><ID>b</ID><Status>Enabled</Status><Prefix>a</Prefix>" + kOneDay + "</Rule>",
-       "InvalidRequest"},
-      {rule(expiration("<Days>0</Days>")), "InvalidArgument"},
-      {rule(expiration("<Days>-1</Days>")), "InvalidArgument"},
-      {rule(expiration("<Days>2147483648</Days>")), "InvalidArgument"},
-      {rule(expiration("<Days>soon</Days>")), "MalformedXML"},
-      {rule(expiration("<Days>1</Days><Date>2030-01-01T00:00:00Z</Date>")), "MalformedXML"},
-      {rule(expiration("<Days>1</Days><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>")), "MalformedXML"},
-      {rule(expiration("")), "MalformedXML"},
-      {rule(expiration("<Date>2030-01-01T00:00:01Z</Date>")), "InvalidArgument"},
-      {rule(expiration("<Date>20300101</Date>")), "MalformedXML"},
-      {rule(noncurrent("<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")), "MalformedXML"},
-      {rule(noncurrent("<NoncurrentDays>0</NoncurrentDays>")), "InvalidArgument"},
-      {rule(noncurrent("<NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>101</NewerNoncurrentVersions>")),
+      {lifecycle_rule(kNoCondition), "InvalidRequest"},
+      {lifecycle_rule(kOneDay), "MalformedXML"},
+      {lifecycle_rule("<Prefix></Prefix>" + kNoCondition + kOneDay), "MalformedXML"},
+      {lifecycle_rule(kNoCondition + kOneDay) + lifecycle_rule(kNoCondition + kOneDay), "InvalidArgument"},
+      {"<Rule><ID>a</ID><Status>enabled</Status>" + kNoCondition + kOneDay + "</Rule>", "MalformedXML"},
+      {"<Rule><ID>a</ID>" + kNoCondition + kOneDay + "</Rule>", "MalformedXML"},
+      {"<Rule><ID>" + std::string(256, 'a') + "</ID><Status>Enabled</Status>" + kNoCondition + kOneDay +
+           "</Rule>",
        "InvalidArgument"},
-      {rule(filter("<Prefix>a</Prefix>" + kTag)), "MalformedXML"},
-      {rule(filter("<And></And>")), "MalformedXML"},
-      {rule(filter("<And>" + kTag + kTag + "</And>")), "InvalidRequest"},
-      {rule(filter("<Tag><Key></Key><Value>v</Value></Tag>")), "InvalidRequest"},
-      {rule(filter("<And><ObjectSizeGreaterThan>9</ObjectSizeGreaterThan><ObjectSizeLessThan>9</ObjectSizeLessThan></And>")),
+      {lifecycle_rule(kNoCondition + kOneDay) + "<Rule><ID>b</ID><Status>Enabled</Status><Prefix>a</Prefix>" +
+           kOneDay + "</Rule>",
        "InvalidRequest"},
-      {rule("<Filter>" + kTag + "</Filter>" + abortion), "InvalidRequest"},
-      {rule("<Filter><ObjectSizeLessThan>9</ObjectSizeLessThan></Filter>" + abortion), "InvalidRequest"},
-      {rule("<Filter>" + kTag + "</Filter>" + markers), "InvalidRequest"},
-      {rule(kAll + "<Transition><Days>30</Days><StorageClass>GLACIER</StorageClass></Transition>"), "InvalidStorageClass"},
-      {rule(kAll + kOneDay + "<NoncurrentVersionTransition><NoncurrentDays>30</NoncurrentDays>"
-                             "<StorageClass>STANDARD_IA</StorageClass></NoncurrentVersionTransition>"),
+      {lifecycle_rule(expiration("<Days>0</Days>")), "InvalidArgument"},
+      {lifecycle_rule(expiration("<Days>-1</Days>")), "InvalidArgument"},
+      {lifecycle_rule(expiration("<Days>2147483648</Days>")), "InvalidArgument"},
+      {lifecycle_rule(expiration("<Days>soon</Days>")), "MalformedXML"},
+      {lifecycle_rule(expiration("<Days>1</Days><Date>2030-01-01T00:00:00Z</Date>")), "MalformedXML"},
+      {lifecycle_rule(
+           expiration("<Days>1</Days><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>")),
+       "MalformedXML"},
+      {lifecycle_rule(expiration("")), "MalformedXML"},
+      {lifecycle_rule(expiration("<Date>2030-01-01T00:00:01Z</Date>")), "InvalidArgument"},
+      {lifecycle_rule(expiration("<Date>20300101</Date>")), "MalformedXML"},
+      {lifecycle_rule(noncurrent("<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")), "MalformedXML"},
+      {lifecycle_rule(noncurrent("<NoncurrentDays>0</NoncurrentDays>")), "InvalidArgument"},
+      {lifecycle_rule(noncurrent(
+           "<NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>101</NewerNoncurrentVersions>")),
+       "InvalidArgument"},
+      {lifecycle_rule(filter("<Prefix>a</Prefix>" + kTag)), "MalformedXML"},
+      {lifecycle_rule(filter("<And></And>")), "MalformedXML"},
+      {lifecycle_rule(filter("<And>" + kTag + kTag + "</And>")), "InvalidRequest"},
+      {lifecycle_rule(filter("<Tag><Key></Key><Value>v</Value></Tag>")), "InvalidRequest"},
+      {lifecycle_rule(filter("<And><ObjectSizeGreaterThan>9</ObjectSizeGreaterThan><ObjectSizeLessThan>9</"
+                             "ObjectSizeLessThan></And>")),
+       "InvalidRequest"},
+      {lifecycle_rule("<Filter>" + kTag + "</Filter>" + abortion), "InvalidRequest"},
+      {lifecycle_rule("<Filter><ObjectSizeLessThan>9</ObjectSizeLessThan></Filter>" + abortion),
+       "InvalidRequest"},
+      {lifecycle_rule("<Filter>" + kTag + "</Filter>" + markers), "InvalidRequest"},
+      {lifecycle_rule(kNoCondition +
+                      "<Transition><Days>30</Days><StorageClass>GLACIER</StorageClass></Transition>"),
        "InvalidStorageClass"},
-      {rule(kAll + kOneDay + "<Unknown>1</Unknown>"), "MalformedXML"},
+      {lifecycle_rule(kNoCondition + kOneDay +
+                      "<NoncurrentVersionTransition><NoncurrentDays>30</NoncurrentDays>"
+                      "<StorageClass>STANDARD_IA</StorageClass></NoncurrentVersionTransition>"),
+       "InvalidStorageClass"},
+      {lifecycle_rule(kNoCondition + kOneDay + "<Unknown>1</Unknown>"), "MalformedXML"},
   };
   for (const Case& c : cases) {
     INFO(c.rules);
-    const Answer answer = world.put("/box?lifecycle", configuration(c.rules));
+    const Answer answer = world.put("/box?lifecycle", lifecycle_document(c.rules));
     CHECK(answer.status == 400);
     CHECK(answer.code() == c.code);
   }
   std::string many;
-  for (int i = 0; i <= 1000; ++i) many += "<Rule><Status>Enabled</Status>" + kAll + kOneDay + "</Rule>";
-  CHECK(world.put("/box?lifecycle", configuration(many)).code() == "MalformedXML");
+  for (int i = 0; i <= 1000; ++i) many += "<Rule><Status>Enabled</Status>" + kNoCondition + kOneDay + "</Rule>";
+  CHECK(world.put("/box?lifecycle", lifecycle_document(many)).code() == "MalformedXML");
   CHECK(world.get("/box?lifecycle").body.ends_with(good.substr(good.find("<Expiration>"))));
 }
 
@@ -157,8 +169,10 @@ TEST_CASE("clients are told when an object expires and an upload is aborted") {
   CHECK_FALSE(world.put("/box/logs/a", "text").has("x-amz-expiration"));
   const std::string abortion =
       "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
-  world.put("/box?lifecycle", configuration("<Rule><ID>a b</ID><Status>Enabled</Status><Filter><Prefix>logs/</Prefix></Filter>" +
-                                            kOneDay + abortion + "</Rule>"));
+  world.put(
+      "/box?lifecycle",
+      lifecycle_document("<Rule><ID>a b</ID><Status>Enabled</Status><Filter><Prefix>logs/</Prefix></Filter>" +
+                         kOneDay + abortion + "</Rule>"));
   const WallMicros day = 86'400'000'000, midnight = world.clock.wall() / day * day;
   const std::string expected = "expiry-date=\"" + http_date(midnight + 2 * day) + "\", rule-id=\"a%20b\"";
   CHECK(world.put("/box/logs/a", "text").header("x-amz-expiration") == expected);

@@ -9,8 +9,8 @@ using Names = std::vector<std::string>;
 
 namespace {
 
-struct World : S3World {
-  explicit World(const Names& keys) {
+struct ListingWorld : S3World {
+  explicit ListingWorld(const Names& keys) {
     put("/bucket");
     for (const auto& key : keys) put("/bucket/" + key, "x");
   }
@@ -27,7 +27,7 @@ Names prefixes(const Answer& answer) {
 }  // namespace
 
 TEST_CASE("a listing shows what is known of each key") {
-  World world({});
+  ListingWorld world({});
   world.put("/bucket/key", "0123456789");
   const Answer v1 = world.get("/bucket");
   CHECK(v1.status == 200);
@@ -48,7 +48,7 @@ TEST_CASE("a listing shows what is known of each key") {
 }
 
 TEST_CASE("keys come in the order of their bytes, and common prefixes among them") {
-  World world({"foo%2B1/bar", "foo/bar/xyzzy", "quux%20ab/thud", "asdf%2Bb", "b/x", "b"});
+  ListingWorld world({"foo%2B1/bar", "foo/bar/xyzzy", "quux%20ab/thud", "asdf%2Bb", "b/x", "b"});
   CHECK(world.get("/bucket").elements("Key") == Names{"asdf+b", "b", "b/x", "foo+1/bar", "foo/bar/xyzzy", "quux ab/thud"});
   const Answer rolled = world.get("/bucket?delimiter=/&encoding-type=url");
   CHECK(rolled.elements("Key") == Names{"asdf%2Bb", "b"});
@@ -58,7 +58,7 @@ TEST_CASE("keys come in the order of their bytes, and common prefixes among them
 }
 
 TEST_CASE("version 2 pages count common prefixes and go on where they stopped") {
-  World world({"a/1", "a/2", "b", "c/1", "d"});
+  ListingWorld world({"a/1", "a/2", "b", "c/1", "d"});
   Names seen;
   std::string token;
   int pages = 0;
@@ -82,7 +82,7 @@ TEST_CASE("version 2 pages count common prefixes and go on where they stopped") 
 }
 
 TEST_CASE("version 1 pages have a next marker only with a delimiter") {
-  World world({"a/1", "a/2", "b", "c"});
+  ListingWorld world({"a/1", "a/2", "b", "c"});
   const Answer plain = world.get("/bucket?max-keys=2");
   CHECK(plain.element("IsTruncated") == "true");
   CHECK(plain.elements("NextMarker").empty());
@@ -98,7 +98,7 @@ TEST_CASE("version 1 pages have a next marker only with a delimiter") {
 }
 
 TEST_CASE("a marker inside a common prefix means that all of it was seen") {
-  World world({"folder/aSub/f1", "folder/aSub/f2", "folder/bSub/f1", "folder/c"});
+  ListingWorld world({"folder/aSub/f1", "folder/aSub/f2", "folder/bSub/f1", "folder/c"});
   const Answer page = world.get("/bucket?prefix=folder/&delimiter=/&marker=folder/aSub/f1");
   CHECK(prefixes(page) == Names{"folder/bSub/"});
   CHECK(page.elements("Key") == Names{"folder/c"});
@@ -106,7 +106,7 @@ TEST_CASE("a marker inside a common prefix means that all of it was seen") {
 }
 
 TEST_CASE("prefixes and delimiters may be any text") {
-  World world({"a%25b", "a%25c%25d", "b%20c", "x::y::z", "new%0Aline"});
+  ListingWorld world({"a%25b", "a%25c%25d", "b%20c", "x::y::z", "new%0Aline"});
   CHECK(prefixes(world.get("/bucket?delimiter=%25")) == Names{"a%"});
   CHECK(prefixes(world.get("/bucket?prefix=a%25&delimiter=%25")) == Names{"a%c%"});
   CHECK(prefixes(world.get("/bucket?delimiter=+")) == Names{"b "});
@@ -120,7 +120,7 @@ TEST_CASE("prefixes and delimiters may be any text") {
 }
 
 TEST_CASE("the number of keys is a number up to a thousand") {
-  World world({"a", "b"});
+  ListingWorld world({"a", "b"});
   const Answer none = world.get("/bucket?max-keys=0");
   CHECK(none.status == 200);
   CHECK(none.elements("Key").empty());
@@ -136,7 +136,7 @@ TEST_CASE("the number of keys is a number up to a thousand") {
 }
 
 TEST_CASE("encodings that do not exist are refused") {
-  World world({});
+  ListingWorld world({});
   for (const char* target :
        {"/bucket?encoding-type=", "/bucket?encoding-type=base64", "/bucket?list-type=2&encoding-type=xml"}) {
     const Answer answer = world.get(target);
@@ -146,7 +146,7 @@ TEST_CASE("encodings that do not exist are refused") {
 }
 
 TEST_CASE("start-after begins a listing and a token goes on with it") {
-  World world({"a", "b", "c", "d"});
+  ListingWorld world({"a", "b", "c", "d"});
   const Answer first = world.get("/bucket?list-type=2&start-after=a&max-keys=1");
   CHECK(first.elements("Key") == Names{"b"});
   CHECK(first.element("StartAfter") == "a");
@@ -163,7 +163,7 @@ TEST_CASE("start-after begins a listing and a token goes on with it") {
 }
 
 TEST_CASE("what was written is listed at once and what was deleted is not") {
-  World world({"a"});
+  ListingWorld world({"a"});
   CHECK(world.get("/bucket").elements("Key") == Names{"a"});
   world.put("/bucket/b", "x");
   CHECK(world.get("/bucket").elements("Key") == Names{"a", "b"});

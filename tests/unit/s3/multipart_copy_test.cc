@@ -8,8 +8,8 @@ using test::S3World;
 
 namespace {
 
-struct World : S3World {
-  World() {
+struct PartCopyWorld : S3World {
+  PartCopyWorld() {
     put("/bucket");
     put("/bucket/source", "0123456789");
     id = send("POST", "/bucket/key?uploads").element("UploadId");
@@ -33,7 +33,7 @@ std::string etag_of(const std::string& body) { return "&quot;" + hex_encode(as_b
 }  // namespace
 
 TEST_CASE("a part copied whole shares the bytes of its source without reading them") {
-  World world;
+  PartCopyWorld world;
   const Answer part = world.copy(1);
   CHECK(part.status == 200);
   CHECK(part.element("ETag") == etag_of("0123456789"));
@@ -46,7 +46,7 @@ TEST_CASE("a part copied whole shares the bytes of its source without reading th
 }
 
 TEST_CASE("a range is cut out, and its tag is that of its bytes") {
-  World world;
+  PartCopyWorld world;
   const Answer part = world.copy(1, {{"x-amz-copy-source-range", "bytes=2-5"}});
   CHECK(part.element("ETag") == etag_of("2345"));
   CHECK(world.complete({part.element("ETag")}).status == 200);
@@ -54,7 +54,7 @@ TEST_CASE("a range is cut out, and its tag is that of its bytes") {
 }
 
 TEST_CASE("a multipart object is a source like any other") {
-  World world;
+  PartCopyWorld world;
   const std::string big(5 * MiB, 'b');
   world.put("/bucket/key?partNumber=1&uploadId=" + world.id, big);
   world.put("/bucket/key?partNumber=2&uploadId=" + world.id, "0123456789");
@@ -67,7 +67,7 @@ TEST_CASE("a multipart object is a source like any other") {
 }
 
 TEST_CASE("ranges and conditions that do not hold are refused") {
-  World world;
+  PartCopyWorld world;
   CHECK(world.copy(1, {{"x-amz-copy-source-range", "bytes=0-10"}}).element("Message") ==
         "Range specified is not valid for source object of size: 10");
   CHECK(world.copy(1, {{"x-amz-copy-source-range", "bytes=10-11"}}).code() == "InvalidRequest");
@@ -81,7 +81,7 @@ TEST_CASE("ranges and conditions that do not hold are refused") {
 }
 
 TEST_CASE("a part whose source is replaced meanwhile is of the new one") {
-  World world;
+  PartCopyWorld world;
   world.metadata.before_commit([](const metadata::Command& command) { return command.has_put_part(); },
                                [&] { world.put("/bucket/source", "another"); });
   const Answer part = world.copy(1);

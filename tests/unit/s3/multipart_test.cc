@@ -10,8 +10,8 @@ namespace {
 
 const std::string kBig(5 * MiB, 'a');
 
-struct World : S3World {
-  World() { put("/bucket"); }
+struct MultipartWorld : S3World {
+  MultipartWorld() { put("/bucket"); }
 
   std::string create(const std::string& key = "key", Headers headers = {}) {
     return send("POST", "/bucket/" + key + "?uploads", std::move(headers)).element("UploadId");
@@ -38,7 +38,7 @@ std::string tag(const std::string& body, const std::string& more = "") {
 }  // namespace
 
 TEST_CASE("parts become one object with its tag, metadata and part numbers") {
-  World world;
+  MultipartWorld world;
   const Answer created = world.send("POST", "/bucket/key?uploads", {{"content-type", "text/plain"}, {"x-amz-meta-a", "1"}});
   CHECK(created.status == 200);
   CHECK(created.element("Bucket") == "bucket");
@@ -81,7 +81,7 @@ TEST_CASE("parts become one object with its tag, metadata and part numbers") {
 }
 
 TEST_CASE("the full-object checksum is combined from the parts'") {
-  World world;
+  MultipartWorld world;
   for (const auto& [name, element, header] :
        std::vector<std::array<std::string, 3>>{{"CRC32", "ChecksumCRC32", "x-amz-checksum-crc32"},
                                                {"CRC32C", "ChecksumCRC32C", "x-amz-checksum-crc32c"},
@@ -100,7 +100,7 @@ TEST_CASE("the full-object checksum is combined from the parts'") {
 }
 
 TEST_CASE("a composite checksum is that of the parts' checksums") {
-  World world;
+  MultipartWorld world;
   const Answer created = world.send("POST", "/bucket/key?uploads", {{"x-amz-checksum-algorithm", "SHA256"}});
   CHECK(created.header("x-amz-checksum-algorithm") == "SHA256");
   CHECK(created.header("x-amz-checksum-type") == "COMPOSITE");
@@ -124,7 +124,7 @@ TEST_CASE("a composite checksum is that of the parts' checksums") {
 }
 
 TEST_CASE("checksum plans that S3 does not have are refused") {
-  World world;
+  MultipartWorld world;
   const auto code = [&](S3World::Headers headers) {
     return world.send("POST", "/bucket/key?uploads", std::move(headers)).code();
   };
@@ -137,7 +137,7 @@ TEST_CASE("checksum plans that S3 does not have are refused") {
 }
 
 TEST_CASE("a part with another checksum than its upload's is refused") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create("key", {{"x-amz-checksum-algorithm", "SHA256"}});
   const Answer answer = world.part(id, 1, "abcdefg", {{"x-amz-checksum-crc32", "MSpqpg=="}});
   CHECK(answer.code() == "InvalidRequest");
@@ -146,7 +146,7 @@ TEST_CASE("a part with another checksum than its upload's is refused") {
 }
 
 TEST_CASE("the list of parts must ascend, exist and be large enough") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create();
   world.part(id, 1, "small");
   world.part(id, 3, "three");
@@ -169,7 +169,7 @@ TEST_CASE("the list of parts must ascend, exist and be large enough") {
 }
 
 TEST_CASE("tags in the list may be unquoted and the namespace absent or there") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create();
   world.part(id, 1, "body");
   const std::string etag = hex_encode(as_bytes(md5(as_bytes("body"))));
@@ -180,7 +180,7 @@ TEST_CASE("tags in the list may be unquoted and the namespace absent or there") 
 }
 
 TEST_CASE("completing again with the same parts gives the same answer") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create();
   world.part(id, 1, "body");
   const Answer first = world.complete(id, {{1, tag("body")}});
@@ -192,7 +192,7 @@ TEST_CASE("completing again with the same parts gives the same answer") {
 }
 
 TEST_CASE("an aborted upload is gone") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create();
   world.part(id, 1, "body");
   CHECK(world.send("DELETE", "/bucket/key?uploadId=" + id).status == 204);
@@ -208,7 +208,7 @@ TEST_CASE("an aborted upload is gone") {
 }
 
 TEST_CASE("part numbers run from 1 to 10000") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create();
   for (const char* number : {"0", "10001", "-1", "x", ""}) {
     const Answer answer = world.put(std::string("/bucket/key?partNumber=") + number + "&uploadId=" + id, "x");
@@ -219,7 +219,7 @@ TEST_CASE("part numbers run from 1 to 10000") {
 }
 
 TEST_CASE("of parts sent twice the last counts") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create();
   world.part(id, 1, "first");
   world.part(id, 1, "second");
@@ -229,7 +229,7 @@ TEST_CASE("of parts sent twice the last counts") {
 }
 
 TEST_CASE("conditions are decided at completion, and changes during the upload conflict") {
-  World world;
+  MultipartWorld world;
   const std::string taken = world.create();
   world.part(taken, 1, "body");
   const Answer put = world.put("/bucket/key", "other");
@@ -246,7 +246,7 @@ TEST_CASE("conditions are decided at completion, and changes during the upload c
 }
 
 TEST_CASE("parts are listed in pages") {
-  World world;
+  MultipartWorld world;
   const std::string id = world.create("key", {{"x-amz-checksum-algorithm", "CRC32"}});
   for (const int number : {1, 3, 7}) world.part(id, number, std::string(static_cast<std::size_t>(number), 'x'));
   const Answer all = world.get("/bucket/key?uploadId=" + id);
@@ -271,7 +271,7 @@ TEST_CASE("parts are listed in pages") {
 }
 
 TEST_CASE("uploads are listed by key and time, in pages, with prefixes") {
-  World world;
+  MultipartWorld world;
   std::vector<std::string> ids;
   for (const char* key : {"b", "a", "b", "dir/x"}) {
     ids.push_back(world.create(key));
@@ -299,7 +299,7 @@ TEST_CASE("uploads are listed by key and time, in pages, with prefixes") {
 }
 
 TEST_CASE("attributes tell what was asked for") {
-  World world;
+  MultipartWorld world;
   const std::string id =
       world.create("key", {{"x-amz-checksum-algorithm", "CRC32"}, {"x-amz-checksum-type", "FULL_OBJECT"}});
   world.part(id, 1, kBig);

@@ -16,12 +16,12 @@ gateway::s3::Options with_hook() {
   return options;
 }
 
-std::string configuration(const std::string& content) {
+std::string notification_document(const std::string& content) {
   const std::string root = "NotificationConfiguration";
   return "<" + root + " xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">" + content + "</" + root + ">";
 }
 std::string queue(const std::string& content) {
-  return configuration("<QueueConfiguration><Id>n</Id>" + content + "</QueueConfiguration>");
+  return notification_document("<QueueConfiguration><Id>n</Id>" + content + "</QueueConfiguration>");
 }
 
 const std::string kHook = "<Queue>arn:gabion:sqs::hook:webhook</Queue>";
@@ -32,14 +32,14 @@ const std::string kCreated = "<Event>s3:ObjectCreated:*</Event>";
 TEST_CASE("a bucket has the notifications that it was given, until an empty configuration takes them away") {
   S3World world(with_hook());
   world.put("/box");
-  CHECK(world.get("/box?notification").body.ends_with(configuration("")));
+  CHECK(world.get("/box?notification").body.ends_with(notification_document("")));
   const std::string wanted =
       queue(kHook + kCreated + "<Event>s3:ObjectRemoved:Delete</Event><Filter><S3Key><FilterRule><Name>Prefix</Name>"
                                "<Value>in/</Value></FilterRule></S3Key></Filter>");
   CHECK(world.put("/box?notification", wanted).status == 200);
   CHECK(world.get("/box?notification").body.ends_with(wanted));
-  CHECK(world.put("/box?notification", configuration("")).status == 200);
-  CHECK(world.get("/box?notification").body.ends_with(configuration("")));
+  CHECK(world.put("/box?notification", notification_document("")).status == 200);
+  CHECK(world.get("/box?notification").body.ends_with(notification_document("")));
 }
 
 TEST_CASE("notifications that cannot be told are refused") {
@@ -54,7 +54,7 @@ TEST_CASE("notifications that cannot be told are refused") {
   };
   const Case cases[] = {
       {"", "MalformedXML"},
-      {configuration("<Queue></Queue>"), "MalformedXML"},
+      {notification_document("<Queue></Queue>"), "MalformedXML"},
       {queue(kCreated), "MalformedXML"},
       {queue(kHook), "MalformedXML"},
       {queue("<Queue>arn:gabion:sqs::other:webhook</Queue>" + kCreated), "InvalidArgument"},
@@ -62,13 +62,13 @@ TEST_CASE("notifications that cannot be told are refused") {
       {queue(kHook + "<Event>s3:ObjectCreated:Copy</Event>"), "InvalidArgument"},
       {queue(filter("<FilterRule><Name>prefix</Name><Value>a</Value></FilterRule>")), "InvalidArgument"},
       {queue(filter("<FilterRule><Name>infix</Name><Value>a</Value></FilterRule>")), "InvalidArgument"},
-      {configuration("<TopicConfiguration></TopicConfiguration>"), "NotImplemented"},
+      {notification_document("<TopicConfiguration></TopicConfiguration>"), "NotImplemented"},
   };
   for (const Case& c : cases) {
     INFO(c.body);
     CHECK(world.put("/box?notification", c.body).code() == c.code);
   }
-  CHECK(world.get("/box?notification").body.ends_with(configuration("")));
+  CHECK(world.get("/box?notification").body.ends_with(notification_document("")));
 }
 
 TEST_CASE("what is wanted still goes on from where it is") {

@@ -24,7 +24,7 @@ struct LockedWorld : S3World {
   }
 };
 
-std::string rule(const std::string& inner) {
+std::string lock_rule(const std::string& inner) {
   return "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>" + inner +
          "</DefaultRetention></Rule></ObjectLockConfiguration>";
 }
@@ -41,7 +41,7 @@ TEST_CASE("a bucket with locks keeps versions and goes on to do so") {
   CHECK(suspend.code() == "InvalidBucketState");
   world.put("/plain");
   CHECK(world.get("/plain?object-lock").code() == "ObjectLockConfigurationNotFoundError");
-  CHECK(world.put("/plain?object-lock", rule("<Mode>GOVERNANCE</Mode><Days>1</Days>")).code() == "InvalidBucketState");
+  CHECK(world.put("/plain?object-lock", lock_rule("<Mode>GOVERNANCE</Mode><Days>1</Days>")).code() == "InvalidBucketState");
   CHECK(world.put("/plain/key", "text", {{std::string(kMode), "GOVERNANCE"}, {std::string(kUntil), world.in_days(1)}}).code() ==
         "InvalidRequest");
   CHECK(world.get("/plain/key?retention").code() == "InvalidRequest");
@@ -49,10 +49,11 @@ TEST_CASE("a bucket with locks keeps versions and goes on to do so") {
 
 TEST_CASE("what a bucket locks by default holds for each new version") {
   LockedWorld world;
-  CHECK(world.put("/bucket?object-lock", rule("<Mode>COMPLIANCE</Mode><Days>0</Days>")).code() == "InvalidRetentionPeriod");
-  CHECK(world.put("/bucket?object-lock", rule("<Mode>compliance</Mode><Days>1</Days>")).code() == "MalformedXML");
-  CHECK(world.put("/bucket?object-lock", rule("<Mode>COMPLIANCE</Mode><Days>1</Days><Years>1</Years>")).code() == "MalformedXML");
-  CHECK(world.put("/bucket?object-lock", rule("<Mode>COMPLIANCE</Mode><Days>2</Days>")).status == 200);
+  CHECK(world.put("/bucket?object-lock", lock_rule("<Mode>COMPLIANCE</Mode><Days>0</Days>")).code() == "InvalidRetentionPeriod");
+  CHECK(world.put("/bucket?object-lock", lock_rule("<Mode>compliance</Mode><Days>1</Days>")).code() == "MalformedXML");
+  CHECK(world.put("/bucket?object-lock", lock_rule("<Mode>COMPLIANCE</Mode><Days>1</Days><Years>1</Years>"))
+            .code() == "MalformedXML");
+  CHECK(world.put("/bucket?object-lock", lock_rule("<Mode>COMPLIANCE</Mode><Days>2</Days>")).status == 200);
   CHECK(world.get("/bucket?object-lock").element("Days") == "2");
   const std::string id = world.put("/bucket/key", "text").header("x-amz-version-id");
   const Answer head = world.send("HEAD", "/bucket/key");

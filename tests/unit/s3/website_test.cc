@@ -19,7 +19,7 @@ gateway::s3::Options with_websites() {
 const std::string kPublic = R"({"Statement":{"Effect":"Allow","Principal":"*","Action":"s3:GetObject",
     "Resource":"arn:aws:s3:::site/*"}})";
 
-std::string configuration(const std::string& more) {
+std::string website_document(const std::string& more) {
   return "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument>" + more + "</WebsiteConfiguration>";
 }
 
@@ -42,7 +42,7 @@ struct WebsiteWorld : S3World {
 TEST_CASE("a website shows its index, pages and folders") {
   WebsiteWorld world;
   CHECK(world.visit("/").status == 404);  // not configured
-  REQUIRE(world.put("/site?website", configuration("")).status == 200);
+  REQUIRE(world.put("/site?website", website_document("")).status == 200);
   CHECK(world.get("/site?website").element("Suffix") == "index.html");
   const Answer home = world.visit("/");
   CHECK(home.status == 200);
@@ -62,7 +62,7 @@ TEST_CASE("a website shows its index, pages and folders") {
 
 TEST_CASE("errors of a website are pages for people") {
   WebsiteWorld world;
-  world.put("/site?website", configuration(""));
+  world.put("/site?website", website_document(""));
   const Answer plain = world.visit("/none<b>");
   CHECK(plain.status == 403);  // whoever may not list learns of no keys
   CHECK(plain.header("Content-Type") == "text/html; charset=utf-8");
@@ -70,7 +70,7 @@ TEST_CASE("errors of a website are pages for people") {
   CHECK(plain.body.find("<h1>403 AccessDenied</h1>") != std::string::npos);
   CHECK(plain.body.find("<b>") == std::string::npos);
 
-  world.put("/site?website", configuration("<ErrorDocument><Key>oops.html</Key></ErrorDocument>"));
+  world.put("/site?website", website_document("<ErrorDocument><Key>oops.html</Key></ErrorDocument>"));
   const Answer page = world.visit("/none", "GET", {{"Range", "bytes=0-1"}, {"If-Match", "x"}});
   CHECK(page.status == 403);
   CHECK(page.body == "lost?");
@@ -83,7 +83,7 @@ TEST_CASE("errors of a website are pages for people") {
 
 TEST_CASE("only what everybody may read is shown, of the tenant whose domain it is") {
   WebsiteWorld world;
-  world.put("/site?website", configuration(""));
+  world.put("/site?website", website_document(""));
   world.send("DELETE", "/site?policy");
   CHECK(world.visit("/").status == 403);
   CHECK(world.send("GET", "/", {{"host", "site.sites.acme.example"}}).status == 403);  // whoever signs
@@ -96,7 +96,7 @@ TEST_CASE("only what everybody may read is shown, of the tenant whose domain it 
 TEST_CASE("a website redirects by its rules, and objects redirect by themselves") {
   WebsiteWorld world;
   world.put("/site?website",
-            configuration("<RoutingRules>"
+            website_document("<RoutingRules>"
                           "<RoutingRule><Condition><KeyPrefixEquals>old/</KeyPrefixEquals></Condition>"
                           "<Redirect><ReplaceKeyPrefixWith>new/</ReplaceKeyPrefixWith></Redirect></RoutingRule>"
                           "<RoutingRule><Condition><KeyPrefixEquals>app/</KeyPrefixEquals>"
@@ -128,7 +128,7 @@ TEST_CASE("website configurations that S3 does not have are refused") {
   S3World world;
   world.put("/site");
   const auto rule = [](const std::string& inside) {
-    return configuration("<RoutingRules><RoutingRule>" + inside + "</RoutingRule></RoutingRules>");
+    return website_document("<RoutingRules><RoutingRule>" + inside + "</RoutingRule></RoutingRules>");
   };
   const std::string all = "<RedirectAllRequestsTo><HostName>a</HostName></RedirectAllRequestsTo>";
   for (const auto& [body, code] : std::vector<std::pair<std::string, std::string>>{
@@ -136,9 +136,9 @@ TEST_CASE("website configurations that S3 does not have are refused") {
            {"<WebsiteConfiguration><IndexDocument><Suffix>a/b</Suffix></IndexDocument></WebsiteConfiguration>",
             "InvalidArgument"},
            {"<WebsiteConfiguration><IndexDocument/></WebsiteConfiguration>", "InvalidArgument"},
-           {configuration(all), "InvalidArgument"},
-           {configuration("<ErrorDocument/>"), "MalformedXML"},
-           {configuration("<RoutingRules/>"), "MalformedXML"},
+           {website_document(all), "InvalidArgument"},
+           {website_document("<ErrorDocument/>"), "MalformedXML"},
+           {website_document("<RoutingRules/>"), "MalformedXML"},
            {rule("<Condition><KeyPrefixEquals>a</KeyPrefixEquals></Condition>"), "MalformedXML"},
            {rule("<Redirect/>"), "MalformedXML"},
            {rule("<Condition/><Redirect><HostName>a</HostName></Redirect>"), "InvalidRequest"},

@@ -14,14 +14,16 @@ namespace http = gabion::gateway::http;
 
 namespace {
 
-const test::OneCredential kCredentials;
+const test::OneCredential kExampleCredentials;
 
 std::string authorization(std::string_view signed_headers, std::string_view signature) {
   return fmt::format("AWS4-HMAC-SHA256 Credential={}/{},SignedHeaders={},Signature={}", test::kAccessKey, test::kScope,
                      signed_headers, signature);
 }
 
-S3Result<Authentication> check(const http::RequestHead& head) { return authenticate(head, kCredentials, {}, test::kNow); }
+S3Result<Authentication> check_example(const http::RequestHead& head) {
+  return authenticate(head, kExampleCredentials, {}, test::kNow);
+}
 
 task<S3Result<std::string>> read(http::Exchange& exchange, Authentication authentication) {
   CO_TRY(const auto payload, Payload::open(exchange, authentication, {}));
@@ -62,7 +64,7 @@ TEST_CASE("the requests that AWS signs in its documentation are accepted") {
     INFO(example.name);
     http::RequestHead head = request(example.method, example.target, example.headers);
     head.headers.push_back({"authorization", authorization(example.signed_headers, example.signature)});
-    const auto result = check(head);
+    const auto result = check_example(head);
     REQUIRE(result.has_value());
     CHECK(result->access_key == test::kAccessKey);
     CHECK(result->identity->tenant == "acme");
@@ -74,7 +76,7 @@ TEST_CASE("the signed PUT of the documentation covers its body") {
   http::RequestHead head = request(kExamples[1].method, kExamples[1].target, kExamples[1].headers);
   head.headers.push_back({"authorization", authorization(kExamples[1].signed_headers, kExamples[1].signature)});
   head.content_length = 21;
-  const auto authentication = check(head);
+  const auto authentication = check_example(head);
   REQUIRE(authentication.has_value());
   test::FakeExchange exchange(head, {"Welcome to ", "Amazon S3."});
   const auto body = test::run(read(exchange, *authentication));
@@ -89,11 +91,11 @@ TEST_CASE("the presigned URL of the documentation is accepted for a day") {
                             "SignedHeaders=host&X-Amz-Signature="
                             "aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404",
                             {kHost});
-  const auto result = check(head);
+  const auto result = check_example(head);
   REQUIRE(result.has_value());
   CHECK(result->presigned);
   CHECK(result->payload == PayloadMode::unsigned_payload);
-  const auto late = authenticate(head, kCredentials, {}, test::kNow + 86400ull * 1000000);
+  const auto late = authenticate(head, kExampleCredentials, {}, test::kNow + 86400ull * 1000000);
   REQUIRE(late.has_error());
   CHECK(late.error().code == &kAccessDenied);
   CHECK(late.error().message == "Request has expired");
@@ -110,7 +112,7 @@ TEST_CASE("the signed chunks of the documentation are accepted") {
        authorization("content-encoding;content-length;host;x-amz-content-sha256;x-amz-date;x-amz-decoded-content-length;"
                      "x-amz-storage-class",
                      "4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9")});
-  const auto authentication = check(head);
+  const auto authentication = check_example(head);
   REQUIRE(authentication.has_value());
   CHECK(authentication->payload == PayloadMode::streaming_signed);
   const std::string body =
@@ -138,7 +140,7 @@ TEST_CASE("the signed trailer of the documentation is accepted") {
        authorization("content-encoding;host;x-amz-content-sha256;x-amz-date;x-amz-decoded-content-length;"
                      "x-amz-storage-class;x-amz-trailer",
                      "106e2a8a18243abcf37539882f36619c00e2dfc72633413f02d3b74544bfeb8e")});
-  const auto authentication = check(head);
+  const auto authentication = check_example(head);
   REQUIRE(authentication.has_value());
   const std::string body =
       "10000;chunk-signature=b474d8862b1487a5145d686f57f013e54db672cee1c953b3010fb58501ef5aa2\r\n" +

@@ -5,6 +5,7 @@
 #include "common/rng.h"
 #include "gateway/s3/auth/checksum.h"
 #include "gateway/s3/auth/streams.h"
+#include "tests/support/random_text.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;
@@ -15,13 +16,6 @@ std::string of(metadata::ChecksumAlgorithm algorithm, std::string_view text) {
   ChecksumStream stream(*checksum_kind(algorithm));
   stream.update(as_bytes(text));
   return base64_encode(as_bytes(stream.finish()));
-}
-
-std::string random_text(std::size_t size) {
-  SeededRng rng(size);
-  std::string text(size, '\0');
-  rng.fill(std::as_writable_bytes(std::span(text)));
-  return text;
 }
 
 }  // namespace
@@ -38,7 +32,7 @@ TEST_CASE("checksums have the values that S3 shows") {
 }
 
 TEST_CASE("a checksum does not depend on how the bytes are split") {
-  const std::string text = random_text(5000);
+  const std::string text = test::random_text(5000);
   for (const auto algorithm : {metadata::CRC32, metadata::CRC32C, metadata::CRC64NVME, metadata::SHA1, metadata::SHA256}) {
     ChecksumStream stream(*checksum_kind(algorithm));
     for (std::size_t at = 0, step = 1; at < text.size(); at += step, step = step * 3 % 251 + 1) {
@@ -71,7 +65,7 @@ TEST_CASE("a checksum value must be base64 of its length") {
 }
 
 TEST_CASE("hash streams agree with OpenSSL for every length and split") {
-  const std::string text = random_text(700);
+  const std::string text = test::random_text(700);
   for (std::size_t size = 0; size <= 300; ++size) {
     const std::string_view part = std::string_view(text).substr(0, size);
     for (const std::size_t cut : {std::size_t{0}, size / 3, size / 2, size}) {
@@ -89,7 +83,7 @@ TEST_CASE("hash streams agree with OpenSSL for every length and split") {
 }
 
 TEST_CASE("an HMAC with prepared pads agrees with RFC 2104 for keys of all lengths") {
-  const std::string text = random_text(200);
+  const std::string text = test::random_text(200);
   for (std::size_t size = 0; size < 150; ++size) {
     const std::string_view key = std::string_view(text).substr(0, size);
     REQUIRE(as_text(HmacKey(key).sign(text)) == hmac_sha256(key, text));

@@ -3,18 +3,13 @@
 #include "common/digest.h"
 #include "common/rng.h"
 #include "gateway/s3/auth/md5_lanes.h"
+#include "tests/support/random_text.h"
 #include "tests/support/sim.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;
 
 namespace {
-
-std::string random_text(Rng& rng, std::size_t size) {
-  std::string text(size, '\0');
-  rng.fill(std::as_writable_bytes(std::span(text)));
-  return text;
-}
 
 struct Digests {
   std::string md5;
@@ -51,7 +46,7 @@ void check_kernel(const Md5LaneKernel* kernel) {
     Md5Lanes lanes(world.executor(), kernel);
     std::vector<std::string> bodies;
     const std::size_t count = 1 + world.rng().below(40);
-    for (std::size_t i = 0; i < count; ++i) bodies.push_back(random_text(world.rng(), world.rng().below(400000)));
+    for (std::size_t i = 0; i < count; ++i) bodies.push_back(test::random_text(world.rng(), world.rng().below(400000)));
     const auto digests = world.run(hash_all(lanes, bodies, seed * 100));
     for (std::size_t i = 0; i < count; ++i) {
       REQUIRE(digests[i].md5 == md5(as_bytes(bodies[i])));
@@ -69,7 +64,7 @@ TEST_CASE("every kernel that this processor has gives the MD5 of RFC 1321 in all
     const std::size_t blocks = 37;
     std::vector<std::string> bodies;
     std::vector<const std::byte*> data;
-    for (std::size_t i = 0; i < kernel.lanes; ++i) bodies.push_back(random_text(rng, blocks * kHashBlock));
+    for (std::size_t i = 0; i < kernel.lanes; ++i) bodies.push_back(test::random_text(rng, blocks * kHashBlock));
     for (const std::string& body : bodies) data.push_back(as_bytes(body).data());
     std::vector<Md5State> expected(kernel.lanes);
     std::vector<std::uint32_t> state(4 * kernel.lanes);
@@ -90,8 +85,8 @@ TEST_CASE("two SHA-256 side by side are two SHA-256") {
   if (!has_sha256_pair()) SKIP("this processor has no SHA instructions");
   SeededRng rng(4);
   for (const std::size_t blocks : {0, 1, 2, 3, 50}) {
-    const std::string a = random_text(rng, blocks * kHashBlock);
-    const std::string b = random_text(rng, blocks * kHashBlock);
+    const std::string a = test::random_text(rng, blocks * kHashBlock);
+    const std::string b = test::random_text(rng, blocks * kHashBlock);
     Sha256State state_a;
     Sha256State state_b;
     for (std::uint32_t& word : state_a) word = static_cast<std::uint32_t>(rng.next());
@@ -108,7 +103,7 @@ TEST_CASE("two SHA-256 side by side are two SHA-256") {
 
 TEST_CASE("MD5 and SHA-256 over the same blocks are what they are apart") {
   SeededRng rng(5);
-  const std::string text = random_text(rng, 20 * kHashBlock + 7);
+  const std::string text = test::random_text(rng, 20 * kHashBlock + 7);
   Md5State md5_state{1, 2, 3, 4};
   Sha256State sha256_state{1, 2, 3, 4, 5, 6, 7, 8};
   Md5State expected_md5 = md5_state;
@@ -135,7 +130,7 @@ TEST_CASE("lanes may go while a turn is still posted") {
   SeededRng rng(1);
   {
     Md5Lanes lanes(world.executor());
-    std::vector<std::string> bodies(kLanesMax, random_text(rng, 100000));
+    std::vector<std::string> bodies(kLanesMax, test::random_text(rng, 100000));
     const auto digests = world.run(hash_all(lanes, bodies, 9));
     CHECK(digests.size() == bodies.size());
   }

@@ -6,6 +6,7 @@
 #include "gateway/s3/auth/checksum.h"
 #include "gateway/s3/auth/md5_lanes.h"
 #include "gateway/s3/auth/payload.h"
+#include "tests/support/random_text.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_signer.h"
 
@@ -16,7 +17,7 @@ namespace http = gabion::gateway::http;
 
 namespace {
 
-const test::OneCredential kCredentials;
+const test::OneCredential kPayloadCredentials;
 
 struct Outcome {
   std::string error;  // the code, or empty
@@ -62,13 +63,6 @@ task<Outcome> read(http::Exchange& exchange, Authentication authentication, Payl
   const auto end = co_await payload.next();
   GABION_CHECK(end.has_value() && end->empty(), "the end stays the end");
   co_return out;
-}
-
-std::string random_text(std::size_t size) {
-  SeededRng rng(size);
-  std::string text(size, '\0');
-  rng.fill(std::as_writable_bytes(std::span(text)));
-  return text;
 }
 
 std::vector<std::string> split_at(std::string_view text, std::size_t size) {
@@ -129,7 +123,7 @@ struct Upload {
       head.headers.push_back({"x-amz-content-sha256", how.payload_hash});
     }
     if (auth == Auth::presigned) head = test::presign(head);
-    const auto authentication = authenticate(head, kCredentials, {}, test::kNow);
+    const auto authentication = authenticate(head, kPayloadCredentials, {}, test::kNow);
     if (!authentication) return failed(authentication.error());
     std::string wire = body;
     if (streams(mode)) {
@@ -169,7 +163,7 @@ TEST_CASE("every authentication with every payload mode and framing gives the bo
             upload.framing = framing;
             upload.split = split;
             upload.with_lanes = with_lanes;
-            upload.body = random_text(20000);
+            upload.body = test::random_text(20000);
             upload.chunk_size = 8192;
             upload.options.compute_md5 = true;
             upload.options.default_checksum = metadata::CRC64NVME;
@@ -213,7 +207,7 @@ TEST_CASE("a changed byte of a signed body is noticed in every signed mode") {
       upload.mode = mode;
       upload.with_lanes = with_lanes;
       upload.options.compute_md5 = true;
-      upload.body = random_text(70000);
+      upload.body = test::random_text(70000);
       upload.damage = [](std::string& wire) { wire[wire.size() / 2] ^= 1; };
       CHECK(upload.run().error == (mode == std::string_view("hash") ? "XAmzContentSHA256Mismatch" : "SignatureDoesNotMatch"));
     }
@@ -223,7 +217,7 @@ TEST_CASE("a changed byte of a signed body is noticed in every signed mode") {
 TEST_CASE("no chunk of a signed body can be dropped, swapped, repeated or changed") {
   Upload upload;
   upload.mode = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
-  upload.body = random_text(3 * 8192);
+  upload.body = test::random_text(3 * 8192);
   upload.chunk_size = 8192;
   const std::size_t line = std::string_view("2000;chunk-signature=\r\n").size() + 64;
   const std::size_t chunk = line + 8192 + 2;
@@ -474,7 +468,7 @@ TEST_CASE("a checksum in the query of a presigned URL is ignored") {
   http::RequestHead head = request("PUT", "/b/k?x-amz-checksum-crc32=AAAAAA%3D%3D&x-amz-sdk-checksum-algorithm=CRC32",
                                    {{"Host", "h"}, {"Content-Length", "5"}});
   head = test::presign(head);
-  const auto authentication = authenticate(head, kCredentials, {}, test::kNow);
+  const auto authentication = authenticate(head, kPayloadCredentials, {}, test::kNow);
   REQUIRE(authentication.has_value());
   test::FakeExchange exchange(head, {"hello"});
   const Outcome out = test::run(read(exchange, *authentication, {}, false));

@@ -11,7 +11,7 @@ namespace http = gabion::gateway::http;
 
 namespace {
 
-const test::OneCredential kCredentials;
+const test::OneCredential kV2Credentials;
 
 AuthConfig config() {
   AuthConfig out;
@@ -19,13 +19,13 @@ AuthConfig config() {
   return out;
 }
 
-std::string outcome(const S3Result<Authentication>& result) {
+std::string v2_outcome(const S3Result<Authentication>& result) {
   return result ? (result->anonymous ? "anonymous" : "accepted") : std::string(result.error().code->name);
 }
 
 std::string check_at(http::RequestHead head, std::string_view date, std::string_view signature) {
   head.headers.push_back({"authorization", fmt::format("AWS {}:{}", test::kAccessKey, signature)});
-  return outcome(authenticate(head, kCredentials, config(), *parse_http_date(date)));
+  return v2_outcome(authenticate(head, kV2Credentials, config(), *parse_http_date(date)));
 }
 
 http::RequestHead dated(std::string method, std::string target, std::string_view date,
@@ -45,7 +45,7 @@ http::RequestHead presigned(std::string method, std::string target, std::string_
 }
 
 std::string check_presigned(const http::RequestHead& head) {
-  return outcome(authenticate(head, kCredentials, config(), test::kNow));
+  return v2_outcome(authenticate(head, kV2Credentials, config(), test::kNow));
 }
 
 }  // namespace
@@ -118,22 +118,22 @@ TEST_CASE("a malformed SigV2 header is refused") {
     for (auto& header : head.headers) {
       if (header.name == "authorization") header.value = value;
     }
-    CHECK(outcome(authenticate(head, kCredentials, config(), test::kNow)) == "InvalidArgument");
+    CHECK(v2_outcome(authenticate(head, kV2Credentials, config(), test::kNow)) == "InvalidArgument");
   }
   auto head = dated("GET", "/", "Tue, 27 Mar 2007 19:36:42 +0000", {kBucketHost, {"Authorization", "AWS nobody:c2ln"}});
-  CHECK(outcome(authenticate(head, kCredentials, config(), *parse_http_date("Tue, 27 Mar 2007 19:36:42 +0000"))) ==
+  CHECK(v2_outcome(authenticate(head, kV2Credentials, config(), *parse_http_date("Tue, 27 Mar 2007 19:36:42 +0000"))) ==
         "InvalidAccessKeyId");
 }
 
 TEST_CASE("a SigV2 URL is accepted until it expires") {
   const std::string expires = std::to_string(test::kNow / 1000000 + 60);
   const auto head = presigned("GET", "/bucket/key", "GET\n\n\n" + expires + "\n/bucket/key", expires);
-  const auto result = authenticate(head, kCredentials, config(), test::kNow);
+  const auto result = authenticate(head, kV2Credentials, config(), test::kNow);
   REQUIRE(result.has_value());
   CHECK(result->presigned);
   CHECK(result->identity->tenant == "acme");
   CHECK(result->payload == PayloadMode::unsigned_payload);
-  const auto late = authenticate(head, kCredentials, config(), test::kNow + 60ull * 1000000);
+  const auto late = authenticate(head, kV2Credentials, config(), test::kNow + 60ull * 1000000);
   REQUIRE(late.has_error());
   CHECK(late.error().code == &kAccessDenied);
   CHECK(late.error().message == "Request has expired");

@@ -11,8 +11,8 @@ namespace {
 
 constexpr NodeId n1{1}, n2{2}, n3{3};
 
-struct Cluster {
-  Cluster() {
+struct ChangingCluster {
+  ChangingCluster() {
     secrets.master_key = SecretKey::random(rng);
     state.set_cluster_id(std::string(id.raw()));
     for (std::uint32_t node : {1, 2, 3}) state.add_nodes()->set_id(node);
@@ -66,7 +66,7 @@ struct Cluster {
 }  // namespace
 
 TEST_CASE("another authority takes over once all trust it, and the old one goes once nobody needs it") {
-  Cluster cluster;
+  ChangingCluster cluster;
   const std::string old = cluster.state.authority_certificate();
   REQUIRE(begin_authority_change(cluster.state, cluster.secrets.master_key, cluster.clock, cluster.rng));
   CHECK(begin_authority_change(cluster.state, cluster.secrets.master_key, cluster.clock, cluster.rng).error().code ==
@@ -91,7 +91,7 @@ TEST_CASE("another authority takes over once all trust it, and the old one goes 
 }
 
 TEST_CASE("a step that is taken late does not count for the next one") {
-  Cluster cluster;
+  ChangingCluster cluster;
   REQUIRE(begin_authority_change(cluster.state, cluster.secrets.master_key, cluster.clock, cluster.rng));
   const metadata::ClusterState heard = cluster.state;
   for (const NodeId node : {n1, n2, n3}) cluster.follow(node);
@@ -100,7 +100,7 @@ TEST_CASE("a step that is taken late does not count for the next one") {
 }
 
 TEST_CASE("a change goes on when the node that it waits for is removed") {
-  Cluster cluster;
+  ChangingCluster cluster;
   REQUIRE(begin_authority_change(cluster.state, cluster.secrets.master_key, cluster.clock, cluster.rng));
   cluster.follow(n1);
   cluster.follow(n2);
@@ -113,7 +113,7 @@ TEST_CASE("a change goes on when the node that it waits for is removed") {
 }
 
 TEST_CASE("a node that is alone has no authority to replace") {
-  Cluster cluster;
+  ChangingCluster cluster;
   metadata::ClusterState alone;
   CHECK(begin_authority_change(alone, cluster.secrets.master_key, cluster.clock, cluster.rng).error().code == Errc::not_found);
 }

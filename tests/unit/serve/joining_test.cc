@@ -13,9 +13,9 @@
 namespace gabion::serve {
 namespace {
 
-class Cluster {
+class JoiningCluster {
  public:
-  Cluster() : metadata(clock), authority(pki::Authority::create(id, clock, rng)) {
+  JoiningCluster() : metadata(clock), authority(pki::Authority::create(id, clock, rng)) {
     secrets.access_key = "ACCESS";
     secrets.secret_key = "secret";
     secrets.master_key = SecretKey::random(rng);
@@ -70,7 +70,7 @@ class Cluster {
 };
 
 TEST_CASE("a node with a token gets a number, a certificate that the authority signed, and the cluster's secrets") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const std::string key = pki::make_key();
   const auto reply = cluster.join(cluster.grant(std::chrono::hours(1)), *pki::make_request(key));
   REQUIRE(reply.has_value());
@@ -86,7 +86,7 @@ TEST_CASE("a node with a token gets a number, a certificate that the authority s
 }
 
 TEST_CASE("a token lets one node in, and one that is wrong or too old lets nobody in") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const std::string request = *pki::make_request(pki::make_key());
   const std::string secret = cluster.grant(std::chrono::hours(1));
   REQUIRE(cluster.join(secret, request).has_value());
@@ -102,14 +102,14 @@ TEST_CASE("a token lets one node in, and one that is wrong or too old lets nobod
 }
 
 TEST_CASE("a request that cannot be signed does not cost the token") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const std::string secret = cluster.grant(std::chrono::hours(1));
   CHECK_FALSE(cluster.join(secret, "not a request").has_value());
   CHECK(cluster.join(secret, *pki::make_request(pki::make_key())).has_value());
 }
 
 TEST_CASE("a change of the cluster in the middle does not lose the join or let two nodes in") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const std::string secret = cluster.grant(std::chrono::hours(1));
   const auto sets_state = [](const metadata::Command& command) { return command.has_set_cluster_state(); };
   cluster.metadata.before_commit(sets_state, [&] {
@@ -125,7 +125,7 @@ TEST_CASE("a change of the cluster in the middle does not lose the join or let t
 }
 
 TEST_CASE("whoever asks again because the answer was lost is the same node, and nobody else is") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const std::string key = pki::make_key();
   const std::string request = *pki::make_request(key);
   const std::string secret = cluster.grant(std::chrono::hours(1));
@@ -148,7 +148,7 @@ TEST_CASE("whoever asks again because the answer was lost is the same node, and 
 }
 
 TEST_CASE("guessing tokens costs the cluster one look a second, and does not keep those out who have one") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const std::string request = *pki::make_request(pki::make_key());
   const std::string secret = cluster.grant(std::chrono::hours(1));
   unsigned looks = 0;
@@ -178,7 +178,7 @@ TEST_CASE("the key with which a node asks to join outlives an attempt that did n
 }
 
 TEST_CASE("a few join at once; more are told to come again, and the bound is free again afterwards") {
-  Cluster cluster;
+  JoiningCluster cluster;
   const auto sets_state = [](const metadata::Command& command) { return command.has_set_cluster_state(); };
   const std::string request = *pki::make_request(pki::make_key());
   std::vector<std::string> secrets;
@@ -201,7 +201,7 @@ TEST_CASE("a few join at once; more are told to come again, and the bound is fre
 }
 
 TEST_CASE("the authority opens only with the master key that sealed it") {
-  Cluster cluster;
+  JoiningCluster cluster;
   CHECK(open_authority(cluster.state(), cluster.secrets.master_key).has_value());
   const auto other = open_authority(cluster.state(), SecretKey::random(cluster.rng));
   REQUIRE_FALSE(other.has_value());

@@ -13,10 +13,10 @@ using namespace gateway::upkeep;  // NOLINT: the subject of every line here
 using std::chrono::hours;
 using std::chrono::minutes;
 
-class World {
+class LifecycleWorld {
  public:
-  World() { log::set_level(log::Level::off); }
-  ~World() {
+  LifecycleWorld() { log::set_level(log::Level::off); }
+  ~LifecycleWorld() {
     for (auto& [node, worker] : workers_) world.run(worker->stop());
   }
 
@@ -131,7 +131,7 @@ class World {
   std::map<std::uint32_t, std::unique_ptr<Lifecycle>> workers_;
 };
 
-Rule expire_after(std::uint32_t days, const std::string& prefix = "") {
+Rule expiration_after(std::uint32_t days, const std::string& prefix = "") {
   Rule rule;
   rule.set_id("expire-" + prefix);
   rule.set_enabled(true);
@@ -144,11 +144,11 @@ Rule expire_after(std::uint32_t days, const std::string& prefix = "") {
 
 // The simulation begins at eight in the morning.
 TEST_CASE("objects go soon after the midnight at which they are due, and others stay") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
   world.put(bucket, "logs/1");
   world.put(bucket, "photo");
-  world.set_rules(bucket, {expire_after(1, "logs/")});
+  world.set_rules(bucket, {expiration_after(1, "logs/")});
   world.start(1);
   world.pass(hours(12));
   world.put(bucket, "logs/2");
@@ -168,12 +168,12 @@ TEST_CASE("objects go soon after the midnight at which they are due, and others 
 }
 
 TEST_CASE("tags are looked at before an object goes") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
   world.put(bucket, "a", "web");
   world.put(bucket, "b", "db");
   world.put(bucket, "c");
-  Rule rule = expire_after(1);
+  Rule rule = expiration_after(1);
   rule.mutable_filter()->add_tags()->set_key("team");
   rule.mutable_filter()->mutable_tags(0)->set_value("web");
   world.set_rules(bucket, {rule});
@@ -183,11 +183,11 @@ TEST_CASE("tags are looked at before an object goes") {
 }
 
 TEST_CASE("an object that took the place of the one that was judged stays") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
   world.put(bucket, "a");
   world.put(bucket, "b");
-  world.set_rules(bucket, {expire_after(1)});
+  world.set_rules(bucket, {expiration_after(1)});
   bool replaced = false;
   world.metadata.before_commit([](const metadata::Command& command) { return command.has_delete_objects(); },
                                [&] {
@@ -202,10 +202,10 @@ TEST_CASE("an object that took the place of the one that was judged stays") {
 }
 
 TEST_CASE("uploads that nobody finishes are aborted") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
   world.upload(bucket, "old");
-  Rule rule = expire_after(0);
+  Rule rule = expiration_after(0);
   rule.set_abort_days(1);
   world.set_rules(bucket, {rule});
   world.start(1);
@@ -221,14 +221,14 @@ TEST_CASE("uploads that nobody finishes are aborted") {
 }
 
 TEST_CASE("where versions are kept an expired object is hidden, and old versions go but for the newest") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_versioned_bucket("photos");
   for (int i = 0; i < 4; ++i) world.put_version(bucket, "a");
   world.put_version(bucket, "logs/b");
-  Rule noncurrent = expire_after(0);
+  Rule noncurrent = expiration_after(0);
   noncurrent.set_noncurrent_days(1);
   noncurrent.set_keep_noncurrent(1);
-  world.set_rules(bucket, {expire_after(1, "logs/"), noncurrent});
+  world.set_rules(bucket, {expiration_after(1, "logs/"), noncurrent});
   world.start(1);
   CHECK(world.versions(bucket) == "a a* a* a* logs/b ");
   world.pass(hours(40));
@@ -240,13 +240,13 @@ TEST_CASE("where versions are kept an expired object is hidden, and old versions
 }
 
 TEST_CASE("a delete marker goes once its versions have gone") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_versioned_bucket("photos");
   world.put_version(bucket, "a");
   world.put_marker(bucket, "a");
-  Rule rule = expire_after(0);
+  Rule rule = expiration_after(0);
   rule.set_noncurrent_days(1);
-  Rule markers = expire_after(0);
+  Rule markers = expiration_after(0);
   markers.set_expire_lone_marker(true);
   world.set_rules(bucket, {rule, markers});
   world.start(1);
@@ -259,11 +259,11 @@ TEST_CASE("a delete marker goes once its versions have gone") {
 }
 
 TEST_CASE("a locked version stays, and is counted") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_versioned_bucket("photos");
   world.put_version(bucket, "a", true);
   world.put_version(bucket, "a");
-  Rule rule = expire_after(0);
+  Rule rule = expiration_after(0);
   rule.set_noncurrent_days(1);
   world.set_rules(bucket, {rule});
   world.start(1);
@@ -273,11 +273,11 @@ TEST_CASE("a locked version stays, and is counted") {
 }
 
 TEST_CASE("an old version that is the current one again stays") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_versioned_bucket("photos");
   world.put_version(bucket, "a");
   world.put_version(bucket, "a");
-  Rule rule = expire_after(0);
+  Rule rule = expiration_after(0);
   rule.set_noncurrent_days(1);
   world.set_rules(bucket, {rule});
   const auto newest = world.world.run(world.metadata.object({}, bucket, "a", metadata::Metadata::With::version));
@@ -292,12 +292,12 @@ TEST_CASE("an old version that is the current one again stays") {
 }
 
 TEST_CASE("each bucket is walked through by one node a day, and new rules are carried out at once") {
-  World world;
+  LifecycleWorld world;
   std::vector<metadata::BucketId> buckets;
   for (int i = 0; i < 20; ++i) {
     buckets.push_back(world.make_bucket("bucket-" + std::to_string(i)));
     world.put(buckets.back(), "key");
-    world.set_rules(buckets.back(), {expire_after(100)});
+    world.set_rules(buckets.back(), {expiration_after(100)});
   }
   for (std::uint32_t node = 1; node <= 3; ++node) world.start(node);
   world.world.run_for(minutes(6));
@@ -312,16 +312,16 @@ TEST_CASE("each bucket is walked through by one node a day, and new rules are ca
   CHECK(nodes.size() > 1);
   world.pass(hours(10));
   CHECK(world.walks().at(3).started_us() == first.at(3).started_us());
-  world.set_rules(buckets[0], {expire_after(50)});
+  world.set_rules(buckets[0], {expiration_after(50)});
   world.world.run_for(minutes(6));
   CHECK(world.walks().at(0).started_us() > first.at(0).started_us());
 }
 
 TEST_CASE("another node goes on with the walk of one that is gone, and not of one that is at it") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
   for (const char* key : {"a", "b", "c"}) world.put(bucket, key);
-  world.set_rules(bucket, {expire_after(1)});
+  world.set_rules(bucket, {expiration_after(1)});
   world.pass(hours(48));
   // A node has done all up to `a` and writes its record no more.
   Claims claims(world.metadata, world.world.clock(), "lifecycle/");
@@ -342,10 +342,10 @@ TEST_CASE("another node goes on with the walk of one that is gone, and not of on
 }
 
 TEST_CASE("nothing expires while background work is paused") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
   world.put(bucket, "a");
-  world.set_rules(bucket, {expire_after(1)});
+  world.set_rules(bucket, {expiration_after(1)});
   Lifecycle& worker = world.start(1);
   worker.set_paused(true);
   world.pass(hours(72));
@@ -356,9 +356,9 @@ TEST_CASE("nothing expires while background work is paused") {
 }
 
 TEST_CASE("what is known of a bucket's walks goes with its rules") {
-  World world;
+  LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");
-  world.set_rules(bucket, {expire_after(1)});
+  world.set_rules(bucket, {expiration_after(1)});
   world.start(1);
   world.world.run_for(minutes(10));
   CHECK(world.walks().size() == 1);

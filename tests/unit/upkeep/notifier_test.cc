@@ -14,16 +14,16 @@ namespace {
 using namespace gateway::upkeep;  // NOLINT: the subject of every line here
 using std::chrono::seconds;
 
-class World {
+class NotifierWorld {
  public:
-  World() {
+  NotifierWorld() {
     log::set_level(log::Level::off);
     metadata::Command command;
     command.mutable_create_bucket()->set_name("acme:photos");
     command.mutable_create_bucket()->set_owner("acme");
     bucket = metadata.apply(std::move(command)).bucket().id();
   }
-  ~World() {
+  ~NotifierWorld() {
     for (auto& [node, notifier] : notifiers_) world.run(notifier->stop());
   }
 
@@ -96,7 +96,7 @@ class World {
 }  // namespace
 
 TEST_CASE("a target hears what it is to be told, from then on, in AWS's words") {
-  World world;
+  NotifierWorld world;
   world.put("before");
   world.world.run_for(seconds(1));
   world.notify({"s3:ObjectCreated:*", "s3:ObjectRemoved:Delete"}, "in/");
@@ -120,7 +120,7 @@ TEST_CASE("a target hears what it is to be told, from then on, in AWS's words") 
 }
 
 TEST_CASE("what happens while the target is away is told when it is back, in order") {
-  World world;
+  NotifierWorld world;
   world.notify({"s3:ObjectCreated:*", "s3:ObjectRemoved:*"});
   world.start(1);
   world.away = true;
@@ -141,7 +141,7 @@ TEST_CASE("what happens while the target is away is told when it is back, in ord
 }
 
 TEST_CASE("one node tells, and another goes on when it stops") {
-  World world;
+  NotifierWorld world;
   world.notify({"s3:ObjectCreated:*"});
   world.start(1);
   world.start(2);
@@ -158,7 +158,7 @@ TEST_CASE("one node tells, and another goes on when it stops") {
 }
 
 TEST_CASE("events of other targets are not this one's") {
-  World world;
+  NotifierWorld world;
   world.notify({"s3:ObjectCreated:*"}, "", "other");
   world.start(1);
   world.put("a");

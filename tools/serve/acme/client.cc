@@ -6,6 +6,7 @@
 
 #include "common/pki/server_certificate.h"
 #include "tools/serve/acme/signature.h"
+#include "tools/serve/json_texts.h"
 
 namespace gabion::serve::acme {
 namespace {
@@ -18,14 +19,8 @@ constexpr int kLooks = 60;
 constexpr Duration kFirstPause = std::chrono::milliseconds(500), kLongestPause = std::chrono::seconds(8);
 constexpr std::size_t kTokenMax = 256;
 
-// Empty when absent or no text.
-std::string text_in(const object& from, std::string_view name) {
-  const auto* value = from.if_contains(name);
-  return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());
-}
-
 Result<std::string> need_text(const object& from, std::string_view name) {
-  std::string text = text_in(from, name);
+  std::string text = text_or_none(from, name);
   if (text.empty()) return Error(Errc::invalid, fmt::format("the ACME server's answer has no \"{}\"", name));
   return text;
 }
@@ -45,10 +40,10 @@ Result<object> parse(const std::string& body) {
 
 // RFC 7807, with what happened to each host where that is told.
 std::string describe(const object& problem) {
-  std::string out = text_in(problem, "detail");
-  if (out.empty()) out = text_in(problem, "type");
+  std::string out = text_or_none(problem, "detail");
+  if (out.empty()) out = text_or_none(problem, "type");
   for (const auto& item : list_in(problem, "subproblems")) {
-    if (item.is_object()) out += "; " + text_in(item.get_object(), "detail");
+    if (item.is_object()) out += "; " + text_or_none(item.get_object(), "detail");
   }
   return out.substr(0, 1000);
 }
@@ -106,7 +101,7 @@ Result<Answer> AcmeClient::post(const std::string& url, std::string_view payload
     if (answer.status < 400) return answer;
     const auto problem = parse(answer.body);
     if (!problem) return Error(Errc::unavailable, fmt::format("{} answered {}", url, answer.status));
-    const bool stale = text_in(*problem, "type") == "urn:ietf:params:acme:error:badNonce";
+    const bool stale = text_or_none(*problem, "type") == "urn:ietf:params:acme:error:badNonce";
     if (!stale || tries == kNonceTries) return Error(Errc::denied, describe(*problem));
   }
 }
@@ -120,7 +115,7 @@ Result<object> AcmeClient::wait_for(const std::string& url, std::string_view wan
   Duration pause = kFirstPause;
   for (int look = 0; look < kLooks; ++look) {
     TRY(object now, read(url));
-    const std::string status = text_in(now, "status");
+    const std::string status = text_or_none(now, "status");
     if (status == wanted || status == "valid") return now;
     if (status != "pending" && status != "processing" && status != "ready") {
       return Error(Errc::denied, fmt::format("the authority says {}: {}", status, reason_in(now)));
@@ -154,10 +149,10 @@ Result<void> AcmeClient::enter(const Wish& wish) {
 
 Result<void> AcmeClient::answer_for(const std::string& authorization) {
   TRY(const object asked, read(authorization));
-  if (text_in(asked, "status") == "valid") return {};
+  if (text_or_none(asked, "status") == "valid") return {};
   for (const auto& item : list_in(asked, "challenges")) {
-    if (!item.is_object() || text_in(item.get_object(), "type") != "http-01") continue;
-    const std::string token = text_in(item.get_object(), "token");
+    if (!item.is_object() || text_or_none(item.get_object(), "type") != "http-01") continue;
+    const std::string token = text_or_none(item.get_object(), "token");
     if (!is_token(token)) return Error(Errc::invalid, "the ACME server gives a token that is none");
     TRY(const std::string url, need_text(item.get_object(), "url"));
     challenges_.add(token, key_authorization(key_, token));

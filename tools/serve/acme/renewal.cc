@@ -9,7 +9,7 @@
 namespace gabion::serve::acme {
 namespace {
 
-constexpr std::size_t kFileMax = 1 * MiB;
+constexpr std::size_t kCertificateFileMax = 1 * MiB;
 // Let's Encrypt allows five failures an hour.
 constexpr Duration kFirstWait = std::chrono::minutes(1), kLongestWait = std::chrono::hours(12);
 constexpr int kWaitGrows = 3;
@@ -34,12 +34,12 @@ Result<std::unique_ptr<Renewal>> Renewal::open(Wish wish, const std::string& sta
 }
 
 Result<void> Renewal::make_files() {
-  const auto account = read_file(*disk_, account_file_, kFileMax);
+  const auto account = read_file(*disk_, account_file_, kCertificateFileMax);
   if (!account) {
     if (account.error().code != Errc::not_found) return account.error();
     TRY_OK(replace_file(*disk_, account_file_, pki::make_key()));
   }
-  const auto kept = read_file(*disk_, file_, kFileMax);
+  const auto kept = read_file(*disk_, file_, kCertificateFileMax);
   if (kept) chain_ = *kept;
   if (kept || kept.error().code != Errc::not_found) return kept ? Result<void>() : kept.error();
   const std::string key = pki::make_key();
@@ -57,7 +57,7 @@ bool Renewal::is_due() const {
 Result<void> Renewal::renew(Transport& transport, Challenges& challenges, Pause pause) {
   not_before_ = clock_.now() + wait_;
   wait_ = std::min(wait_ * kWaitGrows, kLongestWait);
-  TRY(const std::string account, read_file(*disk_, account_file_, kFileMax));
+  TRY(const std::string account, read_file(*disk_, account_file_, kCertificateFileMax));
   TRY(const pki::AccountKey account_key, pki::AccountKey::load(account));
   const std::string key = pki::make_key();
   AcmeClient client(transport, account_key, challenges, std::move(pause));

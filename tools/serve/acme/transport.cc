@@ -10,7 +10,7 @@ namespace {
 
 namespace http = gateway::http;
 
-constexpr Duration kAnswerTime = std::chrono::seconds(30);
+constexpr Duration kAuthorityAnswerTime = std::chrono::seconds(30);
 
 task<void> ask_into(Result<http::Answer>& answer, http::Client& client, http::Address to, http::Request request) {
   answer = co_await client.ask(std::move(to), std::move(request));
@@ -19,7 +19,7 @@ task<void> ask_into(Result<http::Answer>& answer, http::Client& client, http::Ad
 }  // namespace
 
 HttpsTransport::HttpsTransport(Clock& clock, std::shared_ptr<ssl_ctx_st> trust, std::function<bool()> stopping)
-    : client_(clock, std::move(trust), kAnswerTime, std::move(stopping)) {}
+    : client_(clock, std::move(trust), kAuthorityAnswerTime, std::move(stopping)) {}
 
 Result<std::unique_ptr<HttpsTransport>> HttpsTransport::make(const std::string& ca_file, Clock& clock,
                                                              std::function<bool()> stopping) {

@@ -1,0 +1,18 @@
+// Texts in JSON: of a peer's answer, whose mistakes count as absence, and of a request, whose mistakes are told.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+#include <string_view>
+
+#include "common/result.h"
+
+namespace gabion::serve {
+
+// Empty when there is no such member or it is not a text.
+std::string text_or_none(const boost::json::object& from, std::string_view name);
+
+// Empty when there is no such member; `invalid` when it is not a text.
+Result<std::string> text_in(const boost::json::object& from, std::string_view name);
+
+}  // namespace gabion::serve
