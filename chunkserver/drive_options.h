@@ -11,6 +11,11 @@
 #include "common/log.h"
 #include "common/metrics.h"
 #include "common/result.h"
+#include "common/task.h"
+
+namespace gabion {
+class DriveCalls;
+}
 
 namespace gabion::chunkserver {
 
@@ -45,6 +50,8 @@ struct DriveOptions {
   // What was removed is in no segment any more after this time: then one with any garbage is rewritten.
   Duration erase_within = std::chrono::hours(14 * 24);
   Duration compact_pause = std::chrono::seconds(10);  // between looks for work
+  Executor patient_readers;                      // for reads that are to give way to all others; none: as those
+  DriveCalls* calls = nullptr;  // by which somebody watches whether the drive hangs; nullptr: nobody does
   // The index is flushed after so many bytes of log, so that a start after a crash re-reads little.
   std::uint64_t index_flush_bytes = 64 * MiB;
   std::size_t open_segments = 64;  // files kept open for reading, with up to two descriptors each

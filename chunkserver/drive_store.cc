@@ -48,13 +48,15 @@ Result<std::unique_ptr<DriveStore>> DriveStore::open(const DriveOptions& options
 DriveStore::DriveStore(const DriveOptions& options, const Identity& identity, std::uint64_t segment_bytes, Disk& disk,
                        ShardIndex& index, Executor writer, Executor readers, Clock& clock, DriveMetrics& metrics)
     : options_(options), identity_(identity), disk_(disk), index_(index), readers_(std::move(readers)), clock_(clock),
-      metrics_(metrics), condition_(metrics), files_(disk, options_.open_segments),
-      writer_(options_, segment_bytes, identity_.drive, disk, index, table_, files_, condition_, std::move(writer), clock,
-              metrics),
+      metrics_(metrics), own_calls_(clock), calls_(options_.calls != nullptr ? *options_.calls : own_calls_),
+      condition_(metrics), files_(disk, options_.open_segments),
+      writer_(options_, segment_bytes, identity_.drive, disk, index, table_, files_, condition_, std::move(writer), calls_,
+              clock, metrics),
       compactor_(options_, identity_.drive, disk, index, table_, files_, writer_, clock, metrics) {}
 
 Result<void> DriveStore::usable(const Context& ctx) const {
   if (!condition_.usable()) return condition_.error();
+  if (calls_.given_up()) return calls_.error();
   const bool late = ctx.deadline != TimePoint::max() && clock_.now() >= ctx.deadline;
   if (late) return Error(Errc::deadline, "no time left for the drive");
   return {};
@@ -183,14 +185,18 @@ Result<Bytes> DriveStore::read_now(const ShardKey& key, Range range, ReadMode mo
   return corrupt(key, "its segment is missing");
 }
 
-task<Result<Bytes>> DriveStore::read_range(ShardKey key, Range range, ReadMode mode) {
+const Executor& DriveStore::readers(const Context& ctx) const {
+  return ctx.priority == Priority::background && options_.patient_readers ? options_.patient_readers : readers_;
+}
+
+task<Result<Bytes>> DriveStore::read_range(Context ctx, ShardKey key, Range range, ReadMode mode) {
   auto bytes = mode == ReadMode::cached_only ? read_now(key, range, mode) : Error(Errc::would_block, "");
   if (!bytes && bytes.error().code == Errc::would_block) {
-    bytes = co_await offload(readers_, [this, key, range] { return read_now(key, range, ReadMode::wait); });
+    bytes = co_await calls_.run(readers(ctx), [this, key, range] { return read_now(key, range, ReadMode::wait); });
   }
   if (!bytes && condition_.index_damaged()) {
     CO_CHECK(co_await writer_.rebuild_index());
-    bytes = co_await offload(readers_, [this, key, range] { return read_now(key, range, ReadMode::wait); });
+    bytes = co_await calls_.run(readers(ctx), [this, key, range] { return read_now(key, range, ReadMode::wait); });
   }
   if (!bytes && bytes.error().code == Errc::corrupt) {
     metrics_.corrupt_reads.add();
@@ -202,19 +208,19 @@ task<Result<Bytes>> DriveStore::read_range(ShardKey key, Range range, ReadMode m
 task<Result<Bytes>> DriveStore::read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) {
   CO_CHECK(usable(ctx));
   metrics_.reads.add();
-  auto bytes = co_await read_range(key, Range{offset, length}, ReadMode::cached_only);
+  auto bytes = co_await read_range(ctx, key, Range{offset, length}, ReadMode::cached_only);
   if (bytes) metrics_.read_bytes.add(bytes->size());
   co_return bytes;
 }
 
 task<Result<void>> DriveStore::verify(Context ctx, ShardKey key) {
   CO_CHECK(usable(ctx));
-  CO_CHECK(co_await read_range(key, Range{}, ReadMode::wait));
+  CO_CHECK(co_await read_range(ctx, key, Range{}, ReadMode::wait));
   co_return Result<void>();
 }
 
 task<Result<std::optional<IndexEntry>>> DriveStore::find_waiting(ShardKey key) {
-  co_return co_await offload(readers_, [this, key] { return find(key, ReadMode::wait); });
+  co_return co_await calls_.run(readers_, [this, key] { return find(key, ReadMode::wait); });
 }
 
 task<Result<ShardInfo>> DriveStore::stat(Context ctx, ShardKey key) {
@@ -232,10 +238,10 @@ task<Result<ShardInfo>> DriveStore::stat(Context ctx, ShardKey key) {
 
 task<Result<ShardPage>> DriveStore::list_any(Context ctx, std::uint64_t before, ShardKey from, std::size_t limit) {
   CO_CHECK(usable(ctx));
-  auto page = co_await offload(readers_, [=, this] { return list_before_now(before, from, limit); });
+  auto page = co_await calls_.run(readers_, [=, this] { return list_before_now(before, from, limit); });
   if (!page && condition_.index_damaged()) {
     CO_CHECK(co_await writer_.rebuild_index());
-    page = co_await offload(readers_, [=, this] { return list_before_now(before, from, limit); });
+    page = co_await calls_.run(readers_, [=, this] { return list_before_now(before, from, limit); });
   }
   co_return page;
 }
@@ -268,7 +274,9 @@ DriveStatus DriveStore::status_now() {
   return status;
 }
 
-task<Result<DriveStatus>> DriveStore::status(Context) { co_return status_now(); }
+task<Result<DriveStatus>> DriveStore::status(Context) {
+  return calls_.run(readers_, [this]() -> Result<DriveStatus> { return status_now(); });
+}
 
 // --- Background work ---
 

@@ -8,7 +8,8 @@
 //
 // Thread-safe. `writer` must run one function at a time and may block (an io_context with one thread per drive);
 // `readers` may block and may have many threads. Everything passed by reference must outlive the drive, the executors too.
-// Destroying it without stop() is like a crash of the process: nothing acknowledged is lost.
+// Destroying it without stop() is like a crash of the process: nothing acknowledged is lost. One whose drive hangs, and was given
+// up by DriveOptions.calls, can be neither stopped nor destroyed: its calls are unavailable.
 #pragma once
 
 #include <memory>
@@ -75,7 +76,9 @@ class DriveStore final : public ShardStore {
   Result<IndexPage> list_now(const ShardKey& from, std::size_t limit);
   Result<ShardPage> list_before_now(std::uint64_t position, ShardKey from, std::size_t limit);
   task<Result<ShardPage>> list_any(Context ctx, std::uint64_t before, ShardKey from, std::size_t limit);
-  task<Result<Bytes>> read_range(ShardKey key, Range range, ReadMode mode);
+  // Whose threads wait for the drive.
+  const Executor& readers(const Context& ctx) const;
+  task<Result<Bytes>> read_range(Context ctx, ShardKey key, Range range, ReadMode mode);
   task<Result<std::optional<IndexEntry>>> find_waiting(ShardKey key);
   Result<Bytes> read_now(const ShardKey& key, Range range, ReadMode mode);
   Result<Bytes> read_at(const ShardKey& key, const IndexEntry& entry, Range range, ReadMode mode);
@@ -96,6 +99,8 @@ class DriveStore final : public ShardStore {
   DriveMetrics& metrics_;
   Recovered recovered_;
   // Synchronise themselves.
+  DriveCalls own_calls_;  // where nobody else watches
+  DriveCalls& calls_;
   DriveCondition condition_;
   SegmentTable table_;
   SegmentFiles files_;

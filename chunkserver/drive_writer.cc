@@ -8,9 +8,9 @@ namespace gabion::chunkserver {
 
 DriveWriter::DriveWriter(const DriveOptions& options, std::uint64_t segment_bytes, const DriveId& drive, Disk& disk,
                          ShardIndex& index, SegmentTable& table, SegmentFiles& files, DriveCondition& condition,
-                         Executor executor, Clock& clock, DriveMetrics& metrics)
+                         Executor executor, DriveCalls& calls, Clock& clock, DriveMetrics& metrics)
     : options_(options), segment_bytes_(segment_bytes), drive_(drive), disk_(disk), index_(index), table_(table),
-      files_(files), condition_(condition), executor_(std::move(executor)), metrics_(metrics),
+      files_(files), condition_(condition), executor_(std::move(executor)), calls_(calls), metrics_(metrics),
       log_(options, segment_bytes, drive, disk, files, clock, metrics) {}
 
 DriveWriter::~DriveWriter() {
@@ -36,15 +36,21 @@ void DriveWriter::add_record(Work& work, std::uint32_t length) {
 }
 
 task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work) {
-  bool start = false;
+  if (!calls_.enter(work)) co_return calls_.error();
+  bool start = false, full = false;
   {
     const std::lock_guard lock(mutex_);
-    if (queue_.size() >= options_.queue_operations) co_return Error(Errc::exhausted, "too many operations wait for the drive");
-    queue_.push_back(work);
-    start = !std::exchange(draining_, true);
+    full = queue_.size() >= options_.queue_operations;
+    if (!full) queue_.push_back(work);
+    start = !full && !std::exchange(draining_, true);
+  }
+  if (full) {
+    calls_.end(*work);
+    co_return Error(Errc::exhausted, "too many operations wait for the drive");
   }
   if (start) asio::post(executor_, [this] { drain(); });
   co_await work->done.wait();
+  if (!work->answered) co_return calls_.error();
   co_return std::move(work->result);
 }
 
@@ -108,14 +114,20 @@ std::uint64_t DriveWriter::reserve_bytes(const DiskSpace& space) const {
 // after that.
 void DriveWriter::drain() {
   const Works works = take_batch();
+  for (const auto& work : works) calls_.begin(*work);
   process(works);
+  for (const auto& work : works) {
+    if (calls_.end(*work)) work->answered = true;
+  }
   bool more = false;
   {
     const std::lock_guard lock(mutex_);
     more = draining_ = !queue_.empty();
   }
   if (more) asio::post(executor_, [this] { drain(); });
-  for (const auto& work : works) work->done.set();
+  for (const auto& work : works) {
+    if (work->answered) work->done.set();
+  }
 }
 
 // Operations in the order they came. Moves are alone in a batch, so that whether a record is still live can be decided by
@@ -142,10 +154,12 @@ void DriveWriter::process(const Works& works) {
       if (work->result) work->result = result;
     }
   };
+  if (calls_.given_up()) return;
   if (condition_.failed()) return answer(condition_.error());
   Result<void> result = attempt(works);
   if (!result && result.error().code == Errc::corrupt) {  // only the index says so
     condition_.set_index_damaged(true);
+    for (const auto& work : works) calls_.take_time(*work);
     result = rebuild_now();
     if (result) result = attempt(works);
   }
@@ -156,6 +170,7 @@ void DriveWriter::process(const Works& works) {
 
 Result<void> DriveWriter::attempt(const Works& works) {
   const Kind kind = works.front()->kind;
+  if (kind == Kind::rebuild) calls_.take_time(*works.front());
   const bool is_control = kind == Kind::retire || kind == Kind::rebuild || kind == Kind::close;
   return is_control ? control(*works.front()) : write_batch(works);
 }

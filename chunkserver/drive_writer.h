@@ -15,15 +15,15 @@
 #include "chunkserver/drive_options.h"
 #include "chunkserver/recovery.h"
 #include "chunkserver/segment_log.h"
-#include "common/async.h"
+#include "common/drive_calls.h"
 
 namespace gabion::chunkserver {
 
 class DriveWriter {
  public:
   DriveWriter(const DriveOptions& options, std::uint64_t segment_bytes, const DriveId& drive, Disk& disk, ShardIndex& index,
-              SegmentTable& table, SegmentFiles& files, DriveCondition& condition, Executor executor, Clock& clock,
-              DriveMetrics& metrics);
+              SegmentTable& table, SegmentFiles& files, DriveCondition& condition, Executor executor, DriveCalls& calls,
+              Clock& clock, DriveMetrics& metrics);
   ~DriveWriter();
 
   // Goes on where recovery ended; call before anything else.
@@ -49,7 +49,7 @@ class DriveWriter {
 
  private:
   enum class Kind { put, remove, move, retire, rebuild, close };
-  struct Work {
+  struct Work : DriveCalls::Call {
     Kind kind = Kind::put;
     NewShard shard;
     std::vector<ShardKey> keys;
@@ -58,7 +58,7 @@ class DriveWriter {
     std::size_t heads_max = 0;  // bytes of heads, tables and padding
     std::size_t bytes_max = 0;  // bytes of records
     Result<void> result;
-    Event done;
+    bool answered = false;  // by the writer: the result counts
   };
   using Works = std::vector<std::shared_ptr<Work>>;
 
@@ -88,6 +88,7 @@ class DriveWriter {
   SegmentFiles& files_;
   DriveCondition& condition_;
   const Executor executor_;
+  DriveCalls& calls_;
   DriveMetrics& metrics_;
   // Of the writer's executor.
   SegmentLog log_;

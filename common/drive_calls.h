@@ -6,6 +6,7 @@
 // as the drive is hanging, this object included. Thread-safe.
 #pragma once
 
+#include <boost/asio/io_context.hpp>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -52,10 +53,25 @@ class DriveCalls {
     co_return std::move(*call->outcome);
   }
 
+  // The same for a thread that may block.
+  template <class Function>
+  auto wait(Executor executor, Function function) -> std::invoke_result_t<Function&> {
+    std::optional<std::invoke_result_t<Function&>> outcome;
+    asio::io_context here(1);
+    asio::co_spawn(here, run(std::move(executor), std::move(function)), [&outcome](std::exception_ptr exception, auto value) {
+      if (exception) escaped_exception("a call to a drive", exception);
+      outcome.emplace(std::move(value));
+    });
+    here.run();
+    return std::move(*outcome);
+  }
+
   // False: the drive was given up.
   bool enter(std::shared_ptr<Call> call);
   // A thread of the drive is at it now. What merely waits for a thread is not overdue.
   void begin(Call& call);
+  // It is at something that may take as long as it likes.
+  void take_time(Call& call);
   // False: nobody waits for it any more. Else whoever calls this sets `done` once the outcome is there.
   bool end(Call& call);
 

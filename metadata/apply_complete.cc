@@ -2,6 +2,7 @@
 
 #include "common/crc.h"
 #include "metadata/apply.h"
+#include "metadata/mutation.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -102,6 +103,7 @@ Selection select_parts(const CompleteUpload& command, const WholeUpload& whole) 
                       uploaded->md5() == wanted.md5() &&
                       (!wanted.has_checksum() || (uploaded->checksum().algorithm() == wanted.checksum().algorithm() &&
                                                   uploaded->checksum().value() == wanted.checksum().value()));
+    if (!same && mutated(Mutation::complete_without_parts)) continue;
     if (!same) {
       selection.refusal = invalid_part(wanted.number());
       return selection;

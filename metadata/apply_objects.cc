@@ -2,6 +2,7 @@
 
 #include "common/encoding.h"
 #include "metadata/apply.h"
+#include "metadata/mutation.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -47,6 +48,9 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
   if (auto refusal = check_write(command.conditions(), before.visible())) return *std::move(refusal);
   if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
   if (placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE);
+  if (mutated(Mutation::order_by_clock) && before.visible() != nullptr && before.visible()->modified_us() > step.time_us) {
+    return CommandResult();
+  }
   if (command.has_append_at()) return append_object(tx, step, command, before);
 
   Version& version = *command.mutable_version();

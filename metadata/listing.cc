@@ -1,6 +1,7 @@
 #include "metadata/listing.h"
 
 #include "metadata/apply.h"
+#include "metadata/mutation.h"
 #include "metadata/wire.h"
 
 namespace gabion::metadata::reads {
@@ -96,6 +97,7 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
         continue;
       }
       page.truncated = full;
+      if (full && mutated(Mutation::skip_at_page_edge)) page.last = key;
       if (full) break;
       page.last = page.common_prefixes.emplace_back(common_prefix);
       skip_prefix(*rows, keys::rows_from(request.bucket, page.last));

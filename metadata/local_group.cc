@@ -123,7 +123,9 @@ task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
     Result<Value> result = Error(Errc::would_block, "");
     if (where == Where::cached_first) result = read(state, ReadMode::cached_only);
     if (!result && result.error().code == Errc::would_block) {
-      result = co_await offload(options_.state.readers, [&state, &read] { return read(state, ReadMode::wait); });
+      result = co_await state_->run_for(view->drive, options_.state.readers, [view, read] {
+        return read(reads::State{*view->store, *view->range}, ReadMode::wait);
+      });
     }
     if (!state_->is_current(*view)) continue;
     if (result || !store_failed(result.error()) || moved) co_return result;

@@ -55,7 +55,7 @@ task<Result<std::unique_ptr<LocalMetadata>>> LocalMetadata::open(LocalMetadataOp
 
 task<Result<void>> LocalMetadata::start() {
   LogOptions log;
-  for (const MetadataDrive& drive : options_.drives) log.drives.emplace_back(drive.id, drive.disk, drive.executor);
+  for (const MetadataDrive& drive : options_.drives) log.drives.emplace_back(drive.id, drive.disk, drive.executor, drive.watched.calls);
   log.required = options_.required_log_replicas;
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;
@@ -288,6 +288,7 @@ LocalGroup& LocalMetadata::member(GroupId id) {
   options.state.clock = options_.clock;
   options.state.cluster = options_.cluster;
   options.state.group = id;
+  for (const MetadataDrive& drive : options_.drives) options.state.watched.push_back(drive.watched);
   options.state.fetch = options_.fetch;
   options.state.splits = this;
   options.commit = options_.commit;

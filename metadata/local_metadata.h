@@ -16,13 +16,13 @@ namespace gabion::metadata {
 
 // A drive that holds metadata. `disk` is nullptr when it is missing; its place in the list then still counts.
 struct MetadataDrive {
-  MetadataDrive(DriveId drive, Disk* files, std::string root, Executor runs_on, DriveCalls* watched = nullptr)
-      : id(drive), disk(files), path(std::move(root)), executor(std::move(runs_on)), calls(watched) {}
+  MetadataDrive(DriveId drive, Disk* files, std::string root, Executor runs_on, WatchedDrive watch = {})
+      : id(drive), disk(files), path(std::move(root)), executor(std::move(runs_on)), watched(std::move(watch)) {}
   DriveId id;
   Disk* disk;
   std::string path;   // of the disk's root in the real file system, for RocksDB
   Executor executor;  // for the log's writes and syncs on this drive
-  DriveCalls* calls;  // by which they are watched, as in LogDrive
+  WatchedDrive watched;
 };
 
 // Of all groups together.

@@ -22,18 +22,19 @@ MirroredLog::MirroredLog(const LogOptions& options) : required_(options.required
   for (const LogDrive& drive : options.drives) replicas_.emplace_back(drive, segment_bytes_);
 }
 
-task<MirroredLog::Outcome> MirroredLog::run_one(Executor executor, LogReplica& files, std::size_t replica,
-                                                Operation operation) {
-  auto call = [&files, &operation] { return operation(files); };
-  auto result = co_await offload(std::move(executor), std::move(call));
+task<MirroredLog::Outcome> MirroredLog::run_one(std::size_t replica, Operation operation) {
+  Replica& on = replicas_[replica];
+  auto call = [&files = *on.files, operation = std::move(operation)] { return operation(files); };
+  Result<void> result;
+  if (on.calls != nullptr) result = co_await on.calls->run(on.executor, std::move(call));
+  else result = co_await offload(on.executor, std::move(call));
   co_return Outcome(replica, std::move(result));
 }
 
 task<std::vector<MirroredLog::Outcome>> MirroredLog::run_all(Operation operation, std::size_t at_most) {
   std::vector<task<Outcome>> running;
   for (std::size_t i = 0; i < replicas_.size() && running.size() < at_most; ++i) {
-    Replica& replica = replicas_[i];
-    if (replica.healthy) running.push_back(run_one(replica.executor, *replica.files, i, operation));
+    if (replicas_[i].healthy) running.push_back(run_one(i, operation));
   }
   auto outcomes = co_await gather(std::move(running));
   co_return outcomes;
@@ -84,17 +85,17 @@ task<Result<void>> MirroredLog::append_batch(std::string batch, std::size_t coun
   if (tail_size > kSegmentHeaderSize && tail_size + batch.size() > segment_bytes_) CO_CHECK(co_await roll());
 
   const std::uint64_t offset = segments_.rbegin()->second;
-  const std::string_view bytes = batch;
+  const auto bytes = std::make_shared<const std::string>(std::move(batch));
   std::vector<std::size_t> failed;
   const std::size_t at_most = mutated(Mutation::acknowledge_after_one) ? 1 : SIZE_MAX;
-  auto outcomes = co_await run_all([offset, bytes](LogReplica& files) { return files.append(offset, bytes); }, at_most);
+  auto outcomes = co_await run_all([offset, bytes](LogReplica& files) { return files.append(offset, *bytes); }, at_most);
   if (auto error = settle(std::move(outcomes), failed)) {
     auto cut = [offset](LogReplica& files) { return files.cut_tail(offset); };
     co_return co_await take_back(std::move(cut), std::move(failed), *std::move(error));
   }
   if (!failed.empty()) co_await exclude(std::move(failed));
-  segments_.rbegin()->second += batch.size();
-  bytes_ += batch.size();
+  segments_.rbegin()->second += bytes->size();
+  bytes_ += bytes->size();
   next_index_ += count;
   if (!enough()) {
     broken_ = true;
@@ -110,7 +111,7 @@ task<Result<void>> MirroredLog::roll() {
   const std::string header = segment_header(id_, first);
   spare_ = false;
   std::vector<std::size_t> failed;
-  auto outcomes = co_await run_all([first, &header](LogReplica& files) { return files.roll(first, header); });
+  auto outcomes = co_await run_all([first, header](LogReplica& files) { return files.roll(first, header); });
   if (auto error = settle(std::move(outcomes), failed)) {
     auto undo = [first, previous](LogReplica& files) { return files.unroll(first, previous); };
     co_return co_await take_back(std::move(undo), std::move(failed), *std::move(error));
@@ -176,8 +177,7 @@ task<void> MirroredLog::exclude(std::vector<std::size_t> failed) {
     Replica& replica = replicas_[i];
     if (!replica.files) continue;
     // The epoch shows that it is stale wherever one of the others is found; this shows it where none is.
-    auto told = co_await run_one(replica.executor, *replica.files, i,
-                                 [&others](LogReplica& files) { return files.leave_behind(others); });
+    auto told = co_await run_one(i, [others](LogReplica& files) { return files.leave_behind(others); });
     if (!told.result) LOG(debug, "metadata", "the failed replica cannot be told", field("drive", replica.id.to_hex()));
   }
 }
@@ -207,7 +207,7 @@ task<void> MirroredLog::write_members() {
     const Members next = members();
     agreed = true;
     for (std::size_t copy = 0; agreed && copy < LogReplica::kMembersCopies; ++copy) {
-      auto outcomes = co_await run_all([&next, copy](LogReplica& files) { return files.write_members(next, copy); });
+      auto outcomes = co_await run_all([next, copy](LogReplica& files) { return files.write_members(next, copy); });
       for (Outcome& outcome : outcomes) {
         if (outcome.result) continue;
         set_failed(outcome.replica, describe(outcome.result.error()));
@@ -230,7 +230,7 @@ task<Result<MergedSegment>> MirroredLog::read_merged(std::uint64_t first, std::u
     Replica& replica = replicas_[i];
     if (!replica.healthy) continue;
     auto content = std::make_shared<std::string>();
-    auto outcome = co_await run_one(replica.executor, *replica.files, i, [first, content](LogReplica& files) -> Result<void> {
+    auto outcome = co_await run_one(i, [first, content](LogReplica& files) -> Result<void> {
       TRY(*content, files.read_segment(first));
       return {};
     });

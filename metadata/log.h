@@ -87,11 +87,12 @@ class MirroredLog {
  private:
   friend class LogOpening;
   struct Replica {
-    Replica(const LogDrive& drive, std::uint64_t segment_bytes) : id(drive.id), executor(drive.executor) {
+    Replica(const LogDrive& drive, std::uint64_t segment_bytes) : id(drive.id), executor(drive.executor), calls(drive.calls) {
       if (drive.disk != nullptr) files.emplace(*drive.disk, segment_bytes);
     }
     DriveId id;
     Executor executor;
+    DriveCalls* calls;
     std::optional<LogReplica> files;
     bool healthy = false;
     std::string error;
@@ -102,10 +103,11 @@ class MirroredLog {
     std::size_t replica = 0;
     Result<void> result;
   };
+  // Owns what it uses: it may still run when its drive was given up.
   using Operation = std::function<Result<void>(LogReplica&)>;
 
   explicit MirroredLog(const LogOptions& options);
-  static task<Outcome> run_one(Executor executor, LogReplica& files, std::size_t replica, Operation operation);
+  task<Outcome> run_one(std::size_t replica, Operation operation);
   // Runs the operation on all healthy replicas (or the first few) at once.
   task<std::vector<Outcome>> run_all(Operation operation, std::size_t at_most = SIZE_MAX);
   std::size_t healthy_count() const;

@@ -45,8 +45,7 @@ task<Result<void>> LogOpening::run() {
 }
 
 task<Result<void>> LogOpening::on(std::size_t replica, MirroredLog::Operation operation) {
-  auto& target = log_.replicas_[replica];
-  auto outcome = co_await MirroredLog::run_one(target.executor, *target.files, replica, std::move(operation));
+  auto outcome = co_await log_.run_one(replica, std::move(operation));
   co_return std::move(outcome.result);
 }
 
@@ -95,7 +94,7 @@ task<Result<void>> LogOpening::create() {
   for (auto& replica : log_.replicas_) replica.healthy = true;
   co_await log_.write_members();
   const std::string header = segment_header(log_.id_, 1);
-  auto outcomes = co_await log_.run_all([&header](LogReplica& files) { return files.roll(1, header); });
+  auto outcomes = co_await log_.run_all([header](LogReplica& files) { return files.roll(1, header); });
   for (auto& outcome : outcomes) CO_CHECK(std::move(outcome.result));
   log_.segments_.emplace(1, header.size());
   log_.bytes_ = header.size();

@@ -38,13 +38,16 @@ task<StateHost::Checkpoint> StateHost::make_checkpoint() {
   if (options_.splits != nullptr && !options_.splits->may_copy(options_.group)) checkpoint.drives.clear();
   // A copy holds what was applied up to the moment it is taken.
   const auto undivided = [this, divisions = divisions_.load()] { return divisions_.load() == divisions; };
-  co_await offload(options_.background, [this, &checkpoint, &store, &undivided] {
-    if (storage_.room(checkpoint.primary) == Room::none) {
-      checkpoint.flushed = Error(Errc::exhausted, "the drive of the metadata state has no space for a flush");
-    } else if (!mutated(Mutation::truncate_log_early)) {
-      checkpoint.flushed = store->flush();
+  auto flush = [this, store, drive = checkpoint.primary, index = checkpoint.index]() -> Result<void> {
+    if (storage_.room(drive) == Room::none) {
+      return Error(Errc::exhausted, "the drive of the metadata state has no space for a flush");
     }
-    if (checkpoint.flushed) checkpoint.flushed = storage_.advance(checkpoint.primary, checkpoint.index);
+    if (!mutated(Mutation::truncate_log_early)) TRY_OK(store->flush());
+    return storage_.advance(drive, index);
+  };
+  checkpoint.flushed = co_await run_for(checkpoint.primary, options_.background, std::move(flush));
+  // A drive that begins to hang in the middle of this keeps the log from being cut until the node starts again.
+  co_await offload(options_.background, [this, &checkpoint, &store, &undivided] {
     if (checkpoint.flushed && !checkpoint.drives.empty()) {
       checkpoint.results = storage_.copy(checkpoint.primary, checkpoint.drives, checkpoint.index, undivided);
     }
@@ -90,7 +93,7 @@ task<Result<PinnedState>> StateHost::pin() {
   PinnedState pinned;
   pinned.index = machine_->entry();
   const std::size_t drive = primary_;
-  CO_TRY(pinned.state, co_await offload(options_.background, [this, drive] { return storage_.export_open(drive); }));
+  CO_TRY(pinned.state, co_await run_for(drive, options_.background, [this, drive] { return storage_.export_open(drive); }));
   co_return pinned;
 }
 
@@ -104,7 +107,7 @@ task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
     drive = primary_;
   }
   // Beside what is here, which serves until the other one is whole.
-  CO_TRY(const auto import, co_await offload(options_.background, [this, drive] { return storage_.import_to(drive); }));
+  CO_TRY(const auto import, co_await run_for(drive, options_.background, [this, drive] { return storage_.import_to(drive); }));
   CO_TRY(const std::uint64_t holds, co_await options_.fetch->fetch(from, options_.group, index, *import));
   const auto turn = co_await turn_.take();
   co_return co_await replace(drive, *import, holds);

@@ -71,7 +71,7 @@ Room StateHost::room() { return machine_ != nullptr ? storage_.room(primary_) : 
 
 task<Result<void>> StateHost::load() {
   for (std::size_t i = 0; i < copies_.size(); ++i) {
-    auto mark = co_await offload(options_.readers, [this, i] { return storage_.mark(i); });
+    auto mark = co_await run_for(i, options_.readers, [this, i] { return storage_.mark(i); });
     if (!mark && mark.error().code != Errc::corrupt) {
       set_failed(i, mark.error().message);
       continue;
@@ -103,7 +103,7 @@ task<Result<void>> StateHost::open_best() {
     }
     if (!best) co_return nothing_left();
     const std::size_t drive = *best;
-    auto opened = co_await offload(options_.readers, [this, drive] { return open_one(storage_, drive); });
+    auto opened = co_await run_for(drive, options_.readers, [this, drive] { return open_one(storage_, drive); });
     if (!opened) {
       set_failed(drive, opened.error().message);
       continue;
@@ -197,12 +197,13 @@ void StateHost::set_applied() {
 }
 
 void StateHost::publish() {
-  view_ = std::make_shared<StateView>(StateView{opened_, machine_->range()});
+  view_ = std::make_shared<StateView>(StateView{opened_, machine_->range(), primary_});
   range_.store(view_->range.get(), std::memory_order_release);
 }
 
 std::weak_ptr<KvStore> StateHost::close_state() {
   std::weak_ptr<KvStore> closing = opened_;
+  if (opened_ && is_watched(primary_) && options_.watched[primary_].calls->given_up()) hanging_.push_back(opened_);
   const std::lock_guard lock(mutex_);
   machine_.reset();
   view_.reset();

@@ -18,6 +18,13 @@ namespace gabion::metadata {
 struct StateView {
   std::shared_ptr<KvStore> store;
   std::shared_ptr<const GroupRange> range;
+  std::size_t drive = 0;
+};
+
+// By which the state on a drive is read and flushed, so that one that hangs keeps its own threads alone.
+struct WatchedDrive {
+  DriveCalls* calls = nullptr;  // nullptr: nobody watches whether it hangs
+  Executor threads;
 };
 
 // Of the node: where the groups come from that are split off.
@@ -50,6 +57,7 @@ class StateHost final : public raft::ReplicatedState {
     StateStorage* storage = nullptr;
     Executor readers;     // blocking, brief
     Executor background;  // blocking, long: checkpoints and their copies
+    std::vector<WatchedDrive> watched;  // empty: as if nobody watched any
     Clock* clock = nullptr;
     ClusterId cluster;
     raft::GroupId group = 0;
@@ -89,6 +97,13 @@ class StateHost final : public raft::ReplicatedState {
   // `seen` cannot be read: moves away from it, unless that was done already.
   task<Result<void>> move_away(std::shared_ptr<const StateView> seen, std::string why);
   std::vector<StateCopyStatus> status() const;
+
+  // Runs what blocks, and owns all that it uses, for the state on a drive; on `executor` where nobody watches that.
+  template <class Function>
+  auto run_for(std::size_t drive, const Executor& executor, Function function) const -> task<std::invoke_result_t<Function&>> {
+    if (!is_watched(drive)) return offload(executor, std::move(function));
+    return options_.watched[drive].calls->run(options_.watched[drive].threads, std::move(function));
+  }
 
  private:
   struct Opened {
@@ -130,6 +145,9 @@ class StateHost final : public raft::ReplicatedState {
   // Also for those who read from it; tells when the last of them is done.
   std::weak_ptr<KvStore> close_state();
   Error nothing_left() const;
+  bool is_watched(std::size_t drive) const {
+    return drive < options_.watched.size() && options_.watched[drive].calls != nullptr;
+  }
   std::uint64_t covered_by_all() const;
 
   const Options options_;
@@ -139,6 +157,7 @@ class StateHost final : public raft::ReplicatedState {
   raft::EntryReader* entries_ = nullptr;
   std::shared_ptr<KvStore> opened_;  // what the machine works on
   std::unique_ptr<StateMachine> machine_;
+  std::vector<std::shared_ptr<KvStore>> hanging_;  // on drives that hang, as closing them would too
   std::uint64_t reached_ = 0;  // the highest entry that was ever applied or must be
   std::atomic<std::uint64_t> divisions_{0};  // that were applied, or are about to be
 

@@ -1,8 +1,10 @@
 #include "metadata/cluster/agent.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "common/log.h"
+#include "metadata/cluster/clocks.h"
 #include "metadata/cluster/controller.h"
 #include "metadata/cluster/fence.h"
 
@@ -74,24 +76,46 @@ task<void> Agent::run() {
   while (!stopping_.load()) {
     co_await beat();
     const TimePoint next = options_.clock->now() + options_.interval;
-    while (!stopping_.load() && !woken_.exchange(false) && options_.clock->now() < next) {
-      co_await options_.clock->sleep(std::min<Duration>(kTick, next - options_.clock->now()));
-    }
+    do co_await options_.clock->sleep(kTick);
+    while (!stopping_.load() && !woken_.exchange(false) && options_.clock->now() < next);
   }
 }
 
 task<void> Agent::beat() {
   if (state_.version == 0) co_await fetch();
+  if (state_.state.nodes_size() == 1) knows_time_.store(true);
   Heartbeat heartbeat = co_await options_.report();
   heartbeat.set_beat(beat_);
   heartbeat.set_leadership(leadership_);
   heartbeat.set_state_version(state_.version);
+  heartbeat.set_clock_ahead_us(ahead_);
+  const TimePoint told = options_.clock->now();
+  heartbeat.set_wall_us(options_.clock->wall());
   auto reply = co_await tell(std::move(heartbeat));
   if (!reply || !reply->leads()) co_return co_await fetch();  // which finds the leader
+  if (options_.clock->now() - told < kPatience) heed_time(*reply);  // else the time was old when it was compared
   beat_ = reply->beat();
   leadership_ = reply->leadership();
   if (reply->state_version() > state_.version) co_await fetch();
   if (state_.version != 0 && options_.orders) options_.orders(orders_for(options_.self, state_.state, *reply));
+}
+
+// A leader that stood still finds heartbeats which waited for it, and everybody late, but only for a moment: so it has to say the
+// same again before it counts.
+void Agent::heed_time(const HeartbeatReply& reply) {
+  if (!knows_time_.load()) wake();  // somebody waits for it
+  if (!reply.has_clock_ahead_us()) return;
+  const std::int64_t ahead = reply.clock_ahead_us();
+  const auto before = std::exchange(new_ahead_, ahead);
+  if (ahead != ahead_) {
+    if (!before || std::abs(ahead - *before) > kUsualDrift) return;
+    LOG(warn, "cluster", ahead == 0 ? "the clock of this machine is right again"
+                                    : "the clock of this machine is wrong: the node goes by the time of the cluster",
+        field("seconds_ahead", ahead / 1'000'000));
+    ahead_ = ahead;
+    if (options_.clock_ahead) options_.clock_ahead(ahead);
+  }
+  knows_time_.store(true);
 }
 
 task<std::optional<HeartbeatReply>> Agent::tell(Heartbeat heartbeat) {

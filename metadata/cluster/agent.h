@@ -56,6 +56,9 @@ struct AgentOptions {
   // A newer state. The version goes up from call to call.
   std::function<task<void>(Metadata::VersionedClusterState)> state_changed;
   std::function<void(const Orders&)> orders;     // after every answer of the leader
+  // So many microseconds is this node's own clock ahead of the one that the cluster goes by. `clock` tells the cluster's time
+  // from then on.
+  std::function<void(std::int64_t)> clock_ahead;
 };
 
 class Agent {
@@ -66,21 +69,27 @@ class Agent {
   task<void> stop();
   // Somebody acts by a newer state, or has something to report: not to wait for the next beat.
   void wake() { woken_.store(true); }
+  // `clock` tells the time that the cluster goes by, as far as anybody can say.
+  bool knows_time() const { return knows_time_.load(); }
 
  private:
   task<void> run();
   task<void> beat();
   task<std::optional<HeartbeatReply>> tell(Heartbeat heartbeat);
   task<void> fetch();
+  void heed_time(const HeartbeatReply& reply);
 
   const AgentOptions options_;
   Gate gate_;
   std::atomic<bool> stopping_{false};
   std::atomic<bool> woken_{false};
+  std::atomic<bool> knows_time_{false};
   // run() alone uses the following.
   Metadata::VersionedClusterState state_;
   std::uint64_t beat_ = 0;
   std::uint64_t leadership_ = 0;
+  std::int64_t ahead_ = 0;                // of this node's clock, as it was told
+  std::optional<std::int64_t> new_ahead_;  // as it was told once
 };
 
 }  // namespace gabion::metadata::cluster

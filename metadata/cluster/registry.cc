@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "metadata/cluster/clocks.h"
+
 namespace gabion::metadata::cluster {
 
 void Registry::clear() {
@@ -75,8 +77,11 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   reply.set_beat(beat_);
   reply.set_leadership(leadership_);
   if (version_ == 0 || !known_.contains(node)) return reply;
-  heard_[node] = {clock_.now(), std::move(heartbeat)};
+  const TimePoint now = clock_.now();
+  const auto clock = static_cast<std::int64_t>(heartbeat.wall_us()) - now.time_since_epoch() / std::chrono::microseconds(1);
+  heard_[node] = {now, std::move(heartbeat), clock};
   note_drives();
+  if (const auto ahead = clock_ahead(node)) reply.set_clock_ahead_us(*ahead);
   for (const auto& [other, known] : known_) {
     if (known.out || !up(other)) continue;
     reply.add_up(static_cast<std::uint32_t>(other));
@@ -100,6 +105,23 @@ std::uint64_t Registry::settled_writers() const {
 std::uint64_t Registry::writers_ring() const {
   const std::lock_guard lock(mutex_);
   return version_ == 0 ? 0 : settled_writers();
+}
+
+// Most of all nodes, or, once those that are silent are down, of those that are left. Where there is no such majority, as between
+// two nodes, nobody can tell who is wrong, and each goes on as it does.
+std::optional<std::int64_t> Registry::clock_ahead(NodeId node) const {
+  std::vector<std::int64_t> told;
+  std::size_t waited_for = 0;
+  for (const auto& [other, known] : known_) {
+    if (known.out) continue;
+    if (!up(other)) waited_for += silence(other) < down_after_ ? 1 : 0;
+    else if (heard_.at(other).last.wall_us() != 0) told.push_back(heard_.at(other).clock);
+  }
+  const Heard& heard = heard_.at(node);
+  const NodeTime time{heard.clock, heard.last.clock_ahead_us()};
+  const std::size_t all = told.size() + waited_for;
+  if (const auto agreed = agreed_time(std::move(told), all)) return ahead_of(*agreed, time);
+  return waited_for == 0 ? std::optional(time.own_ahead) : std::nullopt;
 }
 
 // Drives that their nodes say to have failed, or do not speak of.

@@ -54,6 +54,7 @@ class Registry {
   struct Heard {
     TimePoint at;
     Heartbeat last;
+    std::int64_t clock = 0;  // the time that the node goes by, minus ours that never jumps, microseconds
   };
   struct Known {
     bool reads = false;  // blocks: for clients, or to repair and move them
@@ -66,6 +67,7 @@ class Registry {
   template <class Oldest>
   std::uint64_t settled_ring(Oldest oldest) const;
   std::uint64_t settled_writers() const;
+  std::optional<std::int64_t> clock_ahead(NodeId node) const;  // as in the reply
   void note_drives();
 
   Clock& clock_;

@@ -6,10 +6,9 @@ import os
 import subprocess
 from pathlib import Path
 
-from cluster import REQUEST_SECONDS, Cluster, ClusterLoad, check_cluster, fill, filled
+from cluster import Cluster, ClusterLoad, check_cluster, fill, filled
 from load import KIB, MIB
 from outcome import at_end, check, check_equal, run_test, say
-from server import pause
 
 BUCKET = "data"
 STILL = 4  # objects of a MiB that are as wide as the widest class, and that the load does not write anew
@@ -23,7 +22,6 @@ def step(cluster, ledger, directory, when, change):
     cluster.wait_jobs(300)
     load.stop()
     cluster.wait_repaired()
-    pause(REQUEST_SECONDS)
     ledger.quiesce()
     check_cluster(cluster, ledger, when)
 
@@ -56,7 +54,7 @@ def drain_and_remove(cluster, name):
     cluster.kill(name, signal="TERM")
     for drive in Path(cluster.nodes[name]["drives"][0]).parent.iterdir():
         unmount(drive)
-    del cluster.nodes[name]
+    cluster.forget(name)
     say(f"{number} drained and removed; {plan['placesMoved']} of {plan['placesTotal']} places moved: {plan['summary']}")
     return plan
 

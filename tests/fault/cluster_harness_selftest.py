@@ -40,7 +40,7 @@ def run_load(directory, flaw, fault):
         pause(0.3)
     load.stop()
     pause(1.5)
-    ledger.quiesce()
+    ledger.quiesce(0)
     try:
         check_cluster(cluster, ledger, "in the end")
     finally:

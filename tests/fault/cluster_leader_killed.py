@@ -32,7 +32,7 @@ def body(directory):
         say(f"{kills} leaders killed in {time.monotonic() - began:.0f} s; {ledger.acks} acknowledged, {ledger.unknowns} unknown, "
             f"longest that a client went without a success {gap:.1f} s")
         check(ledger.acks > 10 * kills, "hardly anything was acknowledged")
-        ledger.quiesce()
+        ledger.quiesce(0)
         check_cluster(cluster, ledger, "after the kills")
 
 

@@ -25,8 +25,8 @@ UNKNOWN_STATUSES = (500, 502, 503, 504)
 class Worker:
     """One client after the other on one gateway; an operation whose outcome is unknown is noted as such."""
 
-    def __init__(self, cluster, histories, number):
-        self.histories, self.rng = histories, random.Random(number)
+    def __init__(self, cluster, histories, number, sizes=SIZES):
+        self.histories, self.rng, self.sizes = histories, random.Random(number), sizes
         names = list(cluster.nodes)
         self.clients = [cluster.s3(name, timeout=8) for name in names]
         self.current = number % len(names)
@@ -52,7 +52,7 @@ class Worker:
 
     def write(self, client, key, kind, expected, headers):
         value = self.histories.new_value()
-        data = payload.make(1, value, BUCKET, key, self.rng.choice(SIZES), value)
+        data = payload.make(1, value, BUCKET, key, self.rng.choice(self.sizes), value)
         began = time.monotonic_ns()
         answer = self.send(lambda: client.put(BUCKET, key, data, headers))
         if answer is None:

@@ -5,12 +5,11 @@ waits for repair. GABION_MIXED_SECONDS and GABION_MIXED_SEED ask for more."""
 import random
 import time
 
-from cluster import REQUEST_SECONDS, Cluster, ClusterLoad, check_cluster, filled
+from cluster import Cluster, ClusterLoad, check_cluster, filled
 from faults import can_partition, strike
 from load import KIB, MIB
 from outcome import check, run_test, say
 from rounds import how_many
-from server import pause
 
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB, 3 * MIB)
@@ -26,7 +25,6 @@ def body(directory):
         count = strike(cluster, random.Random(seed), time.monotonic() + how_many("GABION_MIXED_SECONDS", 40))
         cluster.wait_up()
         load.stop()
-        pause(REQUEST_SECONDS)
         ledger.quiesce()
         check(count > 0 and ledger.acks > 50, f"{count} faults and {ledger.acks} acknowledged operations prove little")
         check_cluster(cluster, ledger, f"after {count} faults")

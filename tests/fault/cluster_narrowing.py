@@ -2,7 +2,7 @@
 stored is coded anew by those that are up, the drain that had to wait follows by itself, and every object has its bytes. Its
 keys are in two metadata groups that share manifests."""
 
-from cluster import REQUEST_SECONDS, Cluster, ClusterLoad, check_cluster, filled
+from cluster import Cluster, ClusterLoad, check_cluster, filled
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 from server import pause
@@ -60,7 +60,6 @@ def body(directory):
         cluster.kill("n6", signal="TERM")
         del cluster.nodes["n6"]
         cluster.wait_repaired()
-        pause(REQUEST_SECONDS)
         ledger.quiesce()
         check_cluster(cluster, ledger, "five nodes")
 

@@ -5,7 +5,7 @@ split comes to its end, and nothing acknowledged is lost."""
 import json
 import time
 
-from cluster import REQUEST_SECONDS, Cluster, ClusterLoad, check_cluster, filled
+from cluster import Cluster, ClusterLoad, check_cluster, filled
 from faults import can_partition
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
@@ -134,7 +134,7 @@ def leaves(trouble):
     for group in cluster.admin_json("raft", "status")["items"]:
         check(number not in [m["node"] for m in group["members"]], f"{number} was removed and is in group {group['group']}")
     cluster.kill(name, signal="TERM")
-    del cluster.nodes[name]
+    cluster.forget(name)
     cluster.wait_up()
     say(f"{name} has left all groups and the cluster")
 
@@ -157,14 +157,12 @@ def body(directory):
         cluster.start(away)
         cluster.wait_up()
         load.stop()
-        pause(REQUEST_SECONDS)
         ledger.quiesce()
         say(f"{ledger.acks} acknowledged, {ledger.unknowns} unknown in {time.monotonic() - began:.0f} s")
         check_cluster(cluster, ledger, "after all that")
         load.start()
         leaves(trouble)
         load.stop()
-        pause(REQUEST_SECONDS)
         ledger.quiesce()
         check_cluster(cluster, ledger, "with a member gone")
         for name in cluster.nodes:

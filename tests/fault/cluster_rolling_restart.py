@@ -26,7 +26,7 @@ def body(directory):
         say(f"six restarts in {time.monotonic() - began:.0f} s, {ledger.acks} acknowledged, {ledger.unknowns} unknown, longest "
             f"time without a success {gap:.1f} s")
         check(gap <= GAP_SECONDS, f"for {gap:.1f} s nothing succeeded")
-        ledger.quiesce()
+        ledger.quiesce(0)
         check_cluster(cluster, ledger, "after the restarts")
 
 

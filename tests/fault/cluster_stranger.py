@@ -88,7 +88,7 @@ def body(directory):
         check(code not in (0, None), f"an expired token: the node ended with {code}: {text[-500:]}")
         check(re.search("token", text), f"it does not say what is wrong: {text[-500:]}")
         check(len(cluster.admin_json("node", "ls")["items"]) == 3, "nobody has joined")
-        ledger.quiesce()
+        ledger.quiesce(0)
         check_cluster(cluster, ledger, "after the strangers")
 
 

@@ -1,7 +1,9 @@
 """What operators do to a cluster that serves: a drive is added to a running node, drained and removed; a node is drained, taken
-back, drained again and removed; jobs are paused, resumed and cancelled. Every object has its bytes after each step, and a
-restart finds everything as it was left."""
+back, drained again and removed; one is lost, and another takes its place; jobs are paused, resumed and cancelled. Every object has
+its bytes after each step, and a restart finds everything as it was left. No command for operators of clusters is in the
+documentation that was not given here."""
 
+import re
 from pathlib import Path
 
 from cluster import Cluster, check_cluster, filled
@@ -10,6 +12,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
+DOCUMENTATION = Path(__file__).resolve().parents[2] / "docs" / "operations.md"
 
 
 def drive(cluster, name):
@@ -66,9 +69,50 @@ def leader(cluster, ledger):
     cluster.admin("node", "remove", number, "--yes")
     check(cluster.leader() != name, "a node that was removed leads")
     cluster.kill(name, signal="TERM")
-    del cluster.nodes[name]
+    cluster.forget(name)
     cluster.wait_up()
     check_cluster(cluster, ledger, "with the leader gone")
+
+
+def lost_node(cluster, ledger):
+    cluster.admin("node", "add")
+    cluster.add()
+    cluster.wait_jobs()
+    name = next(name for name in reversed(cluster.nodes) if name != cluster.leader())
+    number = cluster.number_of(name)
+    cluster.kill(name)
+    wait_until(lambda: cluster.admin("node", "give-up", number, "--yes", "--wait=120", code=None, timeout=180).returncode == 0, 60,
+               "the lost node is given up", step=0.5)
+    cluster.admin("node", "remove", number, "--yes")
+    cluster.forget(name)
+    check_cluster(cluster, ledger, "with a node lost")
+
+
+def metadata(cluster):
+    cluster.admin("cluster", "init", "--listen", "127.0.0.1:9002", code=6)  # it is one
+    cluster.admin("cluster", "rotate-authority", "--wait=60")
+    cluster.admin("range", "split", "--bucket", BUCKET, "--key", "seed/2", "--yes", "--wait=60")
+    cluster.admin("range", "split", "--bucket", BUCKET, "--yes", "--wait=60")
+    status = cluster.admin_json("raft", "status")["items"][0]
+    other = next(m["node"] for m in status["members"] if m["role"] == "voter" and m["node"] != status["leader"])
+    cluster.admin("raft", "transfer", "--to", other)
+    for looking in (("cluster", "status"), ("node", "ls"), ("ring", "show"), ("repair", "status"), ("range", "ls"),
+                    ("orphans", "start", "--wait=60"), ("scrub", "start", "--wait=60")):
+        cluster.admin(*looking)
+
+
+def step_of(words):
+    """Noun, verb and flags of a command; what it is given is the example's."""
+    return " ".join(words[:2]), {word.partition("=")[0] for word in words if word.startswith("--")} - {"--yes", "--json"}
+
+
+def check_runbook(cluster):
+    chapter = re.search(r"^## Clusters$.*?(?=^## )", DOCUMENTATION.read_text(), re.M | re.S)[0]
+    steps = [step_of((a or b).split()) for a, b in re.findall(r"`gabion admin ([^`]+)`|^    gabion admin ([^#\n]+)", chapter, re.M)]
+    given = [step_of([word for word in words if word != "--json"]) for words in cluster.asked]
+    missing = {f"{name} {' '.join(flags)}" for name, flags in steps if not any(n == name and flags <= f for n, f in given)}
+    check(len(steps) > 20 and not missing, f"{len(steps)} commands are documented, and these were not given: {missing}")
+    say(f"{len(steps)} steps that the documentation names were taken")
 
 
 def jobs(cluster):
@@ -98,6 +142,9 @@ def body(directory):
         nodes(cluster, ledger)
         jobs(cluster)
         leader(cluster, ledger)
+        lost_node(cluster, ledger)
+        metadata(cluster)
+        check_runbook(cluster)
         for name in cluster.nodes:
             cluster.kill(name, signal="TERM")
         cluster.start(*cluster.nodes)

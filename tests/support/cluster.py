@@ -26,12 +26,15 @@ running = set()
 
 
 class Cluster:
-    def __init__(self, directory, nodes=6, drives_per_node=2, partitions=False, drive_mib=0, zones=0, one_session=False,
-                 settings=()):
+    def __init__(self, directory, nodes=6, drives_per_node=2, partitions=False, proxies=False, drive_mib=0, zones=0,
+                 one_session=False, settings=(), environment=()):
         self.directory = Path(directory)
         self.count, self.drives_per_node, self.partitions, self.drive_mib = nodes, drives_per_node, partitions, drive_mib
         self.zones, self.one_session, self.settings = zones, one_session, list(settings)
+        self.proxies, self.environment = proxies, list(environment)  # as --env of tools/cluster
         self.description = None
+        self.asked = []  # of gabion admin, all of it
+        self.left = set()  # nodes that left for good
 
     # Life.
 
@@ -52,14 +55,17 @@ class Cluster:
         arguments += ["--drive-mib", self.drive_mib] if self.drive_mib else []
         arguments += ["--zones", self.zones] if self.zones else []
         arguments += ["--one-session"] if self.one_session else []
+        arguments += ["--proxies"] if self.proxies else []
         for setting in self.settings:
             arguments += ["--set", setting]
+        for variable in self.environment:
+            arguments += ["--env", variable]
         self.describe(self.tool("up", *arguments).stdout)
         return self
 
     def describe(self, text):
         self.description = json.loads(text)
-        self.nodes = {node["name"]: node for node in self.description["nodes"]}
+        self.nodes = {node["name"]: node for node in self.description["nodes"] if node["name"] not in self.left}
         return self.description
 
     def down(self, wipe=True):
@@ -73,11 +79,19 @@ class Cluster:
     def __exit__(self, kind, value, trace):
         self.down(wipe=kind is None)
 
+    def forget(self, name):
+        """It was removed from the cluster."""
+        self.left.add(name)
+        del self.nodes[name]
+
     def kill(self, *names, signal="KILL"):
         self.tool("kill", *names, "--signal", signal)
 
-    def start(self, *names, wait=True):
-        self.tool("start", *names, *([] if wait else ["--no-wait"]))
+    def start(self, *names, wait=True, environment=()):
+        """`environment` stays, as that of the constructor."""
+        self.environment += environment
+        variables = [part for variable in environment for part in ("--env", variable)]
+        self.tool("start", *names, *([] if wait else ["--no-wait"]), *variables)
 
     def pause(self, *names):
         self.tool("pause", *names)
@@ -85,8 +99,8 @@ class Cluster:
     def resume(self, *names):
         self.tool("resume", *names)
 
-    def partition(self, *names, clients=False):
-        self.tool("partition", *names, *(["--clients"] if clients else []))
+    def partition(self, *names, clients=False, one_way=False):
+        self.tool("partition", *names, *(["--clients"] if clients else []), *(["--one-way"] if one_way else []))
 
     def heal(self):
         self.tool("heal")
@@ -102,9 +116,11 @@ class Cluster:
     def admin(self, *arguments, code=0, via=None, timeout=120):
         """Runs gabion admin; asks the node `via`, or one after the other until one can tell."""
         names = [via] if via else list(self.nodes)
+        self.asked.append([str(argument) for argument in arguments])
         for name in names:
             environment = {"GABION_ROOT_ACCESS_KEY": self.description["credentials"]["access_key"],
-                           "GABION_ROOT_SECRET_KEY": self.description["credentials"]["secret_key"], "LANG": "C.UTF-8"}
+                           "GABION_ROOT_SECRET_KEY": self.description["credentials"]["secret_key"], "LANG": "C.UTF-8",
+                           **dict(v.split("=", 1) for v in self.environment if ":" not in v.partition("=")[0])}
             done = subprocess.run([binary(), "admin", "--endpoint", self.nodes[name]["admin_endpoint"], *map(str, arguments)],
                                   env=environment, capture_output=True, text=True, timeout=timeout, check=False,
                                   stdin=subprocess.DEVNULL)
@@ -250,11 +266,13 @@ class LateLedger(Ledger):
     def __init__(self, path, run):
         super().__init__(path, run)
         self._open = {}
+        self._last_open = 0.0
 
     def settle(self, op, outcome, before):
         super().settle(op, outcome, before)
         with self._lock:
             if outcome == "unknown":
+                self._last_open = time.monotonic()
                 self._open.setdefault((op.bucket, op.key), set()).add(op.value)
             else:
                 self._allow_open(op.bucket, op.key)
@@ -269,8 +287,10 @@ class LateLedger(Ledger):
         if late:
             self._states[(bucket, key)].allowed |= late
 
-    def quiesce(self):
-        """Nothing is under way any more: from now on what is read stays."""
+    def quiesce(self, seconds=REQUEST_SECONDS):
+        """Waits until nothing can be under way any more: from then on what is read stays. 0 seconds where all that did not answer
+        are dead, and their requests with them."""
+        pause(max(0.0, self._last_open + seconds - time.monotonic()))
         with self._lock:
             self._open = {}
 

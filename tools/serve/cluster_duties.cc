@@ -8,6 +8,8 @@ namespace gabion::serve {
 namespace {
 
 constexpr std::size_t kPinnedMax = 10'000;  // that are listed in a heartbeat
+constexpr Duration kTimePatience = std::chrono::seconds(10);
+constexpr Duration kTimePoll = std::chrono::milliseconds(5);
 
 using metadata::cluster::GroupReport;
 using metadata::cluster::Heartbeat;
@@ -65,6 +67,7 @@ void ClusterDuties::start(const Executor& executor, Workers workers, Keep keep) 
   agent.report = [this] { return report(); };
   agent.state_changed = [this](metadata::Metadata::VersionedClusterState current) { return follow(std::move(current)); };
   agent.orders = [this](const Orders& orders) { order(orders); };
+  agent.clock_ahead = [clock = &options_.clock](std::int64_t micros) { clock->set_ahead(micros); };
   agent_ = std::make_unique<metadata::cluster::Agent>(std::move(agent));
   options_.layout.epochs().on_newer([agent = agent_.get()] { agent->wake(); });
   hand_drives_over();
@@ -74,6 +77,11 @@ void ClusterDuties::start(const Executor& executor, Workers workers, Keep keep) 
   splitter_->start(executor);
   spread_->start(executor);
   members_->start(executor);
+}
+
+task<void> ClusterDuties::wait_for_time() {
+  const TimePoint end = options_.clock.now() + kTimePatience;
+  while (!agent_->knows_time() && options_.clock.now() < end) co_await options_.clock.sleep(kTimePoll);
 }
 
 task<void> ClusterDuties::stop() {

@@ -16,6 +16,7 @@
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/controller.h"
 #include "metadata/cluster/splitter.h"
+#include "common/steered_clock.h"
 #include "tools/serve/cluster_layout.h"
 #include "tools/serve/leader_spread.h"
 #include "gateway/audit/log.h"
@@ -34,7 +35,7 @@ class ClusterDuties {
     ClusterPort& port;
     ClusterLayout& layout;
     LocalDrives& drives;
-    Clock& clock;
+    SteeredClock& clock;
     Rng& rng;
     const gateway::audit::Log* audit = nullptr;  // nullptr: there is none
   };
@@ -55,6 +56,8 @@ class ClusterDuties {
   using Keep = std::function<task<void>(const metadata::Metadata::VersionedClusterState&)>;
   void start(const Executor& executor, Workers workers, Keep keep);
   task<void> stop();
+  // Returns when this node knows the time of its cluster, or when nobody tells it for long.
+  task<void> wait_for_time();
 
   // nullptr: this node is no member of the metadata.
   metadata::cluster::Controller* controller() { return controller_.get(); }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "tools/span_text.h"
 
@@ -106,6 +107,17 @@ void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
 }
 
+void clock_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (node.clock_ahead == 0) continue;
+    const auto seconds = static_cast<std::uint64_t>(std::abs(node.clock_ahead) / 1'000'000);
+    out.push_back({Health::warn, "CLOCK_WRONG",
+                   fmt::format("the clock of {} is {} {}; it goes by that of the other nodes", to_string(node.id),
+                               span_text(seconds), node.clock_ahead > 0 ? "fast" : "slow"),
+                   "set it, and let it be kept: systemctl enable --now systemd-timesyncd"});
+  }
+}
+
 void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const DriveView& drive : view.drives) {
     if (drive.out) continue;
@@ -153,6 +165,7 @@ std::vector<Problem> problems(const ClusterView& view) {
   node_problems(view, out);
   drive_problems(view, out);
   audit_problems(view, out);
+  clock_problems(view, out);
   job_problems(view, out);
   authority_problems(view, out);
   return out;

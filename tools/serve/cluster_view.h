@@ -25,6 +25,7 @@ struct NodeView {
   std::uint64_t down_seconds = 0;
   bool audit_failing = false;    // its audit log cannot be written
   std::uint64_t audit_lost = 0;  // records since it started
+  std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
 };
 
 struct DriveView {

@@ -52,7 +52,7 @@ struct Config {
   std::uint64_t repair_bytes_per_second = 0;
   std::uint64_t compaction_bytes_per_second = 64ull << 20;
   std::uint64_t erase_within_seconds = 14 * 86400;  // what was deleted is on no drive any more after that
-  std::uint64_t drive_timeout_seconds = 15;  // a drive that takes longer for one operation counts as failed
+  std::uint64_t drive_timeout_seconds = 30;
   std::string cluster_listen;                // empty: no cluster port until `gabion admin cluster init`
   std::string cluster_advertise;             // what other nodes connect to; empty: cluster_listen
   std::vector<std::string> cluster_join;     // nodes of the cluster to join, any of which will do

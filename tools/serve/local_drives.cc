@@ -27,19 +27,22 @@ std::string label_of(const LocalDrive& drive) { return fmt::format("drive=\"{}\"
 
 }  // namespace
 
-LocalDrives::LocalDrives(const Config& config, Clock& clock, asio::thread_pool& readers, MetricsRegistry& registry)
-    : config_(config), clock_(clock), readers_(readers), registry_(registry) {}
+LocalDrive::LocalDrive(OpenDrive drive, Clock& clock)
+    : open(std::move(drive)), calls(clock), writer(std::make_unique<IoThread>(fmt::format("drive{}", open.position))),
+      patient(std::make_unique<IoThread>(fmt::format("patient{}", open.position), kMovingNiceness)),
+      disk(*open.disk, calls, readers.get_executor()) {
+  if (open.identity.metadata) log = std::make_unique<IoThread>(fmt::format("log{}", open.position));
+}
+
+LocalDrives::LocalDrives(const Config& config, Clock& clock, MetricsRegistry& registry)
+    : config_(config), clock_(clock), registry_(registry) {}
 
 void LocalDrives::adopt(std::vector<OpenDrive> drives) {
   for (OpenDrive& open : drives) adopt_one(std::move(open));
 }
 
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
-  auto drive = std::make_unique<LocalDrive>();
-  drive->open = std::move(open);
-  drive->writer = std::make_unique<IoThread>(fmt::format("drive{}", drive->open.position));
-  if (drive->open.identity.metadata) drive->log = std::make_unique<IoThread>(fmt::format("log{}", drive->open.position));
-  drives_.push_back(std::move(drive));
+  drives_.push_back(std::make_unique<LocalDrive>(std::move(open), clock_));
   return *drives_.back();
 }
 
@@ -61,8 +64,10 @@ Result<void> LocalDrives::open_engine(LocalDrive& drive) {
   TRY(drive.index, chunkserver::RocksIndex::open(drive.open.path + "/index", drive.id(), index_shared_));
   chunkserver::DriveOptions options;
   options.compact_bytes_per_second = config_.compaction_bytes_per_second;
+  options.calls = &drive.calls;
+  options.patient_readers = drive.patient->executor();
   TRY(drive.store, chunkserver::DriveStore::open(options, drive.open.identity, *drive.open.disk, *drive.index,
-                                                 drive.writer->executor(), readers_.get_executor(), clock_, drive.metrics));
+                                                 drive.writer->executor(), drive.readers.get_executor(), clock_, drive.metrics));
   return {};
 }
 
@@ -105,13 +110,14 @@ task<LocalDrive*> LocalDrives::add(OpenDrive open) {
 task<void> LocalDrives::let_go(LocalDrive& drive) {
   GABION_CHECK(!drive.up, "only a lost drive is let go of");
   if (std::exchange(drive.let_go, true)) co_return;
+  registry_.remove(label_of(drive));
+  if (drive.calls.given_up()) co_return;  // it is not what is at its path now
   if (drive.store) co_await drive.store->give_up("another drive takes its place");
   auto close = [&drive] {
     if (drive.index) drive.index->close();
     drive.open.disk->unlock();
   };
-  co_await offload(readers_.get_executor(), std::move(close));
-  registry_.remove(label_of(drive));
+  co_await offload(drive.readers.get_executor(), std::move(close));
 }
 
 void LocalDrives::start() {
@@ -122,14 +128,26 @@ void LocalDrives::start() {
 
 task<void> LocalDrives::stop() {
   for (const auto& drive : drives_) {
-    if (drive->store && !drive->let_go) co_await drive->store->stop();
+    if (drive->store && !drive->let_go && !drive->calls.given_up()) co_await drive->store->stop();
+  }
+}
+
+bool LocalDrives::hangs() const {
+  return std::any_of(drives_.begin(), drives_.end(), [](const auto& drive) { return drive->calls.given_up(); });
+}
+
+void LocalDrives::give_up_hanging() {
+  const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
+  for (const auto& drive : drives_) {
+    if (!drive->calls.overdue(patience)) continue;
+    drive->calls.give_up(Error(Errc::unavailable, fmt::format("it has not answered for {} s", config_.drive_timeout_seconds)));
   }
 }
 
 std::vector<Disk*> LocalDrives::metadata_disks() const {
   std::vector<Disk*> disks;
   for (const auto& drive : drives_) {
-    if (drive->open.identity.metadata && !drive->let_go) disks.push_back(drive->open.disk.get());
+    if (drive->open.identity.metadata && !drive->let_go) disks.push_back(&drive->disk);
   }
   return disks;
 }
@@ -137,7 +155,7 @@ std::vector<Disk*> LocalDrives::metadata_disks() const {
 std::vector<Disk*> LocalDrives::disks() const {
   std::vector<Disk*> disks;
   for (const auto& drive : drives_) {
-    if (!drive->let_go) disks.push_back(drive->open.disk.get());
+    if (!drive->let_go) disks.push_back(&drive->disk);
   }
   return disks;
 }
@@ -145,15 +163,14 @@ std::vector<Disk*> LocalDrives::disks() const {
 std::vector<Disk*> LocalDrives::disks_up() const {
   std::vector<Disk*> disks;
   for (const auto& drive : drives_) {
-    if (drive->up) disks.push_back(drive->open.disk.get());
+    if (drive->up) disks.push_back(&drive->disk);
   }
   return disks;
 }
 
 task<std::string> LocalDrives::examine(LocalDrive& drive) {
-  Disk& disk = *drive.open.disk;
-  auto read = [&disk] { return chunkserver::read_identity(disk); };
-  const auto identity = co_await offload(readers_.get_executor(), std::move(read));
+  auto read = [&disk = *drive.open.disk] { return chunkserver::read_identity(disk); };
+  const auto identity = co_await drive.calls.run(drive.readers.get_executor(), std::move(read));
   const auto status = co_await drive.store->status(Context{});
   if (!identity) co_return identity.error().message;
   if (identity->drive != drive.id()) co_return "another drive is mounted in its place";

@@ -234,7 +234,8 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
   end_at_once_when_told();
   apply_log_settings(config);
   if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
-  RealClock clock;
+  RealClock machine;
+  SteeredClock clock(machine);
   SystemRng rng;
   MetricsRegistry registry;
   register_process_metrics(registry);

@@ -31,6 +31,7 @@ struct NodeReport {
   std::uint64_t down_seconds = 0;
   bool audit_failing = false;
   std::uint64_t audit_lost = 0;
+  std::int64_t clock_ahead = 0;
   std::vector<RaftGroupView> groups;  // that it leads
   std::vector<DriveReport> drives;
   std::vector<JobReport> jobs;

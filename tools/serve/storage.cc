@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "common/async.h"
 #include "common/check.h"
@@ -35,7 +36,7 @@ bool is_chunkserver(const Config& config) { return describe_node(config).chunkse
 
 Result<std::unique_ptr<Storage>> Storage::open(const Config& config, const GetEnv& getenv,
                                                const std::shared_ptr<MasterKeyPlace>& key_place, std::vector<Executor> io,
-                                               Clock& clock, Rng& rng, MetricsRegistry& registry) {
+                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry) {
   std::unique_ptr<Storage> storage(new Storage(config, std::move(io), clock, rng, registry));
   if (auto opened = storage->open_all(getenv, key_place); !opened) {
     block_on(storage->background_.executor(), storage->port_->stop(Duration::zero()));
@@ -45,13 +46,13 @@ Result<std::unique_ptr<Storage>> Storage::open(const Config& config, const GetEn
   return storage;
 }
 
-Storage::Storage(const Config& config, std::vector<Executor> io, Clock& clock, Rng& rng, MetricsRegistry& registry)
+Storage::Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry)
     : config_(config),
       clock_(clock),
       rng_(rng),
       registry_(registry),
       io_threads_(io.size()),
-      drives_(config, clock, readers_, registry),
+      drives_(config, clock, registry),
       port_(std::make_unique<ClusterPort>(std::move(io), moving_.executor(), clock, registry)) {}
 
 Storage::~Storage() { readers_.join(); }
@@ -303,36 +304,44 @@ void Storage::start() {
   directory_->start();
   limiter_->start();
   keys_->start(accounts_thread_.executor());
-  traces_->start(accounts_thread_.executor());
-  rewrapper_->start(moving_.executor());
-  destroyer_->start(moving_.executor());
   repairer_->start(moving_.executor());
   rebalancer_->start(moving_.executor());
   reencoder_->start(moving_.executor());
   scrubber_->start(moving_.executor());
   sweeper_->start(moving_.executor());
-  collector_->start(background_.executor());
-  bookkeeper_->start(background_.executor());
-  lifecycle_->start(moving_.executor());
   events_->start();
   rotation_->start(background_.executor());
   spawn(background_.executor(), gate_, "watch", watch());
   spawn(background_.executor(), gate_, "keep the membership", keep_membership());
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());
   spawn(background_.executor(), gate_, "ask failed drives", ask_failed_drives());
+  spawn(background_.executor(), gate_, "give up hanging drives", give_up_hanging_drives());
   duties_->start(background_.executor(),
                  {blocks_->core(), *repairer_, *rebalancer_, *reencoder_, *scrubber_, *sweeper_, *rewrapper_},
                  [this](const metadata::Metadata::VersionedClusterState& current) {
                    lifecycle_->set_paused(current.state.background().paused());
                    return keep_state(current);
                  });
+  block_on(background_.executor(), duties_->wait_for_time());
+  // They remove what is over, and write down when.
+  traces_->start(accounts_thread_.executor());
+  rewrapper_->start(moving_.executor());
+  destroyer_->start(moving_.executor());
+  collector_->start(background_.executor());
+  bookkeeper_->start(background_.executor());
+  lifecycle_->start(moving_.executor());
   started_ = true;
 }
 
 void Storage::stop() {
+  const Executor executor = background_.executor();
+  if (drives_.hangs()) {
+    block_on(executor, metadata_->hand_over());
+    LOG(warn, "serve", "a drive hangs, and cannot be closed: the node ends as if it were killed, which loses nothing");
+    std::_Exit(EXIT_SUCCESS);
+  }
   stopping_ = true;
   membership_changed_.set();
-  const Executor executor = background_.executor();
   block_on(executor, bookkeeper_->stop());
   block_on(executor, rotation_->stop());
   block_on(executor, directory_->stop());
@@ -382,6 +391,13 @@ task<void> Storage::ask_failed_drives() {
   }
 }
 
+task<void> Storage::give_up_hanging_drives() {
+  while (!stopping_) {
+    drives_.give_up_hanging();
+    co_await clock_.sleep(kAskInterval);
+  }
+}
+
 std::string Storage::metadata_problem(const DriveId& drive) const {
   if (metadata_->member() == nullptr) return {};
   for (const auto& replica : metadata_->member()->status().log) {
@@ -392,7 +408,7 @@ std::string Storage::metadata_problem(const DriveId& drive) const {
 
 task<void> Storage::lose_drive(LocalDrive& drive, std::string why) {
   layout_->lose(drive.id());
-  if (audit_) audit_->log().leave(*drive.open.disk);
+  if (audit_) audit_->log().leave(drive.disk);
   if (!drive.open.identity.metadata || metadata_->member() == nullptr) co_return;
   const auto moved = co_await metadata_->member()->fail_drive(drive.id(), std::move(why));
   // not_found: it came while the node served, and got no part of the metadata yet.

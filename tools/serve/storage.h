@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "common/steered_clock.h"
 #include "gateway/data/block_store.h"
 #include "gateway/data/collector.h"
 #include "gateway/data/destroyer.h"
@@ -40,9 +41,6 @@
 
 namespace gabion::serve {
 
-// A tenth of the processor time of what serves clients, when both want it.
-inline constexpr int kMovingNiceness = 10;
-
 using GetEnv = std::function<const char*(const char*)>;
 
 class Storage {
@@ -50,10 +48,10 @@ class Storage {
   // `io` are the threads that serve requests, of clients and of other nodes. `key_place`: as enrol() has it.
   static Result<std::unique_ptr<Storage>> open(const Config& config, const GetEnv& getenv,
                                                const std::shared_ptr<MasterKeyPlace>& key_place, std::vector<Executor> io,
-                                               Clock& clock, Rng& rng, MetricsRegistry& registry);
+                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry);
   ~Storage();
 
-  // Background work: repair, collection, compaction, watching the drives.
+  // Background work: repair, collection, compaction, watching the drives. Returns once this node knows what time it is.
   void start();
   // Ends background work, flushes and seals. No request may be under way.
   void stop();
@@ -76,7 +74,7 @@ class Storage {
   bool ready() const { return metadata_->leader() != NodeId{} && drives_up() >= profile().data; }
 
  private:
-  Storage(const Config& config, std::vector<Executor> io, Clock& clock, Rng& rng, MetricsRegistry& registry);
+  Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry);
   Result<void> open_all(const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place);
   Result<erasure::Profile> wanted_profile() const;
   Result<void> enter(Enrolled enrolled, const GetEnv& getenv);
@@ -123,11 +121,12 @@ class Storage {
   task<void> follow_authority();
   task<void> watch();
   task<void> ask_failed_drives();
+  task<void> give_up_hanging_drives();
   std::string metadata_problem(const DriveId& drive) const;
   task<void> lose_drive(LocalDrive& drive, std::string why);
 
   const Config& config_;
-  Clock& clock_;
+  SteeredClock& clock_;
   Rng& rng_;
   MetricsRegistry& registry_;
   const std::size_t io_threads_;

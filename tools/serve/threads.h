@@ -15,6 +15,9 @@
 
 namespace gabion::serve {
 
+// Of what moves data: a tenth of the processor time of what serves clients, when both want it.
+inline constexpr int kMovingNiceness = 10;
+
 class IoThread {
  public:
   explicit IoThread(std::string name, int niceness = 0);

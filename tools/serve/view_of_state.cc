@@ -36,6 +36,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.down_seconds = report == nullptr || report->up ? 0 : report->down_seconds;
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
+  out.clock_ahead = out.up ? report->clock_ahead : 0;
   return out;
 }
 

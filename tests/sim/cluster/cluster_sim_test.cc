@@ -47,6 +47,9 @@ TEST_CASE("a stray that is removed before its copy is verified is caught") {
 TEST_CASE("a job that ends, and drops its rings, with its first worker is caught") {
   CHECK(catch_with_seeds({.finish_early = true}) != "nothing");
 }
+TEST_CASE("shards of one block that come together on a node are caught") {
+  CHECK(catch_with_seeds({.crowd = true}).ends_with("a node has more shards of a block than it must"));
+}
 TEST_CASE("a collector that ignores readers at other gateways is caught") {
   CHECK(catch_with_seeds({.sabotage = {.collect_pinned_elsewhere = true}}) != "nothing");
 }

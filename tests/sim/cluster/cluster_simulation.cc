@@ -5,6 +5,7 @@
 #include "metadata/cluster/jobs.h"
 #include "tests/sim/cluster/cluster_ledger.h"
 #include "tests/sim/cluster/cluster_node.h"
+#include "tests/sim/cluster/crowded_ring.h"
 #include "tests/sim/cluster/live_blocks.h"
 #include "tests/support/data_tasks.h"
 
@@ -28,7 +29,7 @@ constexpr int kStepsOfWorker = 25;
 class Simulation {
  public:
   explicit Simulation(const ClusterSimulation& simulation)
-      : world_(simulation.seed), network_(world_), shared_(world_, network_), outages_(simulation.outages) {
+      : world_(simulation.seed), network_(world_), shared_(world_, network_), outages_(simulation.outages), crowds_(simulation.crowd) {
     shared_.sabotage = simulation.sabotage;
     shared_.finish_early = simulation.finish_early;
     shared_.recode_unfenced = simulation.recode_unfenced;
@@ -96,6 +97,7 @@ class Simulation {
     auto current = *co_await metadata_.cluster_state({});
     Result<cluster::Change> change = plan(current.state);
     if (!change) co_return false;
+    if (crowds_ && change->state.previous_rings_size() > current.state.previous_rings_size()) crowd_ring(change->state);
     Command command;
     *command.mutable_set_cluster_state()->mutable_state() = std::move(change->state);
     command.mutable_set_cluster_state()->set_expected_version(current.version);
@@ -499,6 +501,7 @@ class Simulation {
   enum class Strays { allowed, forbidden };
   task<void> check_places(std::string when, Strays strays) {
     const auto ring = ring::Ring::decode((co_await state()).ring()).value();
+    if (ring::quality(ring).crowded_rows != 0) co_return violate("{}: a node has more shards of a block than it must", when);
     const auto drives = co_await drives_in_service();
     std::map<DriveId, std::set<ShardKey>> expected;
     for (const BlockRef& block : co_await live_blocks(metadata_)) {
@@ -566,7 +569,7 @@ class Simulation {
   sim::SimWorld world_;
   sim::SimNetwork network_;
   ClusterShared shared_;
-  const bool outages_;
+  const bool outages_, crowds_;
   MemoryMetadata metadata_{world_.clock()};
   metadata::BucketId bucket_ = 0;
   std::vector<std::unique_ptr<ClusterNode>> nodes_;

@@ -245,15 +245,17 @@ TEST_CASE("every node is asked about its audit log, and one of them for its reco
   CHECK(rig.ask("POST", "self/audit", "{}").status == 404);  // for nodes alone
 }
 
-TEST_CASE("an audit log that fails or has lost records is a warning") {
+TEST_CASE("an audit log that fails or has lost records is a warning, and so is a wrong clock") {
   serve::ClusterView view = example_view();
   view.nodes[1].audit_failing = true;
   view.nodes[2].audit_lost = 7;
+  view.nodes[3].clock_ahead = -7200ll * 1'000'000;
   std::vector<std::string> found;
   for (const auto& problem : serve::problems(view)) {
-    if (problem.code.starts_with("AUDIT")) found.push_back(problem.message);
+    if (problem.code.starts_with("AUDIT") || problem.code == "CLOCK_WRONG") found.push_back(problem.message);
   }
-  CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records since it started"});
+  CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records since it started",
+                                          "the clock of n4 is 2h slow; it goes by that of the other nodes"});
 }
 
 TEST_CASE("more drives down than parity is an error, not a warning") {

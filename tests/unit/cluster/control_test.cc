@@ -1,4 +1,7 @@
 // What the controller decides from what the agents of the nodes report, in simulated time.
+#include <cmath>
+
+#include "metadata/cluster/clocks.h"
 #include "tests/unit/cluster/control_world.h"
 
 namespace gabion::metadata::cluster::test {
@@ -48,6 +51,49 @@ TEST_CASE("a node that is silent is down after five seconds, and up with its nex
   world.start(world.node(3));
   world.pass(seconds(1));
   CHECK(world.up(3));
+}
+
+namespace {
+
+constexpr std::int64_t kHourMicros = 3600ll * 1'000'000;
+
+// How far the node's time is from the true one, microseconds.
+std::int64_t error_of(World& world, std::uint32_t n) {
+  return static_cast<std::int64_t>(world.node(n).clock.wall() - world.sim.clock().wall());
+}
+
+}  // namespace
+
+TEST_CASE("a node whose clock is wrong goes by that of the others, whoever leads, and says so") {
+  World world(5);
+  world.node(1).machine.set_ahead(-kHourMicros);  // it leads
+  world.node(4).machine.set_ahead(2 * kHourMicros);
+  world.pass(seconds(2));
+  for (std::uint32_t n = 1; n <= 5; ++n) CHECK(std::abs(error_of(world, n)) < 1'000'000);
+  world.lead(NodeId{4});
+  world.pass(seconds(7));
+  for (std::uint32_t n = 1; n <= 5; ++n) CHECK(std::abs(error_of(world, n)) < 1'000'000);
+  std::map<NodeId, std::int64_t> wrong;
+  for (const NodeStatus& status : world.controller().nodes()) {
+    const auto ahead = static_cast<double>(status.last.clock_ahead_us());
+    if (ahead != 0) wrong[status.node] = std::llround(ahead / kHourMicros);
+  }
+  CHECK(wrong == std::map<NodeId, std::int64_t>{{NodeId{1}, 1}, {NodeId{4}, -2}});
+  world.node(1).machine.set_ahead(0);
+  world.pass(seconds(2));
+  CHECK(error_of(world, 1) == 0);
+}
+
+TEST_CASE("no time is made up where most nodes do not agree on one") {
+  World world(4);
+  world.node(2).machine.set_ahead(kHourMicros);
+  world.node(3).machine.set_ahead(kHourMicros);
+  world.pass(seconds(3));
+  for (std::uint32_t n = 1; n <= 4; ++n) CHECK(world.node(n).clock.wall() == world.node(n).machine.wall());
+  CHECK_FALSE(agreed_time({0, 0, kHourMicros, kHourMicros}, 4).has_value());
+  CHECK_FALSE(agreed_time({0, 0}, 4).has_value());  // two were not heard yet
+  CHECK(agreed_time({0, 10, kHourMicros}, 3) == 10);
+  CHECK(agreed_time({-kHourMicros, 0, kUsualDrift, kHourMicros, 3}, 5) == 3);
 }
 
 TEST_CASE("a node that stays down is given up, and what it had is made anew by the others") {

@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
+#include "common/steered_clock.h"
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/controller.h"
 #include "tests/support/loopback_channel.h"
@@ -30,6 +31,8 @@ struct Node {
 
   World& world;
   NodeId self;
+  SteeredClock machine;  // that of the node's machine, which a test may set wrong
+  SteeredClock clock;
   LoopbackPeers peers;
   std::unique_ptr<Controller> controller;
   std::unique_ptr<Agent> agent;
@@ -126,7 +129,7 @@ class World {
   std::vector<std::unique_ptr<Node>> nodes;
 };
 
-inline Node::Node(World& w, NodeId id) : world(w), self(id), peers(id) {
+inline Node::Node(World& w, NodeId id) : world(w), self(id), machine(w.sim.clock()), clock(static_cast<Clock&>(machine)), peers(id) {
   ControllerOptions control;
   control.self = self;
   control.metadata = &world.metadata;
@@ -143,7 +146,8 @@ inline Node::Node(World& w, NodeId id) : world(w), self(id), peers(id) {
   options.leader = [this] { return world.leader; };
   options.peers = &peers;
   options.controller = controller.get();
-  options.clock = &world.sim.clock();
+  options.clock = &clock;
+  options.clock_ahead = [this](std::int64_t micros) { clock.set_ahead(micros); };
   options.report = [this] { return report(); };
   options.state_changed = [this](Metadata::VersionedClusterState current) { return adopt(std::move(current)); };
   options.orders = [this](const Orders& given) { orders = given; };

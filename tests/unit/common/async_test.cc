@@ -1,9 +1,11 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include <boost/asio/thread_pool.hpp>
+#include <future>
 #include <thread>
 
 #include "common/async.h"
+#include "common/drive_calls.h"
 #include "tests/support/run.h"
 #include "tests/support/sim.h"
 
@@ -71,6 +73,29 @@ TEST_CASE("a gate closes only when its tasks have left, and lets none in afterwa
   }
   CHECK(closed);
   CHECK(count == 1);
+}
+
+TEST_CASE("a drive that hangs keeps nobody any more once it is given up") {
+  RealClock clock;
+  DriveCalls calls(clock);
+  asio::thread_pool drive(1);
+  std::promise<void> end;
+  const auto hang = [ended = end.get_future().share()] {
+    ended.wait();
+    return Result<int>(1);
+  };
+  CHECK(calls.wait(drive.get_executor(), [] { return Result<int>(7); }).value() == 7);
+  auto first = std::async(std::launch::async, [&] { return calls.wait(drive.get_executor(), hang); });
+  while (!calls.overdue(Duration(0))) std::this_thread::yield();
+  auto second = std::async(std::launch::async, [&] { return calls.wait(drive.get_executor(), hang); });
+  CHECK_FALSE(calls.overdue(std::chrono::hours(1)));
+  calls.give_up(Error(Errc::unavailable, "it hangs"));
+  CHECK(first.get().error().message == "it hangs");
+  CHECK(second.get().error().message == "it hangs");
+  CHECK_FALSE(calls.overdue(Duration(0)));
+  CHECK_FALSE(calls.wait(drive.get_executor(), hang).has_value());
+  end.set_value();
+  drive.join();
 }
 
 }  // namespace

@@ -262,4 +262,53 @@ TEST_CASE("what is committed leaves the memory, and members that need it are tol
   CHECK(told[0].members.size() == 2);
 }
 
+TEST_CASE("entries that begin before what a member has cut are taken from there on") {
+  Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
+  bench.entries(kLeader, 1, 1, 1, {command(1), command(1), command(1)});
+  bench.persist();
+  bench.entries(kLeader, 1, 4, 1, {}, 4);
+  REQUIRE(bench->cut());
+  REQUIRE(bench->snapshot()->index == 4);
+  bench.sent.clear();
+  bench.entries(kLeader, 1, 1, 1, {command(1), command(1), command(1), command(1)}, 4);
+  CHECK(bench.written.back() == std::pair<std::uint64_t, std::size_t>{5, 1});
+  bench.persist();
+  const auto answers = bench.take_sent(Kind::append_result);
+  REQUIRE(!answers.empty());
+  CHECK(answers.back().rejected == 0);
+  CHECK(answers.back().last_index == 5);
+}
+
+TEST_CASE("a refusal that comes late does not keep a member from getting entries") {
+  Bench bench(Bench::founded({{kSelf}, {kOther, MemberRole::standby}}));
+  for (int i = 0; i < 5; ++i) {
+    REQUIRE(bench->propose("c").has_value());
+    bench.persist();
+  }
+  Message answer;
+  answer.kind = Kind::append_result;
+  answer.version = 2;
+  answer.term = 1;
+  answer.last_index = 6;
+  bench->receive(kOther, answer);
+  REQUIRE(bench->matched(kOther) == 6);
+  answer.rejected = 3;  // from before it had them
+  answer.last_index = 2;
+  bench->receive(kOther, answer);
+  bench.entries_sent = 0;
+  REQUIRE(bench->propose("c").has_value());
+  bench.persist();
+  bench.pass(200ms);
+  CHECK(bench.entries_sent > 0);
+}
+
+TEST_CASE("what a member has of its own is not committed by what a new leader has committed") {
+  Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
+  bench.entries(kOther, 1, 1, 1, {command(1), command(1)});
+  bench.persist();
+  bench.entries(kLeader, 2, 1, 1, {}, 3);  // it has others there
+  CHECK(bench->committed() <= 1);
+  CHECK(bench.applied.empty());
+}
+
 }  // namespace gabion::metadata::raft

@@ -125,5 +125,22 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("a node that becomes six, nine and then five moves at most a tenth more than must move") {
+  constexpr unsigned kWidth = 4;
+  Ring ring;
+  for (const unsigned nodes : {1u, 6u, 9u, 5u}) {
+    std::vector<Drive> drives;
+    for (unsigned drive = 0; drive < 4 * nodes; ++drive) {
+      drives.push_back(make_drive(drive, drive % 4 == 3 ? 2 : 1, {"n" + std::to_string(drive / 4)}));
+    }
+    Ring next = *build(ring, std::move(drives), kWidth, kBits);
+    const Movement m = movement(ring, next);
+    WARN(nodes << " nodes: " << m.moved << " of " << next.partitions() * kWidth << " places move, " << m.minimum << " must");
+    if (ring.epoch() != 0) CHECK(static_cast<double>(m.moved) <= 1.1 * static_cast<double>(m.minimum));
+    CHECK(quality(next).crowded_rows == 0);
+    ring = std::move(next);
+  }
+}
+
 }  // namespace
 }  // namespace gabion::ring

@@ -1,10 +1,13 @@
 """The authority of a cluster is replaced while it serves: the change waits for a node that is away and goes on with it, every
-request succeeds, all nodes have certificates of the new authority afterwards, know each other after a restart, let others join."""
+request succeeds, all nodes have certificates of the new authority afterwards, know each other after a restart, let others join.
+And years pass: nodes renew their certificates before these expire."""
 
+import os
 import socket
 import ssl
 import subprocess
 import threading
+from pathlib import Path
 
 from cluster import Cluster
 from outcome import check, check_equal, need, run_test, say, wait_until
@@ -50,6 +53,16 @@ def changing(cluster):
     return cluster.admin_json("cluster", "status")["authority"]["changing"]
 
 
+def let_time_pass(cluster):
+    """With certificates that are good for a year, the second restart fails unless they were renewed after the first."""
+    library = Path(os.environ.get("GABION_TOOLS", "")) / "libclockshift.so"
+    for days in (260, 500):
+        cluster.kill(*cluster.nodes, signal="TERM")
+        cluster.start(*cluster.nodes, environment=[f"LD_PRELOAD={library}", f"CLOCK_SHIFT={days * 86400}"])
+        cluster.wait_up()
+        say(f"after {days} days the nodes know each other")
+
+
 def body(directory):
     with Cluster(directory / "cluster", nodes=3) as cluster:
         check(cluster.s3().create_bucket("data").ok, "a bucket")
@@ -79,6 +92,7 @@ def body(directory):
         cluster.add()
         cluster.wait_up()
         check_equal(cluster.s3().get("data", "k0").body, stream(0, 50_000), "an object from before")
+        let_time_pass(cluster)
     say("the authority was replaced twice")
 
 

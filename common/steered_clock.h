@@ -1,0 +1,26 @@
+// SteeredClock is the clock of a node: this machine's, with the wall time that its cluster goes by. So what is to expire does so at
+// the same moment everywhere, whatever the machine's own clock says. Monotonic time is the machine's. Thread-safe.
+#pragma once
+
+#include <atomic>
+
+#include "common/clock.h"
+
+namespace gabion {
+
+class SteeredClock final : public Clock {
+ public:
+  explicit SteeredClock(Clock& machine) : machine_(machine) {}
+
+  TimePoint now() const override { return machine_.now(); }
+  WallMicros wall() const override { return machine_.wall() - static_cast<WallMicros>(ahead_.load()); }
+  task<void> sleep(Duration duration) override { return machine_.sleep(duration); }
+  // The machine's wall time is so many microseconds ahead of the cluster's.
+  void set_ahead(std::int64_t micros) { ahead_.store(micros); }
+
+ private:
+  Clock& machine_;
+  std::atomic<std::int64_t> ahead_{0};
+};
+
+}  // namespace gabion

@@ -1,0 +1,97 @@
+"""Passes on what the nodes of a local cluster say to each other, for tools/cluster up --proxies: so they can be parted where no
+network namespaces can be made, also one way. Who is speaking it finds out from the kernel's tables of sockets.
+
+What a parted node sends is kept back, as by a network that loses it, and passed on when the partition is over."""
+
+import asyncio
+import contextlib
+import json
+import os
+import sys
+from pathlib import Path
+
+POLL_SECONDS = 0.03
+PIECE = 1 << 18
+OUTSIDE, INSIDE = 9002, 9003  # ports: where nodes are reached, and where they listen
+
+
+class Proxy:
+    def __init__(self, directory):
+        self.path = Path(directory) / "cluster.json"
+        self.state, self.servers = {}, {}
+
+    async def follow(self):
+        """Until the cluster is gone, or has another proxy."""
+        while self.path.exists():
+            self.state = json.loads(self.path.read_text())
+            if self.state["network"].get("pid") not in (None, os.getpid()):
+                return
+            for node in self.state["nodes"]:
+                if node["number"] not in self.servers:
+                    self.servers[node["number"]] = await self.serve(node["number"])
+            await asyncio.sleep(POLL_SECONDS)
+
+    def address(self, number):
+        return f"{self.state['network']['prefix']}.{number}"
+
+    async def serve(self, number):
+        async def connected(reader, writer):
+            with contextlib.suppress(OSError):
+                await self.connect(number, reader, writer)
+            writer.close()
+        return await asyncio.start_server(connected, self.address(number), OUTSIDE)
+
+    async def connect(self, target, reader, writer):
+        source = await self.speaker(writer.get_extra_info("peername"))
+        await self.whole(source, target)
+        onward_reader, onward_writer = await asyncio.open_connection(self.address(target), INSIDE)
+        await asyncio.gather(self.pass_on(reader, onward_writer, source, target),
+                             self.pass_on(onward_reader, writer, target, source))
+
+    async def pass_on(self, reader, writer, source, target):
+        with contextlib.suppress(OSError):
+            while data := await reader.read(PIECE):
+                await self.whole(source, target)
+                writer.write(data)
+                await writer.drain()
+        await self.whole(source, target)
+        writer.close()
+
+    async def whole(self, source, target):
+        """Returns when what the source says gets to the target."""
+        while [source, target] in self.state["network"]["cuts"]:
+            await asyncio.sleep(POLL_SECONDS)
+
+    async def speaker(self, peer):
+        """The number of the node whose connection this is."""
+        for _ in range(20):  # a node that has just started is not in the list yet
+            socket = f"socket:[{inode_of(peer)}]"
+            for node in self.state["nodes"]:
+                if node["pid"] and socket in files_of(node["pid"]):
+                    return node["number"]
+            await asyncio.sleep(POLL_SECONDS)
+        return None
+
+
+def inode_of(peer):
+    """Of the socket at this address, in the kernel's list."""
+    host = "".join(f"{int(part):02X}" for part in reversed(peer[0].split(".")))
+    wanted = f"{host}:{peer[1]:04X}"
+    for line in Path("/proc/net/tcp").read_text().splitlines()[1:]:
+        fields = line.split()
+        if fields[1] == wanted:
+            return fields[9]
+    return None
+
+
+def files_of(pid):
+    found = set()
+    with contextlib.suppress(OSError):
+        for entry in os.scandir(f"/proc/{pid}/fd"):
+            with contextlib.suppress(OSError):
+                found.add(os.readlink(entry.path))
+    return found
+
+
+if __name__ == "__main__":
+    asyncio.run(Proxy(sys.argv[1]).follow())
