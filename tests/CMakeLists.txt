@@ -69,7 +69,7 @@ endfunction()
 function(gabion_script_test name label script)
   add_test(NAME ${name} COMMAND /usr/bin/python3 ${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77
-    ENVIRONMENT "GABION=$<TARGET_FILE:gabion>;GABION_TOOLS=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "GABION=$<TARGET_FILE:gabion>;GABION_TEST=${name};GABION_TOOLS=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
   if(name MATCHES "\\.cluster")  # six processes want the machine for themselves
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
   endif()

@@ -6,7 +6,7 @@ endfunction()
 
 gabion_compat(aws-cli aws_cli.py)
 gabion_compat(boto3 boto3_client.py)
-gabion_compat(versions boto3_versions.py)
+gabion_compat(boto3-versions boto3_versions.py)
 gabion_compat(boto3-access boto3_access.py)
 gabion_compat(boto3-web boto3_web.py)
 gabion_compat(browser browser.py)
@@ -17,6 +17,18 @@ gabion_compat(restic restic.py)
 gabion_compat(s3fs s3fs.py)
 gabion_compat(duplicity duplicity.py)
 gabion_compat(curl curl.py)
-gabion_compat(aws-sdk-js aws_sdk_js.py ${CMAKE_CURRENT_BINARY_DIR}/js)
+gabion_compat(aws-sdk-js sdks.py js ${CMAKE_CURRENT_BINARY_DIR}/js aws)
+gabion_compat(minio-js sdks.py js ${CMAKE_CURRENT_BINARY_DIR}/js minio)
+gabion_compat(aws-sdk-go sdks.py go ${CMAKE_CURRENT_BINARY_DIR}/go aws)
+gabion_compat(minio-go sdks.py go ${CMAKE_CURRENT_BINARY_DIR}/go minio)
+gabion_compat(aws-sdk-java sdks.py java ${CMAKE_CURRENT_BINARY_DIR}/java)
+gabion_compat(aws-sdk-rust sdks.py rust ${CMAKE_CURRENT_BINARY_DIR}/rust)
 gabion_compat(iam iam_sts.py ${CMAKE_CURRENT_BINARY_DIR}/openid)
 gabion_compat(cluster cluster_gateways.py)
+
+# What these clients notice of faults.
+gabion_script_test(fault.cluster_clients fault ${CMAKE_CURRENT_SOURCE_DIR}/cluster_clients.py)
+
+# Two clients share what was installed or built for both.
+set_tests_properties(compat.aws-sdk-js compat.minio-js PROPERTIES RESOURCE_LOCK compat-js)
+set_tests_properties(compat.aws-sdk-go compat.minio-go PROPERTIES RESOURCE_LOCK compat-go)

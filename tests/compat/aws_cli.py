@@ -7,6 +7,7 @@ import zlib
 
 from client import MIB, Client, check_same_file, check_same_tree, client_test, write_file, write_tree
 from outcome import check, check_equal, need, say
+from score import passed
 
 
 def copies(aws, work):
@@ -19,19 +20,23 @@ def copies(aws, work):
     aws("s3", "mv", "s3://first/copied.bin", "s3://first/moved.bin", "--no-progress")
     aws("s3", "cp", "s3://first/moved.bin", work / "moved.bin", "--no-progress")
     check_same_file(work / "moved.bin", work / "in.bin", "s3 cp and mv inside the server")
-    say("s3 cp, mv: byte for byte")
+    passed("objects", "s3 cp")
+    passed("objects", "s3 mv")
 
 
 def trees(aws, work):
     write_tree(work / "tree")
     aws("s3", "sync", work / "tree", "s3://first/tree", "--no-progress")
     check_equal(aws("s3", "sync", work / "tree", "s3://first/tree", "--no-progress").strip(), "", "a second sync")
+    passed("files", "s3 sync, twice")
     aws("s3", "sync", "s3://first/tree", work / "back", "--no-progress")
     check_same_tree(work / "back", work / "tree", "s3 sync there and back")
+    passed("files", "s3 sync there and back")
     (work / "tree/one").unlink()
     aws("s3", "sync", work / "tree", "s3://first/tree", "--delete", "--no-progress")
     listed = aws("s3", "ls", "--recursive", "s3://first/tree/")
     check("tree/large.bin" in listed and "tree/one" not in listed, f"s3 ls after sync --delete: {listed}")
+    passed("files", "s3 sync --delete")
 
 
 def api(aws, work):
@@ -60,7 +65,8 @@ def api(aws, work):
     copied = json.loads(aws("s3api", "copy-object", "--bucket", "first", "--key", "api-copy", "--copy-source",
                             "first/api/ü +%.bin"))
     check_equal(copied["CopyObjectResult"]["ETag"], head["ETag"], "copy-object")
-    say("s3api: metadata, checksums, ranges, copy")
+    for case in ("metadata", "checksums", "ranges", "attributes", "copy-object"):
+        passed("objects", f"s3api: {case}")
 
 
 def listing(aws, work):
@@ -74,14 +80,15 @@ def listing(aws, work):
     check_equal([p["Prefix"] for p in folders["CommonPrefixes"]], [f"list/{i:02}/" for i in range(12)], "common prefixes")
     location = json.loads(aws("s3api", "get-bucket-location", "--bucket", "first"))
     check_equal(location.get("LocationConstraint"), None, "location")
-    say("listing: pages and common prefixes")
+    passed("listings", "pages")
+    passed("listings", "common prefixes")
 
 
 def presigned(client, aws, work):
     url = aws("s3", "presign", "s3://first/dir/object.bin", "--expires-in", "120").strip()
     got = client.run("curl", "-sSf", "--noproxy", "*", url, text=False)
     check(got == (work / "in.bin").read_bytes(), "a presigned URL returns other bytes")
-    say("presigned URL: byte for byte")
+    passed("access", "s3 presign")
 
 
 def removal(client, aws):
@@ -90,6 +97,7 @@ def removal(client, aws):
     aws("s3", "rb", "s3://first")
     check("first" not in aws("s3", "ls"), "the removed bucket is still listed")
     client.run("/usr/bin/aws", "--endpoint-url", client.server.endpoint, "s3api", "head-bucket", "--bucket", "first", code=254)
+    passed("objects", "s3 rm and rb")
 
 
 def body(server, work):

@@ -4,7 +4,8 @@ import json
 import subprocess
 
 from client import client_test
-from outcome import check, check_equal, say, skip
+from outcome import check, check_equal, skip
+from score import passed
 from server import ROOT, binary
 
 try:
@@ -57,7 +58,7 @@ def default_settings(owner, other, nobody):
     owner.create_bucket(Bucket="open", ACL="public-read", ObjectOwnership="ObjectWriter")
     check_equal(outcome(nobody.list_objects_v2, Bucket="open"), "ok", "a bucket that everybody may list")
     check_equal(outcome(nobody.put_object, Bucket="open", Key="x", Body=b""), "AccessDenied", "and not write")
-    say("new buckets")
+    passed("access", "new buckets without ACLs")
 
 
 def object_acls(owner, other, nobody):
@@ -78,7 +79,7 @@ def object_acls(owner, other, nobody):
     owner.put_object_acl(Bucket=BUCKET, Key="key", AccessControlPolicy={"Owner": acl["Owner"], "Grants": grants})
     check_equal((outcome(other.get_object_acl, Bucket=THEIRS, Key="key"), outcome(nobody.get_object_acl, Bucket=BUCKET, Key="key")),
                 ("ok", "AccessDenied"), "a grant to all who have credentials")
-    say("ACLs of objects")
+    passed("access", "ACLs of objects: everybody, a tenant, a group")
 
 
 def writers(owner, other):
@@ -95,7 +96,7 @@ def writers(owner, other):
     owner.put_bucket_ownership_controls(Bucket=BUCKET, OwnershipControls={"Rules": [{"ObjectOwnership": "BucketOwnerEnforced"}]})
     check_equal((outcome(owner.get_object, Bucket=BUCKET, Key="mine"), outcome(other.get_object, Bucket=THEIRS, Key="mine")),
                 ("ok", "AccessDenied"), "without ACLs everything is the bucket owner's")
-    say("objects of another tenant")
+    passed("access", "objects of another tenant")
 
 
 def public_access(server, owner, nobody):
@@ -115,7 +116,7 @@ def public_access(server, owner, nobody):
     check_equal(outcome(nobody.get_object, Bucket=BUCKET, Key="key"), "ok", "without the block")
     wrong = outcome(owner.get_object, Bucket=BUCKET, Key="key", ExpectedBucketOwner="acme")
     check(wrong == "AccessDenied", f"a bucket of another owner than expected: {wrong}")
-    say("public access")
+    passed("access", "public policies, and blocks of public access")
 
 
 def body(server, _):

@@ -11,6 +11,7 @@ import zlib
 from client import MIB, ODD_KEYS, client_test
 from outcome import check, check_equal, say, skip, wait_until
 from payload import stream
+from score import passed
 from server import ROOT
 
 try:
@@ -282,15 +283,20 @@ def body(server, work):
                           aws_secret_access_key=ROOT.secret_key, config=config)
         s3.create_bucket(Bucket=BUCKET)
         contents_and_metadata(s3)
+        passed("objects", "contents and metadata")
         buckets(s3, server)
+        passed("objects", "buckets")
         policies(s3, server)
-        for part in (ranges, conditions, conditional_puts, checksums, odd_keys, copies, multipart):
+        passed("access", "bucket policies")
+        for area, part in (("objects", ranges), ("objects", conditions), ("objects", conditional_puts), ("objects", checksums),
+                           ("listings", odd_keys), ("objects", copies), ("multipart", multipart)):
             part(s3)
-            say(f"{version}: {part.__name__}")
+            passed(area, part.__name__.replace("_", " "))
         presigned(s3, version)
+        passed("access", f"presigned URLs, {version}")
         empty(s3)
-        say(f"{version}: presigned URLs, buckets")
     refused(server)
+    passed("access", "wrong and unknown keys")
 
 
 if __name__ == "__main__":

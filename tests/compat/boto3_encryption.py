@@ -4,8 +4,9 @@ import hashlib
 import os
 
 from client import MIB, Client, client_test
-from outcome import check, check_equal, say, skip, wait_until
+from outcome import check, check_equal, skip, wait_until
 from payload import stream
+from score import passed
 from server import ROOT, binary
 
 try:
@@ -97,10 +98,13 @@ def body(server, work):
                       aws_secret_access_key=ROOT.secret_key, config=Config(retries={"max_attempts": 0}, signature_version="s3v4"))
     s3.create_bucket(Bucket=BUCKET)
     key = customers_keys(s3, work)
-    say("SSE-C")
+    passed("encryption", "SSE-C: objects, ranges, copies, other keys refused")
+    passed("encryption", "SSE-C: uploads in parts")
     kms(s3, server, work)
-    say("SSE-KMS, default encryption")
+    passed("encryption", "SSE-KMS: the tenant's key and named ones, one that is disabled")
+    passed("encryption", "a bucket's default")
     check_silence(server, key)
+    passed("encryption", "no key of a client is in a log")
 
 
 if __name__ == "__main__":

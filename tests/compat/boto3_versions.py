@@ -7,7 +7,8 @@ import time
 from boto3_client import boto3, expect_error
 from client import Client, client_test
 from iam_sts import one_time_code
-from outcome import check, check_equal, say, skip
+from outcome import check, check_equal, skip
+from score import passed
 from server import ROOT
 
 BUCKET = "kept"
@@ -123,18 +124,21 @@ def body(server, work):
                       aws_secret_access_key=ROOT.secret_key)
     versioning(s3)
     suspended(s3)
-    say("versions, markers and null versions")
+    for case in ("by their ids", "in pages", "delete markers", "restored by a copy", "suspended", "null"):
+        passed("versions", case)
     strict = locks(s3)
-    say("object lock")
+    for case in ("governance and its bypass", "legal hold", "a bucket's default retention"):
+        passed("locks", case)
     before = versions_of(s3)
     server.kill()
     server.start()
     check_equal(versions_of(s3), before, "versions after a crash")
     expect_error("AccessDenied", s3.delete_object, Bucket="locked", Key="strict", VersionId=strict)
+    passed("locks", "compliance, after a crash")
     empty(s3, BUCKET)
     s3.create_bucket(Bucket=BUCKET)
     second_factor(s3, server, work)
-    say("MFA delete")
+    passed("versions", "MFA delete")
 
 
 if __name__ == "__main__":

@@ -5,7 +5,8 @@ import uuid
 from urllib.parse import urlsplit
 
 from client import client_test
-from outcome import check, check_equal, say, skip
+from outcome import check, check_equal, skip
+from score import passed
 from server import ROOT
 
 try:
@@ -135,14 +136,17 @@ def body(server, _):
     s3 = client(server, "s3v4")
     s3.create_bucket(Bucket=BUCKET)
     tagging(s3)
+    passed("settings", "tags of objects, copies and buckets")
     websites(s3, server)
+    passed("settings", "websites: pages, errors, redirects")
     payment(s3)
-    say("tags, websites, payment")
+    passed("settings", "who pays")
     for version in ("s3v4", "s3"):  # the second is what boto3 presigns with unless it is told otherwise
         signer = client(server, version)
         cors(s3, signer, server)
         forms(s3, signer, server)
-        say(f"signature {version}: CORS, presigned forms")
+        passed("settings", f"CORS, with signature {version}")
+        passed("access", f"presigned forms, with signature {version}")
 
 
 if __name__ == "__main__":

@@ -8,7 +8,8 @@ import subprocess
 import threading
 
 from client import client_test
-from outcome import at_end, check_equal, need, say, skip
+from outcome import at_end, check_equal, need, skip
+from score import passed
 from server import ROOT
 
 try:
@@ -103,7 +104,8 @@ def body(server, directory):
     check_equal((got["Body"].read(), got["ContentType"]), (b"from the page", "text/x-page"), "what the page put")
     names = [found["Key"] for found in s3.list_objects_v2(Bucket=BUCKET, Prefix="form/")["Contents"]]
     check_equal(names, ["form/a %22quoted%22 näme.txt"], "the name of the uploaded file, as browsers write it")
-    say("a page of another site read, put and uploaded, and could not delete")
+    passed("settings", "CORS: a page of another site reads and puts, and cannot delete")
+    passed("access", "an upload by a form")
 
 
 if __name__ == "__main__":

@@ -2,12 +2,14 @@
 
 import hashlib
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
 
 from outcome import check, check_equal, run_test, say, skip
 from payload import stream
+from score import settle
 from server import ROOT, Server, clean_environment
 
 KIB, MIB = 1024, 1024 * 1024
@@ -45,18 +47,25 @@ def client_test(body, **server_options):
             work = directory / "work"
             work.mkdir()
             body(server, work)
+        settle()
     run_test(with_server)
+
+
+def need_version(program, least, question="--version"):
+    """Skips unless the program is there, in this version or a newer one."""
+    if shutil.which(program) is None:
+        skip(f"{program} is not installed")
+    told = subprocess.run([program, question], capture_output=True, text=True, check=True).stdout
+    version = re.search(r"(\d+)\.(\d+)\S*", told)
+    if tuple(map(int, version.groups())) < least:
+        skip(f"{program} {'.'.join(map(str, least))} or newer is needed, this is {version.group()}")
 
 
 def install_packages(source, build, node_needed):
     """What the lock file in `source` names, with the files beside it, into `build`: with the machine's own npm registry, and only
     when the lock file has changed since."""
-    for program in ("node", "npm"):
-        if shutil.which(program) is None:
-            skip(f"{program} is not installed")
-    node = subprocess.run(["node", "-p", "process.versions.node"], capture_output=True, text=True, check=True).stdout.strip()
-    if int(node.split(".")[0]) < node_needed:
-        skip(f"node {node_needed} or newer is needed, this is {node}")
+    need_version("node", (node_needed, 0))
+    need_version("npm", (0, 0))
     shutil.copytree(source, build, dirs_exist_ok=True)
     lock, installed = source / "package-lock.json", build / "installed-lock.json"
     if installed.exists() and installed.read_bytes() == lock.read_bytes():

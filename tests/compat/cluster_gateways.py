@@ -4,7 +4,8 @@ at once; trees, large multipart uploads, server-side copies, listings and deleti
 from client import Client, check_same_file, check_same_tree, write_file, write_tree
 from cluster import Cluster
 from load import MIB
-from outcome import check, need, run_test, say
+from outcome import check, need, run_test
+from score import passed, settle
 
 
 class Endpoint:
@@ -37,19 +38,23 @@ def body(directory):
         aws(one, "s3", "cp", "large.bin", "s3://first/large.bin", "--quiet")
         aws(three, "s3", "cp", "s3://first/large.bin", "back.bin", "--quiet")
         check_same_file(work / "back.bin", large, "multipart through one gateway, read through another")
+        passed("multipart", "through one gateway, read through another")
         write_tree(work / "tree", large=9 * MIB)
         rclone(two, "copy", "--s3-upload-cutoff", "6M", "--s3-chunk-size", "5M", work / "tree", ":s3:first/tree")
         rclone(four, "check", "--download", work / "tree", ":s3:first/tree")
         aws(one, "s3", "sync", "s3://first/tree", "synced", "--quiet")
         check_same_tree(work / "synced", work / "tree", "rclone through one gateway, aws through another")
+        passed("files", "rclone through one gateway, aws through another")
         rclone(three, "copyto", ":s3:first/large.bin", ":s3:first/copy.bin")
         aws(four, "s3", "cp", "s3://first/copy.bin", "copy.bin", "--quiet")
         check_same_file(work / "copy.bin", large, "server-side copy")
+        passed("objects", "copied by one gateway, read through another")
         aws(two, "s3", "rm", "--recursive", "s3://first", "--quiet")
         check(rclone(one, "lsf", "-R", ":s3:first").strip() == "", "another gateway still lists what was deleted")
         aws(three, "s3", "rb", "s3://first")
         check("first" not in aws(four, "s3", "ls"), "another gateway still shows the bucket")
-        say("aws and rclone over four gateways")
+        passed("listings", "what was deleted is gone at all gateways")
+    settle()
 
 
 if __name__ == "__main__":

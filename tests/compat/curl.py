@@ -2,6 +2,7 @@
 
 from client import Client, client_test, write_file
 from outcome import check, check_equal, need, say
+from score import passed
 from server import ROOT
 
 
@@ -24,6 +25,8 @@ def body(server, work):
     curl("-X", "DELETE", f"{server.endpoint}/first/in.bin")
     curl(f"{server.endpoint}/first/in.bin", code=22)
     curl("-X", "DELETE", f"{server.endpoint}/first")
+    passed("objects", "put, get, range, delete")
+    passed("listings", "a listing")
 
 
 if __name__ == "__main__":

@@ -14,7 +14,8 @@ import urllib.request
 from pathlib import Path
 
 from client import Client, client_test, install_packages, write_file
-from outcome import check, check_equal, need, say
+from outcome import check, check_equal, need
+from score import passed
 from server import ROOT, binary
 
 ALL = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
@@ -72,7 +73,8 @@ def users(aws, server, work):
     check("AccessKeyLastUsed" in aws("iam", "get-access-key-last-used", "--access-key-id", keys["AccessKeyId"]), "last use")
     check(aws("iam", "get-account-summary")["SummaryMap"]["Users"] == 1, "the summary counts users")
     aws("iam", "get-user", "--user-name", "Eve", code=254)
-    say("aws iam: users, groups, policies")
+    for case in ("users", "groups", "policies", "access keys"):
+        passed("identities", f"aws iam: {case}")
     return keys
 
 
@@ -95,7 +97,7 @@ def second_factor(aws, server, work, keys):
                                       one_time_code(seed, step + 1))["Credentials"]
     check_equal([u["UserName"] for u in Aws(server, work, session)("iam", "list-users")["Users"]], ["Bob"],
                 "a session with a second factor may use IAM")
-    say("aws iam and sts: a virtual second factor")
+    passed("identities", "aws iam and sts: a virtual second factor")
 
 
 def roles(aws, server, work, keys):
@@ -114,7 +116,9 @@ def roles(aws, server, work, keys):
     check(got == source.read_bytes(), "a URL that a session has signed gives the object")
     wrong = {**granted["Credentials"], "SessionToken": granted["Credentials"]["SessionToken"][:-8] + "AAAAAAA="}
     Aws(server, work, wrong)("s3", "ls", code=254)
-    say("aws sts assume-role: multipart uploads and presigned URLs with a session")
+    passed("identities", "aws sts assume-role")
+    passed("multipart", "with a session")
+    passed("access", "URLs presigned with a session")
     return granted["Credentials"], role["Arn"]
 
 
@@ -127,7 +131,7 @@ def profiles(server, work, keys, role):
     client = Client(server, work, {"AWS_CONFIG_FILE": str(work / "config"), "AWS_PROFILE": "lent", "ENDPOINT": server.endpoint,
                                    "AWS_SHARED_CREDENTIALS_FILE": str(work / "credentials")})
     check_equal(first_bucket(client), "nightly", "a bucket, seen through a profile")
-    say("boto3: a profile that assumes a role")
+    passed("identities", "boto3: a profile that assumes a role")
 
 
 def rclone(server, work, session):
@@ -139,7 +143,7 @@ def rclone(server, work, session):
     (work / "rclone.conf").touch()
     client.run("rclone", "copyto", work / "in.bin", "g:nightly/rclone.bin")
     client.run("rclone", "check", "--download", "--include", "in.bin", work, "g:nightly")
-    say("rclone: with the credentials of a session")
+    passed("identities", "rclone: with the credentials of a session")
 
 
 class Provider:
@@ -192,7 +196,8 @@ def web_identities(aws, server, work):
         reader = Aws(server, work, granted["Credentials"])
         reader("s3", "cp", "s3://nightly/in.bin", work / "read.bin", "--no-progress")
         reader("s3", "cp", work / "seed", "s3://nightly/seed", "--no-progress", code=1)
-    say("oidc-provider: AssumeRoleWithWebIdentity by aws sts, and by boto3 with a token file")
+    passed("identities", "oidc-provider: aws sts assume-role-with-web-identity")
+    passed("identities", "oidc-provider: boto3 with a token file")
 
 
 def shut_out(aws, server, work, keys):
@@ -201,7 +206,7 @@ def shut_out(aws, server, work, keys):
     aws.client.run(binary(), "admin", "--endpoint", server.admin_endpoint, "user", "disable", "--tenant", "default", "Bob")
     for stale in (session, keys):
         Aws(server, work, stale)("s3", "ls", code=254)
-    say("aws s3: a disabled user has neither his key nor his session")
+    passed("identities", "a disabled user has neither his key nor his session")
 
 
 def body(server, work):

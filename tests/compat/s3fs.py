@@ -6,6 +6,7 @@ import subprocess
 
 from client import MIB, Client, check_same_file, check_same_tree, client_test, write_file, write_tree
 from outcome import check, check_equal, need, say, skip, wait_until
+from score import passed
 from server import ROOT
 
 
@@ -36,6 +37,7 @@ def body(server, work):
     with Mount(client, work / "mount") as point:
         shutil.copytree(work / "tree", point / "tree", copy_function=shutil.copyfile)
         check_same_tree(point / "tree", work / "tree", "written through the mount")
+        passed("files", "written through a mount")
         with open(point / "tree/one", "ab") as file:
             file.write(b"appended")
         os.rename(point / "tree/small", point / "tree/renamed")
@@ -49,13 +51,16 @@ def body(server, work):
     os.remove(work / "tree/renamed/a.txt")
     with Mount(client, work / "mount") as point:
         check_same_tree(point / "tree", work / "tree", "read after a remount")
+        passed("files", "appended, renamed and removed, read after another mount")
         check_equal(sorted(os.listdir(point)), ["folder", "tree"], "the root")
         shutil.copyfile(point / "tree/large.bin", work / "large.back")
         check_same_file(work / "large.back", work / "tree/large.bin", "the large file")
+        passed("multipart", "a large file")
         write_file(point / "tree/large.bin", 1000, 5)
         check_equal(os.path.getsize(point / "tree/large.bin"), 1000, "an overwritten file")
         shutil.rmtree(point / "tree")
         check_equal(os.listdir(point), ["folder"], "after removal")
+        passed("files", "folders removed")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 # integration: the real binary on real sockets, for what neither the unit tests nor the clients in tests/compat show.
 function(gabion_integration name)
-  gabion_script_test(integration.${name} integration ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
+  gabion_script_test(integration.${name} integration ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
 endfunction()
 
 gabion_integration(consistency)
@@ -22,6 +22,7 @@ gabion_integration(events)
 gabion_integration(lifecycle)
 gabion_integration(keys)
 gabion_integration(master_key)
+gabion_integration(hashicorp_vault ${CMAKE_CURRENT_BINARY_DIR}/vault)
 gabion_integration(quickstart)
 gabion_integration(cluster_admin)
 gabion_integration(cluster_from_one)

@@ -14,6 +14,15 @@ ROLE_ID, SECRET_ID = "role-5b2f", "secret-9d1c"
 TOKEN = "hvs.a-token-of-an-operator"
 
 
+def self_signed(directory):
+    """A certificate for this machine, which nobody but itself vouches for, and its key."""
+    certificate, key = directory / "vault.pem", directory / "vault.key"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+                    "-subj", "/CN=vault", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate],
+                   check=True, capture_output=True)
+    return certificate, key
+
+
 class Vault:
     """Speaks https with a certificate that nobody but `certificate` vouches for. `wrapped` and `unwrapped` count what was asked of
     it. away() and back() stop and start it on the same port."""
@@ -21,10 +30,7 @@ class Vault:
     def __init__(self, port, directory):
         self.port, self.server, self.tokens, self.secrets = port, None, {TOKEN}, {}
         self.wrapped = self.unwrapped = 0
-        self.certificate, key = directory / "vault.pem", directory / "vault.key"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
-                        "-subj", "/CN=vault", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", self.certificate],
-                       check=True, capture_output=True)
+        self.certificate, key = self_signed(directory)
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(self.certificate, key)
 

@@ -157,7 +157,12 @@ async function listingAndRemoval() {
 await s3.send(new CreateBucketCommand({ Bucket }));
 assert.deepEqual((await s3.send(new ListBucketsCommand({}))).Buckets.map((bucket) => bucket.Name), [Bucket]);
 await s3.send(new GetBucketLocationCommand({ Bucket }));
-for (const part of [buffersAndStreams, checksums, rangesAndConditions, multipart, presigned, listingAndRemoval]) {
-  await part();
-  console.log(part.name);
+const parts = {
+  objects: [buffersAndStreams, checksums, rangesAndConditions], multipart: [multipart], access: [presigned], listings: [listingAndRemoval],
+};
+for (const [area, cases] of Object.entries(parts)) {
+  for (const part of cases) {
+    await part();
+    console.log(`passed ${area}: ${part.name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`);
+  }
 }

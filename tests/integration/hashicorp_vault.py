@@ -1,0 +1,169 @@
+"""The real HashiCorp Vault as the holder of the master key: a node is sealed as long as Vault is, or refuses it; Vault rotates its key, the
+cluster its own, and the old version in Vault is then not needed any more. Usage: hashicorp_vault.py BUILD_DIR, where Vault is
+installed from conda-forge unless the machine has it."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from master_key import admin, check_data, fill, kept, wait_sealed
+from outcome import at_end, check, need, run_test, say, skip, wait_until
+from s3 import unverified_tls
+from server import Server, clean_environment, free_port
+from vault import self_signed
+
+VERSION = "2.0.1"
+CONFIGURATION = """
+disable_mlock = true
+storage "file" {{ path = "{directory}/storage" }}
+listener "tcp" {{
+  address = "127.0.0.1:{port}"
+  tls_cert_file = "{directory}/vault.pem"
+  tls_key_file = "{directory}/vault.key"
+}}
+"""
+POLICY = """
+path "transit/encrypt/gabion" { capabilities = ["update"] }
+path "transit/decrypt/gabion" { capabilities = ["update"] }
+"""
+
+
+def installed(directory):
+    """Vault's program."""
+    if (found := shutil.which("vault")) is not None:
+        return found
+    program = directory / "bin/vault"
+    if not program.exists():
+        if shutil.which("micromamba") is None:
+            skip("neither vault nor micromamba, which could install it, is there")
+        done = subprocess.run(["micromamba", "create", "-y", "-p", directory, "-c", "conda-forge", f"vault={VERSION}"], check=False,
+                              capture_output=True, text=True, timeout=400)
+        if done.returncode != 0:
+            skip(f"vault {VERSION} cannot be installed: {(done.stderr or done.stdout)[-300:].strip()}")
+    return program
+
+
+class Vault:
+    """A Vault of one node, with the transit engine and a role for Gabion, as docs/operations.md has them."""
+
+    def __init__(self, program, directory):
+        self.program, self.directory, self.port, self.process = program, directory, free_port(), None
+        self.certificate, _ = self_signed(directory)
+        (directory / "vault.hcl").write_text(CONFIGURATION.format(directory=directory, port=self.port))
+        self.environment = {**clean_environment(directory), "VAULT_ADDR": self.address, "VAULT_CACERT": str(self.certificate)}
+        at_end.append(self.stop)
+        self.start()
+        made = json.loads(self("operator", "init", "-key-shares=1", "-key-threshold=1", "-format=json"))
+        self.share, self.environment["VAULT_TOKEN"] = made["unseal_keys_b64"][0], made["root_token"]
+
+    @property
+    def address(self):
+        return f"https://127.0.0.1:{self.port}"
+
+    def health(self):
+        """A status that tells what Vault is up to, or None when it does not answer."""
+        try:
+            with urllib.request.urlopen(f"{self.address}/v1/sys/health", timeout=10, context=unverified_tls()) as answer:
+                return answer.status
+        except urllib.error.HTTPError as error:
+            return error.code
+        except OSError:
+            return None
+
+    def __call__(self, *arguments, given=None):
+        done = subprocess.run([self.program, *arguments], env=self.environment, input=given, capture_output=True, text=True,
+                              timeout=60, check=False)
+        check(done.returncode == 0, f"vault {' '.join(arguments)} ended with {done.returncode}: {done.stderr}")
+        return done.stdout
+
+    def start(self):
+        with open(self.directory / "vault.log", "ab") as log:
+            self.process = subprocess.Popen([self.program, "server", f"-config={self.directory}/vault.hcl"], stdout=log, stderr=log,
+                                            stdin=subprocess.DEVNULL, env=self.environment)
+        wait_until(self.health, 60, "Vault answers", step=0.1)
+
+    def stop(self):
+        if self.process is not None:
+            self.process.kill()
+            self.process.wait()
+        self.process = None
+
+    def unseal(self):
+        self("operator", "unseal", self.share)
+        wait_until(lambda: self.health() == 200, 60, "Vault is unsealed", step=0.1)
+
+    def set_up(self):
+        self("secrets", "enable", "transit")
+        self("write", "-f", "transit/keys/gabion")
+        self("policy", "write", "gabion", "-", given=POLICY)
+        self("auth", "enable", "approle")
+        self("write", "auth/approle/role/gabion", "token_policies=gabion", "token_ttl=5m")
+        (self.directory / "role").write_text(self("read", "-field=role_id", "auth/approle/role/gabion/role-id"))
+        self.new_secret()
+
+    def new_secret(self):
+        (self.directory / "secret").write_text(self("write", "-f", "-field=secret_id", "auth/approle/role/gabion/secret-id"))
+
+    def revoke_secret(self):
+        self("write", "auth/approle/role/gabion/secret-id/destroy", f"secret_id={(self.directory / 'secret').read_text()}")
+
+
+def replace_master_key(server):
+    before = admin(server, "cluster", "master-key")["name"]
+    admin(server, "cluster", "rotate-master-key", "--wait")
+    check(admin(server, "cluster", "master-key")["name"] != before, "the master key is the old one")
+
+
+def body(directory):
+    (directory / "vault").mkdir()
+    vault = Vault(installed(BUILD), directory / "vault")
+    vault.unseal()
+    vault.set_up()
+    server = Server(directory / "server", drives=3, arguments=[
+        "--master-key", "vault", "--vault-address", vault.address, "--vault-key", "gabion", "--vault-ca-file", str(vault.certificate),
+        "--vault-role-id-file", str(vault.directory / "role"), "--vault-secret-id-file", str(vault.directory / "secret")])
+    with server:
+        fill(server)
+        check(not kept(server, "master.key") and kept(server, "master.key.vault"), "only the wrapped key is on the drives")
+
+        vault.stop()
+        check_data(server, "while Vault is down")
+        server.kill()
+        server.start(wait=False)
+        wait_sealed(server, "Vault")
+        vault.start()
+        wait_until(lambda: b"Vault is sealed" in server.s3().get("data", "key").body, 30, "the node tells that Vault is sealed")
+        vault.unseal()
+        server.wait_ready()
+        check_data(server, "after Vault was down, and sealed")
+        say("a node is sealed as long as Vault is")
+
+        vault("write", "-f", "transit/keys/gabion/rotate")
+        server.restart()
+        check_data(server, "after Vault rotated its key")
+        replace_master_key(server)
+        check(all(path.read_text().startswith("vault:v2:") for path in kept(server, "master.key.vault")), "the new version wraps")
+        vault("write", "transit/keys/gabion/config", "min_decryption_version=2")
+        server.restart()
+        check_data(server, "without the old version of Vault's key")
+        say("both rotated")
+
+        vault.revoke_secret()
+        server.kill()
+        server.start(wait=False)
+        wait_sealed(server, "invalid role or secret ID")
+        vault.new_secret()
+        server.wait_ready()
+        check_data(server, "with another secret id")
+        say("a revoked secret id seals the node at its next start")
+
+
+if __name__ == "__main__":
+    need("openssl")
+    BUILD = Path(sys.argv[1])
+    run_test(body)
