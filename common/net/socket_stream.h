@@ -14,7 +14,10 @@ class SocketStream : public ByteStream, protected DeadlineTarget {
  public:
   SocketStream(Executor executor, DeadlineSweeper& sweeper, SocketHandle socket);
 
-  void set_deadline(TimePoint deadline) override { start_deadline(deadline); }
+  void set_deadline(TimePoint deadline) override {
+    start_deadline(deadline);
+    if (deadline == TimePoint::min()) expire();  // whoever means now does not wait for the sweeper
+  }
   void abort() override;
   std::string peer_address() const override { return peer_; }
 

@@ -201,6 +201,7 @@ void append_event(std::string& out, const Event& event) {
   line.member(",\"detail\":\"", event.detail, kKeyMax);
   line.member(",\"status\":", static_cast<std::uint64_t>(event.status));
   line.member(",\"error\":\"", event.error, kTextMax);
+  line.member(",\"count\":", event.count);
   line.member(",\"bytesIn\":", event.bytes_in);
   line.member(",\"bytesOut\":", event.bytes_out);
   line.member(",\"userAgent\":\"", event.user_agent, kTextMax);

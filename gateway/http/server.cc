@@ -1,25 +1,41 @@
 #include "gateway/http/server.h"
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "common/log.h"
 #include "common/net/deadline_sweeper.h"
 #include "common/net/tcp.h"
 #include "common/net/tls.h"
+#include "gateway/http/response_head.h"
 #include "gateway/http/session.h"
 
 namespace gabion::gateway::http {
 namespace {
 
-constexpr std::string_view kBusy =
-    "HTTP/1.1 503 Service Unavailable\r\nServer: Gabion\r\nRetry-After: 1\r\nContent-Length: "
-    "0\r\nConnection: close\r\n\r\n";
+constexpr Refusal kNoRoom{503, "SlowDown", "Please reduce your request rate."};
 constexpr Duration kBusyTime = std::chrono::seconds(2);
 // A connection changes the thread when its own has so many more than the idlest: moving costs a little,
 // imbalance a lot.
 constexpr std::size_t kImbalance = 2;
 constexpr Duration kDrainPoll = std::chrono::milliseconds(20);
+constexpr std::size_t kDrawn = 64;
+constexpr std::ptrdiff_t kLeavingMax = 1000;  // that are told why, which may take seconds; others are just closed
+
+std::string no_room(SessionHost& host) {
+  const std::string request_id;
+  const std::string body = error_document(kNoRoom.code, kNoRoom.message, request_id, host.host_id());
+  const std::string headers = "Retry-After: 1\r\nContent-Type: application/xml\r\n" + host.fixed_headers();
+  ResponseHead head;
+  head.status = kNoRoom.status;
+  head.date = host.date();
+  head.host_id = host.host_id();
+  head.headers = headers;
+  head.content_length = body.size();
+  head.connection = "close";
+  std::string out;
+  append_head(out, head);
+  return out + body;
+}
 
 }  // namespace
 
@@ -28,7 +44,7 @@ struct HttpServer::Thread {
   Thread(Executor e, Clock& clock, Rng& rng, Handler& handler, const ServerOptions& options,
          HttpMetrics& metrics)
       : executor(std::move(e)),
-        host(clock, rng, handler, options.limits, metrics, options.fixed_headers),
+        host(clock, rng, handler, options.limits, metrics, options.fixed_headers, options.on_refusal),
         sweeper(clock, options.sweep_interval) {
     if (options.tls) tls.emplace(*options.tls);
   }
@@ -37,7 +53,7 @@ struct HttpServer::Thread {
   net::DeadlineSweeper sweeper;
   std::optional<net::ThreadTls> tls;
   std::unique_ptr<net::Listener> listener;
-  std::unordered_set<Session*> sessions;
+  std::vector<Session*> sessions;  // in no order
   std::atomic<std::size_t> count{0};
 };
 
@@ -94,33 +110,65 @@ void HttpServer::dispatch(Thread& home, net::SocketHandle socket) {
     thread.count.fetch_sub(1);
 }
 
-// So nobody keeps others out with connections that he does not use.
-task<bool> HttpServer::make_room(Thread& home) {
-  const TimePoint since = clock_.now() - options_.idle_kept;
-  bool done = co_await close_an_idle_one(home, since);
+task<bool> HttpServer::make_room(Thread& home, const Shares::Share& newcomer) {
+  const std::size_t held = newcomer.held();
+  bool done = co_await displace_one(home, held);
   for (std::size_t i = 0; !done && i < threads_.size(); ++i) {
     Thread& other = *threads_[i];
-    if (&other != &home) done = co_await run_on(other.executor, close_an_idle_one(other, since));
+    if (&other != &home) done = co_await run_on(other.executor, displace_one(other, held));
   }
   co_return done;
 }
 
-// The one that has idled longest, of those that have since a moment.
-task<bool> HttpServer::close_an_idle_one(Thread& thread, TimePoint since) {
-  Session* longest = nullptr;
-  for (Session* session : thread.sessions) {
-    const auto idle = session->idle_since();
-    if (!idle || *idle > since) continue;
-    longest = session;
-    since = *idle;
+// Whoever has many connections is among a few that are drawn, so there is no need to look at all.
+task<bool> HttpServer::displace_one(Thread& thread, std::size_t held_by_newcomer) {
+  Session* chosen = nullptr;
+  Rank highest;
+  const std::size_t count = thread.sessions.size();
+  for (std::size_t i = 0; i < std::min(count, kDrawn); ++i) {
+    Session* const session = thread.sessions[count <= kDrawn ? i : thread.host.next_trace() % count];
+    const auto standing = session->standing();
+    const auto rank = standing ? rank_of(*standing, held_by_newcomer, options_.idle_kept) : std::nullopt;
+    if (!rank || (chosen != nullptr && *rank <= highest)) continue;
+    chosen = session;
+    highest = *rank;
   }
-  if (longest != nullptr) longest->drain();
-  co_return longest != nullptr;
+  if (chosen == nullptr) co_return false;
+  chosen->give_way();
+  if (leaving() >= kLeavingMax) chosen->abort();
+  seated_.fetch_sub(1);
+  co_return true;
+}
+
+task<void> HttpServer::run_session(Thread& thread, std::unique_ptr<net::ByteStream> stream, Shares::Share& share) {
+  Session session(thread.host, std::move(stream));
+  session.set_share(&share);
+  thread.sessions.push_back(&session);
+  if (stopping_) session.drain();
+  co_await session.run();
+  *std::find(thread.sessions.begin(), thread.sessions.end(), &session) = thread.sessions.back();
+  thread.sessions.pop_back();
+  if (!session.gives_way()) seated_.fetch_sub(1);
+}
+
+task<void> HttpServer::turn_away(Thread& thread, std::unique_ptr<net::ByteStream> stream) {
+  metrics_.rejected.add();
+  thread.host.tell_refusal(stream->peer_address(), kNoRoom);
+  // A handshake would cost more than the answer is worth, and in a flood so would the answer.
+  if (!thread.tls && leaving() < kLeavingMax) {
+    stream->set_deadline(clock_.now() + kBusyTime);
+    const std::string answer = no_room(thread.host);
+    const ByteView piece = as_bytes(answer);
+    if (co_await stream->write_all({&piece, 1})) co_await stream->close();
+  }
 }
 
 task<void> HttpServer::serve(Thread& thread, net::SocketHandle socket) {
-  bool admitted = connections_.fetch_add(1) < options_.max_connections;
-  if (!admitted) admitted = co_await make_room(thread);
+  Shares::Share share(shares_, socket.peer());
+  connections_.fetch_add(1);
+  bool admitted = seated_.fetch_add(1) < static_cast<std::ptrdiff_t>(options_.max_connections);
+  if (!admitted) admitted = co_await make_room(thread, share);
+  if (!admitted) seated_.fetch_sub(1);
   metrics_.connections.add(1);
   std::unique_ptr<net::ByteStream> stream;
   if (thread.tls) {
@@ -128,20 +176,8 @@ task<void> HttpServer::serve(Thread& thread, net::SocketHandle socket) {
   } else {
     stream = net::make_tcp_stream(thread.executor, thread.sweeper, std::move(socket));
   }
-  if (admitted) {
-    Session session(thread.host, std::move(stream));
-    thread.sessions.insert(&session);
-    if (stopping_) session.drain();
-    co_await session.run();
-    thread.sessions.erase(&session);
-  } else {
-    metrics_.rejected.add();
-    if (!thread.tls) {  // a handshake would cost more than the answer is worth
-      stream->set_deadline(clock_.now() + kBusyTime);
-      const ByteView answer = as_bytes(kBusy);
-      if (co_await stream->write_all({&answer, 1})) co_await stream->close();
-    }
-  }
+  if (admitted) co_await run_session(thread, std::move(stream), share);
+  else co_await turn_away(thread, std::move(stream));
   connections_.fetch_sub(1);
   metrics_.connections.add(-1);
   thread.count.fetch_sub(1);

@@ -16,17 +16,19 @@
 #include "common/net/listener.h"
 #include "common/net/tls_context.h"
 #include "gateway/http/session_host.h"
+#include "gateway/http/shares.h"
 
 namespace gabion::gateway::http {
 
 struct ServerOptions {
   net::ListenAddress address;
-  // A new one takes the place of one that idles, as many do. Where none does it is told 503 and closed.
+  // Over that, a new one takes the place of another (shares.h). Where none gives way it is told 503 SlowDown and closed.
   std::size_t max_connections = 10'000;
   Duration idle_kept = std::chrono::seconds(1);  // before that an idle one keeps its place
   std::shared_ptr<net::TlsContext> tls;  // plain HTTP without
   std::string fixed_headers;             // whole lines, each with its CR LF, that every response has
   SessionLimits limits;
+  OnRefusal on_refusal;                  // for a record of them; may be nullptr
   Duration sweep_interval = std::chrono::seconds(1);  // the precision of timeouts
 };
 
@@ -49,8 +51,11 @@ class HttpServer {
   task<void> serve(Thread& thread, net::SocketHandle socket);
   void dispatch(Thread& home, net::SocketHandle socket);
   Thread& choose(Thread& home);
-  task<bool> make_room(Thread& home);
-  static task<bool> close_an_idle_one(Thread& thread, TimePoint since);
+  task<bool> make_room(Thread& home, const Shares::Share& newcomer);
+  task<bool> displace_one(Thread& thread, std::size_t held_by_newcomer);
+  task<void> run_session(Thread& thread, std::unique_ptr<net::ByteStream> stream, Shares::Share& share);
+  task<void> turn_away(Thread& thread, std::unique_ptr<net::ByteStream> stream);
+  std::ptrdiff_t leaving() const { return static_cast<std::ptrdiff_t>(connections_.load()) - seated_.load(); }
   task<void> drain(Thread& thread);
   task<void> drop(Thread& thread);
   task<void> wait_for_sessions(Duration grace);
@@ -62,6 +67,8 @@ class HttpServer {
   std::vector<std::unique_ptr<Thread>> threads_;
   // Synchronise themselves.
   std::atomic<std::size_t> connections_{0};
+  std::atomic<std::ptrdiff_t> seated_{0};  // of them, those that have a place: all but those that are on their way out
+  Shares shares_;
   std::atomic<bool> stopping_{false};
   Gate sessions_;
   Gate loops_;

@@ -18,12 +18,13 @@ std::uint64_t mix(std::uint64_t x) {
 // --- Host ---
 
 SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits,
-                         HttpMetrics& metrics, std::string fixed_headers)
+                         HttpMetrics& metrics, std::string fixed_headers, OnRefusal on_refusal)
     : clock_(clock),
       handler_(handler),
       limits_(limits),
       metrics_(metrics),
       fixed_headers_(std::move(fixed_headers)),
+      on_refusal_(std::move(on_refusal)),
       trace_state_(rng.next()) {
   std::byte random[24];
   rng.fill(random);
@@ -84,16 +85,49 @@ void Session::drain() {
   if (idle_) stream_->abort();
 }
 
+void Session::give_way() {
+  draining_ = gives_way_ = true;
+  if (serving_) exchange_.give_way();
+  else stream_->abort();
+}
+
+std::optional<Standing> Session::standing() const {
+  if (draining_) return std::nullopt;
+  Standing out;
+  if (share_ != nullptr) {
+    out.held = share_->held();
+    out.proved = share_->proved();
+  }
+  out.serving = serving_;
+  out.lost = serving_ ? exchange_.lost_time() : host_.clock().now() - idle_since_;
+  return out;
+}
+
+void Session::set_share(Shares::Share* share) {
+  share_ = share;
+  exchange_.set_share(share);
+}
+
 task<void> Session::refuse(Refusal refusal) {
   host_.metrics().malformed.add();
+  host_.tell_refusal(stream_->peer_address(), refusal);
   co_await exchange_.refuse(refusal.status, refusal.code, refusal.message);
 }
 
 task<bool> Session::serve_request() {
   host_.metrics().requests.add();
   exchange_.start(draining_);
+  serving_ = true;
   co_await host_.handler().handle(exchange_);
-  co_return co_await exchange_.finish();
+  const bool another = co_await exchange_.finish();
+  serving_ = false;
+  co_return another;
+}
+
+// Who hangs up before it is over, as port scanners and load balancers do, has failed at nothing.
+void Session::tell_failed_handshake(const Error& error) {
+  if (!stream_->is_encrypted() || !stream_->tls_version().empty()) return;
+  host_.tell_refusal(stream_->peer_address(), {0, "TLSHandshakeFailed", error.message});
 }
 
 // The next request, or the end: the peer's closing, silence for too long, or a head that is refused and so
@@ -123,6 +157,7 @@ task<Session::Arrival> Session::read_head() {
     const auto n =
         co_await stream_->read_some(input_.room(idle_ ? InputBuffer::kIdleBytes : InputBuffer::kSmallBytes));
     if (!n) {
+      if (n.error().code == Errc::invalid) tell_failed_handshake(n.error());
       if (n.error().code != Errc::deadline || idle_) co_return Arrival::closed;
       host_.metrics().timeouts.add();
       co_await refuse({400, "RequestTimeout", "Your request did not arrive within the timeout period."});

@@ -18,6 +18,7 @@
 #include "gateway/http/parser.h"
 #include "gateway/http/session_exchange.h"
 #include "gateway/http/session_host.h"
+#include "gateway/http/shares.h"
 
 namespace gabion::gateway::http {
 
@@ -29,16 +30,20 @@ class Session {
   task<void> run();
   // The request under way is finished and answered with "Connection: close"; an idle connection is dropped.
   void drain();
-  // Since when it waits for a request; nullopt: it has one, or ends.
-  std::optional<TimePoint> idle_since() const {
-    return idle_ && !draining_ ? std::optional(idle_since_) : std::nullopt;
-  }
+  // The connection is needed for others: ends as soon as it can. A request whose body still comes is told SlowDown.
+  void give_way();
+  bool gives_way() const { return gives_way_; }
+  // nullopt: it ends anyway.
+  std::optional<Standing> standing() const;
+  // Whose the connection is. Outlives run().
+  void set_share(Shares::Share* share);
   // Drops the connection whatever it is doing.
   void abort() { stream_->abort(); }
 
  private:
   enum class Arrival { request, closed };
   task<Arrival> read_head();
+  void tell_failed_handshake(const Error& error);
   task<void> refuse(Refusal refusal);
   task<bool> serve_request();  // whether the connection can take another one
 
@@ -47,7 +52,10 @@ class Session {
   InputBuffer input_;
   RequestParser parser_;
   SessionExchange exchange_;
-  bool idle_ = true;
+  Shares::Share* share_ = nullptr;
+  bool idle_ = true;      // nothing of a request has come
+  bool serving_ = false;  // a handler has one
+  bool gives_way_ = false;
   TimePoint idle_since_;
   bool draining_ = false;
   bool first_request_ = true;

@@ -13,7 +13,9 @@ namespace {
 // reading is served.
 constexpr std::size_t kWritePiece = 128 * KiB;
 constexpr std::size_t kUsualHeaders = 24;
+constexpr std::uint64_t kUsualBytesPerSecond = 1 * MiB;
 constexpr std::size_t kUsualText = 2 * KiB;
+constexpr std::string_view kNeeded = "the connection is needed for others";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 void append_clean(std::string& out, std::string_view text, char replacement) {
@@ -43,9 +45,10 @@ void SessionExchange::reset() {
   header_lines_.clear();
   body_length_ = bytes_in_ = bytes_out_ = 0;
   pace_ = BodyPace();
+  client_time_ = ClientTime();
   drain_deadline_ = TimePoint::max();
   status_ = 0;
-  await_continue_ = body_failed_ = write_failed_ = close_ = draining_ = false;
+  await_continue_ = body_failed_ = write_failed_ = close_ = draining_ = gives_way_ = false;
 }
 
 void SessionExchange::make_ids() {
@@ -64,6 +67,28 @@ void SessionExchange::start(bool draining) {
   draining_ = draining;
   await_continue_ = parser_.expects_continue();
   close_ = !parser_.keep_alive();
+}
+
+// --- Time ---
+
+Duration SessionExchange::end_waiting(std::uint64_t bytes) {
+  const Duration waited = host_.clock().now() - std::exchange(client_time_.since, TimePoint::max());
+  client_time_.before += waited;
+  client_time_.bytes += bytes;
+  return waited;
+}
+
+Duration SessionExchange::lost_time() const {
+  const bool waits = client_time_.since != TimePoint::max();
+  const Duration waited = client_time_.before + (waits ? host_.clock().now() - client_time_.since : Duration::zero());
+  return waited - std::chrono::duration_cast<Duration>(std::chrono::microseconds(client_time_.bytes * 1'000'000 /
+                                                                                 kUsualBytesPerSecond));
+}
+
+void SessionExchange::give_way() {
+  draining_ = gives_way_ = true;
+  if (responded()) stream_.abort();
+  else if (client_time_.since != TimePoint::max()) stream_.set_deadline(TimePoint::min());
 }
 
 // --- Body of the request ---
@@ -88,17 +113,19 @@ std::size_t SessionExchange::read_capacity() {
 // One read, which must come in time.
 task<Result<void>> SessionExchange::receive() {
   const SessionLimits& limits = host_.limits();
-  const TimePoint start = host_.clock().now();
-  const TimePoint deadline = std::min(start + (limits.body_grace - pace_.waited), drain_deadline_);
-  stream_.set_deadline(deadline);
+  if (gives_way_) co_return fail_body(Errc::exhausted, std::string(kNeeded));
+  wait_for_client();
+  stream_.set_deadline(std::min(client_time_.since + (limits.body_grace - pace_.waited), drain_deadline_));
   auto n = co_await stream_.read_some(input_.room(read_capacity()));
+  const Duration waited = end_waiting(n ? *n : 0);
   if (!n) {
+    if (gives_way_) co_return fail_body(Errc::exhausted, std::string(kNeeded));
     if (n.error().code == Errc::deadline) host_.metrics().timeouts.add();
     co_return fail_body(n.error().code, n.error().message);
   }
   input_.commit(*n);
   host_.metrics().bytes_in.add(*n);
-  pace_.waited += host_.clock().now() - start;
+  pace_.waited += waited;
   pace_.bytes += *n;
   if (pace_.waited < limits.body_grace / 2) co_return Result<void>();
   const auto seconds =
@@ -198,8 +225,10 @@ void SessionExchange::compose_head(int status, std::uint64_t content_length) {
 task<Result<void>> SessionExchange::send(std::span<const ByteView> pieces) {
   std::size_t total = 0;
   for (const ByteView piece : pieces) total += piece.size();
-  stream_.set_deadline(host_.clock().now() + host_.limits().write_stall);
+  wait_for_client();
+  stream_.set_deadline(client_time_.since + host_.limits().write_stall);
   auto sent = co_await stream_.write_all(pieces);
+  end_waiting(total);
   if (sent) {
     host_.metrics().bytes_out.add(total);
   } else {

@@ -10,6 +10,7 @@
 #include "gateway/http/input_buffer.h"
 #include "gateway/http/parser.h"
 #include "gateway/http/session_host.h"
+#include "gateway/http/shares.h"
 
 namespace gabion::gateway::http {
 
@@ -25,6 +26,12 @@ class SessionExchange final : public Exchange {
   void start(bool draining);
   // The response says "Connection: close" unless its head is composed already.
   void drain() { draining_ = true; }
+  // The connection is needed for others. What is left of the body is not waited for, and its reader told so (exhausted); an
+  // answer that is under way is cut off.
+  void give_way();
+  // How long the client of this request was waited for, beyond what its bytes take at a usual pace.
+  Duration lost_time() const;
+  void set_share(Shares::Share* share) { share_ = share; }
   // Answers what never reached a handler, and closes.
   task<void> refuse(int status, std::string_view code, std::string_view message);
   // After the handler: throws away what it left of the body. Whether the connection can take another request.
@@ -42,6 +49,9 @@ class SessionExchange final : public Exchange {
   task<Result<void>> begin(int status, std::uint64_t content_length) override;
   task<Result<void>> write(Bytes piece) override;
   bool responded() const override { return status_ != 0; }
+  void set_tenant(std::string_view name) override {
+    if (share_ != nullptr) share_->prove(name);
+  }
   int status() const override { return status_; }
   std::uint64_t bytes_in() const override { return bytes_in_; }
   std::uint64_t bytes_out() const override { return bytes_out_; }
@@ -52,6 +62,14 @@ class SessionExchange final : public Exchange {
     Duration waited{};
     std::uint64_t bytes = 0;
   };
+  // Time that the client takes.
+  struct ClientTime {
+    TimePoint since = TimePoint::max();  // max: it is not waited for
+    Duration before{};
+    std::uint64_t bytes = 0;
+  };
+  void wait_for_client() { client_time_.since = host_.clock().now(); }
+  Duration end_waiting(std::uint64_t bytes);
   task<Result<ByteView>> next_piece();
   std::size_t read_capacity();
   task<Result<void>> receive();
@@ -78,6 +96,8 @@ class SessionExchange final : public Exchange {
   std::uint64_t bytes_in_ = 0;
   std::uint64_t bytes_out_ = 0;
   BodyPace pace_;
+  ClientTime client_time_;
+  Shares::Share* share_ = nullptr;  // of the connection
   TimePoint drain_deadline_ = TimePoint::max();
   int status_ = 0;
   bool await_continue_ = false;  // the client waits for 100 Continue before it sends the body
@@ -85,6 +105,7 @@ class SessionExchange final : public Exchange {
   bool write_failed_ = false;
   bool close_ = false;     // said so, or must
   bool draining_ = false;  // the server is stopping
+  bool gives_way_ = false;
 };
 
 }  // namespace gabion::gateway::http

@@ -2,6 +2,7 @@
 // second, and the source of request ids. One thread, apart from the metrics.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -42,11 +43,14 @@ struct HttpMetrics {
   void register_with(MetricsRegistry& registry, const std::string& labels) const;
 };
 
+// Is told, on any thread, of each request and connection that is refused before a handler sees it. Must not block.
+using OnRefusal = std::function<void(std::string_view peer, const Refusal&)>;
+
 class SessionHost {
  public:
   // `fixed_headers`: whole lines, each with its CR LF, that every response has.
   SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits, HttpMetrics& metrics,
-              std::string fixed_headers = {});
+              std::string fixed_headers = {}, OnRefusal on_refusal = nullptr);
 
   Clock& clock() { return clock_; }
   Handler& handler() { return handler_; }
@@ -55,6 +59,9 @@ class SessionHost {
   const std::string& host_id() const { return host_id_; }  // x-amz-id-2
   const std::string& fixed_headers() const { return fixed_headers_; }
   LargeBufferQuota& large_buffers() { return large_buffers_; }
+  void tell_refusal(std::string_view peer, const Refusal& refusal) const {
+    if (on_refusal_) on_refusal_(peer, refusal);
+  }
   std::string_view date();     // valid until the next call
   std::uint64_t next_trace();  // not 0; does not repeat in 2^64 calls, nor in practice among hosts
 
@@ -64,6 +71,7 @@ class SessionHost {
   const SessionLimits limits_;
   HttpMetrics& metrics_;
   const std::string fixed_headers_;
+  const OnRefusal on_refusal_;
   LargeBufferQuota large_buffers_;
   std::string host_id_;
   std::uint64_t trace_state_;

@@ -33,7 +33,9 @@ Result<void> reseal_all(TenantData& data, Resealing resealing) {
   const auto users = data.users.all();
   for (const auto& [name, user] : users) {
     User changed = *user;
-    if (resealing.reseal_keys(*changed.mutable_keys())) data.users.put(std::move(changed));
+    bool anew = resealing.reseal_keys(*changed.mutable_keys());
+    if (user->has_password()) anew |= resealing.reseal(*changed.mutable_password()->mutable_verifier(), user->id());
+    if (anew) data.users.put(std::move(changed));
   }
   const auto devices = data.devices.all();
   for (const auto& [name, device] : devices) {

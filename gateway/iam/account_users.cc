@@ -11,9 +11,10 @@ Result<void> check_free(const TenantData& data, const std::string& name) {
 }
 
 Result<void> check_unused(const User& user) {
-  const bool has_any = user.keys_size() != 0 || user.groups_size() != 0 || user.policies_size() != 0 || user.attached_size() != 0;
+  const bool has_any = user.has_password() || user.keys_size() != 0 || user.groups_size() != 0 || user.policies_size() != 0 ||
+                       user.attached_size() != 0;
   if (!has_any) return {};
-  return Error(Errc::conflict, "the user has access keys, policies or groups: remove those first");
+  return Error(Errc::conflict, "the user has a password, access keys, policies or groups: remove those first");
 }
 
 // A device that belongs to nobody can be given to another.

@@ -138,6 +138,8 @@ class Accounts {
   // His own. denied: the old one is wrong.
   task<Result<void>> change_password(Context ctx, Actor actor, std::string old_one, std::string new_one);
   task<Result<void>> delete_password(Context ctx, Actor actor, std::string user);
+  // Whether it is his, as far as is known here; takes as long where there is no such tenant or user. exhausted: see Passwords.
+  task<Result<bool>> is_password_of(std::string tenant, std::string user, std::string password) const;
 
   // --- Groups ---
   task<Result<Group>> create_group(Context ctx, Actor actor, NewEntity group);

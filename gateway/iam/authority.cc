@@ -134,7 +134,10 @@ Result<void> check_authority(const Identity& by, const TenantData& before, const
   }
   TRY_OK(check_limits(by, before, after));
   if (by.kind == Identity::Kind::root) return {};
-  if (before.tenant.SerializeAsString() != after.tenant.SerializeAsString()) {
+  Tenant tenant = after.tenant;
+  tenant.clear_password_policy();
+  if (before.tenant.has_password_policy()) *tenant.mutable_password_policy() = before.tenant.password_policy();
+  if (before.tenant.SerializeAsString() != tenant.SerializeAsString()) {
     return denied("only the root user may change the keys of root");
   }
   TRY_OK(for_each_changed(before.devices, after.devices, [&before](const MfaDevice* old, const MfaDevice* now) {
@@ -144,7 +147,11 @@ Result<void> check_authority(const Identity& by, const TenantData& before, const
   }));
   const auto boundary = boundary_of(by, before);
   if (!boundary) return denied("you do not exist any more");
-  return boundary->empty() ? Result<void>() : BoundActor(*boundary, before).check(after);
+  if (boundary->empty()) return {};
+  if (before.tenant.password_policy().SerializeAsString() != after.tenant.password_policy().SerializeAsString()) {
+    return denied("whoever a permissions boundary binds cannot change what is wanted of everybody's passwords");
+  }
+  return BoundActor(*boundary, before).check(after);
 }
 
 }  // namespace gabion::gateway::iam

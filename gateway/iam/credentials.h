@@ -48,6 +48,7 @@ struct Credential {
   IdentityPtr identity;               // never nullptr
   std::shared_ptr<LastUse> last_use = nullptr;  // for whoever has verified a signature; nullptr: nobody wants to know
   std::optional<WallMicros> expires_us = {};  // of temporary ones; whoever verifies them has the clock
+  bool signed_in = false;                     // with a password, at the console
 };
 
 // What S3 has to know of a tenant, whoever asks.

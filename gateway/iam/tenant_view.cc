@@ -1,5 +1,7 @@
 #include "gateway/iam/tenant_view.h"
 
+#include <algorithm>
+
 #include "common/log.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
@@ -105,6 +107,12 @@ bool TenantView::shares_with(const TenantView& before) const {
 IdentityPtr TenantView::identity(std::string_view id) const {
   const auto it = identities_.find(std::string(id));
   return it == identities_.end() ? nullptr : it->second;
+}
+
+const User* TenantView::user(std::string_view id) const {
+  const auto& users = data_.users.all();
+  const auto found = std::find_if(users.begin(), users.end(), [&](const auto& user) { return user.second->id() == id; });
+  return found == users.end() ? nullptr : found->second.get();
 }
 
 PolicyPtr TenantView::policy(std::string_view arn) const {

@@ -30,6 +30,8 @@ class TenantView {
   // By the id that is never given twice: of a user, of a role (whose sessions are made from it), or of the tenant for its root.
   // nullptr: there is nobody, or he is not let in.
   IdentityPtr identity(std::string_view id) const;
+  // Of the id, let in or not; nullptr: there is none.
+  const User* user(std::string_view id) const;
   // The version that counts, of a managed policy of the tenant or one that all have. nullptr: there is none.
   PolicyPtr policy(std::string_view arn) const;
   // That may sign now.

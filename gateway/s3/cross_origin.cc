@@ -14,10 +14,10 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr ErrorCode kBadRequest{"BadRequest", 400, "Insufficient information. Origin request header needed."};
-constexpr ErrorCode kAccessForbidden{"AccessForbidden", 403, "CORSResponse: CORS is not enabled for this bucket."};
-constexpr std::string_view kNotAllowed =
+// The same for a bucket that there is not, has no rules, or none that allows this: whoever asks may be anybody.
+constexpr ErrorCode kAccessForbidden{"AccessForbidden", 403,
     "CORSResponse: This CORS request is not allowed. This is usually because the evalution of Origin, request method / "
-    "Access-Control-Request-Method or Access-Control-Request-Headers are not whitelisted by the resource's CORS spec.";
+    "Access-Control-Request-Method or Access-Control-Request-Headers are not whitelisted by the resource's CORS spec."};
 
 using CorsRulesPtr = std::shared_ptr<const CorsRules>;
 
@@ -80,8 +80,8 @@ std::vector<std::string> requested_headers(const Request& request) {
   return out;
 }
 
-S3Error forbidden(const Request& request, std::string_view why) {
-  return S3Error(kAccessForbidden, std::string(why))
+S3Error forbidden(const Request& request) {
+  return S3Error(kAccessForbidden)
       .with("Method", std::string(request.head.get("access-control-request-method")))
       .with("ResourceType", std::string(resource_type(level_of(request.target))));
 }
@@ -94,9 +94,8 @@ task<S3Result<>> answer_preflight(const Service& service, Request& request) {
   if (asked.origin.empty()) co_return S3Error(kBadRequest);
   if (asked.method.empty()) co_return S3Error(kBadRequest, "Invalid Access-Control-Request-Method: null");
   const CorsRulesPtr rules = co_await find_cors_rules(service, request);
-  if (!rules) co_return forbidden(request, kAccessForbidden.message);
-  const CorsRule* rule = find_rule(*rules, asked);
-  if (!rule) co_return forbidden(request, kNotAllowed);
+  const CorsRule* const rule = rules ? find_rule(*rules, asked) : nullptr;
+  if (!rule) co_return forbidden(request);
   set_cors_headers(request, *rule, asked);
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();

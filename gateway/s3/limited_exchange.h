@@ -28,6 +28,7 @@ class LimitedExchange final : public http::Exchange {
   task<Result<void>> begin(int status, std::uint64_t length) override { return inner_.begin(status, length); }
   bool responded() const override { return inner_.responded(); }
   int status() const override { return inner_.status(); }
+  void set_tenant(std::string_view name) override { inner_.set_tenant(name); }
   std::uint64_t bytes_in() const override { return inner_.bytes_in(); }
   std::uint64_t bytes_out() const override { return inner_.bytes_out(); }
 

@@ -28,6 +28,7 @@ task<S3Result<>> begin_within_limits(Request& request) {
   if (who) claim.user = who->id;
   claim.bucket = request.bucket.record.name();
   request.context.tenant = limits::tenant_number(claim.sender);
+  request.exchange.set_tenant(claim.sender);  // also of those whom a bucket's owner lets in unnamed
   CO_CHECK(kept(request, co_await request.permit->begin(request.context, claim)));
   if (request.route == nullptr) co_return S3Result<>();  // a page of a website
   if (request.route->run == &create_bucket) {

@@ -69,6 +69,7 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form) const {
         .with("ResourceType", std::string(resource_type(level_of(request.target))));
   }
   TRY(request.authentication, authenticate(request.head, service_.credentials, auth_, service_.clock.wall()));
+  if (!request.authentication.anonymous) request.exchange.set_tenant(request.authentication.identity->tenant);
   request.hoist_headers();
   const auto route = find_route(request);
   // Who has no credentials hears of nothing but what a policy could open to him.

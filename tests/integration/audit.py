@@ -100,6 +100,12 @@ def what_is_recorded(server):
     wait_until(lambda: any(r["type"] == "admin" and r["path"] == "/admin/v1/audit" for r in exported(server)), 10,
                "an operator's question is in the log")
     check_equal([r["time"] for r in records], sorted(r["time"] for r in records), "the order of times")
+    for _ in range(3):
+        with socket.create_connection(("127.0.0.1", server.port), 5) as stranger:
+            stranger.sendall(b"nonsense\r\n\r\n")
+            stranger.recv(1000)
+    wait_until(lambda: sum(r.get("count", 1) for r in exported(server) if r.get("error") == "InvalidRequest") == 3, 10,
+               "what is no HTTP is in the log")
     own = exported(server, "--tenant", "default", "--since", "1h")
     check(own and all(r["tenant"] == "default" for r in own), "the records of a tenant")
     check_equal(exported(server, "--until", "2001-01-01"), [], "records from before there was a server")

@@ -1,11 +1,14 @@
-"""Quotas and rates as boto3 meets them: a quota is reached, raised, freed by deletions and holds after a restart; two users of a
-tenant have their own; requests over a rate are told to slow down, and bandwidth makes clients wait."""
+"""Quotas and rates as boto3 meets them: a quota is reached, raised, freed by deletions and holds after a restart; two users
+of a tenant have their own; requests over a rate are told to slow down, and bandwidth makes clients wait. And a tenant that
+takes all connections keeps nobody out."""
 
 import json
+import socket
 import time
 
 from accounts import Admin
-from outcome import check, check_equal, run_test, say, skip
+from outcome import check, check_equal, run_test, say, skip, wait_until
+from s3 import S3, UNSIGNED, object_path
 from server import Server
 
 try:
@@ -16,6 +19,7 @@ except ImportError:
     boto3 = None
 
 KIB, MIB = 1024, 1024 * 1024
+CONNECTIONS = 40
 
 
 def client(server, credentials):
@@ -100,6 +104,32 @@ def rates(server, admin, root):
     say("rates")
 
 
+def slow_upload(s3, number):
+    target, headers = s3.head_of("PUT", object_path("flood", str(number)), payload_hash=UNSIGNED)
+    head = f"PUT {target} HTTP/1.1\r\n" + "".join(f"{k}: {v}\r\n" for k, v in headers.items()) + "content-length: 100000\r\n\r\n"
+    connection = socket.create_connection((s3.host, s3.port), 20)
+    connection.sendall(head.encode() + b"x")
+    return connection
+
+
+def connections(server, admin):
+    """A tenant takes all there are, several times over; another does not notice."""
+    flood = S3("127.0.0.1", server.port, admin.key("tenant", "create", "flood"))
+    quiet = S3("127.0.0.1", server.port, admin.key("tenant", "create", "quiet"))
+    check(flood.create_bucket("flood").ok and quiet.create_bucket("quiet").ok, "both have a bucket")
+    uploads = []
+    for number in range(3 * CONNECTIONS):
+        uploads.append(slow_upload(flood, number))
+        if number % 10 == 0:
+            check_equal(quiet.clone().put("quiet", "key", b"x").status, 200, f"the quiet tenant, after {number} slow uploads")
+    told = uploads[0].recv(10_000)
+    check(told.startswith(b"HTTP/1.1 503 ") and b"SlowDown" in told, f"the first of the flood had to go: {told}")
+    for upload in uploads:
+        upload.close()
+    wait_until(lambda: quiet.clone().get("quiet", "key").status == 200, 10, "all is well afterwards")
+    say("connections")
+
+
 def body(directory):
     if boto3 is None:
         skip("boto3 is not installed")
@@ -109,6 +139,8 @@ def body(directory):
         quota(server, admin, root)
         users(server, admin, root)
         rates(server, admin, root)
+    with Server(directory / "small", drives=1, arguments=["--connections", str(CONNECTIONS)]) as server:
+        connections(server, Admin(server))
 
 
 if __name__ == "__main__":

@@ -117,6 +117,7 @@ int user_show(Session& session, const std::string& tenant, const std::string& na
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
   const std::string path = account_path(tenant, "users", name, action);
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
+  if (action == "passwd") session.note("the password is shown this once\n");
   return show_lines(session, session.client.post(path, {}));
 }
 

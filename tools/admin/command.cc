@@ -338,6 +338,7 @@ void Builder::user() {
   };
   act("enable", "Let him in again");
   act("disable", "Let none of his keys in");
+  act("passwd", "Give him a new password for the console, which he has to change; prints it, once");
   yes_flag(act("delete", "Delete one with his keys"));
 }
 

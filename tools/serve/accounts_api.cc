@@ -127,6 +127,14 @@ task<Result<object>> disable_user(AccountsCall& call) {
   co_return co_await show_user(call);
 }
 
+task<Result<object>> give_password(AccountsCall& call) {
+  CO_TRY(std::string password, co_await call.accounts.give_password(call.ctx, call.actor(), call.names[1]));
+  object out = document("NewPassword");
+  out["user"] = call.names[1];
+  out["password"] = std::move(password);
+  co_return out;
+}
+
 task<Result<object>> delete_user(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_user(call.ctx, call.actor(), call.names[1], iam::Accounts::Belongings::remove));
   co_return deleted(call.names[1]);
@@ -341,6 +349,7 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{"GET", "tenants/*/users/*", show_user},
     AccountsRoute{"POST", "tenants/*/users/*/enable", enable_user},
     AccountsRoute{"POST", "tenants/*/users/*/disable", disable_user},
+    AccountsRoute{"POST", "tenants/*/users/*/passwd", give_password},
     AccountsRoute{"POST", "tenants/*/users/*/delete", delete_user},
     AccountsRoute{"GET", "tenants/*/roles", list_roles},
     AccountsRoute{"GET", "tenants/*/roles/*", show_role},

@@ -70,6 +70,7 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
   if (!who) co_return Error(Errc::denied, who.error().message);
   sender = *who;
   if (who->anonymous) co_return Error(Errc::denied, "the request is not signed");
+  exchange.set_tenant(who->identity->tenant);
   if (!may_ask(*who->identity, exchange.head().path())) {
     co_return Error(Errc::denied, "only the root user of the default tenant operates the cluster");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "gateway/console/console.h"
 #include "tools/serve/admin_front.h"
 
 namespace gabion::serve {
@@ -18,6 +19,7 @@ task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
   const auto& head = exchange.head();
   const std::string_view path = head.path();
   if (api_ != nullptr && AdminFront::serves(path)) co_return co_await api_->handle(exchange);
+  if (console_ != nullptr && gateway::console::Console::serves(path)) co_return co_await console_->handle(exchange);
   int status = 200;
   std::string body;
   if (head.method != "GET" && head.method != "HEAD") {
@@ -33,7 +35,7 @@ task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
     body = metrics_.render();
   } else {
     status = 404;
-    body = "not found: this port has /metrics, /health/live and /health/ready\n";
+    body = "not found: this port has /console, /metrics, /health/live and /health/ready\n";
   }
   exchange.set_header("Content-Type", path == "/metrics" ? "text/plain; version=0.0.4; charset=utf-8" : "text/plain");
   auto sent = co_await exchange.respond(status, std::move(body));

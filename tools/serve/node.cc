@@ -12,6 +12,8 @@
 #include "common/async.h"
 #include "common/log.h"
 #include "common/text.h"
+#include "gateway/audit/refusals.h"
+#include "gateway/console/console.h"
 #include "gateway/http/server.h"
 #include "gateway/iam/api/query_api.h"
 #include "gateway/iam/api/second_factor.h"
@@ -50,6 +52,9 @@ class Front {
  private:
   Result<void> start_s3(gateway::http::ServerOptions options);
   Result<void> start_redirect(const Certificates& certificates);
+  // As http_options(), with a record of what never reaches a handler.
+  gateway::http::ServerOptions options_of(std::string_view port, const net::ListenAddress& address,
+                                          const std::shared_ptr<net::TlsContext>& tls);
 
   const Config& config_;
   Storage& storage_;
@@ -64,6 +69,9 @@ class Front {
   gateway::iam::api::Sessions sessions_;
   gateway::iam::api::NetworkFetch web_;
   gateway::iam::api::IdentityProviders providers_;
+  std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
+  const gateway::iam::api::Backend backend_;
+  gateway::console::Console console_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_;
   AdminHandler admin_;
@@ -75,7 +83,10 @@ class Front {
 Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry)
     : config_(config), storage_(storage), clock_(clock), rng_(rng), threads_(threads),
       sessions_(storage.secrets().master_key, storage.directory(), rng), web_(clock), providers_(web_, clock),
-      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration()) {
+      backend_{storage.directory(), storage.accounts(), sessions_, providers_, clock, rng},
+      console_(backend_, storage.metadata(), storage.audit()),
+      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_) {
+  if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
   s3_options_.object_ownership = *gateway::s3::parse_ownership(config.object_ownership);
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
@@ -88,23 +99,38 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
     lanes_.push_back(std::make_unique<gateway::s3::Md5Lanes>(thread->executor()));
     asio::post(thread->context(), [lanes = lanes_.back().get()] { t_md5_lanes = lanes; });
   }
-  const gateway::iam::api::Backend backend{storage.directory(), storage.accounts(), sessions_, providers_, clock, rng};
   s3_ = std::make_unique<gateway::s3::S3Handler>(
       s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng, [] { return t_md5_lanes; },
       [this] { return serving_ && storage_.ready(); }, s3_metrics_,
       gateway::s3::Companions{storage.audit(), &storage.meter(), &storage.limiter(),
-                              [backend](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
-                                return gateway::iam::api::take_second_factor(backend, ctx, std::move(who), std::move(serial),
+                              [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
+                                return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
                                                                              std::move(code));
                               }});
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;
-  iam_ = std::make_unique<gateway::iam::api::QueryApi>(std::move(auth), backend, *s3_, storage.audit());
+  iam_ = std::make_unique<gateway::iam::api::QueryApi>(std::move(auth), backend_, *s3_, storage.audit());
   s3_metrics_.register_in(registry);
   http_metrics_.register_with(registry, "port=\"s3\"");
   admin_metrics_.register_with(registry, "port=\"admin\"");
   if (!config.tls_redirect_listen.empty()) redirect_metrics_.register_with(registry, "port=\"redirect\"");
+}
+
+gateway::http::ServerOptions Front::options_of(std::string_view port, const net::ListenAddress& address,
+                                               const std::shared_ptr<net::TlsContext>& tls) {
+  gateway::http::ServerOptions options = http_options(config_, address, tls);
+  if (!refusals_) return options;
+  options.on_refusal = [this, port](std::string_view peer, const gateway::http::Refusal& refusal) {
+    gateway::audit::Event event;
+    event.type = port;
+    event.source = peer;
+    event.error = refusal.code;
+    event.detail = refusal.message;
+    event.status = refusal.status;
+    refusals_->note(event);
+  };
+  return options;
 }
 
 Result<void> Front::start(const Certificates& certificates) {
@@ -112,8 +138,8 @@ Result<void> Front::start(const Certificates& certificates) {
   // Both addresses before either server, so that no mistake leaves one running.
   TRY(const net::ListenAddress s3_address, listen_address(config_.listen));
   TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
-  if (describe_node(config_).gateway()) TRY_OK(start_s3(http_options(config_, s3_address, tls)));
-  const gateway::http::ServerOptions admin_options = http_options(config_, admin_address, tls);
+  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of("s3", s3_address, tls)));
+  const gateway::http::ServerOptions admin_options = options_of("admin", admin_address, tls);
   admin_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, admin_, admin_options,
                                                               admin_metrics_);
   auto started = admin_server_->start();
@@ -123,6 +149,7 @@ Result<void> Front::start(const Certificates& certificates) {
     stop(Duration::zero());
     return rest;
   }
+  if (refusals_) refusals_->start(threads_.executors().front());
   serving_ = true;
   return {};
 }
@@ -136,9 +163,9 @@ Result<void> Front::start_s3(gateway::http::ServerOptions options) {
 Result<void> Front::start_redirect(const Certificates& certificates) {
   if (config_.tls_redirect_listen.empty()) return {};
   TRY(const net::ListenAddress address, listen_address(config_.tls_redirect_listen));
-  redirect_ = std::make_unique<RedirectHandler>(certificates.challenges(), port_);
+  redirect_ = std::make_unique<RedirectHandler>(certificates.challenges(), port_, refusals_ ? &*refusals_ : nullptr);
   redirect_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *redirect_,
-                                                                 http_options(config_, address, nullptr), redirect_metrics_);
+                                                                 options_of("redirect", address, nullptr), redirect_metrics_);
   TRY(redirect_port_, redirect_server_->start());
   return {};
 }
@@ -149,6 +176,7 @@ void Front::stop(Duration grace) {
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
+  if (refusals_) block_on(executor, refusals_->stop());
 }
 
 Result<void> raise_limits(std::size_t drives) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
+#include "gateway/s3/auth/claimed_key.h"
 
 namespace gabion::serve {
 namespace {
@@ -38,6 +39,17 @@ task<void> RedirectHandler::handle(gateway::http::Exchange& exchange) {
     status = 301;
     body = "it is at " + location + "\n";
     exchange.set_header("Location", location);
+  }
+  if (status == 403 && refusals_ != nullptr) {
+    const std::string access_key = gateway::s3::claimed_access_key(head);  // which has been sent in the clear
+    gateway::audit::Event event;
+    event.type = "redirect";
+    event.source = head.peer;
+    event.access_key = access_key;
+    event.path = head.path();
+    event.error = "AccessDenied";
+    event.status = status;
+    refusals_->note(event);
   }
   exchange.set_header("Content-Type", "text/plain");
   auto sent = co_await exchange.respond(status, std::move(body));

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "gateway/audit/refusals.h"
 #include "gateway/http/exchange.h"
 #include "tools/serve/acme/challenges.h"
 
@@ -12,12 +13,15 @@ namespace gabion::serve {
 class RedirectHandler final : public gateway::http::Handler {
  public:
   // `port` is where https is spoken. The challenges outlive it.
-  RedirectHandler(const acme::Challenges& challenges, std::uint16_t port) : challenges_(challenges), port_(port) {}
+  // `refusals`: nullptr when there is no audit log.
+  RedirectHandler(const acme::Challenges& challenges, std::uint16_t port, gateway::audit::Refusals* refusals = nullptr)
+      : challenges_(challenges), port_(port), refusals_(refusals) {}
   task<void> handle(gateway::http::Exchange& exchange) override;
 
  private:
   const acme::Challenges& challenges_;
   const std::uint16_t port_;
+  gateway::audit::Refusals* const refusals_;
 };
 
 // Where a request with this Host header and target is sent; empty when the header names no host, or there is no such port.

@@ -22,6 +22,7 @@
 #include "gateway/data/repair.h"
 #include "gateway/data/rewrap.h"
 #include "gateway/data/scrub.h"
+#include "gateway/iam/passwords.h"
 #include "gateway/upkeep/lifecycle.h"
 #include "gateway/usage/bookkeeper.h"
 #include "tools/serve/administration.h"
@@ -154,6 +155,8 @@ class Storage {
   std::unique_ptr<JoinService> join_service_;
   std::unique_ptr<gateway::limits::Limiter> limiter_;
   std::unique_ptr<gateway::iam::Directory> directory_;
+  IoThread passwords_thread_{"passwords", kMovingNiceness};  // hashing them takes a processor for long
+  std::unique_ptr<gateway::iam::Passwords> passwords_;
   std::unique_ptr<gateway::iam::Accounts> accounts_;
   std::unique_ptr<MasterKeyRotation> rotation_;
   std::unique_ptr<gateway::data::KeyStore> keys_;

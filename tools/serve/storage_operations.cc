@@ -41,6 +41,8 @@ void Storage::open_accounts() {
   accounts.directory = directory_.get();
   accounts.clock = &clock_;
   accounts.rng = &rng_;
+  passwords_ = std::make_unique<gateway::iam::Passwords>(passwords_thread_.executor(), clock_, rng_);
+  accounts.passwords = passwords_.get();
   accounts_ = std::make_unique<gateway::iam::Accounts>(accounts);
 }
 

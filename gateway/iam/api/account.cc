@@ -71,9 +71,4 @@ task<ApiResult<>> list_instance_profiles_for_role(const Backend&, Call& call) {
   co_return ApiResult<>();
 }
 
-task<ApiResult<>> no_login_profile(const Backend&, Call& call) {
-  CO_TRY(const std::string name, call.user());
-  co_return ApiError(kNoSuchEntity, fmt::format("Login Profile for User {} cannot be found.", name));
-}
-
 }  // namespace gabion::gateway::iam::api

@@ -76,6 +76,7 @@ Subject present_subject(About about, const Call& call) {
   const TenantData& data = call.tenant->data();
   switch (about) {
     case About::user: return find_user(call);
+    case About::caller: return tagged(call.caller->principals.front(), call.tenant->user(call.caller->id));
     case About::key: return owner_of_key(call);
     case About::group: return find_subject(call, data.groups, "group", call.get("GroupName"));
     case About::role: return find_subject(call, data.roles, "role", call.get("RoleName"));
@@ -157,6 +158,8 @@ ApiResult<> ask(const Action& action, const Call& call, const Subject& subject) 
   const policy::Question question{name, subject.arn, caller, facts};
   const auto decision = policy::decide(question, rights_of(*call.caller), nullptr, policy::Side::own_account);
   if (decision == policy::Decision::allowed) return {};
+  const bool is_free_to_all = action.run == change_password && call.tenant->data().tenant.password_policy().users_may_change();
+  if (decision == policy::Decision::no_identity_policy && is_free_to_all) return {};
   return ApiError(kAccessDenied, fmt::format("{} because {}", not_authorized(*call.caller, name, subject.arn).message,
                                              policy::reason(decision)));
 }

@@ -34,6 +34,7 @@ struct Backend {
 enum class About : std::uint8_t {
   everything,  // "*": no single thing
   user,        // UserName; the caller himself where it is not sent
+  caller,      // he himself, whatever is sent
   key,         // AccessKeyId: the user whose it is
   group,       // GroupName
   role,        // RoleName

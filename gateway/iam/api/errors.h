@@ -38,6 +38,7 @@ inline constexpr ErrorCode kMissingAuthenticationToken{"MissingAuthenticationTok
 inline constexpr ErrorCode kNoSuchEntity{"NoSuchEntity", 404, "There is no such entity."};
 inline constexpr ErrorCode kNotImplemented{"NotImplemented", 501, "This is not supported."};
 inline constexpr ErrorCode kPackedPolicyTooLarge{"PackedPolicyTooLarge", 400, "The session policies are too long."};
+inline constexpr ErrorCode kPasswordPolicyViolation{"PasswordPolicyViolation", 400, "The password is not good enough."};
 inline constexpr ErrorCode kServiceUnavailable{"ServiceUnavailable", 503, "The request has failed due to a temporary failure."};
 inline constexpr ErrorCode kValidationError{"ValidationError", 400, "A parameter is not valid."};
 

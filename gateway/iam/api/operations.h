@@ -96,7 +96,16 @@ task<ApiResult<>> list_ssh_public_keys(const Backend& backend, Call& call);
 task<ApiResult<>> list_signing_certificates(const Backend& backend, Call& call);
 task<ApiResult<>> list_service_specific_credentials(const Backend& backend, Call& call);
 task<ApiResult<>> list_instance_profiles_for_role(const Backend& backend, Call& call);
-task<ApiResult<>> no_login_profile(const Backend& backend, Call& call);
+
+// passwords.cc
+task<ApiResult<>> create_login_profile(const Backend& backend, Call& call);
+task<ApiResult<>> get_login_profile(const Backend& backend, Call& call);
+task<ApiResult<>> update_login_profile(const Backend& backend, Call& call);
+task<ApiResult<>> delete_login_profile(const Backend& backend, Call& call);
+task<ApiResult<>> change_password(const Backend& backend, Call& call);
+task<ApiResult<>> get_account_password_policy(const Backend& backend, Call& call);
+task<ApiResult<>> update_account_password_policy(const Backend& backend, Call& call);
+task<ApiResult<>> delete_account_password_policy(const Backend& backend, Call& call);
 
 // simulate.cc
 task<ApiResult<>> simulate_principal_policy(const Backend& backend, Call& call);

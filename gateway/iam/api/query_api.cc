@@ -80,6 +80,7 @@ task<ApiResult<s3::Authentication>> QueryApi::identify(http::Exchange& exchange,
                                      backend_.clock.wall());
   if (!caller) co_return to_api(caller.error());
   if (caller->anonymous && action.signing == Signing::required) co_return ApiError(kMissingAuthenticationToken);
+  if (caller->identity) exchange.set_tenant(caller->identity->tenant);
   co_return *std::move(caller);
 }
 

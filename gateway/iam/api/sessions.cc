@@ -49,8 +49,14 @@ void become_federated(Identity& identity, const SessionClaims& claims, const Pol
 
 }  // namespace
 
-// Of a role, the role; else whoever signed the request for the session, with all that narrows his key.
+// Of a role, the role; of who has signed in, the user, until his password changes; else whoever signed the request for the
+// session, with all that narrows his key.
 IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
+  if (claims.kind() == SessionClaims::SIGNED_IN) {
+    const User* const user = tenant.user(claims.principal());
+    const bool holds = user != nullptr && user->has_password() && claims.issued_us() >= user->password().changed_us();
+    return holds ? tenant.identity(user->id()) : nullptr;
+  }
   if (claims.kind() != SessionClaims::ROLE) {
     const auto parent = directory_.find(claims.parent_key(), {});
     return parent && parent->identity->id == claims.principal() ? parent->identity : nullptr;
@@ -81,6 +87,7 @@ Result<Credential> Sessions::make_credential(const SessionClaims& claims, const 
   credential.secret_key = claims.secret_key();
   credential.identity = std::move(identity);
   credential.expires_us = claims.expires_us();
+  credential.signed_in = claims.kind() == SessionClaims::SIGNED_IN;
   return credential;
 }
 

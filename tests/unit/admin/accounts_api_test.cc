@@ -96,6 +96,8 @@ TEST_CASE("users, keys and policies over the API") {
   const object user = w.ask("POST", "tenants/default/users", R"({"name":"a+b@c.d"})").value();
   CHECK(text(user, "arn") == "arn:aws:iam::default:user/a+b@c.d");
   const object key = w.ask("POST", "tenants/default/keys", R"({"user":"a+b@c.d"})").value();
+  const object given = w.ask("POST", "tenants/default/users/a%2Bb%40c.d/passwd").value();
+  CHECK(w.run(w.here.accounts.is_password_of("default", "a+b@c.d", text(given, "password"))).value());
   CHECK(text(w.ask("POST", "tenants/default/users/a%2Bb%40c.d/disable").value(), "state") == "disabled");
   CHECK(w.who(text(key, "accessKey")) == nullptr);
   CHECK(w.ask("POST", "tenants/default/users/a%2Bb%40c.d/enable").has_value());

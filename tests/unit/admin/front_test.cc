@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "fake_control.h"
+#include "gateway/policy/policy.h"
 #include "tests/support/fake_trail.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_signer.h"
@@ -60,6 +61,83 @@ TEST_CASE("the root user of a tenant may ask what that has used, and no other") 
   for (const char* path : {"usage", "tenants/others/usage", "tenants/acme", "tenants/acme/usage/usage", "tenants//usage"}) {
     CAPTURE(path);
     CHECK(rig.ask(sign(get(path))).status() == 403);
+  }
+}
+
+namespace {
+
+// All that the admin API is asked. 't': of the tenant acme, whose root may ask, too.
+constexpr std::pair<char, const char*> kRequests[] = {
+    {'-', "GET cluster"}, {'-', "POST cluster/init"}, {'-', "POST cluster/tokens"}, {'-', "POST cluster/authority"},
+    {'-', "GET cluster/master-key"}, {'-', "POST cluster/master-key"}, {'-', "GET nodes"}, {'-', "GET drives"}, {'-', "GET ring"},
+    {'-', "GET capacity"}, {'-', "GET repair"}, {'-', "POST repair"}, {'-', "GET jobs"}, {'-', "GET jobs/J-1"},
+    {'-', "POST jobs/J-1/pause"}, {'-', "POST jobs/J-1/resume"}, {'-', "POST jobs/J-1/cancel"}, {'-', "GET scrub"},
+    {'-', "POST scrub"}, {'-', "POST plans"}, {'-', "POST changes"}, {'-', "GET orphans"}, {'-', "POST orphans"},
+    {'-', "GET raft"}, {'-', "POST raft/transfer"}, {'-', "GET ranges"}, {'-', "POST ranges/plans"}, {'-', "POST ranges/splits"},
+    {'-', "GET ranges/splits/1"}, {'-', "GET audit"}, {'-', "POST audit/records"}, {'-', "GET lifecycle"}, {'-', "GET self"},
+    {'-', "POST self/transfer"}, {'-', "POST self/drives"}, {'-', "POST self/audit"}, {'-', "POST self/master-key"},
+    {'-', "POST unseal"}, {'-', "GET kms/keys"}, {'-', "POST kms/keys/k/destroy"}, {'-', "POST kms/destructions"},
+    {'-', "POST usage"}, {'t', "POST tenants/acme/usage"}, {'-', "POST tenants/other/usage"}, {'t', "GET tenants/acme/limits"},
+    {'t', "POST tenants/acme/limits"}, {'-', "GET tenants/other/limits"}, {'-', "POST tenants/default/limits"},
+    {'-', "GET tenants"}, {'-', "POST tenants"}, {'-', "GET tenants/acme"}, {'-', "POST tenants/acme/suspend"},
+    {'-', "POST tenants/acme/delete"}, {'-', "GET tenants/acme/users"}, {'-', "POST tenants/acme/users"},
+    {'-', "POST tenants/acme/users/bob/passwd"}, {'-', "POST tenants/acme/users/bob/delete"}, {'-', "GET tenants/acme/keys"},
+    {'-', "POST tenants/acme/keys"}, {'-', "POST tenants/acme/keys/k/rotate"}, {'-', "GET tenants/acme/policies"},
+    {'-', "POST tenants/acme/policies/p/attach"}, {'-', "POST tenants/acme/roles/r/revoke"},
+    {'-', "POST tenants/acme/policy-test"}, {'-', "GET nothing"}};
+
+class Person final : public s3::CredentialSource {
+ public:
+  explicit Person(gateway::iam::IdentityPtr who) : who_(std::move(who)) {}
+  std::optional<s3::Credential> find(std::string_view, std::string_view) const override {
+    return s3::Credential{std::string(kAccessKey), std::string(kSecretKey), who_};
+  }
+
+ private:
+  const gateway::iam::IdentityPtr who_;
+};
+
+class AllAnswers final : public serve::AdminAnswers {
+ public:
+  task<serve::AdminAnswer> answer(Context, serve::AdminRequest) override { co_return serve::AdminAnswer(); }
+};
+
+gateway::iam::IdentityPtr person(const std::string& tenant, gateway::iam::Identity::Kind kind, bool narrowed) {
+  auto who = std::make_shared<gateway::iam::Identity>(*gateway::iam::root_of(tenant));
+  who->kind = kind;
+  const auto all = *gateway::policy::parse(R"({"Statement":{"Effect":"Allow","Action":"*","Resource":"*"}})",
+                                           gateway::policy::Kind::identity);
+  who->policies = {all};
+  if (narrowed) who->session = {all};
+  who->operates = who->operates && kind == gateway::iam::Identity::Kind::root && !narrowed;
+  return who;
+}
+
+}  // namespace
+
+TEST_CASE("every request of the admin API is for who operates the cluster, and a few for the root of a tenant") {
+  using Kind = gateway::iam::Identity::Kind;
+  const std::pair<gateway::iam::IdentityPtr, const char*> people[] = {  // and what of the two kinds they get
+      {person("default", Kind::root, false), "-t"},   {person("default", Kind::root, true), ""},
+      {person("default", Kind::user, false), ""},     {person("default", Kind::role, false), ""},
+      {person("default", Kind::service, false), ""},  {person("default", Kind::federated, false), ""},
+      {person("acme", Kind::root, false), "t"},       {person("acme", Kind::root, true), ""},
+      {person("acme", Kind::user, false), ""},        {person("acme", Kind::role, false), ""},
+      {person("third", Kind::root, false), ""}};
+  AllAnswers api;
+  StoppedClock clock;
+  for (const auto& [who, gets] : people) {
+    const Person credentials(who);
+    serve::AdminFront front(api, credentials, "us-east-1", clock);
+    for (const auto& [kind, asked] : kRequests) {
+      const std::string_view text = asked;
+      const std::size_t space = text.find(' ');
+      FakeExchange exchange(
+          sign(request(std::string(text.substr(0, space)), "/admin/v1/" + std::string(text.substr(space + 1)), {{"Host", "a"}})));
+      run(front.handle(exchange));
+      const int expected = std::string_view(gets).find(kind) == std::string_view::npos ? 403 : 200;
+      if (exchange.status() != expected) FAIL_CHECK(asked << " by " << who->arn << ": " << exchange.status());
+    }
   }
 }
 

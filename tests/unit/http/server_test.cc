@@ -33,6 +33,7 @@ class Hello final : public Handler {
       threads_.insert(std::this_thread::get_id());
     }
     const std::string path(exchange.head().path());
+    if (const std::string* tenant = exchange.head().find("tenant")) exchange.set_tenant(*tenant);
     if (path.starts_with("/size/")) {
       std::size_t left = std::stoul(path.substr(6));
       const std::string piece(1 * MiB, 'x');
@@ -46,6 +47,7 @@ class Hello final : public Handler {
       std::size_t total = 0;
       for (;;) {
         const auto piece = co_await exchange.read_body();
+        if (!piece && piece.error().code == Errc::exhausted) co_await exchange.respond(503, "needed");
         if (!piece) co_return;
         if (piece->empty()) break;
         total += piece->size();
@@ -328,6 +330,86 @@ TEST_CASE("connections over the limit are told 503") {
   CHECK(server.metrics.rejected.value() == 1);
   first.send(kGet);
   CHECK(first.receive_until("hello").ends_with("hello"));
+}
+
+TEST_CASE("who gives way: strangers that wait, then whoever has most, then those that idle") {
+  struct Case {
+    Standing standing;
+    int rank;  // 0: it stays
+  };
+  const Case cases[] = {{{1, false, false, 2s}, 3},   {{1, false, false, 500ms}, 0}, {{1, false, true, 2h}, 0},
+                        {{16, true, true, 2h}, 0},    {{17, true, true, 0s}, 2},     {{40, false, true, 0s}, 2},
+                        {{17, true, false, 0s}, 2},   {{16, true, false, 2s}, 1},    {{16, true, false, 500ms}, 0}};
+  for (const auto& [standing, expected] : cases) {
+    INFO(standing.held << " " << standing.proved << standing.serving << " " << standing.lost.count());
+    const auto rank = rank_of(standing, 3, 1s);
+    CHECK((rank ? std::get<int>(*rank) : 0) == expected);
+  }
+  CHECK_FALSE(rank_of({30, true, true, 2h}, 30, 1s));  // the newcomer's own party has as many
+  CHECK(*rank_of({30, true, false, 1s}, 1, 1s) > *rank_of({30, true, true, 2h}, 1, 1s));
+  CHECK(*rank_of({31, true, true, 1s}, 1, 1s) > *rank_of({30, true, false, 2h}, 1, 1s));
+}
+
+TEST_CASE("a tenant that takes all connections with slow uploads keeps nobody else out") {
+  ServerOptions options;
+  options.max_connections = 20;
+  options.idle_kept = std::chrono::hours(1);
+  RunningServer server(options);
+  const auto slow_upload = [&](std::string_view tenant) {
+    auto client = std::make_unique<BlockingClient>(server.port);
+    client->send("PUT /count HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nTenant: " + std::string(tenant) + "\r\n\r\nabc");
+    return client;
+  };
+  std::vector<std::unique_ptr<BlockingClient>> flood;
+  for (int i = 0; i < 20; ++i) {
+    flood.push_back(slow_upload("flood"));
+    while (server.metrics.requests.value() != flood.size()) std::this_thread::yield();
+  }
+  const auto quiet = slow_upload("quiet");
+  while (server.metrics.requests.value() != 21) std::this_thread::yield();
+  quiet->send("de");
+  CHECK(quiet->receive_until("5").starts_with("HTTP/1.1 200 OK\r\n"));
+  CHECK(server.metrics.rejected.value() == 0);
+  // One of the flood had to go, and was told why.
+  while (server.metrics.connections.value() != 20) std::this_thread::yield();
+  int displaced = 0;
+  for (const auto& client : flood) {
+    client->send("de");
+    displaced += client->receive().starts_with("HTTP/1.1 503 ") ? 1 : 0;
+  }
+  CHECK(displaced == 1);
+}
+
+TEST_CASE("what is refused before a handler sees it is told of") {
+  std::mutex mutex;
+  std::vector<std::string> told;
+  const auto listen = [&](ServerOptions options) {
+    options.on_refusal = [&](std::string_view peer, const Refusal& refusal) {
+      const std::lock_guard lock(mutex);
+      told.emplace_back(peer.starts_with("127.0.0.1:") ? refusal.code : peer);
+    };
+    return options;
+  };
+  {
+    ServerOptions options;
+    options.max_connections = 1;
+    options.idle_kept = std::chrono::hours(1);
+    RunningServer server(listen(options));
+    BlockingClient first(server.port);
+    first.send(kGet);
+    first.receive_until("hello");
+    CHECK(BlockingClient(server.port).receive_all().find("<Code>SlowDown</Code>") != std::string::npos);
+    first.send("nonsense\r\n\r\n");
+    first.receive_all();
+  }
+  {
+    CertificateFiles files;
+    RunningServer server(listen(tls_options(files, "test")));
+    BlockingClient plain(server.port);
+    plain.send(kGet);
+    plain.receive_all();
+  }
+  CHECK(told == std::vector<std::string>{"SlowDown", "InvalidRequest", "TLSHandshakeFailed"});
 }
 
 TEST_CASE("silent connections are closed when their time is over") {

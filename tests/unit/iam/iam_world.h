@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/passwords.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
 
@@ -20,7 +21,9 @@ inline constexpr const char* kAdministrator = "arn:aws:iam::aws:policy/Administr
 
 struct Gateway {
   Gateway(sim::SimWorld& world, metadata::Metadata& metadata, SecretKey master)
-      : directory(directory_options(world, metadata, master)), accounts(accounts_options(world, metadata, directory)) {}
+      : directory(directory_options(world, metadata, master)),
+        passwords(world.executor(), world.clock(), world.rng(), 4),
+        accounts(accounts_options(world, metadata, directory, passwords)) {}
 
   static iam::Directory::Options directory_options(sim::SimWorld& world, metadata::Metadata& metadata, SecretKey master) {
     iam::Directory::Options options;
@@ -32,8 +35,10 @@ struct Gateway {
     options.executor = world.executor();
     return options;
   }
-  static iam::Accounts::Options accounts_options(sim::SimWorld& world, metadata::Metadata& metadata, iam::Directory& directory) {
+  static iam::Accounts::Options accounts_options(sim::SimWorld& world, metadata::Metadata& metadata, iam::Directory& directory,
+                                                  iam::Passwords& passwords) {
     iam::Accounts::Options options;
+    options.passwords = &passwords;
     options.metadata = &metadata;
     options.directory = &directory;
     options.clock = &world.clock();
@@ -42,6 +47,7 @@ struct Gateway {
   }
 
   iam::Directory directory;
+  iam::Passwords passwords;
   iam::Accounts accounts;
 };
 

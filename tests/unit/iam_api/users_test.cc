@@ -159,5 +159,21 @@ TEST_CASE("decisions can be asked for without doing anything") {
   CHECK(reply.texts("EvalDecision") == std::vector<std::string>{"allowed", "implicitDeny"});
 }
 
+TEST_CASE("after a rotation each key has its own secret, and the old one is nobody's once it is deleted") {
+  ApiWorld world;
+  const Keys old = world.user("Bob");
+  const iam::NewKey made = world.run(world.here.accounts.renew_key(Context(), world.IamWorld::root(), old.access_key)).value();
+  const Keys renewed{made.id, made.secret, ""};
+  const auto code = [&](const std::string& id, const std::string& secret) {
+    return world.call({id, secret, ""}, "Action=GetCallerIdentity").code();
+  };
+  for (const Keys& keys : {old, renewed, old}) CHECK(code(keys.access_key, keys.secret_key).empty());
+  CHECK(code(old.access_key, renewed.secret_key) == "SignatureDoesNotMatch");
+  CHECK(code(renewed.access_key, old.secret_key) == "SignatureDoesNotMatch");
+  REQUIRE(world.run(world.here.accounts.delete_key(Context(), world.IamWorld::root(), old.access_key)).has_value());
+  CHECK(code(old.access_key, old.secret_key) == "InvalidClientTokenId");
+  CHECK(code(renewed.access_key, renewed.secret_key).empty());
+}
+
 }  // namespace
 }  // namespace gabion::test

@@ -90,7 +90,11 @@ TEST_CASE("a preflight request is answered by the first rule that allows it") {
   CHECK(refused.element("ResourceType") == "OBJECT");
   CHECK(preflight(world, "/acme:box/key", "https://a.example.com", "GET", "authorization").status == 403);
   CHECK(preflight(world, "/acme:box/key", "https://example.com", "GET").status == 403);
-  CHECK(preflight(world, "/acme:none/key", "https://a.example.com", "GET").code() == "AccessForbidden");
+  // Nobody learns by it which buckets there are.
+  world.put("/bare");
+  for (const char* target : {"/acme:none/key", "/acme:bare/key"}) {
+    CHECK(preflight(world, target, "https://a.example.com", "DELETE").body == refused.body);
+  }
   CHECK(preflight(world, "/acme:box/key", "", "GET").code() == "BadRequest");
   CHECK(preflight(world, "/acme:box/key", "https://a.example.com", "").code() == "BadRequest");
 }

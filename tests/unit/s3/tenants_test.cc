@@ -87,12 +87,17 @@ TEST_CASE("a bucket of another tenant that exists and one that does not are the 
       {"GET", "?list-type=2&continuation-token=damaged", {}, {}},
       {"GET", "?max-keys=x", {}, {}},
   };
+  // It takes the same time, as far as that is what is read meanwhile.
+  std::string reads;
+  world.metadata.on_read = [&reads](const char* what) { reads.append(what).append(" "); };
   for (const char* sender : {"OTHER", ""}) {
     world.sender = sender;
     for (const Case& c : cases) {
       INFO(c.method << " " << c.rest << " by '" << sender << "'");
       const Answer there = world.send(c.method, std::string("/acme:photos") + c.rest, c.headers, c.body);
+      const std::string read_there = std::exchange(reads, {});
       const Answer absent = world.send(c.method, std::string("/acme:nothing") + c.rest, c.headers, c.body);
+      CHECK(read_there == std::exchange(reads, {}));
       CHECK(there.status == 403);
       CHECK(absent.status == 403);
       CHECK(there.element("Code") == absent.element("Code"));

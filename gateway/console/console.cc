@@ -1,0 +1,320 @@
+#include "gateway/console/console.h"
+
+#include <fmt/format.h>
+
+#include <map>
+
+#include "common/digest.h"
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/iam/api/authorize.h"
+#include "gateway/iam/api/facts.h"
+#include "gateway/iam/api/parameters.h"
+
+namespace gabion::gateway::console {
+namespace {
+
+constexpr std::string_view kCookie = "gabion_console=";
+constexpr std::size_t kFormMax = 16 * KiB;
+constexpr std::size_t kBucketsShown = 1000;
+constexpr WallMicros kStockKept = 10'000'000;
+
+constexpr std::string_view kPolicy =
+    "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; frame-ancestors 'none'; base-uri 'none'";
+
+std::string_view cookie_in(const http::RequestHead& head) {
+  for (const std::string_view part : split(head.get("cookie"), ';')) {
+    if (trim(part).starts_with(kCookie)) return trim(part).substr(kCookie.size());
+  }
+  return {};
+}
+
+bool is_of_this_machine(std::string_view peer) {
+  return peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
+}
+
+// Whether a page of ours sent the form, as far as the browser says. Old ones say nothing, but keep the cookie to themselves.
+bool is_from_here(const http::RequestHead& head) {
+  if (const std::string* site = head.find("sec-fetch-site")) return *site == "same-origin" || *site == "none";
+  const std::string* const origin = head.find("origin");
+  return origin == nullptr || origin->ends_with(std::string("://").append(head.get("host")));
+}
+
+std::string form_key_of(const Visitor& visitor) {
+  return hex_encode(as_bytes(hmac_sha256(visitor.secret, "gabion console form")).first(16));
+}
+
+task<Result<std::string>> read_console_form(http::Exchange& exchange) {
+  std::string form;
+  for (;;) {
+    CO_TRY(const ByteView piece, co_await exchange.read_body());
+    if (piece.empty()) co_return form;
+    if (form.size() + piece.size() > kFormMax) co_return Error(Errc::too_large, "the form is too long");
+    form += as_text(piece);
+  }
+}
+
+Answer go_to(std::string location) {
+  Answer out(303);
+  out.location = std::move(location);
+  return out;
+}
+
+std::string_view code_of(Errc error) { return error == Errc::exhausted ? "SlowDown" : "AccessDenied"; }
+
+}  // namespace
+
+struct Console::Visit {
+  explicit Visit(http::Exchange& e) : exchange(e), head(e.head()), path(head.path()) {}
+  http::Exchange& exchange;
+  const http::RequestHead& head;
+  const std::string_view path;
+  std::optional<Visitor> visitor;
+  iam::api::Parameters form;
+  std::string claimed;  // who wants to sign in, if there is such a user
+
+  Frame frame() const {
+    Frame out;
+    out.tenant = visitor->identity->tenant;
+    out.user = visitor->identity->name;
+    out.form_key = form_key_of(*visitor);
+    return out;
+  }
+  bool changes_something() const { return head.method == "POST"; }
+};
+
+task<void> Console::handle(http::Exchange& exchange) {
+  Visit visit(exchange);
+  const bool is_style = visit.path == "/console/style.css";
+  Answer answered;
+  if (is_style) answered.body = style_sheet();
+  else answered = co_await answer(visit);
+  if (!is_style && !co_await record(visit, answered)) {
+    answered = Answer(503, message_page("Not recorded", "This may have been carried out, but could not be recorded."));
+  }
+  exchange.set_header("Content-Type", is_style ? "text/css; charset=utf-8" : "text/html; charset=utf-8");
+  exchange.set_header("Content-Security-Policy", kPolicy);
+  exchange.set_header("X-Content-Type-Options", "nosniff");
+  exchange.set_header("X-Frame-Options", "DENY");
+  exchange.set_header("Referrer-Policy", "same-origin");
+  exchange.set_header("Cross-Origin-Opener-Policy", "same-origin");
+  exchange.set_header("Cache-Control", is_style ? "max-age=3600" : "no-store");
+  if (!answered.location.empty()) exchange.set_header("Location", answered.location);
+  if (answered.cookie) {
+    const std::string_view end = answered.cookie->empty() ? "; Max-Age=0" : "";
+    exchange.set_header("Set-Cookie", fmt::format("{}{}; Path=/console; Secure; HttpOnly; SameSite=Strict{}", kCookie,
+                                                  *answered.cookie, end));
+  }
+  co_await exchange.respond(answered.status, std::move(answered.body));
+}
+
+task<Answer> Console::answer(Visit& visit) {
+  if (!visit.head.encrypted && !is_of_this_machine(visit.head.peer)) {
+    co_return Answer(403, message_page("Not over plain http", "The console is served over https, or on the server itself."),
+                     "AccessDenied");
+  }
+  if (!backend_.sessions.current() && !co_await backend_.sessions.catch_up(visit.exchange.context())) {
+    co_return Answer(503, message_page("Not now", "It is not known who may use this service just now."),
+                     "ServiceUnavailable");
+  }
+  if (auto found = sign_in_.find(cookie_in(visit.head))) {
+    visit.visitor = *std::move(found);
+    visit.exchange.set_tenant(visit.visitor->identity->tenant);
+  }
+  if (visit.head.method == "POST") co_return co_await answer_form(visit);
+  if (visit.head.method != "GET" && visit.head.method != "HEAD") {
+    co_return Answer(405, message_page("Not possible", "Pages can be read, and forms sent."), "MethodNotAllowed");
+  }
+  if (visit.path == "/console/password" && visit.visitor) {
+    co_return Answer(200, password_page(visit.frame(), visit.visitor->must_change_password, {}));
+  }
+  if (visit.path != "/console") co_return go_to("/console");
+  if (!visit.visitor) co_return Answer(200, sign_in_page(iam::kDefaultTenant, {}, {}));
+  if (visit.visitor->must_change_password) co_return go_to("/console/password");
+  co_return co_await overview(visit);
+}
+
+task<Answer> Console::answer_form(Visit& visit) {
+  const auto body = co_await read_console_form(visit.exchange);
+  auto form = body ? iam::api::Parameters::parse(*body) : body.error();
+  const bool is_ours = form && is_from_here(visit.head) &&
+                       (!visit.visitor || visit.path == "/console/sign-in" ||
+                        equal_in_constant_time(form->get("key"), form_key_of(*visit.visitor)));
+  if (!is_ours) {
+    co_return Answer(403, message_page("Not accepted", "This form did not come from a page of the console, or is too old."),
+                     "AccessDenied");
+  }
+  if (audit_ != nullptr && audit_->is_strict() && !audit_->works()) {
+    co_return Answer(503, message_page("Not now", "The audit log of this server cannot be written."), "ServiceUnavailable");
+  }
+  visit.form = *std::move(form);
+  if (visit.path == "/console/sign-in") co_return co_await enter(visit);
+  if (visit.path == "/console/password" && visit.visitor) co_return co_await change_password(visit);
+  Answer out = go_to("/console");
+  if (visit.path == "/console/sign-out") out.cookie = "";
+  co_return out;
+}
+
+task<Answer> Console::enter(Visit& visit) {
+  SignInForm form;
+  form.tenant = visit.form.get("tenant");
+  form.user = visit.form.get("user");
+  form.password = visit.form.get("password");
+  form.code = visit.form.get("code");
+  visit.visitor.reset();
+  // What is nobody's name may be a password in the wrong field.
+  const iam::TenantPtr tenant = backend_.directory.tenant(form.tenant);
+  if (tenant && tenant->data().users.find(form.user) != nullptr) visit.claimed = form.tenant + "/" + form.user;
+  const auto session = co_await sign_in_.enter(visit.exchange.context(), form);
+  if (!session) {
+    const Errc error = session.error().code;
+    const bool is_theirs = error == Errc::denied || error == Errc::exhausted;
+    const std::string_view why = is_theirs ? std::string_view(session.error().message) : "That did not work. Please try again.";
+    co_return Answer(is_theirs ? 403 : 503, sign_in_page(form.tenant, form.user, why), code_of(error));
+  }
+  if (auto found = sign_in_.find(*session)) visit.visitor = *std::move(found);
+  Answer out = go_to("/console");
+  out.cookie = *session;
+  co_return out;
+}
+
+task<Answer> Console::change_password(Visit& visit) {
+  const bool must = visit.visitor->must_change_password;
+  const auto refuse = [&](std::string_view why, std::string_view error) {
+    return Answer(403, password_page(visit.frame(), must, why), error);
+  };
+  const std::string user = visit.visitor->identity->principals.front();
+  const iam::TenantPtr tenant = backend_.directory.tenant(visit.visitor->identity->tenant);
+  const auto decision = decide(visit, "iam:ChangePassword", user);
+  const bool is_free_to_all = tenant && tenant->data().tenant.password_policy().users_may_change();
+  const bool allowed = must || decision == policy::Decision::allowed ||
+                       (is_free_to_all && decision == policy::Decision::no_identity_policy);
+  if (!allowed) co_return refuse("You may not change your password.", "AccessDenied");
+  if (visit.form.get("new") != visit.form.get("again")) co_return refuse("The new passwords differ.", "ValidationError");
+  if (visit.form.get("new") == visit.form.get("old")) co_return refuse("The new password is the old one.", "ValidationError");
+  const auto changed = co_await backend_.accounts.change_password(visit.exchange.context(), iam::Actor(visit.visitor->identity),
+                                                                  visit.form.get("old"), visit.form.get("new"));
+  if (!changed) co_return refuse(changed.error().message, code_of(changed.error().code));
+  Answer out = go_to("/console");
+  const auto renewed = sign_in_.renew(*visit.visitor);
+  out.cookie = renewed ? *renewed : std::string();
+  co_return out;
+}
+
+// --- What a visitor sees ---
+
+policy::Decision Console::decide(const Visit& visit, std::string_view action, const std::string& resource) const {
+  const iam::Identity& who = *visit.visitor->identity;
+  const iam::api::RequestFacts facts(visit.head, &who, visit.visitor->access_key, backend_.clock.wall());
+  const policy::Caller caller = iam::api::caller_of(who);
+  const policy::Question question{action, resource, caller, facts};
+  return policy::decide(question, iam::api::rights_of(who), nullptr, policy::Side::own_account);
+}
+
+bool Console::may(const Visit& visit, std::string_view action, const std::string& resource) const {
+  return decide(visit, action, resource) == policy::Decision::allowed;
+}
+
+task<std::shared_ptr<const usage::StockPage>> Console::stock(Context ctx) {
+  const WallMicros now = backend_.clock.wall();
+  {
+    const std::lock_guard lock(mutex_);
+    if (stock_ && now - stock_->time_us() < kStockKept) co_return stock_;
+  }
+  auto taken = co_await usage::take_stock(metadata_, ctx, now);
+  if (!taken) co_return nullptr;
+  auto page = std::make_shared<const usage::StockPage>(*std::move(taken));
+  const std::lock_guard lock(mutex_);
+  stock_ = page;
+  co_return page;
+}
+
+task<void> Console::add_buckets(const Visit& visit, Overview& page) {
+  if (!may(visit, "s3:ListAllMyBuckets", "*")) co_return;
+  metadata::OwnedBucketsRequest owned;
+  owned.owner = visit.visitor->identity->tenant;
+  owned.limit = kBucketsShown + 1;
+  const auto buckets = co_await metadata_.owned_buckets(visit.exchange.context(), std::move(owned));
+  if (!buckets) co_return;
+  const auto stored = co_await stock(visit.exchange.context());
+  std::map<metadata::BucketId, const usage::StoredBucket*> known;
+  if (stored) {
+    for (const auto& bucket : stored->buckets()) known.emplace(bucket.bucket(), &bucket);
+  }
+  page.buckets.emplace();
+  for (const metadata::Bucket& bucket : *buckets) {
+    page.more_buckets = page.buckets->size() == kBucketsShown;
+    if (page.more_buckets) break;
+    BucketRow& row = page.buckets->emplace_back();
+    row.name = bucket.name().substr(bucket.name().find(':') + 1);  // without the tenant's
+    row.created = bucket.created_us();
+    if (!stored || !may(visit, "s3:ListBucket", "arn:aws:s3:::" + row.name)) continue;
+    row.bytes = row.objects = 0;
+    const auto found = known.find(bucket.id());
+    if (found == known.end()) continue;
+    for (const auto& in_class : found->second->classes()) {
+      *row.bytes += in_class.bytes();
+      *row.objects += in_class.objects();
+    }
+  }
+}
+
+void Console::add_keys(const Visit& visit, Overview& page) const {
+  const iam::Identity& who = *visit.visitor->identity;
+  if (!may(visit, "iam:ListAccessKeys", who.principals.front())) return;
+  const iam::TenantPtr tenant = backend_.directory.tenant(who.tenant);
+  const iam::User* const user = tenant ? tenant->user(who.id) : nullptr;
+  if (user == nullptr) return;
+  page.keys.emplace();
+  for (const iam::AccessKey& key : user->keys()) {
+    KeyRow& row = page.keys->emplace_back();
+    row.id = key.id();
+    row.description = key.description();
+    row.enabled = !key.inactive();
+    row.created = key.created_us();
+    row.used = backend_.directory.last_use(key.id()).us;
+  }
+}
+
+task<Answer> Console::overview(const Visit& visit) {
+  Overview page;
+  page.arn = visit.visitor->identity->arn;
+  page.second_factor = visit.visitor->identity->mfa_us.has_value();
+  page.now = backend_.clock.wall();
+  page.until = visit.visitor->until;
+  co_await add_buckets(visit, page);
+  add_keys(visit, page);
+  co_return Answer(200, overview_page(visit.frame(), page));
+}
+
+// False when the answer must not be given, as its record is not durable.
+task<bool> Console::record(const Visit& visit, const Answer& answer) {
+  const bool is_stranger = !visit.visitor && answer.error.empty();  // who gets nothing but the form
+  if (audit_ == nullptr || is_stranger) co_return true;
+  audit::Event event;
+  event.type = "console";
+  event.request_id = visit.exchange.request_id();
+  event.source = visit.head.peer;
+  if (visit.visitor) {
+    event.tenant = visit.visitor->identity->tenant;
+    event.principal = visit.visitor->identity->arn;
+    event.access_key = visit.visitor->access_key;
+  }
+  event.operation = visit.head.method;
+  event.path = visit.path;
+  event.detail = visit.claimed;
+  if (!visit.claimed.empty()) event.tenant = std::string_view(visit.claimed).substr(0, visit.claimed.find('/'));
+  event.status = answer.status;
+  event.error = answer.error;
+  event.user_agent = visit.head.get("user-agent");
+  event.bytes_in = visit.exchange.bytes_in();
+  event.bytes_out = answer.body.size();
+  if (audit_->is_strict() && visit.changes_something() && answer.status < 400) {
+    const auto kept = co_await audit_->record_durably(std::span(&event, 1));
+    co_return kept.has_value();
+  }
+  audit_->record(event);
+  co_return true;
+}
+
+}  // namespace gabion::gateway::console

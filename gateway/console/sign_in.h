@@ -1,0 +1,45 @@
+// How people get into the console: by tenant, name, password and, who has enabled one, a code of his second factor. What they
+// get is a session as STS gives them (Sessions), which their browser keeps, and no server. It ends with the user, and when his
+// password changes. Thread-safe; what it is made from outlives it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "gateway/iam/api/call.h"
+
+namespace gabion::gateway::console {
+
+struct SignInForm {
+  SignInForm() = default;
+  std::string tenant, user, password, code;
+};
+
+// Who is signed in.
+struct Visitor {
+  Visitor() = default;
+  iam::IdentityPtr identity;
+  std::string access_key, secret;
+  WallMicros until = 0;
+  bool must_change_password = false;  // before he may do anything else
+};
+
+class SignIn {
+ public:
+  explicit SignIn(const iam::api::Backend& backend) : backend_(backend) {}
+
+  // What the browser is to keep. denied: something of it is not right, and nobody learns what. exhausted: too much was tried.
+  task<Result<std::string>> enter(Context ctx, SignInForm form) const;
+  // Whose it is; denied when it is nobody's, or not any more.
+  Result<Visitor> find(std::string_view kept) const;
+  // A new one for him, after his password has changed.
+  Result<std::string> renew(const Visitor& visitor) const;
+
+ private:
+  task<Result<bool>> take_code(Context ctx, iam::IdentityPtr who, const iam::TenantView& tenant, std::string code) const;
+  Result<std::string> issue(const iam::Identity& who, WallMicros mfa_us) const;
+
+  const iam::api::Backend backend_;
+};
+
+}  // namespace gabion::gateway::console

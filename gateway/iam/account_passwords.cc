@@ -1,0 +1,91 @@
+// Passwords of users, and what the tenant wants of them.
+#include "gateway/iam/account_edits.h"
+#include "gateway/iam/accounts.h"
+#include "gateway/iam/passwords.h"
+
+namespace gabion::gateway::iam {
+namespace {
+
+Error no_passwords() { return {Errc::unavailable, "this node keeps no passwords"}; }
+
+Result<void> check_profile(const User& user, NewPassword::Is wanted) {
+  if (wanted == NewPassword::Is::first && user.has_password()) {
+    return Error(Errc::already_exists, fmt::format("Login Profile for User {} already exists.", user.name()));
+  }
+  if (wanted == NewPassword::Is::next && !user.has_password()) {
+    return Error(Errc::not_found, fmt::format("Login Profile for User {} cannot be found.", user.name()));
+  }
+  return {};
+}
+
+}  // namespace
+
+task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string user, NewPassword wanted) {
+  if (options_.passwords == nullptr) co_return no_passwords();
+  std::string verifier;
+  if (!wanted.text.empty()) {
+    CO_TRY(verifier, co_await options_.passwords->make_verifier(wanted.text));
+  }
+  const WallMicros now = options_.clock->wall();
+  const Edit edit = [&](TenantData& data) -> Result<void> {
+    TRY(const User* const known, find(data.users, "user", user));
+    TRY_OK(check_profile(*known, wanted.is));
+    if (!verifier.empty()) TRY_OK(check_password(data.tenant, known->name(), wanted.text));
+    User& changed = *data.users.edit(user);
+    Password& password = *changed.mutable_password();
+    if (password.created_us() == 0) password.set_created_us(now);
+    if (!verifier.empty()) {
+      password.set_verifier(options_.directory->secrets().seal(verifier, changed.id(), *options_.rng));
+      password.set_changed_us(now);
+    }
+    if (wanted.must_change) password.set_must_change(*wanted.must_change);
+    return {};
+  };
+  co_return co_await change(ctx, actor, edit);
+}
+
+task<Result<std::string>> Accounts::give_password(Context ctx, Actor actor, std::string user) {
+  NewPassword password;
+  // It has letters and digits of its own accord; this gives it all kinds of characters that a tenant may want.
+  password.text = make_secret(*options_.rng).substr(0, 20) + "-aZ5";
+  password.must_change = true;
+  CO_CHECK(co_await set_password(ctx, actor, std::move(user), password));
+  co_return password.text;
+}
+
+task<Result<void>> Accounts::change_password(Context ctx, Actor actor, std::string old_one, std::string new_one) {
+  if (options_.passwords == nullptr) co_return no_passwords();
+  CO_TRY(const TenantPtr now, co_await tenant(ctx, actor.tenant));
+  const User* const user = now->user(actor.by->id);
+  if (user == nullptr || !user->has_password()) co_return Error(Errc::not_found, "only users who have a password can change it");
+  CO_TRY(const bool good, co_await is_password_of(now->name(), user->name(), std::move(old_one)));
+  if (!good) co_return Error(Errc::denied, "The old password was incorrect.");
+  NewPassword password;
+  password.text = std::move(new_one);
+  password.must_change = false;
+  password.is = NewPassword::Is::next;
+  co_return co_await set_password(ctx, actor, user->name(), password);
+}
+
+task<Result<void>> Accounts::delete_password(Context ctx, Actor actor, std::string user) {
+  const Edit edit = [&](TenantData& data) -> Result<void> {
+    TRY(const User* const known, find(data.users, "user", user));
+    TRY_OK(check_profile(*known, NewPassword::Is::next));
+    data.users.edit(user)->clear_password();
+    return {};
+  };
+  co_return co_await change(ctx, actor, edit);
+}
+
+task<Result<bool>> Accounts::is_password_of(std::string tenant, std::string user, std::string password) const {
+  if (options_.passwords == nullptr) co_return no_passwords();
+  const TenantPtr known = options_.directory->tenant(tenant);
+  const User* const owner = known ? known->data().users.find(user) : nullptr;
+  std::string verifier;
+  if (owner != nullptr && owner->has_password()) {
+    CO_TRY(verifier, options_.directory->secrets().open(owner->password().verifier(), owner->id()));
+  }
+  co_return co_await options_.passwords->check(tenant + "/" + to_lower(user), std::move(password), std::move(verifier));
+}
+
+}  // namespace gabion::gateway::iam
