@@ -34,6 +34,24 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write(Context ctx, std::string
   co_return writer;
 }
 
+task<Result<std::unique_ptr<Writer>>> BlockStore::write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
+                                                             std::uint64_t offset, std::uint64_t length,
+                                                             std::string storage_class) {
+  std::string wrapped = manifest.wrapped_key();
+  std::uint64_t begin = 0;
+  for (const metadata::Slice& slice : manifest.slices()) {
+    if (clip(slice, begin, offset, offset + length)) {
+      CO_TRY(const metadata::Manifest leaf, co_await find_manifest(ctx, group, slice.manifest()));
+      wrapped = leaf.wrapped_key();
+      break;
+    }
+    begin += slice.length();
+  }
+  CO_TRY(auto key, co_await core_.deps.keys.new_data_key_beside(ctx, std::move(wrapped)));
+  std::unique_ptr<Writer> writer = std::make_unique<BlockWriter>(core_, ctx, length, std::move(key), std::move(storage_class));
+  co_return writer;
+}
+
 task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                                        metadata::Manifest manifest, std::uint64_t offset,
                                                        std::uint64_t length) {

@@ -16,6 +16,9 @@ class BlockStore final : public DataStore {
 
   task<Result<std::unique_ptr<Writer>>> write(Context ctx, std::string tenant, std::optional<std::uint64_t> size_hint,
                                               std::string storage_class = {}) override;
+  task<Result<std::unique_ptr<Writer>>> write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
+                                                   std::uint64_t offset, std::uint64_t length,
+                                                   std::string storage_class) override;
   bool has_class(std::string_view name) const override { return core_.deps.placement.view()->classes.contains(name); }
   task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                              metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length) override;

@@ -76,6 +76,11 @@ class DataStore {
                                                                    std::string storage_class, DeduplicationScope) {
     return write(ctx, std::move(tenant), size_hint, std::move(storage_class));
   }
+  // For bytes [offset, offset + length) of a manifest, which are to be written anew in another storage class: they stay under the
+  // key that they are under now, whosever that is.
+  virtual task<Result<std::unique_ptr<Writer>>> write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
+                                                           std::uint64_t offset, std::uint64_t length,
+                                                           std::string storage_class) = 0;
   // Whether the cluster has a storage class of this name, beside STANDARD.
   virtual bool has_class(std::string_view name) const = 0;
   // A copy in another bucket shares bytes, and must not be lost with the key of the bucket that they were written in: the data

@@ -161,6 +161,17 @@ task<Result<KeyStore::DataKey>> KeyStore::new_data_key(Context ctx, std::string 
   co_return out;
 }
 
+task<Result<KeyStore::DataKey>> KeyStore::new_data_key_beside(Context ctx, std::string wrapped) {
+  CO_TRY(DataKeyRef wanted, parse(wrapped));
+  CO_TRY(const KnownKeyPtr by, co_await find(ctx, std::move(wanted), Use::clients));
+  if (!by->versions.contains(by->newest())) {
+    co_return Error(Errc::unavailable, "the newest version of a key cannot be opened here");
+  }
+  DataKey out{SecretKey::random(rng_), {}};
+  out.wrapped = wrap_data_key(*by, out.key);
+  co_return out;
+}
+
 // A long write may outlive the version that its data key was wrapped by.
 task<Result<std::string>> KeyStore::wrap_anew(Context ctx, DataKey key) {
   CO_CHECK(co_await check(ctx, key.wrapped));

@@ -46,6 +46,8 @@ class KeyStore {
   // which the bucket of this number has for itself, made at first use. denied: it is disabled or destroyed; not_found: there is
   // no key of that name.
   task<Result<DataKey>> new_data_key(Context ctx, std::string name);
+  // Another one under the key that this one is under, for bytes that are written anew. denied as above.
+  task<Result<DataKey>> new_data_key_beside(Context ctx, std::string wrapped);
   // For telling blocks of the same content within what is under the key: nobody can who does not have it. Another one after a
   // rotation. denied and not_found as above.
   task<Result<SecretKey>> fingerprint_secret(Context ctx, std::string name);

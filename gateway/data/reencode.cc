@@ -15,14 +15,19 @@ constexpr std::size_t kBlocksReencodedPerPage = 256;
 
 Error reencoding_interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
 
+template <class Stored>  // Manifest, Doomed
+bool is_wide(const Core& core, const Stored& stored) {
+  return stored.data_shards() + stored.parity_shards() > core.profile(stored.storage_class()).total();
+}
+
 }  // namespace
 
 // Owned by the coroutines of one recode(). Unless kept, the blocks are erased again.
 class Reencoder::Attempt {
  public:
-  Attempt(Core& core, std::shared_ptr<const Placement::View> view)
+  Attempt(Core& core, std::shared_ptr<const Placement::View> view, const std::string& storage_class)
       : core_(core),
-        profile_(view->profile.value_or(core.options.profile)),
+        profile_(core.profile(storage_class, *view)),
         mark_(core.write_rings.mark(view->epoch())) {
     manifest_.set_data_shards(profile_.data);
     manifest_.set_parity_shards(profile_.parity);
@@ -144,7 +149,7 @@ task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
 
 // What is under a destroyed key is garbage that still has a name.
 bool Reencoder::wide(const metadata::Manifest& manifest) const {
-  return manifest.blocks_size() != 0 && manifest.data_shards() + manifest.parity_shards() > core_.profile().total() &&
+  return manifest.blocks_size() != 0 && is_wide(core_, manifest) &&
          !core_.deps.keys.is_destroyed(manifest.wrapped_key());
 }
 
@@ -194,8 +199,7 @@ task<Result<std::uint64_t>> Reencoder::deleted_since(Context ctx, Assignment beg
     if (page.empty()) co_return sum;
     last = page.back().manifest();
     for (const metadata::Doomed& entry : page) {
-      const bool wide = entry.data_shards() + entry.parity_shards() > core_.profile().total();
-      if (wide && entry.doomed_us() >= since && begun.share.owns_number(entry.manifest())) {
+      if (is_wide(core_, entry) && entry.doomed_us() >= since && begun.share.owns_number(entry.manifest())) {
         sum += static_cast<std::uint64_t>(entry.blocks_size());
       }
     }
@@ -236,7 +240,7 @@ task<Result<void>> Reencoder::recode(Context ctx, Assignment begun, Item item) {
   const std::uint64_t contents = manifest->contents();
   const int blocks = manifest->blocks_size();
   CO_TRY(const auto open, co_await open_manifest(core_, ctx, item.manifest, std::move(*manifest)));
-  auto attempt = std::make_shared<Attempt>(core_, view);
+  auto attempt = std::make_shared<Attempt>(core_, view, open->manifest.storage_class());
   for (int i = 0; i < blocks; ++i) {
     if (!goes_on(begun)) co_return reencoding_interrupted();
     CO_TRY(const BlockRef block, block_ref(open->manifest, item.manifest, i));

@@ -1,6 +1,6 @@
-// Reencoder carries out this member's share of a job that codes anew what is wider than the storage class: fewer drives are to be
+// Reencoder carries out this member's share of a job that codes anew what is wider than its storage class: fewer drives are to be
 // left than its blocks have shards. It goes through the manifests of all groups, reads each wide one's blocks as they are
-// sealed, writes them in the class as new blocks, as durably as a writer would, and then has the metadata exchange the old for
+// sealed, writes them in their class as new blocks, as durably as a writer would, and then has the metadata exchange the old for
 // the new ones in one step. A reader that has begun keeps the old ones until it has ended; copies and uploads that share the
 // manifest follow it unseen.
 //

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "common/storage_classes.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
@@ -55,6 +56,16 @@ Result<void> check_email(const Directory& directory, std::string_view tenant, st
   const std::string known = directory.tenant_of_email(email);
   if (known.empty() || known == tenant) return {};
   return Error(Errc::already_exists, fmt::format("tenant '{}' has this address of email", known));
+}
+
+// Empty: STANDARD.
+task<Result<void>> check_class(metadata::Metadata& metadata, Context ctx, std::string name) {
+  if (name.empty() || name == kReducedClass) co_return Result<void>();
+  CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
+  const auto& classes = current.state.classes();
+  const bool known = std::any_of(classes.begin(), classes.end(), [&](const auto& each) { return each.name() == name; });
+  if (known) co_return Result<void>();
+  co_return Error(Errc::not_found, fmt::format("there is no storage class {}; see: gabion admin class ls", name));
 }
 
 // Whoever shares with a tenant shares with all that it shares with.
@@ -113,6 +124,7 @@ task<Result<void>> Accounts::change_tenant(Context ctx, IdentityPtr by, std::str
     CO_CHECK(co_await options_.directory->catch_up(ctx));
     CO_CHECK(check_email(*options_.directory, name, *wanted.email));
   }
+  if (wanted.storage_class) CO_CHECK(co_await check_class(*options_.metadata, ctx, *wanted.storage_class));
   co_return co_await change(ctx, Actor(by, name), [wanted](TenantData& data) {
     if (wanted.email) data.tenant.set_email(*wanted.email);
     if (wanted.public_access) data.tenant.set_public_access(*wanted.public_access);

@@ -105,6 +105,7 @@ class Accounts {
   // --- Tenants: for those who operate the cluster ---
   // With a key of its root.
   task<Result<NewKey>> create_tenant(Context ctx, IdentityPtr by, std::string name, NewTenant more = NewTenant());
+  // not_found: the cluster has no such storage class.
   task<Result<void>> change_tenant(Context ctx, IdentityPtr by, std::string name, TenantChange change);
   task<Result<void>> suspend_tenant(Context ctx, IdentityPtr by, std::string name, bool suspended);
   // conflict while it has buckets. Goes on where an earlier call was broken off.

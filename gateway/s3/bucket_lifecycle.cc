@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t kLifecycleBytesMax = 1 * MiB;  // 1,000 rules with long filters
 constexpr ErrorCode kNoLifecycle{"NoSuchLifecycleConfiguration", 404, "The lifecycle configuration does not exist"};
-// From which size on objects would move to another class. There is none to move to; clients read back what they set.
+// From which size on objects move to another class: 128 KiB to all that there can be here, by either value. Clients read back
+// what they set.
 constexpr std::string_view kTransitionSize = "x-amz-transition-default-minimum-object-size";
 constexpr std::string_view kAllFrom128K = "all_storage_classes_128K";
 constexpr std::string_view kByClass = "varies_by_storage_class";
@@ -25,6 +26,19 @@ S3Result<bool> wants_small_transitions(const Request& request) {
   if (!given || *given == kAllFrom128K) return false;
   if (*given == kByClass) return true;
   return S3Error(kInvalidArgument).with("ArgumentName", std::string(kTransitionSize)).with("ArgumentValue", *given);
+}
+
+// Rules that cannot be carried out are refused.
+S3Result<> check_classes(const Service& service, const upkeep::Rules& rules) {
+  for (const upkeep::Rule& rule : rules.rules()) {
+    for (const auto* transitions : {&rule.transitions(), &rule.noncurrent_transitions()}) {
+      for (const upkeep::Transition& transition : *transitions) {
+        if (service.data.has_class(transition.storage_class())) continue;
+        return S3Error(kInvalidStorageClass).with("StorageClassRequested", transition.storage_class());
+      }
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -48,6 +62,7 @@ task<S3Result<>> put_bucket_lifecycle(const Service& service, Request& request) 
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kLifecycleBytesMax));
   CO_TRY(upkeep::Rules rules, parse_lifecycle(std::move(body), service.rng));
+  CO_CHECK(check_classes(service, rules));
   rules.set_small_transitions(small_transitions);
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_LIFECYCLE, rules.SerializeAsString()));
   request.exchange.set_header(kTransitionSize, transition_size(rules));

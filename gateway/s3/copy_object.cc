@@ -1,6 +1,6 @@
 // CopyObject: https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html
 // The copy shares the source's manifest; its bytes do not move. They are read when the client asks for a checksum that the
-// source does not have, and written anew when they are to be encrypted by another key.
+// source does not have, and written anew when they are to be encrypted by another key or stored in another class.
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
@@ -61,7 +61,8 @@ S3Result<metadata::Version> copied_version(const Request& request, const metadat
     out.clear_version_id();
     out.clear_modified_us();
     out.clear_manifest();
-    TRY_OK(read_storage_class(request, out));
+    out.set_storage_class(request.storage_class);
+    out.clear_class_since_us();
     TRY_OK(read_redirect_location(request, out));
   }
   out.set_size(source.size());
@@ -149,7 +150,8 @@ task<S3Result<Copied>> copy_once(const Service& service, const Request& request,
     CO_TRY(*version.mutable_checksum(), co_await compute_checksum(service, request, object, from, plan.checksum));
   }
   StoredBody rewritten;
-  if (!are_alike(from, plan.from.record.owner(), plan.encryption, request.bucket.record.owner())) {
+  const bool stays = object.version.storage_class() == request.storage_class;
+  if (!stays || !are_alike(from, plan.from.record.owner(), plan.encryption, request.bucket.record.owner())) {
     const Recoding recoding{from, plan.encryption, spans_of(object.manifest)};
     CO_TRY(rewritten, co_await store_copy(service, request, object, ByteRange(0, object.version.size()), recoding));
   }
@@ -180,6 +182,7 @@ std::string to_xml(const metadata::Version& version) {
 task<S3Result<>> copy_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
   CO_TRY(const CopySource source, parse_copy_source(request.header("x-amz-copy-source"), request.version_ids));
+  CO_CHECK(choose_storage_class(service, request));
   CopyPlan plan;
   CO_TRY(plan.directive, read_directive(request, "x-amz-metadata-directive"));
   if (const std::string* name = request.find_header("x-amz-checksum-algorithm")) {

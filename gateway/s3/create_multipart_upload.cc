@@ -52,6 +52,7 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   auto& create = *command.mutable_create_upload();
   auto& upload = *create.mutable_upload();
   CO_CHECK(read_checksum_plan(request, upload));
+  CO_CHECK(choose_storage_class(service, request));
   CO_CHECK(read_object_headers(request, *upload.mutable_attributes()));
   CO_CHECK(read_lock(service, request, *upload.mutable_attributes()));
   CO_CHECK(set_owner_and_acl(service, request, *upload.mutable_attributes()));

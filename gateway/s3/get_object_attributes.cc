@@ -1,6 +1,7 @@
 // GetObjectAttributes: https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObjectAttributes.html
 #include <algorithm>
 
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
@@ -98,7 +99,7 @@ task<S3Result<>> get_object_attributes(const Service& service, Request& request)
     write_parts(xml, object, marker, std::min(limit, kPartsPerPageMax));
   }
   if (wants("StorageClass")) {
-    xml.text("StorageClass", version.storage_class().empty() ? "STANDARD" : version.storage_class());
+    xml.text("StorageClass", class_text(version.storage_class()));
   }
   if (wants("ObjectSize")) xml.number("ObjectSize", version.size());
   request.exchange.set_header("Last-Modified", http_date(version.modified_us()));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/s3/xml_fields.h"
 #include "gateway/upkeep/due.h"
@@ -25,17 +26,19 @@ std::size_t characters(std::string_view text) {
   return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xc0) != 0x80; }));
 }
 
-S3Result<std::uint32_t> positive_days(const XmlElement& element, std::string_view action) {
+S3Result<std::uint32_t> days_in(const XmlElement& element, std::string_view action, std::uint64_t least) {
   const std::string text = trimmed_text(element);
   const std::string_view digits = std::string_view(text).substr(text.starts_with('-') ? 1 : 0);
   const auto days = parse_u64(digits);
   if (!days) return S3Error(kMalformedXML);
-  if (text.starts_with('-') || *days == 0 || *days > kLifecycleDaysMax) {
-    return invalid_argument(fmt::format("'{}' for {} action must be a positive integer", element.name(), action), element.name(),
-                            text);
+  if (text.starts_with('-') || *days < least || *days > kLifecycleDaysMax) {
+    return invalid_argument(fmt::format("'{}' for {} action must be a {} integer", element.name(), action,
+                                        least == 0 ? "nonnegative" : "positive"),
+                            element.name(), text);
   }
   return static_cast<std::uint32_t>(*days);
 }
+S3Result<std::uint32_t> positive_days(const XmlElement& element, std::string_view action) { return days_in(element, action, 1); }
 
 S3Result<bool> boolean(const XmlElement& element) {
   const std::string text = trimmed_text(element);
@@ -143,6 +146,15 @@ S3Result<> add_expiration(const XmlElement& element, upkeep::Rule& rule) {
   return {};
 }
 
+// How many noncurrent versions of each key an action leaves alone.
+S3Result<std::uint32_t> kept_versions(const XmlElement& element, std::string_view action, const upkeep::Filter& filter) {
+  if (filter.form() == upkeep::Filter::PREFIX_ALONE) return S3Error(kMalformedXML);  // it came later than filters
+  TRY(const std::uint32_t kept, positive_days(element, action));
+  if (kept <= kKeptVersionsMax) return kept;
+  return invalid_argument(fmt::format("'NewerNoncurrentVersions' for {} action must be at most 100", action),
+                          "NewerNoncurrentVersions", std::to_string(kept));
+}
+
 S3Result<> add_noncurrent_expiration(const XmlElement& element, upkeep::Rule& rule) {
   TRY(const XmlFields fields, fields_of(element, {"NoncurrentDays", "NewerNoncurrentVersions"}));
   const XmlElement* const days = find_field(fields, "NoncurrentDays");
@@ -151,12 +163,7 @@ S3Result<> add_noncurrent_expiration(const XmlElement& element, upkeep::Rule& ru
   rule.set_noncurrent_days(after);
   const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions");
   if (!newer) return {};
-  if (rule.filter().form() == upkeep::Filter::PREFIX_ALONE) return S3Error(kMalformedXML);  // it came later than filters
-  TRY(const std::uint32_t kept, positive_days(*newer, "NoncurrentVersionExpiration"));
-  if (kept > kKeptVersionsMax) {
-    return invalid_argument("'NewerNoncurrentVersions' for NoncurrentVersionExpiration action must be at most 100",
-                            "NewerNoncurrentVersions", std::to_string(kept));
-  }
+  TRY(const std::uint32_t kept, kept_versions(*newer, "NoncurrentVersionExpiration", rule.filter()));
   rule.set_keep_noncurrent(kept);
   return {};
 }
@@ -169,12 +176,87 @@ S3Result<> add_abortion(const XmlElement& element, upkeep::Rule& rule) {
   return {};
 }
 
-// There is one class to store objects in, so that there is none to move them to.
-S3Error no_transition(const XmlElement& transition) {
-  const std::string wanted = trimmed_text(transition.child("StorageClass"));
-  if (wanted.empty()) return S3Error(kMalformedXML);
-  return S3Error(kInvalidStorageClass, "Objects cannot move to another storage class: this cluster has STANDARD alone")
-      .with("StorageClassRequested", wanted);
+// --- Where it moves objects ---
+
+S3Result<upkeep::Transition> parse_transition(const XmlFields& fields) {
+  const XmlElement* const storage_class = find_field(fields, "StorageClass");
+  if (!storage_class) return S3Error(kMalformedXML);
+  upkeep::Transition out;
+  out.set_storage_class(trimmed_text(*storage_class));
+  const std::size_t rank = class_rank(out.storage_class());
+  if (rank != 0 && rank != kStorageClasses.size()) return out;
+  return S3Error(kInvalidStorageClass).with("StorageClassRequested", out.storage_class());
+}
+
+S3Result<> add_transition(const XmlElement& element, upkeep::Rule& rule) {
+  TRY(const XmlFields fields, fields_of(element, {"Days", "Date", "StorageClass"}));
+  TRY(upkeep::Transition added, parse_transition(fields));
+  const XmlElement* const days = find_field(fields, "Days");
+  const XmlElement* const date = find_field(fields, "Date");
+  if ((days == nullptr) == (date == nullptr)) return S3Error(kMalformedXML);
+  if (days) {
+    TRY(const std::uint32_t after, days_in(*days, "Transition", 0));
+    added.set_days(after);
+  } else {
+    TRY(const WallMicros at, midnight(*date));
+    added.set_date_us(at);
+  }
+  *rule.add_transitions() = std::move(added);
+  return {};
+}
+
+S3Result<> add_noncurrent_transition(const XmlElement& element, upkeep::Rule& rule) {
+  TRY(const XmlFields fields, fields_of(element, {"NoncurrentDays", "NewerNoncurrentVersions", "StorageClass"}));
+  TRY(upkeep::Transition added, parse_transition(fields));
+  const XmlElement* const days = find_field(fields, "NoncurrentDays");
+  if (!days) return S3Error(kMalformedXML);
+  TRY(const std::uint32_t after, days_in(*days, "NoncurrentVersionTransition", 0));
+  added.set_days(after);
+  if (const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions")) {
+    TRY(const std::uint32_t kept, kept_versions(*newer, "NoncurrentVersionTransition", rule.filter()));
+    added.set_keep_noncurrent(kept);
+  }
+  *rule.add_noncurrent_transitions() = std::move(added);
+  return {};
+}
+
+// Objects move one way, so of two transitions the one to the class that is read less often comes later; and before the
+// expiration.
+using Transitions = google::protobuf::RepeatedPtrField<upkeep::Transition>;
+S3Result<> check_transition_order(const Transitions& transitions, std::string_view action) {
+  for (const upkeep::Transition& one : transitions) {
+    for (const upkeep::Transition& other : transitions) {
+      if (&one == &other || class_rank(one.storage_class()) > class_rank(other.storage_class())) continue;
+      if (one.storage_class() == other.storage_class()) {
+        return S3Error(kInvalidRequest, fmt::format("'StorageClass' must be different for '{}' actions in same 'Rule'", action));
+      }
+      if (one.date_us() < other.date_us() || one.days() < other.days()) continue;
+      return invalid_argument(fmt::format("The {0} action to StorageClass '{1}' must be later than that to '{2}'", action,
+                                          other.storage_class(), one.storage_class()),
+                              "StorageClass", other.storage_class());
+    }
+  }
+  return {};
+}
+
+S3Result<> check_transitions(const upkeep::Rule& rule) {
+  TRY_OK(check_transition_order(rule.transitions(), "Transition"));
+  TRY_OK(check_transition_order(rule.noncurrent_transitions(), "NoncurrentVersionTransition"));
+  bool by_days = rule.expire_days() != 0, by_date = rule.has_expire_date_us();
+  for (const upkeep::Transition& transition : rule.transitions()) {
+    (transition.has_date_us() ? by_date : by_days) = true;
+    const bool in_time = rule.expire_days() == 0 || transition.days() < rule.expire_days();
+    if (in_time && (!rule.has_expire_date_us() || transition.date_us() < rule.expire_date_us())) continue;
+    return invalid_argument("The Expiration action must be later than the Transition action", "StorageClass",
+                            transition.storage_class());
+  }
+  for (const upkeep::Transition& transition : rule.noncurrent_transitions()) {
+    if (rule.noncurrent_days() == 0 || transition.days() < rule.noncurrent_days()) continue;
+    return invalid_argument("'NoncurrentDays' in the NoncurrentVersionExpiration action must be greater than that in the "
+                            "NoncurrentVersionTransition action", "NoncurrentDays", std::to_string(transition.days()));
+  }
+  if (!by_days || !by_date) return {};
+  return S3Error(kInvalidRequest, "Found mixed 'Date' and 'Days' based Expiration and Transition actions in lifecycle rule");
 }
 
 S3Result<> check_conflicts(const upkeep::Rule& rule) {
@@ -191,8 +273,9 @@ S3Result<> check_conflicts(const upkeep::Rule& rule) {
 }
 
 S3Result<> add_actions(const XmlFields& fields, upkeep::Rule& rule) {
-  for (const std::string_view name : {"Transition", "NoncurrentVersionTransition"}) {
-    if (const XmlElement* const transition = find_field(fields, name)) return no_transition(*transition);
+  for (const auto& [name, element] : fields) {
+    if (name == "Transition") TRY_OK(add_transition(element, rule));
+    if (name == "NoncurrentVersionTransition") TRY_OK(add_noncurrent_transition(element, rule));
   }
   const XmlElement* const expiration = find_field(fields, "Expiration");
   const XmlElement* const noncurrent = find_field(fields, "NoncurrentVersionExpiration");
@@ -200,7 +283,8 @@ S3Result<> add_actions(const XmlFields& fields, upkeep::Rule& rule) {
   if (expiration) TRY_OK(add_expiration(*expiration, rule));
   if (noncurrent) TRY_OK(add_noncurrent_expiration(*noncurrent, rule));
   if (abortion) TRY_OK(add_abortion(*abortion, rule));
-  if (expiration || noncurrent || abortion) return check_conflicts(rule);
+  TRY_OK(check_transitions(rule));
+  if (expiration || noncurrent || abortion || is_about_classes(rule)) return check_conflicts(rule);
   return S3Error(kInvalidRequest, "At least one action needs to be specified in a rule");
 }
 
@@ -254,7 +338,25 @@ void write_filter(XmlWriter& xml, const upkeep::Filter& filter) {
   xml.close("Filter");
 }
 
+void write_transitions(XmlWriter& xml, const upkeep::Rule& rule) {
+  for (const upkeep::Transition& transition : rule.transitions()) {
+    xml.open("Transition");
+    if (transition.has_date_us()) xml.date("Date", transition.date_us());
+    else xml.number("Days", transition.days());
+    xml.text("StorageClass", transition.storage_class());
+    xml.close("Transition");
+  }
+  for (const upkeep::Transition& transition : rule.noncurrent_transitions()) {
+    xml.open("NoncurrentVersionTransition");
+    xml.number("NoncurrentDays", transition.days());
+    if (transition.keep_noncurrent() != 0) xml.number("NewerNoncurrentVersions", transition.keep_noncurrent());
+    xml.text("StorageClass", transition.storage_class());
+    xml.close("NoncurrentVersionTransition");
+  }
+}
+
 void write_actions(XmlWriter& xml, const upkeep::Rule& rule) {
+  write_transitions(xml, rule);
   if (rule.expire_days() != 0 || rule.has_expire_date_us() || rule.has_expire_lone_marker()) {
     xml.open("Expiration");
     if (rule.expire_days() != 0) xml.number("Days", rule.expire_days());

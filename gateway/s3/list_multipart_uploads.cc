@@ -1,4 +1,5 @@
 // ListMultipartUploads: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListMultipartUploads.html
+#include "common/storage_classes.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/listing.h"
@@ -24,7 +25,7 @@ void write_upload(XmlWriter& xml, const metadata::Upload& upload, KeyEncoding en
   xml.raw(identity_markup(owner));
   xml.close("Initiator");
   write_owner(xml, owner);
-  xml.text("StorageClass", "STANDARD");
+  xml.text("StorageClass", class_text(upload.attributes().storage_class()));
   xml.date("Initiated", upload.initiated_us() / 1000000 * 1000000);
   if (const ChecksumKind* kind = checksum_kind(upload.checksum_algorithm())) {
     xml.text("ChecksumAlgorithm", kind->name);

@@ -1,4 +1,5 @@
 // ListObjectVersions: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectVersions.html
+#include "common/storage_classes.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
@@ -62,7 +63,7 @@ void write_content(XmlWriter& xml, const metadata::ListedVersion& version) {
     xml.text("ChecksumType", checksum_type(version.checksum_composite));
   }
   xml.number("Size", version.size);
-  xml.text("StorageClass", version.storage_class.empty() ? "STANDARD" : version.storage_class);
+  xml.text("StorageClass", class_text(version.storage_class));
 }
 
 void write_version(XmlWriter& xml, const Request& request, const metadata::ListedVersion& version, KeyEncoding encoding,

@@ -1,6 +1,7 @@
 // ListParts: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListParts.html
 #include <algorithm>
 
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/catalog.h"
@@ -60,7 +61,7 @@ std::string to_xml(const Service& service, const Request& request, const PartsQu
   xml.raw(identity_markup(owner_of(request, page.upload)));
   xml.close("Initiator");
   write_owner(xml, owner_of(request, page.upload));
-  xml.text("StorageClass", "STANDARD");
+  xml.text("StorageClass", class_text(page.upload.attributes().storage_class()));
   xml.number("PartNumberMarker", query.marker);
   xml.number("NextPartNumberMarker", page.parts.empty() ? 0 : page.parts.back().number());
   xml.number("MaxParts", query.limit);

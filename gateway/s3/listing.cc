@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "common/encoding.h"
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/numbers.h"
@@ -99,7 +100,7 @@ void write_objects(XmlWriter& xml, const std::vector<metadata::ListedObject>& ob
     out.append("<Size>");
     append_number(out, object.size);
     out.append("</Size><StorageClass>");
-    out.append(object.storage_class.empty() ? "STANDARD" : object.storage_class);
+    out.append(class_text(object.storage_class));
     out.append("</StorageClass>");
     const bool is_writers = !owner.empty() && !object.owner.empty() && object.owner != owner;
     out.append(is_writers ? owner_markup(object.owner) : owner_xml);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/encoding.h"
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/s3/conditions.h"
 
@@ -28,12 +29,6 @@ constexpr StoredHeader kStoredHeaders[] = {
     {"content-language", "Content-Language", "response-content-language"},
     {"expires", "Expires", "response-expires"},
 };
-
-// AWS's classes that a cluster may configure one day.
-constexpr std::string_view kKnownClasses[] = {
-    "REDUCED_REDUNDANCY", "STANDARD_IA",  "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER",
-    "DEEP_ARCHIVE",       "OUTPOSTS",     "GLACIER_IR", "SNOW",                "EXPRESS_ONEZONE",
-    "FSX_OPENZFS",        "FSX_ONTAP"};
 
 // The codings of Content-Encoding without aws-chunked, which describes the transfer and not the object.
 std::string without_aws_chunked(std::string_view value) {
@@ -174,16 +169,14 @@ std::string encode_metadata_value(std::string_view value) {
   return out.append("?=");
 }
 
-S3Result<> read_storage_class(const Request& request, metadata::Version& version) {
-  const std::string* name = request.find_header("x-amz-storage-class");
-  version.clear_storage_class();
-  if (!name || *name == "STANDARD") return {};
-  if (std::find(std::begin(kKnownClasses), std::end(kKnownClasses), *name) != std::end(kKnownClasses)) {
-    return S3Error(kNotImplemented)
-        .with("Header", "x-amz-storage-class")
-        .with("additionalMessage", "The only storage class here is STANDARD.");
-  }
-  return S3Error(kInvalidStorageClass).with("StorageClassRequested", *name);
+S3Result<> choose_storage_class(const Service& service, Request& request) {
+  const std::string* const named = request.find_header("x-amz-storage-class");
+  const std::string wanted(named ? *named : class_text(service.credentials.default_class(request.bucket.record.owner())));
+  const bool exists = wanted == kStandardClass || service.data.has_class(wanted);
+  if (named && !exists) return S3Error(kInvalidStorageClass).with("StorageClassRequested", wanted);
+  // The owner's may have been removed.
+  request.storage_class = exists && wanted != kStandardClass ? wanted : std::string();
+  return {};
 }
 
 S3Result<> read_redirect_location(const Request& request, metadata::Version& version) {
@@ -208,7 +201,7 @@ const std::string* redirect_location(const metadata::Version& version) {
 }
 
 S3Result<> read_object_headers(const Request& request, metadata::Version& version) {
-  TRY_OK(read_storage_class(request, version));
+  version.set_storage_class(request.storage_class);
   version.set_content_type(std::string(request.head.get("content-type")));
   for (const StoredHeader& header : kStoredHeaders) {
     const std::string* sent = request.head.find(header.name);

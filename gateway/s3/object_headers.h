@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "gateway/s3/request.h"
+#include "gateway/s3/service.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::s3 {
@@ -13,11 +14,12 @@ namespace gabion::gateway::s3 {
 inline constexpr std::string_view kDefaultContentType = "binary/octet-stream";
 inline constexpr std::size_t kUserMetadataMax = 2 * KiB;  // names and values together
 
-// Reads Content-Type, the stored headers, x-amz-meta-* and the storage class into `version`. MetadataTooLarge,
-// InvalidStorageClass, or NotImplemented for a class of AWS's that this cluster does not have.
+// Which storage class what the request makes is to have, noted in Request.storage_class: the one that it names, or else the one
+// that the owner of the bucket has for this. InvalidStorageClass for what this cluster does not have.
+S3Result<> choose_storage_class(const Service& service, Request& request);
+
+// Reads Content-Type, the stored headers, x-amz-meta-* and the storage class that was chosen into `version`. MetadataTooLarge.
 S3Result<> read_object_headers(const Request& request, metadata::Version& version);
-// The storage class alone, for copies that keep the source's metadata.
-S3Result<> read_storage_class(const Request& request, metadata::Version& version);
 
 // Where browsers are sent that ask a website for the object: x-amz-website-redirect-location, which copies do not take over.
 // InvalidRedirectLocation.

@@ -38,6 +38,7 @@ metadata::Command put_command(const Request& request, metadata::BucketId bucket,
 
 task<S3Result<>> put_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
+  CO_CHECK(choose_storage_class(service, request));
   metadata::Version version;
   CO_CHECK(read_object_headers(request, version));
   CO_CHECK(read_lock(service, request, version));

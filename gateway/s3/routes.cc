@@ -17,7 +17,7 @@ using enum Support;
 
 constexpr std::string_view kAbsentNote = "answers that there is none";
 constexpr std::string_view kNoneListed = "also the list of them, which is empty";
-constexpr std::string_view kNoClasses = "STANDARD only";
+constexpr std::string_view kNoClasses = "no classes that have to be restored";
 constexpr std::string_view kNoMail = "no grants by email address";
 
 // The rows that plain requests select come first, as most requests are plain.
@@ -93,7 +93,7 @@ constexpr Route kRoutes[] = {
     {"DeleteBucketTagging", bucket, "DELETE", "tagging", "", full, &delete_bucket_tagging, "", "s3:PutBucketTagging"},
     {"GetBucketLifecycleConfiguration", bucket, "GET", "lifecycle", "", full, &get_bucket_lifecycle, "",
      "s3:GetLifecycleConfiguration"},
-    {"PutBucketLifecycleConfiguration", bucket, "PUT", "lifecycle", "", partial, &put_bucket_lifecycle, "no transitions",
+    {"PutBucketLifecycleConfiguration", bucket, "PUT", "lifecycle", "", full, &put_bucket_lifecycle, "",
      "s3:PutLifecycleConfiguration"},
     {"DeleteBucketLifecycle", bucket, "DELETE", "lifecycle", "", full, &delete_bucket_lifecycle, "",
      "s3:PutLifecycleConfiguration"},

@@ -34,6 +34,7 @@ task<S3Result<>> upload_part(const Service& service, Request& request) {
   CO_TRY(const std::uint32_t number, parse_part_number(request.parameter("partNumber")));
   const metadata::Bucket& bucket = request.bucket.record;
   CO_TRY(const metadata::Upload upload, co_await find_upload(service, request, bucket.id()));
+  request.storage_class = upload.attributes().storage_class();
   CO_TRY(const Encryption encryption, encryption_of_part(service, request, upload, number));
   CO_TRY(auto payload, open_upload(service, request, part_checksum(upload)));
   CO_TRY(auto body, co_await store_body(service, request, std::move(payload), encryption));

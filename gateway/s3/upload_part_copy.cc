@@ -1,6 +1,6 @@
 // UploadPartCopy: https://docs.aws.amazon.com/AmazonS3/latest/API/API_UploadPartCopy.html The part shares a slice of the
-// source's manifest; nothing is written, unless it is to be encrypted by another key. The bytes are read where their MD5 or
-// checksum is not known already: the ETag of the finished object is made from them.
+// source's manifest; nothing is written, unless it is to be encrypted by another key or stored in another class. The bytes are
+// read where their MD5 or checksum is not known already: the ETag of the finished object is made from them.
 #include "common/digest.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
@@ -104,7 +104,8 @@ task<S3Result<std::optional<metadata::Part>>> copy_once(const Service& service, 
   put.set_upload_id(std::string(request.parameter("uploadId")));
   *put.mutable_part() = part;
   StoredBody rewritten;
-  if (are_alike(from, plan.from.record.owner(), plan.encryption, request.bucket.record.owner())) {
+  const bool stays = source.version.storage_class() == request.storage_class;
+  if (stays && are_alike(from, plan.from.record.owner(), plan.encryption, request.bucket.record.owner())) {
     share_range(put, source, range);
   } else {
     const Recoding recoding{from, plan.encryption, {}};
@@ -135,6 +136,7 @@ task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
   CO_TRY(plan.number, parse_part_number(request.parameter("partNumber")));
   CO_TRY(const CopySource source, parse_copy_source(request.header("x-amz-copy-source"), request.version_ids));
   CO_TRY(const metadata::Upload upload, co_await find_upload(service, request, request.bucket.record.id()));
+  request.storage_class = upload.attributes().storage_class();
   CO_TRY(plan.from, co_await find_source_bucket(service, request, source));
   plan.source = source;
   plan.algorithm = part_checksum(upload);

@@ -16,5 +16,5 @@ target_link_libraries(gateway_upkeep_records PUBLIC protobuf::libprotobuf-lite)
 target_compile_options(gateway_upkeep_records PRIVATE -w)
 
 gabion_component(gateway_upkeep
-  SOURCES bucket_walk.cc claims.cc due.cc events.cc lifecycle.cc notifier.cc
+  SOURCES bucket_walk.cc claims.cc due.cc events.cc lifecycle.cc notifier.cc transition.cc
   LINK common gateway_data gateway_upkeep_records metadata_records Boost::json)

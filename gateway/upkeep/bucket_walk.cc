@@ -4,17 +4,20 @@
 #include <iterator>
 
 #include "common/async.h"
+#include "common/log.h"
+#include "gateway/upkeep/transition.h"
 
 namespace gabion::gateway::upkeep {
 namespace {
 
 constexpr std::size_t kPage = 1000;
 constexpr std::size_t kAtOnce = 32;         // are looked at again and removed together
+constexpr std::size_t kMovesAtOnce = 4;     // to another storage class
 constexpr std::uint64_t kRemovalCost = 20;  // a removal is as much work as looking at so many entries
 
 template <class T>
-std::vector<T> take_some(std::vector<T>& from) {
-  const auto end = from.begin() + static_cast<std::ptrdiff_t>(std::min(from.size(), kAtOnce));
+std::vector<T> take_some(std::vector<T>& from, std::size_t most = kAtOnce) {
+  const auto end = from.begin() + static_cast<std::ptrdiff_t>(std::min(from.size(), most));
   std::vector<T> out(std::make_move_iterator(from.begin()), std::make_move_iterator(end));
   from.erase(from.begin(), end);
   return out;
@@ -31,10 +34,17 @@ std::uint64_t rules_revision(const metadata::Bucket& bucket) {
 
 task<Result<void>> BucketWalk::run(Context ctx) {
   if (!walk_.uploads()) {
-    if (auto prefix = common_prefix(rules_, is_about_versions)) CO_CHECK(co_await walk_versions(ctx, *std::move(prefix)));
+    if (auto prefix = common_prefix(rules_, is_about_versions)) {
+      CO_CHECK(co_await walk_versions(ctx, *std::move(prefix), Wanted::removals));
+    }
     walk_.set_uploads(true);
   }
   if (auto prefix = common_prefix(rules_, is_about_uploads)) CO_CHECK(co_await walk_uploads(ctx, *std::move(prefix)));
+  // The last, as it may take long. What was moved before an interruption is not due any more.
+  walk_.clear_key();
+  if (auto prefix = common_prefix(rules_, is_about_classes); prefix && needs_.data != nullptr) {
+    CO_CHECK(co_await walk_versions(ctx, *std::move(prefix), Wanted::transitions));
+  }
   co_return Result<void>();
 }
 
@@ -58,12 +68,14 @@ Subject BucketWalk::Listed::subject() const {
   out.modified = version.modified;
   out.superseded = version.superseded;
   out.delete_marker = version.delete_marker;
+  out.storage_class = version.storage_class;
   out.alone = alone;
   out.newer_noncurrent = newer_noncurrent;
   return out;
 }
 
-task<Result<void>> BucketWalk::walk_versions(Context ctx, std::string prefix) {
+task<Result<void>> BucketWalk::walk_versions(Context ctx, std::string prefix, Wanted wanted) {
+  key_.reset();
   metadata::ListVersionsRequest request;
   request.bucket = bucket_.id();
   request.prefix = std::move(prefix);
@@ -79,15 +91,18 @@ task<Result<void>> BucketWalk::walk_versions(Context ctx, std::string prefix) {
     std::move(page.versions.begin(), page.versions.end(), std::back_inserter(listed));
     // The next page tells whether the last version is its key's only one.
     const std::size_t known = more && !listed.empty() ? listed.size() - 1 : listed.size();
-    CO_CHECK(co_await remove(ctx, take_due(listed, known)));
+    auto due = take_due(listed, known, wanted);
+    auto work = wanted == Wanted::removals ? remove(ctx, std::move(due)) : move(ctx, std::move(due));
+    CO_CHECK(co_await std::move(work));
     CO_CHECK(co_await needs_.keep());
+    if (wanted == Wanted::transitions && needs_.clock.wall() >= needs_.next_walk) break;
   }
   co_return Result<void>();
 }
 
 // Takes the first `count` versions, and gives those that are due as far as a listing tells.
-std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::ListedVersion>& versions, std::size_t count) {
-  const WallMicros now = needs_.clock.wall();
+std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::ListedVersion>& versions, std::size_t count,
+                                                     Wanted wanted) {
   std::vector<Listed> due;
   for (std::size_t i = 0; i < count; ++i) {
     if (key_ != versions[i].key) {
@@ -99,12 +114,21 @@ std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::Liste
     const bool alone = last_of_key && versions[i].current;
     Listed listed{std::move(versions[i]), alone, noncurrent_};
     if (!listed.version.current && !listed.version.delete_marker) ++noncurrent_;
-    if (action_due(rules_, listed.subject(), now, needs_.day) != Action::none) due.push_back(std::move(listed));
+    if (is_due(listed.subject(), wanted)) due.push_back(std::move(listed));
   }
   versions.erase(versions.begin(), versions.begin() + static_cast<std::ptrdiff_t>(count));
   needs_.metrics.seen.add(count);
   walk_.mutable_tally()->set_seen(walk_.tally().seen() + count);
   return due;
+}
+
+// A version that is to go is not moved before.
+bool BucketWalk::is_due(const Subject& subject, Wanted wanted) const {
+  const WallMicros now = needs_.clock.wall();
+  const bool goes = action_due(rules_, subject, now, needs_.day) != Action::none;
+  if (wanted == Wanted::removals) return goes;
+  const std::string_view storage_class = class_due(rules_, subject, now, needs_.day);
+  return !goes && !storage_class.empty() && needs_.data->has_class(storage_class);
 }
 
 task<Result<void>> BucketWalk::remove(Context ctx, std::vector<Listed> due) {
@@ -127,26 +151,37 @@ task<Result<void>> BucketWalk::remove(Context ctx, std::vector<Listed> due) {
   co_return Result<void>();
 }
 
+task<Result<std::optional<metadata::Version>>> BucketWalk::read_again(Context ctx, const Listed& listed) {
+  constexpr auto kVersion = metadata::Metadata::With::version;
+  const metadata::ListedVersion& version = listed.version;
+  auto found = co_await needs_.metadata.version(ctx, bucket_.id(), version.key, version.version_id, kVersion);
+  if (!found && found.error().code == Errc::not_found) co_return std::optional<metadata::Version>();
+  if (!found) co_return found.error();
+  // Another null version, of which it is not known since when it is an old one.
+  if (!version.current && found->version.modified_us() != version.modified) co_return std::optional<metadata::Version>();
+  co_return std::optional(std::move(found->version));
+}
+
+Subject BucketWalk::Listed::subject(const metadata::Version& now) const {
+  Subject out = subject();
+  out.size = now.size();
+  out.modified = now.modified_us();
+  out.delete_marker = now.delete_marker();
+  out.storage_class = now.storage_class();
+  out.tags = &now.tags();
+  return out;
+}
+
 // What removes the version, if that is still due by all that is known of it; it may have gone, or have other tags.
 task<Result<BucketWalk::Removal>> BucketWalk::look_again(Context ctx, Listed listed) {
-  constexpr auto kVersion = metadata::Metadata::With::version;
-  const std::string& key = listed.version.key;
-  const auto found = co_await needs_.metadata.version(ctx, bucket_.id(), key, listed.version.version_id, kVersion);
-  if (!found && found.error().code == Errc::not_found) co_return Removal();
-  if (!found) co_return found.error();
-  const metadata::Version& version = found->version;
-  // Another null version, of which it is not known since when it is an old one.
-  if (!listed.version.current && version.modified_us() != listed.version.modified) co_return Removal();
-  Subject subject = listed.subject();
-  subject.size = version.size();
-  subject.modified = version.modified_us();
-  subject.delete_marker = version.delete_marker();
-  subject.tags = &version.tags();
-  const Action action = action_due(rules_, subject, needs_.clock.wall(), needs_.day);
+  CO_TRY(const auto found, co_await read_again(ctx, listed));
+  if (!found) co_return Removal();
+  const metadata::Version& version = *found;
+  const Action action = action_due(rules_, listed.subject(version), needs_.clock.wall(), needs_.day);
   if (action == Action::none) co_return Removal();
   metadata::DeleteObject removal;
   removal.set_bucket(bucket_.id());
-  removal.set_key(key);
+  removal.set_key(listed.version.key);
   removal.set_versioning(bucket_.versioning());
   removal.mutable_conditions()->set_if_sequence(version.sequence());
   if (action == Action::remove) removal.set_version_id(listed.version.version_id);
@@ -169,6 +204,53 @@ void BucketWalk::count(const metadata::DeleteObject& removal, const metadata::Co
     needs_.metrics.expired.add();
     tally.set_expired(tally.expired() + 1);
   }
+}
+
+// --- Storage classes ---
+
+task<Result<void>> BucketWalk::move(Context ctx, std::vector<Listed> due) {
+  while (!due.empty()) {
+    CO_CHECK(co_await refresh_bucket(ctx));
+    std::vector<task<Result<void>>> moves;
+    for (Listed& listed : take_some(due, kMovesAtOnce)) moves.push_back(move_one(ctx, std::move(listed)));
+    for (const auto& moved : co_await gather(std::move(moves))) CO_CHECK(moved);
+    if (needs_.clock.wall() >= needs_.next_walk) break;
+  }
+  co_return Result<void>();
+}
+
+// One that cannot be read, or written now, keeps nobody from moving the others.
+task<Result<void>> BucketWalk::move_one(Context ctx, Listed listed) {
+  CO_TRY(const auto found, co_await read_again(ctx, listed));
+  if (!found || !is_due(listed.subject(*found), Wanted::transitions)) co_return Result<void>();
+  VersionToMove version;
+  version.bucket = bucket_.id();
+  version.key = listed.version.key;
+  version.id = listed.version.version_id;
+  version.sequence = found->sequence();
+  version.storage_class = class_due(rules_, listed.subject(*found), needs_.clock.wall(), needs_.day);
+  const TransitionNeeds needs{needs_.metadata, *needs_.data, *needs_.bytes, [this] { return keep_once(); }};
+  const auto moved = co_await move_version(needs, ctx, std::move(version));
+  CO_CHECK(co_await keep_once());
+  if (!moved) {
+    LOG(warn, "lifecycle", "a version cannot be moved to another storage class now", field("bucket", bucket_.name()),
+        field("key", listed.version.key), field("error", moved.error().message));
+    needs_.metrics.unmoved.add();
+    walk_.mutable_tally()->set_unmoved(walk_.tally().unmoved() + 1);
+  } else if (*moved) {
+    needs_.metrics.moved.add();
+    walk_.mutable_tally()->set_moved(walk_.tally().moved() + 1);
+  }
+  co_return Result<void>();
+}
+
+// Several ask for it at the same time.
+task<Result<void>> BucketWalk::keep_once() {
+  if (keeping_) co_return Result<void>();
+  keeping_ = true;
+  auto kept = co_await needs_.keep();
+  keeping_ = false;
+  co_return kept;
 }
 
 // --- Uploads ---

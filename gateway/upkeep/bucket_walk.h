@@ -10,13 +10,14 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "gateway/data/data_store.h"
 #include "gateway/data/rate_limit.h"
 #include "gateway/upkeep/due.h"
 
 namespace gabion::gateway::upkeep {
 
 struct LifecycleMetrics {
-  Counter seen, expired, removed, aborted, locked;
+  Counter seen, expired, removed, aborted, locked, moved, unmoved;
 };
 
 class BucketWalk {
@@ -28,6 +29,10 @@ class BucketWalk {
     LifecycleMetrics& metrics;
     WallMicros day;
     std::function<task<Result<void>>()> keep;  // called when the walk has come further; an error ends it
+    // For moving versions to other storage classes, which ends when the next walk is due; nullptr: they stay where they are.
+    data::DataStore* data = nullptr;
+    data::RateLimit* bytes = nullptr;
+    WallMicros next_walk = 0;
   };
   // Goes on where `walk` is, and notes there how far it comes.
   BucketWalk(Needs needs, metadata::Bucket bucket, const Rules& rules, Walk& walk)
@@ -43,14 +48,23 @@ class BucketWalk {
     bool alone = false;
     std::size_t newer_noncurrent = 0;
     Subject subject() const;
+    Subject subject(const metadata::Version& now) const;  // a view of both
   };
   using Removal = std::optional<metadata::DeleteObject>;
+  enum class Wanted { removals, transitions };
 
-  task<Result<void>> walk_versions(Context ctx, std::string prefix);
-  std::vector<Listed> take_due(std::vector<metadata::ListedVersion>& versions, std::size_t count);
+  task<Result<void>> walk_versions(Context ctx, std::string prefix, Wanted wanted);
+  std::vector<Listed> take_due(std::vector<metadata::ListedVersion>& versions, std::size_t count, Wanted wanted);
+  bool is_due(const Subject& subject, Wanted wanted) const;
+  // What is known of it by now; nullopt: it is gone, or another one.
+  task<Result<std::optional<metadata::Version>>> read_again(Context ctx, const Listed& listed);
   task<Result<void>> remove(Context ctx, std::vector<Listed> due);
   task<Result<Removal>> look_again(Context ctx, Listed listed);
   void count(const metadata::DeleteObject& removal, const metadata::CommandResult& result);
+
+  task<Result<void>> move(Context ctx, std::vector<Listed> due);
+  task<Result<void>> move_one(Context ctx, Listed listed);
+  task<Result<void>> keep_once();
 
   task<Result<void>> walk_uploads(Context ctx, std::string prefix);
   task<Result<void>> abort(Context ctx, std::vector<metadata::Upload> due);
@@ -64,6 +78,7 @@ class BucketWalk {
   // Of the key that the listing is at.
   std::optional<std::string> key_;
   std::size_t noncurrent_ = 0;
+  bool keeping_ = false;
 };
 
 // Of the lifecycle rules that a bucket has; 0: it has none.

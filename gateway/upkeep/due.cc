@@ -2,8 +2,13 @@
 
 #include <algorithm>
 
+#include "common/bytes.h"
+#include "common/storage_classes.h"
+
 namespace gabion::gateway::upkeep {
 namespace {
+
+constexpr std::uint64_t kMovedMin = 128 * KiB;
 
 bool has_tag(const Subject& subject, const Tag& wanted) {
   return std::any_of(subject.tags->begin(), subject.tags->end(), [&](const metadata::Pair& tag) {
@@ -41,6 +46,12 @@ Action action_by(const Rule& rule, const Subject& subject, WallMicros now, WallM
   return subject.alone && (expired || rule.expire_lone_marker()) ? Action::remove : Action::none;
 }
 
+bool is_due(const Transition& transition, const Subject& subject, WallMicros now, WallMicros day) {
+  if (transition.has_date_us()) return now >= transition.date_us();
+  const WallMicros since = subject.superseded == 0 ? subject.modified : subject.superseded;
+  return subject.newer_noncurrent >= transition.keep_noncurrent() && now >= midnight_after(since, transition.days(), day);
+}
+
 void take_earlier(std::optional<Deadline>& known, WallMicros at, const Rule& rule) {
   if (!known || at < known->at) known = Deadline{at, rule.id()};
 }
@@ -58,6 +69,24 @@ Action action_due(const Rules& rules, const Subject& subject, WallMicros now, Wa
     if (const Action action = action_by(rule, subject, now, day); action != Action::none) return action;
   }
   return Action::none;
+}
+
+std::string_view class_due(const Rules& rules, const Subject& subject, WallMicros now, WallMicros day) {
+  std::string_view out;
+  if (subject.delete_marker) return out;
+  std::size_t rank = class_rank(subject.storage_class);
+  for (const Rule& rule : rules.rules()) {
+    if (!rule.enabled() || !wants(rule.filter(), subject)) continue;
+    const bool says_size = rule.filter().has_larger_than() || rule.filter().has_smaller_than();
+    if (subject.size < kMovedMin && !says_size) continue;
+    for (const Transition& transition : subject.superseded == 0 ? rule.transitions() : rule.noncurrent_transitions()) {
+      const std::size_t wanted = class_rank(transition.storage_class());
+      if (wanted <= rank || wanted == kStorageClasses.size() || !is_due(transition, subject, now, day)) continue;
+      rank = wanted;
+      out = transition.storage_class();
+    }
+  }
+  return out;
 }
 
 std::optional<Deadline> expiry_of(const Rules& rules, const Subject& subject, WallMicros day) {
@@ -95,5 +124,7 @@ bool is_about_versions(const Rule& rule) {
 }
 
 bool is_about_uploads(const Rule& rule) { return rule.abort_days() != 0; }
+
+bool is_about_classes(const Rule& rule) { return rule.transitions_size() != 0 || rule.noncurrent_transitions_size() != 0; }
 
 }  // namespace gabion::gateway::upkeep

@@ -27,6 +27,7 @@ struct Subject {
   WallMicros superseded = 0;  // when a newer version took its place; 0: it is the current one
   bool delete_marker = false;
   bool alone = false;         // its key has no other version
+  std::string_view storage_class = {};  // empty: STANDARD
   std::size_t newer_noncurrent = 0;  // versions of the key that are neither current nor delete markers
   const google::protobuf::RepeatedPtrField<metadata::Pair>* tags = nullptr;  // nullptr: not known, so any filter may want them
 };
@@ -37,6 +38,11 @@ enum class Action {
   remove,  // this version, for good
 };
 Action action_due(const Rules& rules, const Subject& subject, WallMicros now, WallMicros day);
+
+// The storage class that the version is to be in by now; empty: the one that it is in. Objects never move back to one that is
+// meant for being read more often, and small ones stay unless the rule says a size. Source:
+// https://docs.aws.amazon.com/AmazonS3/latest/userguide/lifecycle-transition-general-considerations.html
+std::string_view class_due(const Rules& rules, const Subject& subject, WallMicros now, WallMicros day);
 
 struct Deadline {
   WallMicros at = 0;
@@ -50,5 +56,6 @@ std::optional<Deadline> abortion_of(const Rules& rules, std::string_view key, Wa
 std::optional<std::string> common_prefix(const Rules& rules, bool (*concerned)(const Rule&));
 bool is_about_versions(const Rule& rule);
 bool is_about_uploads(const Rule& rule);
+bool is_about_classes(const Rule& rule);
 
 }  // namespace gabion::gateway::upkeep

@@ -51,6 +51,9 @@ void Lifecycle::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_lifecycle_removed_total", "Noncurrent versions and delete markers that lifecycle rules have removed.", "",
                metrics_.removed);
   registry.add("gabion_lifecycle_aborted_total", "Uploads that lifecycle rules have aborted.", "", metrics_.aborted);
+  registry.add("gabion_lifecycle_moved_total", "Versions that lifecycle rules have moved to another storage class.", "",
+               metrics_.moved);
+  registry.add("gabion_lifecycle_unmoved_total", "Versions that could not be moved when they were due.", "", metrics_.unmoved);
   registry.add("gabion_lifecycle_locked_total", "Versions that lifecycle rules would have removed, but that are locked.", "",
                metrics_.locked);
 }
@@ -118,7 +121,10 @@ task<Result<void>> Lifecycle::walk_through(Context ctx, metadata::Bucket bucket)
   CO_CHECK(co_await claims_.write(ctx, name, claims_.find(name).revision, walk.SerializeAsString()));
 
   const auto renew = [&] { return keep(ctx, name, walk); };
-  const BucketWalk::Needs needs{metadata_, clock_, limit_, metrics_, options_.day, renew};
+  BucketWalk::Needs needs{metadata_, clock_, limit_, metrics_, options_.day, renew};
+  needs.data = options_.data;
+  needs.bytes = options_.bytes;
+  needs.next_walk = (walk.started_us() / options_.interval + 1) * options_.interval;
   const auto done = co_await BucketWalk(needs, std::move(bucket), rules, walk).run(ctx);
   if (done) walk.set_finished_us(clock_.wall());
   else walk.set_left(true);

@@ -20,6 +20,9 @@ class Lifecycle {
     WallMicros day = kDay;       // how long the rules' days are
     WallMicros interval = kDay;  // a walk begins in each of these, counted from 1970
     std::uint64_t entries_per_second = 20'000;  // looked at; 0: no limit
+    // For moving versions to other storage classes, and the limit of bytes for that; nullptr: they stay where they are.
+    data::DataStore* data = nullptr;
+    data::RateLimit* bytes = nullptr;
   };
   Lifecycle(metadata::Metadata& metadata, Clock& clock, Rng& rng, LifecycleOptions options);
 

@@ -13,6 +13,7 @@ target_link_libraries(metadata_heartbeat PUBLIC protobuf::libprotobuf-lite)
 target_compile_options(metadata_heartbeat PRIVATE -w)
 
 gabion_component(metadata_cluster
-  SOURCES agent.cc clocks.cc controller.cc deletions.cc edit_state.cc fence.cc jobs.cc layout.cc narrowing.cc ranges.cc registry.cc
+  SOURCES agent.cc classes.cc clocks.cc controller.cc deletions.cc edit_state.cc fence.cc jobs.cc layout.cc narrowing.cc
+    ranges.cc registry.cc
     ring_change.cc splits.cc splitter.cc
   LINK common ring erasure metadata_records metadata_heartbeat)

@@ -5,8 +5,8 @@
 // becomes narrower, in three steps:
 //   1. New blocks are written in the narrower class, and the ring gets a new epoch. That is the fence (fence.h) of JOB_REENCODE:
 //      once no older ring is kept, nobody may commit a block any more that was coded before.
-//   2. Behind it the job codes anew what is stored and wider than the class.
-//   3. The ring becomes as narrow as the class, and drives and nodes that had to wait for it give everything away.
+//   2. Behind it the job codes anew what is stored and wider than its class.
+//   3. The ring becomes as narrow as the classes (classes.h), and drives and nodes that had to wait for it give everything away.
 // ClusterState.narrowing says what is still to be done, so it goes on under whoever leads.
 #pragma once
 

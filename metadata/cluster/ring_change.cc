@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "metadata/cluster/classes.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
 
@@ -134,13 +135,14 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
   set_profile(state, is);
   const std::size_t left = count_in_use(state);
   if (left < is.total()) return too_few_drives(state, left);
+  TRY_OK(check_classes(state, left));
   Plan plan = plan_for(before, state, old, std::move(summary));
   if (left < old.width()) {
     // Only a drain can wait: what else there is in the change would be forgotten.
     if (follow == FollowClass::wider_only || left >= plan.drives_before) return too_few_drives(before, left);
     return begin_narrowing(before, state, std::move(plan), facts);
   }
-  const unsigned width = std::max(old.width(), is.total());
+  const unsigned width = std::max(old.width(), widest_class(state));
   TRY(Change change, with_width(before, std::move(state), std::move(plan), width, facts));
   if (is.total() < was.total()) TRY_OK(narrow_later(change, facts));
   return change;
@@ -151,8 +153,9 @@ Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, 
   // Never narrower: that is stored.
   if (const erasure::Profile fits = fitting_class(state); fits.total() > profile_of(state).total()) set_profile(state, fits);
   const std::size_t left = count_in_use(state);
-  const unsigned width = profile_of(state).total();
-  if (left < width) return too_few_drives(state, left);
+  if (left < profile_of(state).total()) return too_few_drives(state, left);
+  TRY_OK(check_classes(state, left));
+  const unsigned width = widest_class(state);
   Plan plan = plan_for(before, state, old, std::move(summary));
   return with_width(before, std::move(state), std::move(plan), width, facts);
 }

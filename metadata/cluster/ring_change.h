@@ -12,7 +12,7 @@ enum class FollowClass { both_ways, wider_only };
 // Where places move, the old ring is kept and a job carries them over. `before` is the state without the change that `state` has.
 Result<Change> with_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts,
                          FollowClass follow = FollowClass::wider_only);
-// The same, with a ring that is no wider than the class: nothing is stored any more that is.
+// The same, with a ring that is no wider than the classes: nothing is stored any more that is.
 Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts);
 
 erasure::Profile profile_of(const ClusterState& state);

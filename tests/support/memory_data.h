@@ -47,6 +47,11 @@ class MemoryData final : public gateway::data::DataStore {
         std::make_unique<MemoryWriter>(*this, std::move(tenant), std::move(storage_class)));
   }
   bool has_class(std::string_view name) const override { return classes.contains(name); }
+  task<Result<std::unique_ptr<gateway::data::Writer>>> write_anew(Context ctx, metadata::GroupId, metadata::Manifest manifest,
+                                                                  std::uint64_t, std::uint64_t length,
+                                                                  std::string storage_class) override {
+    return write(ctx, manifest.wrapped_key(), length, std::move(storage_class));
+  }
 
   // The keys of buckets are told from those above by the "#".
   task<Result<std::vector<metadata::WrappedAnew>>> wrap_for_others(Context ctx, metadata::GroupId group, metadata::ManifestId id,

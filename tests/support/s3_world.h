@@ -62,6 +62,9 @@ class KnownCredentials final : public gateway::s3::CredentialSource {
     return found == emails.end() ? std::string() : found->second;
   }
 
+  std::string default_class(std::string_view) const override { return storage_class; }
+
+  std::string storage_class;  // of what is stored without naming one
   std::map<std::string, gateway::iam::TenantTraits, std::less<>> traits_of;  // of tenants that are not like all
   std::map<std::string, std::string, std::less<>> emails;                    // to tenants
 

@@ -103,6 +103,7 @@ class Builder {
   void node();
   void drive();
   void ring();
+  void storage_class();
   void background();
   void job();
   void range();
@@ -218,6 +219,25 @@ void Builder::ring() {
   verb(parent, "show", "Places and share of each drive", ring_show);
   auto* rebalance = verb(parent, "rebalance", "Spread the data as the drives' weights want it", ring_rebalance);
   plan_flags(rebalance);
+}
+
+void Builder::storage_class() {
+  CLI::App* parent = noun("class", "Storage classes: how the blocks of objects are coded");
+  verb(parent, "ls", "List them with what is stored in each", class_list);
+  auto* set = verb(parent, "set", "Define one, or change how its new blocks are coded",
+                   [given = given_](Session& session) { return class_set(session, given->name, given->key); });
+  set->add_option("CLASS", given_->name, "STANDARD_IA, ONEZONE_IA, INTELLIGENT_TIERING, GLACIER_IR, REDUCED_REDUNDANCY")
+      ->required();
+  set->add_option("K+M", given_->key, "so many data and parity shards, each on another drive, as 8+3")->required();
+  plan_flags(set);
+  auto* remove = verb(parent, "rm", "Remove one that nothing is stored in",
+                      [given = given_](Session& session) { return class_remove(session, given->name); });
+  remove->add_option("CLASS", given_->name)->required();
+  plan_flags(remove);
+  auto* usual = verb(parent, "default", "Show or set the class of what a tenant stores without naming one",
+                     [given = given_](Session& session) { return class_default(session, given->tenant, given->name); });
+  usual->add_option("CLASS", given_->name, "without it the present one is shown");
+  usual->add_option("--tenant", given_->tenant, "whose")->capture_default_str();
 }
 
 void Builder::background() {
@@ -487,6 +507,7 @@ void Builder::build() {
   node();
   drive();
   ring();
+  storage_class();
   background();
   job();
   range();

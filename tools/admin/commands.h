@@ -35,6 +35,11 @@ int ring_rebalance(Session& session);
 
 int capacity(Session& session);
 
+int class_list(Session& session);
+int class_set(Session& session, const std::string& name, const std::string& code);  // "4+2"
+int class_remove(Session& session, const std::string& name);
+int class_default(Session& session, const std::string& tenant, const std::string& name);  // "": shows it
+
 int repair_status(Session& session);
 int repair_pause(Session& session, bool paused);
 int repair_rate(Session& session, const std::string& rate);  // "64MiB"; "auto": as each node is configured

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "common/encoding.h"
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
@@ -79,6 +80,15 @@ task<Result<object>> suspend_tenant(AccountsCall& call) {
 }
 task<Result<object>> resume_tenant(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.suspend_tenant(call.ctx, call.by(), call.names[0], false));
+  co_return co_await show_tenant(call);
+}
+
+// Of what is stored in its buckets without naming one.
+task<Result<object>> set_default_class(AccountsCall& call) {
+  CO_TRY(std::string name, needed_text_in(call.body, "storageClass"));
+  iam::TenantChange change;
+  change.storage_class = name == kStandardClass ? std::string() : std::move(name);
+  CO_CHECK(co_await call.accounts.change_tenant(call.ctx, call.by(), call.names[0], std::move(change)));
   co_return co_await show_tenant(call);
 }
 
@@ -343,6 +353,7 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{"GET", "tenants/*", show_tenant},
     AccountsRoute{"POST", "tenants/*/suspend", suspend_tenant},
     AccountsRoute{"POST", "tenants/*/resume", resume_tenant},
+    AccountsRoute{"POST", "tenants/*/class", set_default_class},
     AccountsRoute{"POST", "tenants/*/delete", delete_tenant},
     AccountsRoute{"GET", "tenants/*/users", list_users},
     AccountsRoute{"POST", "tenants/*/users", create_user},

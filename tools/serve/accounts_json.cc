@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
@@ -46,6 +47,7 @@ object tenant_json(const iam::TenantView& tenant) {
   out["id"] = data.tenant.id();
   out["state"] = data.tenant.suspended() ? "suspended" : "active";
   if (data.tenant.created_us() != 0) out["created"] = iso_date(data.tenant.created_us());
+  out["storageClass"] = class_text(data.tenant.storage_class());
   out["users"] = data.users.size();
   out["groups"] = data.groups.size();
   out["roles"] = data.roles.size();

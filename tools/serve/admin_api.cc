@@ -122,6 +122,11 @@ task<Result<object>> capacity(ClusterControl& control, Context ctx, Call) {
   co_return capacity_json(view);
 }
 
+task<Result<object>> classes(ClusterControl& control, Context ctx, Call) {
+  CO_TRY(const auto known, co_await control.classes(ctx));
+  co_return classes_json(known);
+}
+
 task<Result<object>> repair(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   co_return repair_json(view);
@@ -383,7 +388,7 @@ constexpr std::array kRoutes = {
     Route{"GET", "audit", tell_audit},        Route{"POST", "audit/records", audit_records},
     Route{"POST", "cluster/authority", replace_authority}, Route{"GET", "lifecycle", lifecycle},
     Route{"GET", "cluster/master-key", master_key}, Route{"POST", "cluster/master-key", replace_master_key},
-    Route{"POST", "self/master-key", tell_master_key, true},
+    Route{"POST", "self/master-key", tell_master_key, true}, Route{"GET", "classes", classes},
 };
 
 // The part that '*' stands for, or an empty text; nullopt when the path is another.

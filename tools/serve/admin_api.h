@@ -62,6 +62,8 @@ class ClusterControl {
   // Of the audit log of a node, in the words of NodeAudit::answer().
   virtual task<Result<boost::json::object>> audit(Context ctx, NodeId node, boost::json::object question) = 0;
 
+  // conflict: keys are just going from one group to another, so that nobody can tell what is stored.
+  virtual task<Result<std::vector<ClassView>>> classes(Context ctx) = 0;
   // How far the lifecycle rules of buckets are carried out.
   virtual task<Result<boost::json::object>> lifecycle(Context ctx) = 0;
   // Of the master key, in the words of MasterKeyRotation::answer().

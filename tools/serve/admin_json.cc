@@ -24,6 +24,7 @@ constexpr std::array kChanges = {
     NamedKind{"undrain-drive", ChangeKind::undrain_drive}, NamedKind{"remove-drive", ChangeKind::remove_drive},
     NamedKind{"add-drive", ChangeKind::add_drive},       NamedKind{"replace-drive", ChangeKind::replace_drive},
     NamedKind{"rebalance", ChangeKind::rebalance},       NamedKind{"give-up-node", ChangeKind::give_up_node},
+    NamedKind{"set-class", ChangeKind::set_class},       NamedKind{"remove-class", ChangeKind::remove_class},
 };
 
 template <class Item>
@@ -271,6 +272,21 @@ object capacity_json(const ClusterView& view) {
   return out;
 }
 
+object classes_json(const std::vector<ClassView>& classes) {
+  object out = document("StorageClassList");
+  array& items = out["items"].emplace_array();
+  for (const ClassView& known : classes) {
+    object item;
+    item["name"] = known.name;
+    item["code"] = fmt::format("{}+{}", known.data_shards, known.parity_shards);
+    item["objects"] = known.objects;
+    item["bytes"] = known.bytes;
+    item["availableBytes"] = known.available;
+    items.push_back(std::move(item));
+  }
+  return out;
+}
+
 object repair_json(const ClusterView& view) {
   object out = document("RepairStatus");
   out["waitingBlocks"] = view.repair.waiting_blocks;
@@ -380,6 +396,12 @@ Result<Change> change_of(const object& request) {
   }
   if (change.kind == ChangeKind::add_drive || change.kind == ChangeKind::replace_drive) {
     TRY(change.path, text_of(request, "path"));
+  }
+  if (change.kind == ChangeKind::set_class || change.kind == ChangeKind::remove_class) {
+    TRY(change.storage_class, text_of(request, "class"));
+  }
+  if (change.kind == ChangeKind::set_class) {
+    TRY(change.profile, text_of(request, "code"));
   }
   return change;
 }

@@ -20,6 +20,7 @@ boost::json::object node_json(const ClusterView& view, const NodeView& node);
 boost::json::object drive_json(const DriveView& drive);
 boost::json::object ring_json(const ClusterView& view);
 boost::json::object capacity_json(const ClusterView& view);
+boost::json::object classes_json(const std::vector<ClassView>& classes);
 boost::json::object repair_json(const ClusterView& view);
 boost::json::object job_json(const JobView& job);
 boost::json::object raft_json(const RaftGroupView& group);

@@ -9,8 +9,10 @@
 #include "common/async.h"
 #include "common/pki/certificate.h"
 #include "common/pki/join_token.h"
+#include "gateway/usage/stock.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
+#include "tools/serve/class_views.h"
 #include "tools/serve/group_views.h"
 #include "tools/serve/json_texts.h"
 #include "tools/serve/lifecycle_json.h"
@@ -205,6 +207,19 @@ task<Result<LocalDriveView>> NodeClusterControl::local_drive(Context, std::strin
   co_return co_await options_.local_drive(std::move(path), what);
 }
 
+task<Result<std::vector<ClassView>>> NodeClusterControl::classes(Context ctx) {
+  CO_TRY(const auto current, co_await options_.metadata->cluster_state(ctx));
+  CO_TRY(const auto stock, co_await gateway::usage::take_stock(*options_.metadata, ctx, options_.clock->wall()));
+  std::uint64_t available = 0;
+  for (const NodeReport& report : options_.reports()) {
+    for (const DriveReport& drive : report.drives) {
+      const metadata::DriveInfo* const known = cluster::find_drive(current.state, drive.id);
+      if (known != nullptr && cluster::in_use(current.state, *known)) available += drive.available;
+    }
+  }
+  co_return class_views(current.state, stock, available);
+}
+
 task<Result<boost::json::object>> NodeClusterControl::lifecycle(Context ctx) {
   return lifecycle_status(ctx, *options_.metadata, *options_.clock);
 }
@@ -254,7 +269,13 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
     }
     CO_TRY(fresh, co_await drive_of(ctx, node, change.path, what));
   }
-  const PlanFacts known = facts(current.state, current.version);
+  PlanFacts known = facts(current.state, current.version);
+  if (change.kind == ChangeKind::remove_class) {
+    CO_TRY(const auto all, co_await classes(ctx));
+    for (const ClassView& view : all) {
+      if (view.objects != 0 || view.bytes != 0) known.classes_in_use.push_back(view.name);
+    }
+  }
   co_return plan_change(current.state, change, std::move(fresh), known);
 }
 

@@ -63,6 +63,7 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<SplitView>> begin_split(Context ctx, SplitWish wish, std::string plan_id) override;
   task<Result<void>> hand_over(Context ctx, std::uint32_t group, NodeId to) override;
   task<Result<LocalDriveView>> local_drive(Context ctx, std::string path, Drive what) override;
+  task<Result<std::vector<ClassView>>> classes(Context ctx) override;
   task<Result<boost::json::object>> lifecycle(Context ctx) override;
   task<Result<boost::json::object>> master_key(Context ctx, boost::json::object question) override {
     return options_.master_key(ctx, std::move(question));

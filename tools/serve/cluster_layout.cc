@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "metadata/cluster/layout.h"
+#include "metadata/cluster/classes.h"
 #include "ring/ring.h"
 
 namespace gabion::serve {
@@ -46,6 +46,7 @@ Result<void> ClusterLayout::apply(const metadata::ClusterState& state) {
     layout.previous.push_back(std::move(previous));
   }
   layout.profile = erasure::Profile{state.data_shards(), state.parity_shards()};
+  layout.classes = metadata::cluster::classes_of(state);
   for (const metadata::DriveInfo& drive : state.drives()) {
     const auto id = DriveId::from_raw(drive.id());
     if (!id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");

@@ -72,6 +72,14 @@ struct JobView {
   std::optional<std::uint64_t> seconds_left;
 };
 
+// A storage class, and what is stored in it, uploads in progress included.
+struct ClassView {
+  std::string name;
+  unsigned data_shards = 0, parity_shards = 0;
+  std::uint64_t objects = 0, bytes = 0;
+  std::uint64_t available = 0;  // bytes of objects that the drives have room for
+};
+
 struct RingView {
   std::uint64_t epoch = 0;
   std::uint32_t partitions = 0;
@@ -143,13 +151,15 @@ struct JoinGrant {
 enum class ChangeKind {
   drain_node, undrain_node, give_up_node, remove_node,
   drain_drive, undrain_drive, remove_drive, add_drive, replace_drive,
-  rebalance
+  rebalance, set_class, remove_class
 };
 struct Change {
   ChangeKind kind = ChangeKind::rebalance;
   NodeId node{};      // of *_node and add_drive
   std::string drive;  // of *_drive but add_drive: a name as DriveView has it, or the id in hex
   std::string path;   // of add_drive and replace_drive: the empty directory
+  std::string storage_class;  // of *_class
+  std::string profile;        // of set_class: "4+2"
 };
 
 struct LayoutView {

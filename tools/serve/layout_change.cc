@@ -3,11 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 
 #include "common/check.h"
 #include "common/digest.h"
 #include "common/encoding.h"
+#include "common/storage_classes.h"
 #include "common/text.h"
+#include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
 #include "tools/serve/view_of_state.h"
 
@@ -62,6 +65,15 @@ Result<void> check_replaceable(const ClusterState& state, const DriveId& id, con
                fmt::format("{0} works and has data: bring that elsewhere first, with: gabion admin drive drain {0}", name));
 }
 
+Result<cluster::Change> without_class(const ClusterState& state, const std::string& name, const PlanFacts& known) {
+  const auto& used = known.classes_in_use;
+  // What is in that one stays as it is, and new objects are as STANDARD says.
+  if (name == kReducedClass || std::find(used.begin(), used.end(), name) == used.end()) {
+    return cluster::remove_class(state, name, known.facts);
+  }
+  return Error(Errc::denied, fmt::format("objects are stored in {0}, or uploaded to it; see: gabion admin class ls", name));
+}
+
 Result<cluster::Change> changed(const ClusterState& state, const Change& change, std::optional<metadata::DriveInfo> fresh,
                                 const PlanFacts& known) {
   const cluster::Facts& facts = known.facts;
@@ -71,6 +83,11 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
     case ChangeKind::give_up_node: return give_up_node(state, change.node, known);
     case ChangeKind::remove_node: return without_node(state, change.node, known);
     case ChangeKind::rebalance: return cluster::rebalance(state, facts);
+    case ChangeKind::remove_class: return without_class(state, change.storage_class, known);
+    case ChangeKind::set_class: {
+      TRY(const erasure::Profile profile, erasure::parse_profile(change.profile));
+      return cluster::set_class(state, change.storage_class, profile, facts);
+    }
     case ChangeKind::add_drive: {
       GABION_CHECK(fresh.has_value(), "a drive is added with what is known of it");
       std::vector<metadata::DriveInfo> drives;
@@ -93,19 +110,28 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
 }
 
 std::string plan_id(const Change& change, std::uint64_t version) {
-  const std::string text = fmt::format("{}\n{}\n{}\n{}\n{}", version, static_cast<int>(change.kind), to_string(change.node),
-                                       change.drive, change.path);
+  const std::string text =
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", version, static_cast<int>(change.kind), to_string(change.node), change.drive,
+                  change.path, change.storage_class, change.profile);
   return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, 12);
 }
 
 // Where the loss of one node would be that of data, with the nodes and drives that take data in the end.
-void warn_of_few_nodes(const ClusterState& state, std::vector<std::string>& warnings) {
+void warn_of_few_nodes(const ClusterState& state, erasure::Profile profile, std::vector<std::string>& warnings) {
   const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
-  const unsigned total = state.data_shards() + state.parity_shards();
-  const auto on_one = erasure::most_in_one(nodes, total);
-  if (nodes.size() < 2 || !on_one || *on_one <= state.parity_shards()) return;
+  const auto on_one = erasure::most_in_one(nodes, profile.total());
+  if (nodes.size() < 2 || !on_one || *on_one <= profile.parity) return;
   warnings.push_back(fmt::format("{} nodes take data: one that is lost takes {} of the {} shards of a block, and {} may be lost",
-                                 nodes.size(), *on_one, total, state.parity_shards()));
+                                 nodes.size(), *on_one, profile.total(), profile.parity));
+}
+
+void warn_of_new_class(const ClusterState& state, const std::string& name, std::vector<std::string>& warnings) {
+  const erasure::Profile profile = cluster::classes_of(state).at(name);
+  warn_of_few_nodes(state, profile, warnings);
+  const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
+  if (std::accumulate(nodes.begin(), nodes.end(), std::size_t{0}) != profile.total()) return;
+  warnings.push_back(fmt::format("every block of {} needs all {} drives: when one is lost, nothing is made whole before another "
+                                 "takes its place", name, profile.total()));
 }
 
 // What all that is stored takes when it is coded as the class is after the change.
@@ -164,7 +190,8 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   Plan& plan = out.plan;
   const ClusterState after = cluster::when_narrow(next.state);
   if (shrinks(change.kind)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
-  if (next.plan.ring_changes) warn_of_few_nodes(after, plan.warnings);
+  if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
+  else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);
   warn_of_class(next.plan, facts, facts.capacity_of(state), plan.warnings);
   plan.id = plan_id(change, facts.version);
   plan.summary = next.plan.summary;

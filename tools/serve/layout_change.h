@@ -19,6 +19,7 @@ struct PlanFacts {
   std::vector<NodeId> up;                // or not known to be down
   std::vector<NodeId> members;           // of any group of the metadata, whatever the state says
   std::vector<std::uint32_t> unknown_groups;  // whose members nobody tells
+  std::vector<std::string> classes_in_use;    // for remove_class
 };
 
 struct PlannedChange {

@@ -26,6 +26,8 @@ boost::json::object walk_json(const gateway::upkeep::Walk& walk) {
   out["removedVersions"] = walk.tally().removed();
   out["abortedUploads"] = walk.tally().aborted();
   out["locked"] = walk.tally().locked();
+  out["moved"] = walk.tally().moved();
+  out["notMoved"] = walk.tally().unmoved();
   return out;
 }
 

@@ -284,6 +284,8 @@ void Storage::open_data_path() {
   lifecycle.node = static_cast<std::uint32_t>(self());
   lifecycle.day = config_.lifecycle_day_seconds * kMicrosPerSecond;
   lifecycle.interval = config_.lifecycle_interval_seconds * kMicrosPerSecond;
+  lifecycle.data = blocks_.get();
+  lifecycle.bytes = &blocks_->core().work_limit;
   lifecycle_ = std::make_unique<gateway::upkeep::Lifecycle>(metadata(), clock_, rng_, lifecycle);
 }
 

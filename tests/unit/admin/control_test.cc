@@ -232,6 +232,48 @@ TEST_CASE("a change between plan and commit is a stale plan") {
   CHECK(rig.apply(of_drive(ChangeKind::drain_drive, "n2/disk1"), plan->id).error().code == Errc::conflict);
 }
 
+TEST_CASE("a storage class is defined as planned, shown with what it holds, and removed when it holds nothing") {
+  ControlRig rig;
+  Change define;
+  define.kind = ChangeKind::set_class;
+  define.storage_class = "STANDARD_IA";
+  define.profile = "9+3";
+  const auto plan = rig.plan(define);
+  REQUIRE(plan.has_value());
+  CHECK(plan->summary == "storage class STANDARD_IA is 9+3");
+  REQUIRE(plan->warnings.size() == 1);  // every drive is needed
+  REQUIRE(rig.apply(define, plan->id).has_value());
+  CHECK(rig.plan(define)->changes_nothing);
+  metadata::Command bucket, object;
+  bucket.mutable_create_bucket()->set_name("b");
+  bucket.mutable_create_bucket()->set_owner("tenant");
+  object.mutable_put_object()->set_bucket(rig.metadata.apply(std::move(bucket)).bucket().id());
+  object.mutable_put_object()->set_key("k");
+  object.mutable_put_object()->mutable_version()->set_owner("tenant");
+  object.mutable_put_object()->mutable_version()->set_storage_class("STANDARD_IA");
+  const metadata::BucketId id = object.put_object().bucket();
+  rig.metadata.apply(std::move(object));
+  const auto classes = run(rig.control.classes({}));
+  REQUIRE(classes.has_value());
+  REQUIRE(classes->size() == 3);
+  CHECK(classes->at(0).name == "STANDARD");
+  CHECK(classes->at(2).name == "STANDARD_IA");
+  CHECK(classes->at(2).objects == 1);
+  CHECK(classes->at(2).available == 12 * 90 * GiB / 12 * 9);
+  Change remove;
+  remove.kind = ChangeKind::remove_class;
+  remove.storage_class = "STANDARD_IA";
+  CHECK(rig.plan(remove).error().code == Errc::denied);
+  metadata::Command deletion;
+  deletion.mutable_delete_object()->set_bucket(id);
+  deletion.mutable_delete_object()->set_key("k");
+  rig.metadata.apply(std::move(deletion));
+  const auto removal = rig.plan(remove);
+  REQUIRE(removal.has_value());
+  REQUIRE(rig.apply(remove, removal->id).has_value());
+  CHECK(run(rig.control.classes({}))->size() == 2);
+}
+
 TEST_CASE("what would not fit, or what is not there, is refused") {
   ControlRig rig;
   for (auto& report : rig.reports) {

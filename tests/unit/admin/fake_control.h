@@ -251,6 +251,15 @@ class FakeControl final : public serve::ClusterControl {
     co_return drive;
   }
 
+  task<Result<std::vector<serve::ClassView>>> classes(Context) override {
+    serve::ClassView standard, rarely;
+    standard.name = "STANDARD";
+    rarely.name = "STANDARD_IA";
+    standard.data_shards = 4, standard.parity_shards = 2;
+    rarely.data_shards = 8, rarely.parity_shards = 3;
+    standard.objects = 1200, standard.bytes = 3 * GiB, standard.available = 40 * GiB;
+    co_return std::vector{standard, rarely};
+  }
   task<Result<boost::json::object>> lifecycle(Context) override {
     boost::json::object walk;
     walk["bucket"] = "photos";

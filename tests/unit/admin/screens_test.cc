@@ -351,6 +351,14 @@ TEST_CASE("jobs, scrub and repair") {
   CHECK(rig.out.starts_with("12 blocks are known to miss shards and wait for repair\nJ-7 rebalance"));
 }
 
+TEST_CASE("storage classes are shown with what is in them") {
+  ScreensRig rig;
+  CHECK(rig.admin(admin::class_list) == Exit::ok);
+  CHECK(rig.out == "CLASS        CODE  OBJECTS  STORED   ROOM FOR\n"
+                   "STANDARD     4+2   1200     3.0 GiB  40.0 GiB\n"
+                   "STANDARD_IA  8+3   0        0 B      0 B\n");
+}
+
 TEST_CASE("lifecycle rules have a line for each bucket") {
   ScreensRig rig;
   CHECK(rig.admin(admin::lifecycle_status) == Exit::ok);

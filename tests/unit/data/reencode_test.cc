@@ -31,6 +31,7 @@ struct NarrowingWorld : DataWorld {
     Placement::Layout layout;
     layout.ring = placement.view()->ring->at_epoch(placement.view()->epoch() + 1);
     layout.profile = profile;
+    layout.classes = classes;
     for (std::size_t i = 0; i < drives.size(); ++i) layout.drives.push_back({drive_id(i), drives[i].get()});
     placement.update(std::move(layout));
   }
@@ -67,7 +68,32 @@ struct NarrowingWorld : DataWorld {
 
   Collector collector;
   Reencoder reencoder;
+  // Bytes of an object, written anew in another storage class.
+  metadata::ManifestId move(metadata::ManifestId id, const std::string& storage_class) {
+    const auto write = [](DataWorld& w, metadata::ManifestId from, std::string to) -> task<Result<Written>> {
+      const metadata::Manifest manifest = w.metadata.at(from);
+      const std::uint64_t size = manifest.size();
+      CO_TRY(auto writer, co_await w.store.write_anew(Context(), metadata::kRootGroup, manifest, 0, size, std::move(to)));
+      CO_TRY(const auto reader, co_await w.store.read(Context(), metadata::kRootGroup, from, manifest, 0, size));
+      for (;;) {
+        CO_TRY(const Bytes piece, co_await reader->next());
+        if (piece.empty()) break;
+        CO_CHECK(co_await writer->append(piece.view()));
+      }
+      auto written = co_await writer->finish();
+      writer->release();
+      co_return written;
+    };
+    const auto written = world.run(write(*this, id, storage_class));
+    REQUIRE(written.has_value());
+    return metadata.put("in " + storage_class, written->manifest);
+  }
+  erasure::Profile profile_of(metadata::ManifestId id) const {
+    return {metadata.at(id).data_shards(), metadata.at(id).parity_shards()};
+  }
+
   std::map<metadata::ManifestId, std::string> contents;
+  StorageClasses classes;
 };
 
 TEST_CASE("every wide block is coded anew and readable at any time, and the old ones are collected") {
@@ -90,6 +116,26 @@ TEST_CASE("every wide block is coded anew and readable at any time, and the old 
   w.check_readable();
   // 2+2 of all blocks but the small one, which has three copies.
   CHECK(w.shards_stored() == 4 * 4 + 3);
+}
+
+TEST_CASE("blocks are as their own class says, when they are written and when they are coded anew") {
+  NarrowingWorld w;
+  w.classes = {{"GLACIER_IR", {5, 1}}, {"STANDARD_IA", {3, 3}}};
+  w.narrow({4, 2});
+  const std::string content = random_text(w.world.rng(), 300'000);
+  const auto usual = w.put("key", content), rare = w.move(usual, "STANDARD_IA"), rarer = w.move(rare, "GLACIER_IR");
+  w.contents = {{usual, content}, {rare, content}, {rarer, content}};
+  CHECK(w.profile_of(usual) == erasure::Profile{4, 2});
+  CHECK(w.profile_of(rare) == erasure::Profile{3, 3});
+  CHECK(w.profile_of(rarer) == erasure::Profile{5, 1});
+  CHECK(w.keys.wrapped_by(w.metadata.at(rare).wrapped_key())->key == w.keys.wrapped_by(w.metadata.at(usual).wrapped_key())->key);
+  w.classes["GLACIER_IR"] = {2, 1};
+  w.narrow();
+  w.recode();
+  CHECK(w.profile_of(usual) == kNarrow);
+  CHECK(w.profile_of(rare) == erasure::Profile{3, 3});
+  CHECK(w.profile_of(rarer) == erasure::Profile{2, 1});
+  w.check_readable();
 }
 
 TEST_CASE("any two drives may be lost afterwards") {

@@ -83,6 +83,46 @@ TEST_CASE("from which size on objects would move is read back as it was set") {
             .code() == "InvalidArgument");
 }
 
+TEST_CASE("transitions lead to classes that there are, and come back as they were set") {
+  S3World world;
+  world.data.classes = {"GLACIER_IR", "REDUCED_REDUNDANCY", "STANDARD_IA"};
+  world.put("/box");
+  const auto move = [](const std::string& when, const std::string& where) {
+    return "<Transition>" + when + "<StorageClass>" + where + "</StorageClass></Transition>";
+  };
+  const std::string good =
+      kNoCondition + move("<Days>0</Days>", "STANDARD_IA") + move("<Days>90</Days>", "GLACIER_IR") +
+      "<NoncurrentVersionTransition><NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>2</NewerNoncurrentVersions>"
+      "<StorageClass>REDUCED_REDUNDANCY</StorageClass></NoncurrentVersionTransition><Expiration><Days>91</Days></Expiration>";
+  CHECK(world.put("/box?lifecycle", lifecycle_document(lifecycle_rule(good))).status == 200);
+  const std::string read = world.get("/box?lifecycle").body;
+  CHECK(read.ends_with(good.substr(kNoCondition.size()) + "</Rule></LifecycleConfiguration>"));
+  const std::string by_date = move("<Date>2030-01-01T00:00:00.000Z</Date>", "STANDARD_IA");
+  CHECK(world.put("/box?lifecycle", lifecycle_document(lifecycle_rule("<Prefix></Prefix>" + by_date))).status == 200);
+
+  const std::string later = move("<Days>90</Days>", "STANDARD_IA");
+  struct Case {
+    std::string actions;
+    const char* code;
+  };
+  for (const Case& c : {Case{move("<Days>1</Days>", "ONEZONE_IA"), "InvalidStorageClass"},
+                        Case{move("<Days>1</Days>", "GLACIER"), "InvalidStorageClass"},
+                        Case{move("<Days>1</Days>", "STANDARD"), "InvalidStorageClass"},
+                        Case{move("<Days>1</Days>", ""), "InvalidStorageClass"},
+                        Case{move("", "STANDARD_IA"), "MalformedXML"},
+                        Case{"<Transition><Days>1</Days></Transition>", "MalformedXML"},
+                        Case{move("<Days>-1</Days>", "STANDARD_IA"), "InvalidArgument"},
+                        Case{later + later, "InvalidRequest"},
+                        Case{later + move("<Days>90</Days>", "GLACIER_IR"), "InvalidArgument"},
+                        Case{later + "<Expiration><Days>90</Days></Expiration>", "InvalidArgument"},
+                        Case{by_date + "<Expiration><Days>90</Days></Expiration>", "InvalidRequest"},
+                        Case{"<NoncurrentVersionTransition><StorageClass>GLACIER_IR</StorageClass></NoncurrentVersionTransition>",
+                             "MalformedXML"}}) {
+    INFO(c.actions);
+    CHECK(world.put("/box?lifecycle", lifecycle_document(lifecycle_rule(kNoCondition + c.actions))).code() == c.code);
+  }
+}
+
 TEST_CASE("rules that are wrong or cannot be carried out are refused, and the old ones stay") {
   S3World world;
   world.put("/box");

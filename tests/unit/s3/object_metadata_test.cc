@@ -115,13 +115,72 @@ TEST_CASE("text that is not ASCII travels as an encoded word") {
   CHECK_FALSE(world.get("/bucket/key").has("x-amz-missing-meta"));
 }
 
-TEST_CASE("there is one storage class, and others are told apart from mistakes") {
+TEST_CASE("objects are stored in the class that is asked for, and told to be in it") {
   S3World world;
+  world.data.classes = {"REDUCED_REDUNDANCY", "STANDARD_IA"};
   world.put("/bucket");
-  CHECK(world.put("/bucket/key", "x", {{"x-amz-storage-class", "STANDARD"}}).status == 200);
-  CHECK_FALSE(world.get("/bucket/key").has("x-amz-storage-class"));
-  CHECK(world.put("/bucket/key", "x", {{"x-amz-storage-class", "GLACIER"}}).status == 501);
-  const Answer answer = world.put("/bucket/key", "x", {{"x-amz-storage-class", "CHEAP"}});
-  CHECK(answer.code() == "InvalidStorageClass");
-  CHECK(answer.element("StorageClassRequested") == "CHEAP");
+  const S3World::Headers rarely = {{"x-amz-storage-class", "STANDARD_IA"}};
+  CHECK(world.put("/bucket/a", "x", {{"x-amz-storage-class", "STANDARD"}}).status == 200);
+  CHECK(world.put("/bucket/b", "x", rarely).status == 200);
+  CHECK_FALSE(world.get("/bucket/a").has("x-amz-storage-class"));
+  CHECK(world.get("/bucket/b").header("x-amz-storage-class") == "STANDARD_IA");
+  CHECK(world.send("HEAD", "/bucket/b").header("x-amz-storage-class") == "STANDARD_IA");
+  const S3World::Headers asked = {{"x-amz-object-attributes", "StorageClass"}};
+  CHECK(world.get("/bucket/b?attributes", asked).element("StorageClass") == "STANDARD_IA");
+  const std::vector<std::string> listed = {"STANDARD", "STANDARD_IA"};
+  CHECK(world.get("/bucket?list-type=2").elements("StorageClass") == listed);
+  CHECK(world.get("/bucket?versions").elements("StorageClass") == listed);
+
+  const std::string upload = world.send("POST", "/bucket/c?uploads", rarely).element("UploadId");
+  const std::string etag = world.put("/bucket/c?partNumber=1&uploadId=" + upload, "part").header("ETag");
+  CHECK(world.get("/bucket/c?uploadId=" + upload).element("StorageClass") == "STANDARD_IA");
+  CHECK(world.get("/bucket?uploads").element("StorageClass") == "STANDARD_IA");
+  const std::string part = "<Part><PartNumber>1</PartNumber><ETag>" + etag + "</ETag></Part>";
+  world.send("POST", "/bucket/c?uploadId=" + upload, {}, "<CompleteMultipartUpload>" + part + "</CompleteMultipartUpload>");
+  CHECK(world.get("/bucket/c").header("x-amz-storage-class") == "STANDARD_IA");
+
+  for (const char* unknown : {"CHEAP", "GLACIER", "GLACIER_IR", ""}) {
+    const Answer answer = world.put("/bucket/key", "x", {{"x-amz-storage-class", unknown}});
+    CHECK(answer.status == 400);
+    CHECK(answer.code() == "InvalidStorageClass");
+    CHECK(answer.element("StorageClassRequested") == unknown);
+  }
+}
+
+TEST_CASE("a copy within a class shares bytes, and one into another class has its own") {
+  S3World world;
+  world.data.classes = {"STANDARD_IA"};
+  world.put("/bucket");
+  const S3World::Headers rarely = {{"x-amz-copy-source", "bucket/a"}, {"x-amz-storage-class", "STANDARD_IA"}};
+  world.put("/bucket/a", "text");
+  CHECK(world.put("/bucket/b", "", rarely).status == 200);
+  CHECK(world.data.counts().opened == 2);
+  CHECK(world.get("/bucket/b").body == "text");
+  CHECK(world.get("/bucket/b").header("x-amz-storage-class") == "STANDARD_IA");
+  world.put("/bucket/c", "", {{"x-amz-copy-source", "bucket/b"}, {"x-amz-storage-class", "STANDARD_IA"}});
+  CHECK(world.data.counts().opened == 2);
+  // Without a word of it the copy is in the usual class.
+  world.put("/bucket/d", "", {{"x-amz-copy-source", "bucket/b"}});
+  CHECK(world.data.counts().opened == 3);
+  CHECK_FALSE(world.get("/bucket/d").has("x-amz-storage-class"));
+  // So an object is moved by hand.
+  CHECK(world.put("/bucket/a", "", rarely).status == 200);
+  CHECK(world.get("/bucket/a").header("x-amz-storage-class") == "STANDARD_IA");
+  const std::string upload = world.send("POST", "/bucket/e?uploads").element("UploadId");
+  CHECK(world.put("/bucket/e?partNumber=1&uploadId=" + upload, "", {{"x-amz-copy-source", "bucket/b"}}).status == 200);
+  CHECK(world.data.counts().opened == 5);
+}
+
+TEST_CASE("a tenant has a class for what is stored without naming one, for as long as the class exists") {
+  S3World world;
+  world.data.classes = {"STANDARD_IA"};
+  world.credentials.storage_class = "STANDARD_IA";
+  world.put("/bucket");
+  world.put("/bucket/a", "x");
+  world.put("/bucket/b", "x", {{"x-amz-storage-class", "STANDARD"}});
+  CHECK(world.get("/bucket/a").header("x-amz-storage-class") == "STANDARD_IA");
+  CHECK_FALSE(world.get("/bucket/b").has("x-amz-storage-class"));
+  world.data.classes.clear();
+  CHECK(world.put("/bucket/c", "x").status == 200);
+  CHECK_FALSE(world.get("/bucket/c").has("x-amz-storage-class"));
 }

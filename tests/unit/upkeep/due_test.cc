@@ -193,4 +193,49 @@ TEST_CASE("a walk goes through no more keys than the rules are about") {
   CHECK(common_prefix(rules({about("a"), disabled}), is_about_versions) == "a");
 }
 
+TEST_CASE("versions move to the class that is read least often of those that are due, and never back") {
+  Rule moves = rule();
+  for (const auto& [days, name] : {std::pair(30u, "STANDARD_IA"), std::pair(90u, "GLACIER_IR")}) {
+    Transition& transition = *moves.add_transitions();
+    transition.set_days(days);
+    transition.set_storage_class(name);
+  }
+  Transition& old = *moves.add_noncurrent_transitions();
+  old.set_days(1);
+  old.set_keep_noncurrent(1);
+  old.set_storage_class("ONEZONE_IA");
+  Subject subject = current(at("2026-01-01T10:00:00Z"));
+  subject.size = 1 << 20;
+  const auto due = [&](std::string_view date) { return class_due(rules({moves}), subject, at(date), kDay); };
+  CHECK(due("2026-01-31T23:59:59Z").empty());
+  CHECK(due("2026-02-01T00:00:00Z") == "STANDARD_IA");
+  CHECK(due("2027-01-01T00:00:00Z") == "GLACIER_IR");
+  subject.storage_class = "INTELLIGENT_TIERING";
+  CHECK(due("2026-02-01T00:00:00Z").empty());
+  CHECK(due("2027-01-01T00:00:00Z") == "GLACIER_IR");
+  subject.superseded = at("2026-01-02T10:00:00Z");
+  CHECK(due("2027-01-01T00:00:00Z").empty());  // the newest of the old ones
+  subject.newer_noncurrent = 1;
+  CHECK(due("2026-01-03T23:59:59Z").empty());
+  CHECK(due("2026-01-04T00:00:00Z") == "ONEZONE_IA");
+  subject.delete_marker = true;
+  CHECK(due("2027-01-01T00:00:00Z").empty());
+}
+
+TEST_CASE("small objects move only where the rule speaks of sizes") {
+  Rule moves = rule();
+  Transition& transition = *moves.add_transitions();
+  transition.set_date_us(at("2026-02-01T00:00:00Z"));
+  transition.set_storage_class("STANDARD_IA");
+  Subject subject = current(at("2026-01-01T10:00:00Z"));
+  const auto due = [&] { return class_due(rules({moves}), subject, at("2026-02-01T00:00:00Z"), kDay); };
+  subject.size = 128 * 1024 - 1;
+  CHECK(due().empty());
+  subject.size = 128 * 1024;
+  CHECK(due() == "STANDARD_IA");
+  subject.size = 10;
+  moves.mutable_filter()->set_larger_than(0);
+  CHECK(due() == "STANDARD_IA");
+}
+
 }  // namespace gabion::test

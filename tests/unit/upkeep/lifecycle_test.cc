@@ -3,6 +3,7 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/lifecycle.h"
+#include "tests/support/memory_data.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
 
@@ -23,6 +24,8 @@ class LifecycleWorld {
   Lifecycle& start(std::uint32_t node) {
     Lifecycle::LifecycleOptions options;
     options.node = node;
+    options.data = &data;
+    options.bytes = &bytes;
     auto& worker = workers_[node];
     worker = std::make_unique<Lifecycle>(metadata, world.clock(), world.rng(), options);
     worker->start(world.executor());
@@ -95,6 +98,23 @@ class LifecycleWorld {
     }
     apply(std::move(command));
   }
+  void put_bytes(metadata::BucketId bucket, const std::string& key, const std::string& content, const std::string& team = "") {
+    metadata::Command command;
+    auto& put = *command.mutable_put_object();
+    put.set_bucket(bucket);
+    put.set_key(key);
+    put.mutable_version()->set_size(content.size());
+    put.mutable_manifest()->set_size(content.size());
+    put.mutable_manifest()->set_inline_data(content);
+    put.mutable_manifest()->set_wrapped_key("tenant");
+    if (!team.empty()) put.mutable_version()->add_tags()->set_name("team");
+    if (!team.empty()) put.mutable_version()->mutable_tags(0)->set_value(team);
+    apply(std::move(command));
+  }
+  metadata::Object object(metadata::BucketId bucket, const std::string& key) {
+    return *world.run(metadata.object({}, bucket, key, metadata::Metadata::With::manifest));
+  }
+  std::string class_of(metadata::BucketId bucket, const std::string& key) { return object(bucket, key).version.storage_class(); }
   void upload(metadata::BucketId bucket, const std::string& key) {
     metadata::Command command;
     auto& create = *command.mutable_create_upload();
@@ -126,6 +146,8 @@ class LifecycleWorld {
 
   sim::SimWorld world{7};
   MemoryMetadata metadata{world.clock()};
+  MemoryData data{metadata};
+  gateway::data::RateLimit bytes{world.clock(), 0};
 
  private:
   std::map<std::uint32_t, std::unique_ptr<Lifecycle>> workers_;
@@ -139,6 +161,15 @@ Rule expiration_after(std::uint32_t days, const std::string& prefix = "") {
   rule.set_expire_days(days);
   return rule;
 }
+
+Rule move_after(std::uint32_t days, const std::string& storage_class) {
+  Rule rule = expire_after(0);
+  rule.add_transitions()->set_days(days);
+  rule.mutable_transitions(0)->set_storage_class(storage_class);
+  return rule;
+}
+
+const std::string kLarge(200'000, 'x');
 
 }  // namespace
 
@@ -368,6 +399,55 @@ TEST_CASE("what is known of a bucket's walks goes with its rules") {
   world.apply(std::move(command));
   world.world.run_for(minutes(10));
   CHECK(world.walks().empty());
+}
+
+TEST_CASE("objects come into another storage class with their bytes, under the key that they were under") {
+  LifecycleWorld world;
+  world.data.classes = {"STANDARD_IA"};
+  const auto bucket = world.make_bucket("photos");
+  world.put_bytes(bucket, "a", kLarge, "web");
+  world.put_bytes(bucket, "b", kLarge, "db");
+  world.put_bytes(bucket, "small", "x", "web");
+  Rule rule = move_after(1, "STANDARD_IA");
+  rule.mutable_filter()->add_tags()->set_key("team");
+  rule.mutable_filter()->mutable_tags(0)->set_value("web");
+  world.set_rules(bucket, {rule, move_after(1, "GLACIER_IR")});  // of which there is none
+  const auto before = world.object(bucket, "a");
+  world.start(1);
+  world.pass(hours(48));
+  const auto after = world.object(bucket, "a");
+  CHECK(after.version.storage_class() == "STANDARD_IA");
+  CHECK(after.version.modified_us() == before.version.modified_us());
+  CHECK(after.manifest.storage_class() == "STANDARD_IA");
+  CHECK(after.manifest.inline_data() == kLarge);
+  CHECK(after.manifest.wrapped_key() == "tenant");
+  CHECK(world.class_of(bucket, "b").empty());
+  CHECK(world.class_of(bucket, "small").empty());
+  CHECK(world.walks().at(0).tally().moved() == 1);
+  world.pass(hours(24));
+  CHECK(world.data.counts().opened == 1);
+}
+
+TEST_CASE("whoever overwrites an object while it is moved wins, and one that cannot be read is tried again") {
+  LifecycleWorld world;
+  world.data.classes = {"STANDARD_IA"};
+  const auto bucket = world.make_bucket("photos");
+  world.put_bytes(bucket, "a", kLarge);
+  world.set_rules(bucket, {move_after(1, "STANDARD_IA")});
+  world.data.fail_reads(Error(Errc::unavailable, "no drive works"));
+  world.start(1);
+  world.pass(hours(48));
+  CHECK(world.walks().at(0).tally().unmoved() == 1);
+  world.data.fail_reads(std::nullopt);
+  world.metadata.before_commit([](const metadata::Command& command) { return command.has_transition_version(); },
+                               [&] { world.put_bytes(bucket, "a", std::string(300'000, 'y')); });
+  world.pass(hours(24));
+  CHECK(world.object(bucket, "a").version.size() == 300'000);
+  CHECK(world.class_of(bucket, "a").empty());
+  CHECK(world.data.counts().dropped == 2);
+  CHECK(world.walks().at(0).tally().moved() == 0);
+  world.pass(hours(48));
+  CHECK(world.class_of(bucket, "a") == "STANDARD_IA");
 }
 
 }  // namespace gabion::test

@@ -1,0 +1,105 @@
+#include "metadata/cluster/classes.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <numeric>
+#include <span>
+
+#include "common/storage_classes.h"
+#include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/ring_change.h"
+
+namespace gabion::metadata::cluster {
+namespace {
+
+bool survives_a_node(const std::vector<std::size_t>& nodes, erasure::Profile profile) {
+  const auto most = erasure::most_in_one(nodes, profile.total());
+  return most && *most <= profile.parity;
+}
+
+// One shard less may be lost of a block than in STANDARD, unless it is just that one which lets blocks survive the loss of a
+// node.
+erasure::Profile reduced_class(const ClusterState& state) {
+  const erasure::Profile standard = profile_of(state);
+  if (standard.parity < 2) return standard;
+  const erasure::Profile reduced{standard.data, standard.parity - 1};
+  const std::vector<std::size_t> nodes = drives_by_node(state);
+  const bool needed = nodes.size() > 1 && survives_a_node(nodes, standard) && !survives_a_node(nodes, reduced);
+  return needed ? standard : reduced;
+}
+
+Result<void> check_name(std::string_view name) {
+  if (name == kStandardClass) {
+    return Error(Errc::invalid, "STANDARD follows the drives of the cluster, or is as the first node was configured "
+                                "(storage_class.standard)");
+  }
+  if (class_rank(name) != kStorageClasses.size() && !name.empty()) return {};
+  return Error(Errc::invalid, fmt::format("no storage class can be called '{}'; these can: {}", name,
+                                          fmt::join(std::span(kStorageClasses).subspan(1), ", ")));
+}
+
+auto find_class(ClusterState& state, const std::string& name) {
+  auto& classes = *state.mutable_classes();
+  return std::find_if(classes.begin(), classes.end(), [&](const StorageClass& known) { return known.name() == name; });
+}
+
+}  // namespace
+
+std::map<std::string, erasure::Profile, std::less<>> classes_of(const ClusterState& state) {
+  std::map<std::string, erasure::Profile, std::less<>> out;
+  out.emplace(kReducedClass, reduced_class(state));
+  for (const StorageClass& known : state.classes()) out[known.name()] = {known.data_shards(), known.parity_shards()};
+  return out;
+}
+
+unsigned widest_class(const ClusterState& state) {
+  unsigned widest = profile_of(state).total();
+  for (const auto& [name, profile] : classes_of(state)) widest = std::max(widest, profile.total());
+  return widest;
+}
+
+Result<void> check_classes(const ClusterState& state, std::size_t drives) {
+  for (const auto& [name, profile] : classes_of(state)) {
+    if (profile.total() <= drives) continue;
+    return Error(Errc::denied,
+                 fmt::format("storage class {0} is {1}: each of its blocks is on {2} different drives, and {3} would be left. "
+                             "Add drives, or give it a narrower code first, with: gabion admin class set {0} K+M",
+                             name, erasure::to_string(profile), profile.total(), drives));
+  }
+  return {};
+}
+
+Result<Change> set_class(ClusterState state, const std::string& name, erasure::Profile profile, const Facts& facts) {
+  TRY_OK(check_name(name));
+  const std::vector<std::size_t> nodes = drives_by_node(state);
+  const std::size_t drives = std::accumulate(nodes.begin(), nodes.end(), std::size_t{0});
+  if (profile.total() > drives) {
+    return Error(Errc::denied, fmt::format("{} takes {} drives for each block, and {} take data", erasure::to_string(profile),
+                                           profile.total(), drives));
+  }
+  const ClusterState before = state;
+  auto& classes = *state.mutable_classes();
+  const auto known = find_class(state, name);
+  StorageClass& defined = known == classes.end() ? *classes.Add() : *known;
+  defined.set_name(name);
+  defined.set_data_shards(profile.data);
+  defined.set_parity_shards(profile.parity);
+  std::sort(classes.pointer_begin(), classes.pointer_end(),
+            [](const StorageClass* one, const StorageClass* other) { return one->name() < other->name(); });
+  return with_ring(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
+}
+
+Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts) {
+  TRY_OK(check_name(name));
+  const ClusterState before = state;
+  const auto at = find_class(state, name);
+  if (at == state.mutable_classes()->end()) {
+    return Error(Errc::not_found, fmt::format("no storage class {} was defined; see: gabion admin class ls", name));
+  }
+  state.mutable_classes()->erase(at);
+  return with_ring(before, std::move(state), fmt::format("storage class {} removed", name), facts);
+}
+
+}  // namespace gabion::metadata::cluster

@@ -1,0 +1,28 @@
+// The storage classes of a cluster: a name each, and the k+m that its new blocks have. STANDARD follows the cluster, or is as it
+// was configured; REDUCED_REDUNDANCY follows STANDARD unless an operator says otherwise; the others exist once an operator has
+// defined them. What is stored stays as it was coded: each manifest has its own k+m. Pure.
+//
+// All classes share the ring, so its rows are as wide as the widest of them.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "metadata/cluster/layout.h"
+
+namespace gabion::metadata::cluster {
+
+// Those beside STANDARD.
+std::map<std::string, erasure::Profile, std::less<>> classes_of(const ClusterState& state);
+// On so many drives the blocks of any class are at the most.
+unsigned widest_class(const ClusterState& state);
+// denied: a class, which it names, has blocks on more drives than `drives`.
+Result<void> check_classes(const ClusterState& state, std::size_t drives);
+
+// Defines a class, or changes what its new blocks are. invalid: there can be none of the name.
+Result<Change> set_class(ClusterState state, const std::string& name, erasure::Profile profile, const Facts& facts);
+// REDUCED_REDUNDANCY follows STANDARD again. Whether a class is in use is the caller's to know.
+Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts);
+
+}  // namespace gabion::metadata::cluster
