@@ -10,9 +10,9 @@ constexpr std::byte kZeros[kRecordAlignment] = {};
 }  // namespace
 
 Batch::Batch(ShardIndex& index, const SegmentTable& table, const DriveId& drive, const LogPlace& place,
-             std::uint64_t next_sequence, std::size_t heads_max)
-    : name_{drive, place.segment}, alignment_(place.alignment), offset_(place.offset), next_sequence_(next_sequence),
-      update_(index, table) {
+             const LogPosition& from, std::size_t heads_max)
+    : name_{drive, place.segment}, alignment_(place.alignment), offset_(place.offset), next_sequence_(from.next_sequence),
+      now_(from.time), update_(index, table, now_) {
   heads_.reserve(heads_max);
 }
 
@@ -83,7 +83,7 @@ Result<void> Batch::move(SegmentNumber from, const MovedRecord& record) {
 const IndexBatch& Batch::index_batch() {
   const std::uint64_t end = rounded_up(offset_, alignment_);
   update_.set_segment_bytes(name_.number, end);
-  return update_.finish({name_.number, end, next_sequence_});
+  return update_.finish({name_.number, end, next_sequence_, now_});
 }
 
 }  // namespace gabion::chunkserver

@@ -30,7 +30,8 @@ struct MovedRecord {
 class Batch {
  public:
   // `heads_max` is an upper bound of the bytes of all heads, tables and padding.
-  Batch(ShardIndex& index, const SegmentTable& table, const DriveId& drive, const LogPlace& place, std::uint64_t next_sequence,
+  // `from`: the sequence that comes next, and the time.
+  Batch(ShardIndex& index, const SegmentTable& table, const DriveId& drive, const LogPlace& place, const LogPosition& from,
         std::size_t heads_max);
 
   Result<void> put(const NewShard& shard);
@@ -51,6 +52,7 @@ class Batch {
   const std::size_t alignment_;
   std::uint64_t offset_;
   std::uint64_t next_sequence_;
+  const WallMicros now_;
   IndexUpdate update_;
   std::vector<std::byte> heads_;  // never grows past its first capacity, as pieces point into it
   std::vector<ByteView> pieces_;

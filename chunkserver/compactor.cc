@@ -10,10 +10,20 @@ constexpr std::size_t kMoveBytes = 4 * MiB;  // in memory at a time
 constexpr std::size_t kMoveRecords = 1024;
 // How much more garbage makes a second look worth the reading.
 constexpr std::uint64_t kLookAgainShare = 16;
+// Of the time in which garbage is to be erased, what it may take to do that: very many segments may be due at once.
+constexpr int kErasingShare = 4;
+// Likewise, before a segment is looked at again that could not be compacted.
+constexpr int kDueAgainShare = 64;
 
 std::uint64_t garbage_at_most(const SegmentStats& stats) { return stats.bytes - std::min(stats.bytes, stats.live_bytes); }
 
 }  // namespace
+
+bool Compactor::is_due(const SegmentStats& stats) const {
+  const Duration wait = options_.erase_within - options_.erase_within / kErasingShare;
+  return stats.garbage_since != 0 &&
+         clock_.wall() >= stats.garbage_since + static_cast<WallMicros>(wait / std::chrono::microseconds(1));
+}
 
 double Compactor::threshold() {
   const auto space = disk_.space();
@@ -21,23 +31,25 @@ double Compactor::threshold() {
   return nearly_full ? options_.compact_garbage / 2 : options_.compact_garbage;
 }
 
-// Segments that may have enough garbage, the most first. Tombstones count as garbage here: whether they are is known only
-// after a look.
+// Segments that are due, and then those that may have enough garbage, the most first. Tombstones count as garbage here: whether
+// they are is known only after a look.
 std::vector<SegmentNumber> Compactor::candidates() {
   const double share = threshold();
   std::vector<std::pair<double, SegmentNumber>> found;
   for (const auto& [number, stats] : table_.snapshot()) {
     const std::uint64_t garbage = garbage_at_most(stats);
     if (number >= writer_.newest()) continue;
-    if (static_cast<double>(garbage) < share * static_cast<double>(stats.bytes)) continue;
+    const bool due = is_due(stats);
+    if (!due && static_cast<double>(garbage) < share * static_cast<double>(stats.bytes)) continue;
     const auto look = looked_at_.find(number);
     if (look != looked_at_.end()) {
       const bool more_garbage = garbage >= look->second.garbage + stats.bytes / kLookAgainShare + 1;
       const bool fewer_segments = look->second.removals != removals_ && stats.tombstone_bytes != 0;
-      if (!more_garbage && !fewer_segments) continue;
+      const bool due_again = due && clock_.now() - look->second.time >= options_.erase_within / kDueAgainShare;
+      if (!more_garbage && !fewer_segments && !due_again) continue;
     }
     const double ratio = stats.bytes == 0 ? 1.0 : static_cast<double>(garbage) / static_cast<double>(stats.bytes);
-    found.emplace_back(-ratio, number);
+    found.emplace_back(due ? -2 : -ratio, number);
   }
   std::sort(found.begin(), found.end());
   std::vector<SegmentNumber> numbers;
@@ -46,6 +58,7 @@ std::vector<SegmentNumber> Compactor::candidates() {
 }
 
 task<Result<bool>> Compactor::run_once() {
+  if (is_due(table_.get(writer_.newest()))) CO_CHECK(co_await writer_.end_segment());
   for (const SegmentNumber number : candidates()) {
     metrics_.compacting_segment.set(static_cast<std::int64_t>(number));
     auto compacted = co_await compact(number);
@@ -55,7 +68,7 @@ task<Result<bool>> Compactor::run_once() {
       looked_at_.erase(number);
       co_return true;
     }
-    looked_at_[number] = {garbage_at_most(table_.get(number)), removals_};
+    looked_at_[number] = {garbage_at_most(table_.get(number)), removals_, clock_.now()};
     if (!compacted && compacted.error().code == Errc::unavailable) co_return std::move(compacted).error();
     if (!compacted) {
       LOG(warn, "chunkserver", "a segment is left as it is", field("segment", number), field("why", compacted.error().message));
@@ -89,7 +102,8 @@ task<Result<bool>> Compactor::compact(SegmentNumber number) {
   CO_TRY(const std::shared_ptr<File> file, files_.open(number));
   CO_TRY(const std::uint64_t size, file->size());
   CO_TRY(const std::uint64_t kept, bytes_worth_keeping(*file, number, size));
-  if (static_cast<double>(size - kept) < threshold() * static_cast<double>(size)) co_return false;
+  const bool enough = static_cast<double>(size - kept) >= threshold() * static_cast<double>(size);
+  if (!enough && !is_due(table_.get(number))) co_return false;
   if (kept != 0) CO_CHECK(co_await move_all(file, number, size));
   CO_CHECK(co_await writer_.retire(number));
   co_return true;

@@ -1,7 +1,8 @@
 // Compactor frees the space of removed and replaced shards: it moves what a segment still has worth keeping to the newest
-// segment, and then removes the segment. Worth keeping is a put that the index points to, and a tombstone while another
-// segment may still hold what it removed. A segment is removed only when the index points to nothing in it any more; one
-// that cannot be read, or whose live records cannot be found, is left alone.
+// segment, and then removes the segment. It takes segments with much garbage, and any whose garbage has been there for long.
+// Worth keeping is a put that the index points to, and a tombstone while another segment may still hold what it removed. A
+// segment is removed only when the index points to nothing in it any more; one that cannot be read, or whose live records cannot
+// be found, is left alone.
 //
 // run_once() blocks and must run on the readers' executor, one call at a time. What is referred to must outlive it.
 #pragma once
@@ -22,7 +23,7 @@ class Compactor {
       : options_(options), drive_(drive), disk_(disk), index_(index), table_(table), files_(files), writer_(writer),
         clock_(clock), metrics_(metrics) {}
 
-  // Compacts the segment with the most garbage. False when none has enough.
+  // Compacts one segment: what is due, else the one with the most garbage. False when none has enough.
   task<Result<bool>> run_once();
 
  private:
@@ -30,9 +31,12 @@ class Compactor {
   struct Look {
     std::uint64_t garbage = 0;
     std::uint64_t removals = 0;
+    TimePoint time = {};
   };
 
   std::vector<SegmentNumber> candidates();
+  // Its oldest garbage is to be erased now.
+  bool is_due(const SegmentStats& stats) const;
   double threshold();
   Result<bool> worth_keeping(SegmentNumber number, const ScannedRecord& record);
   task<Result<bool>> compact(SegmentNumber number);

@@ -266,6 +266,7 @@ DriveStatus DriveStore::status_now() {
   status.shards = total.live_shards;
   status.shard_bytes = total.payload_bytes;
   status.segment_bytes = total.bytes;
+  status.garbage_since = total.garbage_since;
   if (const auto space = disk_.space()) {
     const std::uint64_t reserve = writer_.reserve_bytes(*space);
     status.total_bytes = space->total_bytes;

@@ -10,7 +10,7 @@ DriveWriter::DriveWriter(const DriveOptions& options, std::uint64_t segment_byte
                          ShardIndex& index, SegmentTable& table, SegmentFiles& files, DriveCondition& condition,
                          Executor executor, DriveCalls& calls, Clock& clock, DriveMetrics& metrics)
     : options_(options), segment_bytes_(segment_bytes), drive_(drive), disk_(disk), index_(index), table_(table),
-      files_(files), condition_(condition), executor_(std::move(executor)), calls_(calls), metrics_(metrics),
+      files_(files), condition_(condition), executor_(std::move(executor)), calls_(calls), clock_(clock), metrics_(metrics),
       log_(options, segment_bytes, drive, disk, files, clock, metrics) {}
 
 DriveWriter::~DriveWriter() {
@@ -91,6 +91,12 @@ task<Result<void>> DriveWriter::retire(SegmentNumber segment) {
   co_return co_await submit(std::move(work));
 }
 
+task<Result<void>> DriveWriter::end_segment() {
+  auto work = std::make_shared<Work>();
+  work->kind = Kind::end_segment;
+  co_return co_await submit(std::move(work));
+}
+
 task<Result<void>> DriveWriter::rebuild_index() {
   auto work = std::make_shared<Work>();
   work->kind = Kind::rebuild;
@@ -131,7 +137,7 @@ void DriveWriter::drain() {
 }
 
 // Operations in the order they came. Moves are alone in a batch, so that whether a record is still live can be decided by
-// the index as it is; so are retire, rebuild and close.
+// the index as it is; so is whatever is no operation of a caller.
 DriveWriter::Works DriveWriter::take_batch() {
   Works works;
   std::size_t bytes = 0;
@@ -171,8 +177,8 @@ void DriveWriter::process(const Works& works) {
 Result<void> DriveWriter::attempt(const Works& works) {
   const Kind kind = works.front()->kind;
   if (kind == Kind::rebuild) calls_.take_time(*works.front());
-  const bool is_control = kind == Kind::retire || kind == Kind::rebuild || kind == Kind::close;
-  return is_control ? control(*works.front()) : write_batch(works);
+  const bool writes = kind == Kind::put || kind == Kind::remove || kind == Kind::move;
+  return writes ? write_batch(works) : control(*works.front());
 }
 
 void DriveWriter::refuse_puts_without_space(Works& works) {
@@ -210,7 +216,8 @@ Result<void> DriveWriter::write_batch(const Works& works) {
     TRY_OK(index_.flush());
     unflushed_bytes_ = 0;
   }
-  Batch batch(index_, table_, drive_, place, position_.next_sequence, heads);
+  position_.time = clock_.wall();
+  Batch batch(index_, table_, drive_, place, position_, heads);
   TRY_OK(fill(batch, accepted));
   return batch.empty() ? Result<void>() : commit(batch);
 }
@@ -254,6 +261,7 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
 Result<void> DriveWriter::control(const Work& work) {
   switch (work.kind) {
     case Kind::retire: return retire_now(work.segment);
+    case Kind::end_segment: return end_segment_now();
     case Kind::rebuild: return rebuild_now();
     default: return close_now();
   }
@@ -293,10 +301,16 @@ Result<void> DriveWriter::retire_now(SegmentNumber segment) {
   return {};
 }
 
+Result<void> DriveWriter::end_segment_now() {
+  TRY_OK(close_now());
+  newest_ = log_.next_number();
+  return {};
+}
+
 Result<void> DriveWriter::close_now() {
   TRY(const std::uint64_t sealed_end, log_.seal(position_.next_sequence));
   if (sealed_end != 0) {
-    IndexUpdate update(index_, table_);
+    IndexUpdate update(index_, table_, clock_.wall());
     position_.offset = sealed_end;
     update.set_segment_bytes(position_.segment, position_.offset);
     TRY_OK(publish(update.finish(position_)));

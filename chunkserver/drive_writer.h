@@ -35,6 +35,8 @@ class DriveWriter {
   task<Result<void>> move(SegmentNumber from, std::vector<MovedRecord> records);
   // Removes a segment that nothing points into any more; conflict when something does.
   task<Result<void>> retire(SegmentNumber segment);
+  // The newest segment grows no more, so that it can be compacted as well.
+  task<Result<void>> end_segment();
   // Makes the index anew from the segments, if it is still known to be damaged.
   task<Result<void>> rebuild_index();
   // Seals the newest segment and flushes the index, so that the next start reads nothing.
@@ -48,7 +50,7 @@ class DriveWriter {
   std::uint64_t reserve_bytes(const DiskSpace& space) const;
 
  private:
-  enum class Kind { put, remove, move, retire, rebuild, close };
+  enum class Kind { put, remove, move, retire, end_segment, rebuild, close };
   struct Work : DriveCalls::Call {
     Kind kind = Kind::put;
     NewShard shard;
@@ -74,6 +76,7 @@ class DriveWriter {
   void refuse_puts_without_space(Works& works);
   Result<void> control(const Work& work);
   Result<void> retire_now(SegmentNumber segment);
+  Result<void> end_segment_now();
   Result<void> rebuild_now();
   Result<void> close_now();
   static void add_record(Work& work, std::uint32_t length);
@@ -89,6 +92,7 @@ class DriveWriter {
   DriveCondition& condition_;
   const Executor executor_;
   DriveCalls& calls_;
+  Clock& clock_;
   DriveMetrics& metrics_;
   // Of the writer's executor.
   SegmentLog log_;

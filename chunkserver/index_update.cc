@@ -20,6 +20,12 @@ void IndexUpdate::drop(const IndexEntry& entry) {
   old.live_bytes -= record_bytes(entry.length);
   old.live_shards -= 1;
   old.payload_bytes -= entry.length;
+  count_garbage(entry.segment);
+}
+
+void IndexUpdate::count_garbage(SegmentNumber segment) {
+  SegmentStats& counted = stats(segment);
+  if (counted.garbage_since == 0) counted.garbage_since = now_;
 }
 
 Result<void> IndexUpdate::place(const ShardKey& key, IndexEntry entry) {

@@ -13,13 +13,16 @@ namespace gabion::chunkserver {
 
 class IndexUpdate {
  public:
-  IndexUpdate(ShardIndex& index, const SegmentTable& table) : index_(index), table_(table) {}
+  // `now`: nothing that becomes garbage by these records did before that.
+  IndexUpdate(ShardIndex& index, const SegmentTable& table, WallMicros now) : index_(index), table_(table), now_(now) {}
 
   Result<std::optional<IndexEntry>> find(const ShardKey& key);
   // A put: the shard stands at this place now, and what it had before is garbage. Sets entry.oldest.
   Result<void> place(const ShardKey& key, IndexEntry entry);
   // Removes the shard; `known` is what find() gave.
   void remove(const ShardKey& key, const IndexEntry& known);
+  // A put that is garbage already where it stands.
+  void count_garbage(SegmentNumber segment);
   void count_tombstone(SegmentNumber segment);
   void set_segment_bytes(SegmentNumber segment, std::uint64_t bytes);
 
@@ -35,6 +38,7 @@ class IndexUpdate {
 
   ShardIndex& index_;
   const SegmentTable& table_;
+  const WallMicros now_;
   std::map<ShardKey, std::optional<IndexEntry>> changed_;
   IndexBatch batch_;
 };

@@ -14,7 +14,7 @@ constexpr std::size_t kChangesPerBatch = 1024;
 class Recovery {
  public:
   Recovery(const DriveOptions& options, const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table)
-      : options_(options), drive_(drive), disk_(disk), index_(index), table_(table), update_(index, table) {}
+      : options_(options), drive_(drive), disk_(disk), index_(index), table_(table) {}
 
   Result<Recovered> run();
 
@@ -26,6 +26,11 @@ class Recovery {
   Result<void> fill_table(const std::vector<SegmentNumber>& segments, std::map<SegmentNumber, SegmentStats> known);
   Result<void> read_segment(SegmentNumber number, std::uint64_t from);
   Result<void> apply(SegmentNumber number, const ScannedRecord& record);
+  // The time stays: whatever is read now may have been written soon after it.
+  void move_to(SegmentNumber segment, std::uint64_t offset) {
+    result_.position.segment = segment;
+    result_.position.offset = offset;
+  }
   Result<void> commit();
 
   const DriveOptions& options_;
@@ -33,7 +38,7 @@ class Recovery {
   Disk& disk_;
   ShardIndex& index_;
   SegmentTable& table_;
-  IndexUpdate update_;
+  std::optional<IndexUpdate> update_;  // once it is known from where the log is read
   Recovered result_;
 };
 
@@ -126,12 +131,12 @@ Result<void> Recovery::read_segment(SegmentNumber number, std::uint64_t from) {
     if (!record) break;
     TRY_OK(apply(number, *record));
     const std::uint64_t end = record->offset + record_bytes(record->head.length);
-    update_.set_segment_bytes(number, end);
-    result_.position = {number, end, result_.position.next_sequence};
-    if (update_.changes() >= kChangesPerBatch) TRY_OK(commit());
+    update_->set_segment_bytes(number, end);
+    move_to(number, end);
+    if (update_->changes() >= kChangesPerBatch) TRY_OK(commit());
   }
-  update_.set_segment_bytes(number, size);
-  result_.position = {number, size, result_.position.next_sequence};
+  update_->set_segment_bytes(number, size);
+  move_to(number, size);
   result_.damaged_bytes += scanner.damaged_bytes();
   return commit();
 }
@@ -142,25 +147,28 @@ Result<void> Recovery::apply(SegmentNumber number, const ScannedRecord& record) 
   result_.position.next_sequence = std::max(result_.position.next_sequence, head.sequence + 1);
   if (!record.payload_valid && options_.mutation != Mutation::skip_checksum) return {};
   if (head.kind == RecordKind::seal) return {};
-  TRY(const auto known, update_.find(head.key));
+  TRY(const auto known, update_->find(head.key));
   if (head.kind == RecordKind::tombstone) {
-    update_.count_tombstone(number);
-    if (known && known->sequence < head.sequence) update_.remove(head.key, *known);
+    update_->count_tombstone(number);
+    if (known && known->sequence < head.sequence) update_->remove(head.key, *known);
     return {};
   }
   // Of equal sequences the later one is a copy that compaction made: the earlier is about to go.
-  if (known && known->sequence > head.sequence) return {};
-  return update_.place(head.key, {.segment = number,
+  if (known && known->sequence > head.sequence) {
+    update_->count_garbage(number);
+    return {};
+  }
+  return update_->place(head.key, {.segment = number,
                                   .sequence = head.sequence,
                                   .offset = static_cast<std::uint32_t>(record.offset),
                                   .length = head.length});
 }
 
 Result<void> Recovery::commit() {
-  const IndexBatch& batch = update_.finish(result_.position);
+  const IndexBatch& batch = update_->finish(result_.position);
   TRY_OK(index_.apply(batch));
   table_.update(batch.segments);
-  update_.clear();
+  update_->clear();
   return {};
 }
 
@@ -170,6 +178,7 @@ Result<Recovered> Recovery::run() {
   // The names found must be durable before the index, flushed below, relies on them.
   if (!segments.empty() && options_.mutation != Mutation::skip_dir_sync) TRY_OK(disk_.sync_dir(kSegmentsDir));
   const LogPosition start = result_.position;
+  update_.emplace(index_, table_, start.time);
   bool read_any = false;
   for (const SegmentNumber number : segments) {
     if (number < start.segment) continue;

@@ -11,15 +11,17 @@ namespace gabion::chunkserver {
 namespace {
 
 // Keys: one letter that says what it is, then what it is of.
-//   P                       position: format version (1), drive (16), segment, offset, next sequence (8 each)
-//   G segment (big-endian)  stats: bytes, live bytes, live shards, payload bytes, tombstone bytes (8 each)
+//   P                       position: format version (1), drive (16), segment, offset, next sequence, time (8 each)
+//   G segment (big-endian)  stats: bytes, live bytes, live shards, payload bytes, tombstone bytes, garbage since (8 each)
+// The times are missing in what was written before there were any.
 //   S block (16) index (1)  entry: segment, sequence, oldest (8 each), offset, length (4 each)
 constexpr char kPositionKey[] = "P";
 constexpr char kSegmentPrefix = 'G';
 constexpr char kShardPrefix = 'S';
 constexpr std::uint8_t kIndexVersion = 1;
-constexpr std::size_t kPositionBytes = 1 + 16 + 3 * 8;
-constexpr std::size_t kStatsBytes = 5 * 8;
+constexpr std::size_t kPositionBytes = 1 + 16 + 4 * 8;
+constexpr std::size_t kStatsBytes = 6 * 8;
+constexpr std::size_t kTimeBytes = 8;
 constexpr std::size_t kEntryBytes = 3 * 8 + 2 * 4;
 constexpr std::size_t kShardKeyBytes = 1 + 16 + 1;
 
@@ -71,16 +73,20 @@ std::string segment_key(SegmentNumber number) {
 std::string encode_stats(const SegmentStats& stats) {
   std::string out;
   for (const std::uint64_t value :
-       {stats.bytes, stats.live_bytes, stats.live_shards, stats.payload_bytes, stats.tombstone_bytes}) {
+       {stats.bytes, stats.live_bytes, stats.live_shards, stats.payload_bytes, stats.tombstone_bytes, stats.garbage_since}) {
     append_u64(out, value);
   }
   return out;
 }
 
 Result<SegmentStats> parse_stats(std::string_view raw) {
-  if (raw.size() != kStatsBytes) return damaged_index("stats of a wrong size");
+  if (raw.size() != kStatsBytes && raw.size() != kStatsBytes - kTimeBytes) return damaged_index("stats of a wrong size");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 8 * i); };
-  return SegmentStats{value(0), value(1), value(2), value(3), value(4)};
+  SegmentStats stats{value(0), value(1), value(2), value(3), value(4)};
+  // Garbage, or padding.
+  const bool has_other_bytes = stats.bytes > stats.live_bytes + stats.tombstone_bytes + kSegmentHeaderBytes;
+  stats.garbage_since = raw.size() == kStatsBytes ? value(5) : has_other_bytes ? kLongAgo : 0;
+  return stats;
 }
 
 std::string encode_position(const DriveId& drive, const LogPosition& position) {
@@ -89,14 +95,18 @@ std::string encode_position(const DriveId& drive, const LogPosition& position) {
   append_u64(out, position.segment);
   append_u64(out, position.offset);
   append_u64(out, position.next_sequence);
+  append_u64(out, position.time);
   return out;
 }
 
 Result<LogPosition> parse_position(const DriveId& drive, std::string_view raw) {
-  if (raw.size() != kPositionBytes || static_cast<std::uint8_t>(raw[0]) != kIndexVersion) return damaged_index("another version");
+  const bool has_time = raw.size() == kPositionBytes;
+  if ((!has_time && raw.size() != kPositionBytes - kTimeBytes) || static_cast<std::uint8_t>(raw[0]) != kIndexVersion) {
+    return damaged_index("another version");
+  }
   if (raw.substr(1, 16) != drive.raw()) return damaged_index("it belongs to another drive");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 17 + 8 * i); };
-  return LogPosition{value(0), value(1), value(2)};
+  return LogPosition{value(0), value(1), value(2), has_time ? value(3) : kLongAgo};
 }
 
 Error error_of(const rocksdb::Status& status) {

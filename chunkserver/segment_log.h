@@ -32,6 +32,7 @@ class SegmentLog {
 
   // The number of the next segment to be created; call before anything else.
   void continue_at(SegmentNumber next) { next_number_ = next; }
+  SegmentNumber next_number() const { return next_number_; }
   // Where the next append of at most `bytes` will stand.
   Result<LogPlace> reserve(std::uint64_t bytes, std::uint64_t next_sequence);
   // Appends at the reserved place. Durable on success.

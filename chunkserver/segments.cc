@@ -32,9 +32,11 @@ void SegmentTable::update(const std::map<SegmentNumber, std::optional<SegmentSta
   for (const auto& [number, stats] : changes) {
     SegmentStats& known = segments_[number];
     subtract(total_, known);
+    if (known.garbage_since != 0) garbage_.erase(garbage_.find(known.garbage_since));
     if (stats) {
       known = *stats;
       add(total_, known);
+      if (known.garbage_since != 0) garbage_.insert(known.garbage_since);
     } else {
       segments_.erase(number);
     }
@@ -45,7 +47,11 @@ void SegmentTable::replace(std::map<SegmentNumber, SegmentStats> segments) {
   const std::lock_guard lock(mutex_);
   segments_ = std::move(segments);
   total_ = {};
-  for (const auto& [number, stats] : segments_) add(total_, stats);
+  garbage_.clear();
+  for (const auto& [number, stats] : segments_) {
+    add(total_, stats);
+    if (stats.garbage_since != 0) garbage_.insert(stats.garbage_since);
+  }
 }
 
 std::map<SegmentNumber, SegmentStats> SegmentTable::snapshot() const {
@@ -55,7 +61,9 @@ std::map<SegmentNumber, SegmentStats> SegmentTable::snapshot() const {
 
 SegmentStats SegmentTable::total() const {
   const std::lock_guard lock(mutex_);
-  return total_;
+  SegmentStats total = total_;
+  if (!garbage_.empty()) total.garbage_since = *garbage_.begin();
+  return total;
 }
 
 bool SegmentTable::any_between(SegmentNumber first, SegmentNumber last, SegmentNumber except) const {

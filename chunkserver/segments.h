@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <unordered_map>
 
 #include "chunkserver/format.h"
@@ -23,7 +24,7 @@ class SegmentTable {
   void update(const std::map<SegmentNumber, std::optional<SegmentStats>>& changes);
   void replace(std::map<SegmentNumber, SegmentStats> segments);
   std::map<SegmentNumber, SegmentStats> snapshot() const;
-  SegmentStats total() const;
+  SegmentStats total() const;  // with the oldest garbage of all
   // Whether a segment other than `except` exists with a number from `first` to `last`.
   bool any_between(SegmentNumber first, SegmentNumber last, SegmentNumber except) const;
 
@@ -31,6 +32,7 @@ class SegmentTable {
   mutable std::mutex mutex_;
   std::map<SegmentNumber, SegmentStats> segments_;
   SegmentStats total_;
+  std::multiset<WallMicros> garbage_;  // of each that has any, since when
 };
 
 // Open segment files by number, the most recently used ones. A file stays usable for who holds it after forget().

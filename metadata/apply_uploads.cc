@@ -214,6 +214,7 @@ Result<CommandResult> put_part(Transaction& tx, const Step& step, PutPart& comma
     std::uint64_t size = 0;
     TRY(const auto manifest, share_bytes(tx, step, command, size));
     if (!manifest) return refuse(SOURCE_GONE);
+    TRY_OK(wrap_shared(tx, command.wrapped()));
     part.set_manifest(*manifest);
     part.set_size(size);
   } else if (command.has_manifest()) {

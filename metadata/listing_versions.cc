@@ -18,7 +18,7 @@ Result<bool> find(const State& state, const std::string& row, ReadMode mode, Ver
 // none.
 Result<std::uint64_t> sequence_aside(const State& state, BucketId bucket, std::string_view key, std::string_view id,
                                      ReadMode mode) {
-  if (id.size() == keys::kVersionIdSize) return load_be64(id.data());
+  if (id.size() == keys::kVersionIdSize) return keys::sequence_of_version(id);
   if (!id.empty()) return std::uint64_t{0};
   std::string sequence;
   TRY(const bool aside, state.store.get(Table::other, keys::null_version(bucket, key), sequence, mode));

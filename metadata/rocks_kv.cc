@@ -17,6 +17,8 @@
 namespace gabion::metadata {
 namespace {
 
+constexpr std::uint64_t kTableBytes = 16 * MiB;
+
 rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 
 Error error_of(const rocksdb::Status& status, std::string_view what) {
@@ -84,7 +86,7 @@ rocksdb::ColumnFamilyOptions family_options(std::size_t write_buffer_bytes, cons
   family.write_buffer_size = write_buffer_bytes / 2;
   family.max_write_buffer_number = 2;
   family.compression = rocksdb::kNoCompression;  // most of it is ciphertext, digests and ids
-  family.target_file_size_base = 16 * MiB;
+  family.target_file_size_base = kTableBytes;
   family.max_bytes_for_level_base = 64 * MiB;
   family.level_compaction_dynamic_level_bytes = true;
   return family;
@@ -179,24 +181,53 @@ Result<void> RocksKv::write(const Changes& changes) {
 Result<void> RocksKv::flush() {
   const auto status = db_->Flush(rocksdb::FlushOptions(), {families_.begin(), families_.end()});
   if (!status.ok()) return error_of(status, "flush");
-  return purge_records();
-}
-
-// Their tables, which are few, are written anew down to the last level, where deletions end.
-Result<void> RocksKv::purge_records() {
   std::error_code unknown;
   const auto space = std::filesystem::space(db_->GetName(), unknown);
-  if (unknown || space.available < kPurgeRoom || !records_replaced_.exchange(false)) return {};
+  if (unknown || space.available < kPurgeRoom) return {};
+  if (records_replaced_.exchange(false)) {
+    for (const std::string& rows : {keys::cluster_state(), keys::all_records()}) {
+      TRY_OK(rewrite(Table::other, rows, keys::successor(rows)));
+    }
+  }
+  return purge_rows();
+}
+
+void RocksKv::purge(Table table, std::vector<std::string> rows) {
+  const std::lock_guard lock(purged_mutex_);
+  purged_[static_cast<std::size_t>(table)].insert(rows.begin(), rows.end());
+}
+
+// Rows with little between them are in the same files, which are written anew once.
+Result<void> RocksKv::purge_rows() {
+  std::array<std::set<std::string>, kTables> tables;
+  {
+    const std::lock_guard lock(purged_mutex_);
+    tables.swap(purged_);
+  }
+  for (std::size_t i = 0; i < kTables; ++i) {
+    for (auto row = tables[i].begin(); row != tables[i].end();) {
+      const std::string first = *row;
+      std::string last = first;
+      for (++row; row != tables[i].end(); ++row) {
+        const rocksdb::Range between(slice(last), slice(*row));
+        std::uint64_t bytes = 0;
+        if (!db_->GetApproximateSizes({}, families_[i], &between, 1, &bytes).ok() || bytes > kTableBytes) break;
+        last = *row;
+      }
+      TRY_OK(rewrite(static_cast<Table>(i), first, last));
+    }
+  }
+  return {};
+}
+
+// The files that have anything of these rows are written anew down to the last level, where deletions end.
+Result<void> RocksKv::rewrite(Table table, const std::string& from, const std::string& to) {
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  for (const std::string& rows : {keys::cluster_state(), keys::all_records()}) {
-    const std::string after = keys::successor(rows);
-    const rocksdb::Slice begin = slice(rows), end = slice(after);
-    const auto status = db_->CompactRange(options, families_[static_cast<std::size_t>(Table::other)], &begin, &end);
-    if (!status.ok()) return error_of(status, "purge");
-  }
-  return {};
+  const rocksdb::Slice begin = slice(from), end = slice(to);
+  const auto status = db_->CompactRange(options, families_[static_cast<std::size_t>(table)], &begin, &end);
+  return status.ok() ? Result<void>() : error_of(status, "purge");
 }
 
 std::uint64_t RocksKv::unflushed_bytes() const { return unflushed_bytes_of(*db_); }

@@ -5,6 +5,8 @@
 
 #include <atomic>
 #include <memory>
+#include <mutex>
+#include <set>
 #include <string>
 
 #include "metadata/ballast.h"
@@ -49,6 +51,7 @@ class RocksKv final : public KvStore {
   // Nothing is left in the files, either, of records that were erased or replaced before the last flush: they may have wrapped
   // keys. Only where the drive has kPurgeRoom.
   Result<void> flush() override;
+  void purge(Table table, std::vector<std::string> rows) override;
   static constexpr std::uint64_t kPurgeRoom = 256 * MiB;
   // What the next flush writes, and at most as much beside that, of all stores together: filters, indexes, RocksDB's own files.
   std::uint64_t unflushed_bytes() const;
@@ -59,10 +62,13 @@ class RocksKv final : public KvStore {
 
  private:
   RocksKv() = default;
-  Result<void> purge_records();
+  Result<void> purge_rows();
+  Result<void> rewrite(Table table, const std::string& from, const std::string& to);
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTables> families_{};
   std::atomic<bool> records_replaced_{true};  // since the last purge; before this process, perhaps
+  std::mutex purged_mutex_;
+  std::array<std::set<std::string>, kTables> purged_;  // with the next flush; guarded by purged_mutex_
 };
 
 }  // namespace gabion::metadata

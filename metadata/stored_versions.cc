@@ -1,7 +1,7 @@
 // How the versions of a key are stored. The current one is in the key's first row, so that who asks for no version finds it as
-// in a bucket that keeps none. Each other one has a row of its own behind that, the newest first. The id of a version is the
-// sequence number of the entry that made it, which names its row. The null version has no id; where it is not the current one,
-// a row in `other` tells its sequence.
+// in a bucket that keeps none. Each other one has a row of its own behind that, the newest first. The id of a version has the
+// sequence number of the entry that made it, which names its row. The null version has no id; where it is not the current one, a
+// row in `other` tells its sequence.
 // All that is stored of objects comes through add_version(), and goes through remove_version() or as what add_version() replaces.
 #include "metadata/apply.h"
 
@@ -23,6 +23,8 @@ void journal(Transaction& tx, const Step& step, BucketId bucket, const std::stri
   JournalEntry entry;
   entry.set_sequence(tx.totals().sequence);
   entry.set_time_us(step.time_us);
+  tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
+  entry.set_order(tx.totals().order);
   entry.set_kind(kind);
   entry.set_key(key);
   entry.set_size(version.size());
@@ -82,7 +84,7 @@ Result<std::optional<StoredVersion>> find_version(Transaction& tx, BucketId buck
     TRY(found, null_version_aside(tx, bucket, key));
   } else if (id.size() == keys::kVersionIdSize) {
     Version version;
-    TRY(const bool there, tx.read(Table::objects, keys::version_row(bucket, key, load_be64(id.data())), version));
+    TRY(const bool there, tx.read(Table::objects, keys::version_row(bucket, key, keys::sequence_of_version(id)), version));
     if (there && version.version_id() == id) found = std::move(version);
   }
   if (!found) return std::optional<StoredVersion>();
@@ -109,7 +111,7 @@ Result<Predecessors> find_predecessors(Transaction& tx, BucketId bucket, const s
 Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version,
                          const Predecessors& before) {
   version.set_sequence(++tx.totals().sequence);
-  if (before.versioning == VERSIONING_ENABLED) version.set_version_id(encode_sequence(version.sequence()));
+  if (before.versioning == VERSIONING_ENABLED) version.set_version_id(keys::version_id(version.sequence()));
   else version.clear_version_id();
   // Clocks may be set back; what clients see of a key must not be.
   version.set_modified_us(before.current ? std::max(step.time_us, before.current->modified_us()) : step.time_us);

@@ -119,6 +119,16 @@ Result<void> check_records(const ChangeRecords& change) {
   return {};
 }
 
+Result<void> check_wrapped(const google::protobuf::RepeatedPtrField<WrappedAnew>& wrapped) {
+  if (wrapped.size() > kAdoptedMax) return Error(Errc::too_large, "a copy shares too many data keys");
+  for (const WrappedAnew& each : wrapped) {
+    if (each.key().empty() || each.key().size() > kWrappedKeyMax) {
+      return Error(Errc::invalid, "a wrapped data key is empty or too long");
+    }
+  }
+  return {};
+}
+
 Result<void> check_rewrap(const RewrapKeys& rewrap) {
   if (rewrap.keys_size() > kRewrapMax) return Error(Errc::too_large, "too many data keys are wrapped anew at once");
   for (const RewrapKeys::Key& key : rewrap.keys()) {
@@ -144,6 +154,7 @@ Result<void> check_part(const PutPart& part) {
   if (part.shares_size() > kSharesMax) return Error(Errc::too_large, "a part is made of too many pieces");
   if (part.shares_size() == 0 && part.adopted_size() != 0) return Error(Errc::invalid, "a part shares none of what is adopted");
   TRY_OK(check_adopted(part.adopted()));
+  TRY_OK(check_wrapped(part.wrapped()));
   TRY_OK(check_leaf(part.manifest()));
   TRY_OK(check_upload_id(part.upload_id()));
   return check_key(part.key());
@@ -154,6 +165,7 @@ Result<void> check_put(const PutObject& put) {
   if (!put.has_share() && put.adopted_size() != 0) return Error(Errc::invalid, "an object shares none of what is adopted");
   if (put.has_append_at() && put.manifest().size() == 0) return Error(Errc::invalid, "nothing is appended");
   TRY_OK(check_adopted(put.adopted()));
+  TRY_OK(check_wrapped(put.wrapped()));
   TRY_OK(check_leaf(put.manifest()));
   return check_key(put.key());
 }

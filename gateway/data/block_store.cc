@@ -1,5 +1,7 @@
 #include "gateway/data/block_store.h"
 
+#include <map>
+
 #include "gateway/data/block_reader.h"
 #include "gateway/data/block_writer.h"
 #include "gateway/data/group_walk.h"
@@ -85,6 +87,29 @@ task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::Gr
   }
   std::unique_ptr<Reader> reader = std::make_unique<BlockReader>(core_, ctx, std::move(sources), std::move(pins));
   co_return reader;
+}
+
+task<Result<std::vector<metadata::WrappedAnew>>> BlockStore::wrap_for_others(
+    Context ctx, metadata::GroupId group, metadata::ManifestId id, metadata::Manifest manifest, std::uint64_t offset,
+    std::uint64_t length) {
+  std::map<metadata::ManifestId, std::string> wrapped;
+  if (manifest.slices().empty()) wrapped.emplace(id, std::move(*manifest.mutable_wrapped_key()));
+  std::uint64_t begin = 0;
+  for (const metadata::Slice& slice : manifest.slices()) {
+    if (clip(slice, begin, offset, offset + length) && !wrapped.contains(slice.manifest())) {
+      CO_TRY(auto leaf, co_await find_manifest(ctx, group, slice.manifest()));
+      wrapped.emplace(slice.manifest(), std::move(*leaf.mutable_wrapped_key()));
+    }
+    begin += slice.length();
+  }
+  std::vector<metadata::WrappedAnew> out;
+  for (auto& [which, key] : wrapped) {
+    CO_TRY(auto anew, co_await core_.deps.keys.wrap_for_others(ctx, std::move(key)));
+    if (!anew) continue;
+    out.emplace_back().set_manifest(which);
+    out.back().set_key(*std::move(anew));
+  }
+  co_return out;
 }
 
 // A split may have moved the object, and this with it, to another group since it was looked up.

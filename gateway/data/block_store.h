@@ -22,6 +22,9 @@ class BlockStore final : public DataStore {
   bool has_class(std::string_view name) const override { return core_.deps.placement.view()->classes.contains(name); }
   task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                              metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length) override;
+  task<Result<std::vector<metadata::WrappedAnew>>> wrap_for_others(Context ctx, metadata::GroupId group, metadata::ManifestId id,
+                                                                   metadata::Manifest manifest, std::uint64_t offset,
+                                                                   std::uint64_t length) override;
   // Waits for reads and writes that nobody waits for any more.
   task<void> close();
 

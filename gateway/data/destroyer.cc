@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kDestroyInterval = std::chrono::seconds(2);
 constexpr std::size_t kObjectsAtOnce = 1000;
+constexpr Duration kFollowInterval = std::chrono::seconds(15);
 
 metadata::DeleteObject& add(metadata::Command& command, const metadata::Bucket& bucket, const std::string& key) {
   metadata::DeleteObject& object = *command.mutable_delete_objects()->add_objects();
@@ -21,12 +22,25 @@ metadata::DeleteObject& add(metadata::Command& command, const metadata::Bucket& 
   return object;
 }
 
-void add_keys_of(Destruction& what, const KnownKeys& known) {
+void add(google::protobuf::RepeatedPtrField<KeyUpTo>& keys, const KnownKey& key) {
+  KeyUpTo& up_to = *keys.Add();
+  up_to.set_id(std::string(key.id.raw()));
+  up_to.set_version(key.newest());
+}
+
+// Those of its buckets go with them.
+void add_keys_of_tenant(Destruction& what, const KnownKeys& known) {
   for (const auto& [id, key] : known.keys) {
-    if (key->record.tenant() != what.tenant() || key->record.state() == KEY_DESTROYED) continue;
-    KeyUpTo& up_to = *what.add_keys();
-    up_to.set_id(std::string(id.raw()));
-    up_to.set_version(key->newest());
+    const KeyRecord& record = key->record;
+    const bool its_own = record.tenant() == what.tenant() && record.bucket() == 0;
+    if (its_own && record.state() != KEY_DESTROYED) add(*what.mutable_keys(), *key);
+  }
+}
+
+void add_keys_of_bucket(Destruction& what, const KnownKeys& known) {
+  for (const auto& [id, key] : known.keys) {
+    const KeyRecord& record = key->record;
+    if (record.bucket() == what.bucket_number() && record.state() != KEY_DESTROYED) add(*what.mutable_own(), *key);
   }
 }
 
@@ -52,8 +66,8 @@ task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::s
   co_return Result<void>();
 }
 
-Destroyer::Destroyer(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, Rng& rng, std::function<bool()> works_here)
-    : metadata_(metadata), keys_(keys), clock_(clock), rng_(rng), works_here_(std::move(works_here)),
+Destroyer::Destroyer(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, Rng& rng, DestroyerOptions options)
+    : metadata_(metadata), keys_(keys), clock_(clock), rng_(rng), options_(std::move(options)),
       background_(clock, kDestroyInterval) {}
 
 void Destroyer::start(const Executor& executor) {
@@ -86,33 +100,41 @@ task<Result<KeyId>> Destroyer::order(Context ctx, Destruction what) {
   const KeyId id = KeyId::random(rng_);
   what.set_id(std::string(id.raw()));
   what.set_ordered_us(clock_.wall());
-  if (what.keys_size() != 0) what.set_removed_us(what.ordered_us());
-  else if (what.bucket().empty()) add_keys_of(what, *keys_.known());
+  if (what.keys_size() != 0) {
+    what.set_removed_us(what.ordered_us());
+  } else if (what.bucket().empty()) {
+    add_keys_of_tenant(what, *keys_.known());
+  } else {
+    CO_TRY(const metadata::Bucket bucket, co_await metadata_.bucket(ctx, what.bucket()));
+    what.set_bucket_number(bucket.id());
+    if (what.object().empty()) add_keys_of_bucket(what, *keys_.known());
+  }
   CO_CHECK(co_await save(ctx, what));
-  if (!what.bucket().empty()) co_return id;
-  CO_CHECK(co_await destroy_keys(ctx, what));
+  if (what.keys_size() == 0 && what.own_size() == 0) co_return id;
+  CO_CHECK(co_await destroy_keys(ctx, what.keys()));
+  CO_CHECK(co_await destroy_keys(ctx, what.own()));
   // Gateways that have not heard of it by then do not serve.
   co_await clock_.sleep(KeyStore::kLease + KeyStore::kLease / 4);
   co_return id;
 }
 
-task<Result<void>> Destroyer::destroy_keys(Context ctx, const Destruction& what) {
-  for (const KeyUpTo& key : what.keys()) {
+task<Result<void>> Destroyer::destroy_keys(Context ctx, google::protobuf::RepeatedPtrField<KeyUpTo> keys) {
+  for (const KeyUpTo& key : keys) {
     const auto id = KeyId::from_raw(key.id());
     if (!id) continue;
     CO_CHECK(co_await keys_.change(ctx, *id, [this](KeyRecord& record) { return destroy(record, clock_.wall()); }));
   }
-  co_return Result<void>();
+  co_return co_await keys_.align_bucket_keys(ctx);
 }
 
-task<Result<void>> Destroyer::save(Context ctx, const Destruction& what) {
-  co_return co_await keys_.write(ctx, destruction_record(*KeyId::from_raw(what.id())), what.SerializeAsString());
+task<Result<void>> Destroyer::save(Context ctx, const Destruction& what, KeyStore::Traces traces) {
+  co_return co_await keys_.write(ctx, destruction_record(*KeyId::from_raw(what.id())), what.SerializeAsString(), traces);
 }
 
 // --- Removal ---
 
 task<void> Destroyer::cycle() {
-  if (works_here_ && !works_here_()) co_return;
+  if (options_.works_here && !options_.works_here()) co_return;
   Context ctx;
   ctx.priority = Priority::background;
   const auto done = co_await run_once(ctx);
@@ -122,9 +144,14 @@ task<void> Destroyer::cycle() {
 task<Result<bool>> Destroyer::run_once(Context ctx) {
   CO_CHECK(co_await keys_.catch_up(ctx));
   const auto known = keys_.known();
+  const bool follows = followed_ == TimePoint() || clock_.now() - followed_ >= kFollowInterval;
+  if (follows) followed_ = clock_.now();
   bool all = true;
   for (const auto& [id, order] : known->destructions) {
-    if (order->removed_us() != 0) continue;
+    if (order->removed_us() != 0) {
+      if (follows && order->erased_us() == 0 && !order->tenant().empty()) CO_CHECK(co_await follow_blocks(ctx, *order));
+      continue;
+    }
     Destruction what = *order;
     const auto done = co_await carry_out(ctx, what);
     if (!done) {
@@ -142,22 +169,32 @@ task<Result<bool>> Destroyer::run_once(Context ctx) {
 
 task<Result<void>> Destroyer::carry_out(Context ctx, Destruction& what) {
   if (what.bucket().empty()) {
-    CO_CHECK(co_await destroy_keys(ctx, what));
+    CO_CHECK(co_await destroy_keys(ctx, what.keys()));
     CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
     for (const metadata::Bucket& bucket : buckets) {
       if (bucket.owner() == what.tenant()) CO_CHECK(co_await remove_bucket(ctx, what, bucket));
     }
     co_return Result<void>();
   }
-  // Once the keys are noted everything was removed. What has its name by now was made since.
-  if (what.keys_size() != 0) co_return co_await rotate_keys(ctx, what);
+  CO_CHECK(co_await destroy_keys(ctx, what.own()));
+  if (!what.emptied() && what.keys_size() == 0) {
+    CO_CHECK(co_await empty(ctx, what));
+    what.set_emptied(true);
+    CO_CHECK(co_await save(ctx, what));
+  }
+  CO_CHECK(co_await find_erased_manifests(ctx, what));
+  co_return co_await rotate_keys(ctx, what);
+}
+
+// The bucket, or the object. What has its name by now may be another one.
+task<Result<void>> Destroyer::empty(Context ctx, Destruction& what) {
   const auto bucket = co_await metadata_.bucket(ctx, what.bucket());
   if (!bucket && bucket.error().code != Errc::not_found) co_return bucket.error();
+  if (!bucket || (what.bucket_number() != 0 && bucket->id() != what.bucket_number())) co_return Result<void>();
   // A locked version would have this tried for years, and all that is written meanwhile be removed.
-  if (bucket) CO_CHECK(check_lock(*bucket));
-  if (bucket && what.object().empty()) CO_CHECK(co_await remove_bucket(ctx, what, *bucket));
-  if (bucket && !what.object().empty()) CO_CHECK(co_await remove_objects(ctx, what, *bucket));
-  co_return co_await rotate_keys(ctx, what);
+  CO_CHECK(check_lock(*bucket));
+  if (what.object().empty()) co_return co_await remove_bucket(ctx, what, *bucket);
+  co_return co_await remove_objects(ctx, what, *bucket);
 }
 
 task<Result<void>> Destroyer::remove_bucket(Context ctx, Destruction& what, metadata::Bucket bucket) {
@@ -177,6 +214,7 @@ task<Result<void>> Destroyer::remove_objects(Context ctx, Destruction& what, con
     CO_TRY(Page page, co_await list(ctx, what, bucket, after));
     more = page.more;
     if (page.command.delete_objects().objects_size() == 0) continue;
+    if (!what.bucket().empty()) CO_CHECK(co_await note_keys(ctx, what, page.command.delete_objects()));
     CO_TRY(const auto result, co_await metadata_.commit(ctx, std::move(page.command)));
     CO_CHECK(check_removed(result));
     what.set_objects(what.objects() + page.objects);
@@ -241,21 +279,6 @@ task<Result<void>> Destroyer::abort_uploads(Context ctx, metadata::BucketId buck
       CO_CHECK(co_await metadata_.commit(ctx, std::move(command)));
     }
   }
-}
-
-// What was deleted was under the versions that are noted here: each is rotated once, whoever goes on with the order.
-task<Result<void>> Destroyer::rotate_keys(Context ctx, Destruction& what) {
-  if (what.keys_size() == 0) {
-    add_keys_of(what, *keys_.known());
-    CO_CHECK(co_await save(ctx, what));
-  }
-  for (const KeyUpTo& up_to : what.keys()) {
-    const auto id = KeyId::from_raw(up_to.id());
-    const KnownKeyPtr key = id ? keys_.known()->find(*id) : nullptr;
-    const bool due = key && key->record.state() != KEY_DESTROYED && key->newest() == up_to.version();
-    if (due) CO_CHECK(co_await keys_.rotate(ctx, *id));
-  }
-  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::data

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/digest.h"
 #include "common/log.h"
 
 namespace gabion::gateway::data {
@@ -13,6 +14,7 @@ constexpr char kByTenant = 1;
 constexpr char kById = 2;
 constexpr std::size_t kIdBytes = 16;
 constexpr std::string_view kDataKeyPurpose = "gabion data key";
+constexpr std::string_view kFingerprintPurpose = "gabion fingerprints of blocks";
 constexpr std::size_t kPage = 1000;
 constexpr Duration kRefreshInterval = std::chrono::milliseconds(250);
 constexpr Duration kReadingMax = std::chrono::seconds(2);
@@ -141,21 +143,17 @@ task<Result<KnownKeyPtr>> KeyStore::find(Context ctx, DataKeyRef wanted, Use use
   if (!key || find_version(key->record, wanted.version) == nullptr) {
     co_return Error(Errc::unavailable, "a data key is wrapped by a key that the key store does not know");
   }
-  if (use == Use::clients) CO_CHECK(check_enabled(key->record));
+  if (use == Use::clients) CO_CHECK(known_.load()->check_enabled(*key));
   if (key->versions.contains(wanted.version)) co_return key;
   if (find_version(key->record, wanted.version)->material().empty()) {
-    co_return Error(Errc::denied, fmt::format("Version {} of the key '{}' was destroyed.", wanted.version, name_of(key->record)));
+    co_return Error(Errc::denied, fmt::format("Version {} of the key {} was destroyed.", wanted.version, title_of(key->record)));
   }
   co_return Error(Errc::denied,
-                  fmt::format("the key '{}' was not wrapped by this master key: is it the right one?", name_of(key->record)));
+                  fmt::format("the key {} was not wrapped by this master key: is it the right one?", title_of(key->record)));
 }
 
 task<Result<KeyStore::DataKey>> KeyStore::new_data_key(Context ctx, std::string name) {
-  CO_TRY(const KnownKeyPtr by, co_await find_named(ctx, name));
-  CO_CHECK(check_enabled(by->record));
-  if (!by->versions.contains(by->newest())) {
-    co_return Error(Errc::denied, fmt::format("the key '{}' was not wrapped by this master key: is it the right one?", name));
-  }
+  CO_TRY(const KnownKeyPtr by, co_await find_to_write(ctx, std::move(name)));
   DataKey out{SecretKey::random(rng_), {}};
   out.wrapped = wrap_data_key(*by, out.key);
   co_return out;
@@ -172,6 +170,11 @@ task<Result<KeyStore::DataKey>> KeyStore::new_data_key_beside(Context ctx, std::
   co_return out;
 }
 
+task<Result<SecretKey>> KeyStore::fingerprint_secret(Context ctx, std::string name) {
+  CO_TRY(const KnownKeyPtr by, co_await find_to_write(ctx, std::move(name)));
+  co_return SecretKey::from_raw(hmac_sha256(as_text(by->versions.at(by->newest()).view()), kFingerprintPurpose));
+}
+
 // A long write may outlive the version that its data key was wrapped by.
 task<Result<std::string>> KeyStore::wrap_anew(Context ctx, DataKey key) {
   CO_CHECK(co_await check(ctx, key.wrapped));
@@ -180,6 +183,19 @@ task<Result<std::string>> KeyStore::wrap_anew(Context ctx, DataKey key) {
   if (by && wanted.version == by->newest()) co_return std::move(key.wrapped);
   if (by && by->versions.contains(by->newest())) co_return wrap_data_key(*by, key.key);
   co_return Error(Errc::unavailable, "the newest version of a key cannot be opened here");
+}
+
+task<Result<std::optional<std::string>>> KeyStore::wrap_for_others(Context ctx, std::string wrapped) {
+  CO_TRY(const DataKeyRef wanted, parse(wrapped));
+  CO_TRY(const KnownKeyPtr by, co_await find(ctx, wanted, Use::clients));
+  const KnownKeyPtr above = known_.load()->above(*by);
+  if (!above) co_return std::optional<std::string>();
+  if (!above->versions.contains(above->newest())) {
+    co_return Error(Errc::unavailable, "the newest version of a key cannot be opened here");
+  }
+  const std::string_view sealed = std::string_view(wrapped).substr(wanted.sealed);
+  CO_TRY(const SecretKey key, unwrap_key(by->versions.at(wanted.version), sealed, kDataKeyPurpose));
+  co_return std::optional(wrap_data_key(*above, key));
 }
 
 task<Result<SecretKey>> KeyStore::open_data_key(Context ctx, std::string wrapped, Use use) {
@@ -194,17 +210,21 @@ task<Result<SecretKey>> KeyStore::open_data_key(Context ctx, std::string wrapped
 task<Result<void>> KeyStore::check(Context ctx, std::string wrapped) {
   CO_TRY(const DataKeyRef wanted, parse(wrapped));
   if (is_stale()) CO_CHECK(co_await catch_up(ctx));
-  const KnownKeyPtr key = look_up(*known_.load(), wanted);
+  const auto known = known_.load();
+  const KnownKeyPtr key = look_up(*known, wanted);
   if (!key) co_return Error(Errc::unavailable, "a data key is wrapped by a key that the key store does not know");
-  co_return check_enabled(key->record);
+  co_return known->check_enabled(*key);
 }
 
 bool KeyStore::is_destroyed(std::string_view wrapped) const {
   const auto wanted = parse(wrapped);
   if (!wanted) return false;
-  const KnownKeyPtr key = look_up(*known_.load(), *wanted);
+  const auto known = known_.load();
+  const KnownKeyPtr key = look_up(*known, *wanted);
   const KeyVersion* const version = key ? find_version(key->record, wanted->version) : nullptr;
-  return version != nullptr && version->material().empty();
+  if (version == nullptr) return false;
+  const KnownKeyPtr above = known->above(*key);
+  return version->material().empty() || (above && above->record.state() == KEY_DESTROYED);
 }
 
 Result<std::string> KeyStore::rewrap(std::string_view wrapped) const {

@@ -89,8 +89,8 @@ class KeyStore {
   task<Result<KnownKeyPtr>> change(Context ctx, KeyId id, Edit edit);
   // Keys of buckets follow those above them: they are rotated when that was done with those, and destroyed when they are.
   task<Result<void>> align_bucket_keys(Context ctx);
-  // Keys of buckets that are gone, with nothing left under them: their records go, too.
-  task<Result<void>> forget(Context ctx, std::vector<KnownKeyPtr> keys);
+  // The key of a bucket that is gone, with nothing left under it: its record goes, too.
+  task<Result<void>> forget(Context ctx, KeyId id);
   // For ids of versions: see common/opaque_ids.h. Made when there is none. denied as with tenant_key().
   task<Result<SecretKey>> ids_secret(Context ctx);
   // Writes records that only one node at a time writes. `left`: something was erased for it that nodes may have traces of.
@@ -113,6 +113,8 @@ class KeyStore {
   // As new_data_key() has names.
   task<Result<KnownKeyPtr>> find_to_write(Context ctx, std::string name);
   task<Result<KnownKeyPtr>> create_for_bucket(Context ctx, KeyId above, metadata::BucketId bucket);
+  // False: no key below a destroyed one was left.
+  task<Result<bool>> destroy_some_below(Context ctx);
   task<Result<void>> wrap_ids_anew(Context ctx);
   bool is_stale() const;
   // Whether there is more to read.

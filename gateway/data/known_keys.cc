@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/digest.h"
 #include "common/log.h"
 #include "common/text.h"
 
@@ -28,14 +29,24 @@ std::string key_record(const KeyId& id) { return std::string(kKeyPrefix) + id.to
 std::string clean_record(NodeId node) { return std::string(kCleanPrefix) + std::to_string(static_cast<std::uint32_t>(node)); }
 std::string destruction_record(const KeyId& id) { return std::string(kDestructionPrefix) + id.to_hex(); }
 
-std::string name_of(const KeyRecord& key) { return key.name().empty() ? key.tenant() : key.tenant() + "/" + key.name(); }
+KeyId key_of_bucket(KeyId above, metadata::BucketId bucket) {
+  const std::string digest = sha256(as_bytes(fmt::format("gabion key of bucket {} below {}", bucket, above.to_hex())));
+  return *KeyId::from_raw(std::string_view(digest).substr(0, above.raw().size()));
+}
+
+std::string name_of(const KeyRecord& key) {
+  std::string name = key.name().empty() ? key.tenant() : key.tenant() + "/" + key.name();
+  return key.bucket() == 0 ? name : fmt::format("{}#{}", name, key.bucket());
+}
+
+std::string title_of(const KeyRecord& key) { return key.bucket() != 0 ? "of the bucket" : fmt::format("'{}'", name_of(key)); }
 
 Result<void> check_enabled(const KeyRecord& key) {
   switch (key.state()) {
     case KEY_ENABLED: return {};
-    case KEY_DISABLED: return Error(Errc::denied, fmt::format("The key '{}' is disabled.", name_of(key)));
-    case KEY_PENDING_DELETION: return Error(Errc::denied, fmt::format("The key '{}' is pending deletion.", name_of(key)));
-    default: return Error(Errc::denied, fmt::format("The key '{}' was destroyed.", name_of(key)));
+    case KEY_DISABLED: return Error(Errc::denied, fmt::format("The key {} is disabled.", title_of(key)));
+    case KEY_PENDING_DELETION: return Error(Errc::denied, fmt::format("The key {} is pending deletion.", title_of(key)));
+    default: return Error(Errc::denied, fmt::format("The key {} was destroyed.", title_of(key)));
   }
 }
 
@@ -54,6 +65,26 @@ KnownKeyPtr KnownKeys::find(const KeyId& id) const { return at(keys, id); }
 KnownKeyPtr KnownKeys::named(std::string_view name) const { return at(names_, name); }
 KnownKeyPtr KnownKeys::before_ids(std::string_view tenant) const { return at(before_ids_, tenant); }
 
+KnownKeyPtr KnownKeys::above(const KnownKey& key) const {
+  const auto id = KeyId::from_raw(key.record.above());
+  return id ? find(*id) : nullptr;
+}
+
+Result<void> KnownKeys::check_enabled(const KnownKey& key) const {
+  TRY_OK(data::check_enabled(key.record));
+  const KnownKeyPtr higher = above(key);
+  return higher ? data::check_enabled(higher->record) : Result<void>();
+}
+
+std::vector<metadata::ManifestId> KnownKeys::manifests_erased_after(std::uint64_t revision) const {
+  std::vector<metadata::ManifestId> out;
+  for (const auto& [id, written] : destruction_revisions_) {
+    const Destruction& order = *destructions.at(id);
+    if (written > revision) out.insert(out.end(), order.manifests().begin(), order.manifests().end());
+  }
+  return out;
+}
+
 void KnownKeys::take_key(const metadata::Record& record, const MasterKeys& master) {
   auto key = std::make_shared<KnownKey>();
   const bool parsed = key->record.ParseFromString(record.value()) && key->record.versions_size() != 0;
@@ -71,11 +102,18 @@ void KnownKeys::take_key(const metadata::Record& record, const MasterKeys& maste
 
 void KnownKeys::take(const metadata::Record& record, const MasterKeys& master) {
   const std::string_view name = record.key();
-  if (!name.starts_with("kms/") || record.erased()) return;
+  if (!name.starts_with("kms/")) return;
+  if (record.erased()) {  // that of a bucket's key, when the bucket is gone
+    const auto id = name.starts_with(kKeyPrefix) ? KeyId::from_hex(name.substr(kKeyPrefix.size())) : std::nullopt;
+    if (id) keys.erase(*id);
+    return;
+  }
   if (name == kKeysRecord) {
     made = record.revision();
   } else if (name == kErasedRecord) {
     erased = record.revision();
+  } else if (name == kIdsRecord) {
+    ids = record;
   } else if (name == kRewrappingRecord) {
     if (!rewrapping.ParseFromString(record.value())) report_damage(record);
   } else if (name.starts_with(kKeyPrefix)) {
@@ -89,6 +127,7 @@ void KnownKeys::take(const metadata::Record& record, const MasterKeys& master) {
     const bool parsed = destruction->ParseFromString(record.value());
     const auto id = KeyId::from_raw(destruction->id());
     if (!parsed || !id) return report_damage(record);
+    destruction_revisions_[*id] = record.revision();
     destructions[*id] = std::move(destruction);
   }
 }

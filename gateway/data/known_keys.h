@@ -46,8 +46,10 @@ struct KnownKey {
 };
 using KnownKeyPtr = std::shared_ptr<const KnownKey>;
 
-// "acme" is the key of a tenant, "acme/payroll" one that it named.
+// "acme" is the key of a tenant, "acme/payroll" one that it named, "acme#17" that of a bucket below the first.
 std::string name_of(const KeyRecord& key);
+// For clients, who are not to see numbers of buckets: "'acme'", or "of the bucket".
+std::string title_of(const KeyRecord& key);
 // denied, with a text for clients, unless the key is enabled.
 Result<void> check_enabled(const KeyRecord& key);
 const KeyVersion* find_version(const KeyRecord& key, std::uint32_t number);

@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t kKeysWrappedPerPage = 256;
 constexpr int kKeysAtOnce = 64;  // in one command, which the group applies in one piece
 constexpr Duration kTellInterval = std::chrono::seconds(5);
+constexpr Duration kAbandonedInterval = std::chrono::hours(1);
+constexpr std::size_t kAbandonedMax = 1000;  // that wait until there is another reason to go through everything
 
 Error rewrapping_interrupted() { return {Errc::cancelled, "wrapping keys anew was interrupted"}; }
 
@@ -46,6 +48,8 @@ task<void> Rewrapper::cycle() {
 task<Result<void>> Rewrapper::run_once(Context ctx) {
   CO_CHECK(co_await keys_.catch_up(ctx));
   CO_CHECK(co_await destroy_due(ctx));
+  CO_CHECK(co_await keys_.align_bucket_keys(ctx));
+  CO_CHECK(co_await find_abandoned(ctx));
   const Versions old = retired();
   std::erase_if(unused_, [&old](const auto& entry) { return !old.contains(entry.first); });
   Versions settled;
@@ -65,12 +69,33 @@ task<Result<void>> Rewrapper::run_once(Context ctx) {
     } else if (!settled.contains(version)) {
       unused_.try_emplace(version, begun);
     } else {
-      const auto edit = [this, version](KeyRecord& key) { return destroy_version(key, version.version, clock_.wall()); };
-      CO_CHECK(co_await keys_.change(ctx, version.key, edit));
-      versions_destroyed_.add();
-      LOG(info, "keys", "an old version of a key was destroyed", field("key", version.key.to_hex()),
-          field("version", version.version));
+      CO_CHECK(co_await let_go(ctx, version));
     }
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> Rewrapper::let_go(Context ctx, KeyStore::WrappedBy version) {
+  if (abandoned_.erase(version) != 0) co_return co_await keys_.forget(ctx, version.key);
+  const auto edit = [this, version](KeyRecord& key) { return destroy_version(key, version.version, clock_.wall()); };
+  CO_CHECK(co_await keys_.change(ctx, version.key, edit));
+  versions_destroyed_.add();
+  LOG(info, "keys", "an old version of a key was destroyed", field("key", version.key.to_hex()),
+      field("version", version.version));
+  co_return Result<void>();
+}
+
+task<Result<void>> Rewrapper::find_abandoned(Context ctx) {
+  if (looked_for_abandoned_ != TimePoint() && clock_.now() - looked_for_abandoned_ < kAbandonedInterval) co_return Result<void>();
+  const auto known = keys_.known();  // from before the buckets are asked for, so that none is thought gone that is yet to come
+  CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
+  looked_for_abandoned_ = clock_.now();
+  std::set<metadata::BucketId> there;
+  for (const metadata::Bucket& bucket : buckets) there.insert(bucket.id());
+  abandoned_.clear();
+  for (const auto& [id, key] : known->keys) {
+    const bool gone = key->record.bucket() != 0 && !there.contains(key->record.bucket());
+    if (gone && key->record.state() != KEY_DESTROYED && key->versions.size() == 1) abandoned_.insert({id, key->newest()});
   }
   co_return Result<void>();
 }
@@ -102,6 +127,7 @@ Rewrapper::Versions Rewrapper::retired() const {
       if (!version.material().empty() && version.number() != key->newest()) out.insert({id, version.number()});
     }
   }
+  if (!out.empty() || abandoned_.size() >= kAbandonedMax) out.insert(abandoned_.begin(), abandoned_.end());
   return out;
 }
 
@@ -124,8 +150,10 @@ void Rewrapper::add(const metadata::Metadata::ListedManifest& entry, Keys& keys,
   const std::string& wrapped = entry.manifest.wrapped_key();
   if (wrapped.empty()) return;
   auto anew = keys_.rewrap(wrapped);
+  const auto by = keys_.wrapped_by(wrapped);
+  if (by && abandoned_.contains(*by)) met.insert(*by);
   if (anew && anew->empty()) return;
-  if (const auto by = keys_.wrapped_by(wrapped)) met.insert(*by);
+  if (by) met.insert(*by);
   if (!anew) {
     LOG(warn, "keys", "a data key cannot be wrapped anew", field("manifest", entry.id), field("error", anew.error().message));
     return;

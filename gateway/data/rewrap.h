@@ -1,6 +1,7 @@
 // Rewrapper finishes rotations of keys: it goes through the manifests of all groups, wraps data keys by the newest version of
 // their key, and destroys the older versions once nothing is wrapped by them any more. It also destroys keys whose waiting time
-// is over. In a cluster one node does this; what there is to do is in the records of the keys, so the next one goes on with it.
+// is over, has the keys of buckets follow those above them, and forgets keys of buckets that are gone. In a cluster one node does
+// this; what there is to do is in the records of the keys, so the next one goes on with it.
 //
 // A version goes after three looks at everything. The first ones wrap anew, until one finds nothing under the version. Then all
 // that was under way when that look began has the time to land: writes wrap their data key by the newest version before they are
@@ -49,7 +50,10 @@ class Rewrapper {
 
   task<void> cycle();
   task<Result<void>> destroy_due(Context ctx);
+  task<Result<void>> find_abandoned(Context ctx);
+  // What is to go when nothing is under it.
   Versions retired() const;
+  task<Result<void>> let_go(Context ctx, KeyStore::WrappedBy version);
   // Wraps anew what is not wrapped by the newest version, and gives the versions that it met.
   task<Result<Versions>> walk(Context ctx);
   task<Result<void>> walk_group(Context ctx, metadata::GroupId group, Versions& met);
@@ -62,8 +66,10 @@ class Rewrapper {
   Clock& clock_;
   const RewrapOptions options_;
   Background background_;
-  // Used by one run_once() at a time, as the next two.
+  // Used by one run_once() at a time, as the next four.
   std::map<KeyStore::WrappedBy, Moment> unused_;  // when the look began that found nothing under the version
+  Versions abandoned_;  // the only ones of keys of buckets that are gone
+  TimePoint looked_for_abandoned_;
   Rewrapping progress_;
   TimePoint told_;
   Counter rewrapped_, versions_destroyed_;

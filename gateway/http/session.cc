@@ -4,28 +4,18 @@
 #include "common/text.h"
 
 namespace gabion::gateway::http {
-namespace {
-
-// Splitmix64: a bijection, so that ids of one host never repeat.
-std::uint64_t mix(std::uint64_t x) {
-  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9u;
-  x = (x ^ (x >> 27)) * 0x94d049bb133111ebu;
-  return x ^ (x >> 31);
-}
-
-}  // namespace
 
 // --- Host ---
 
 SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits,
                          HttpMetrics& metrics, std::string fixed_headers, OnRefusal on_refusal)
     : clock_(clock),
+      rng_(rng),
       handler_(handler),
       limits_(limits),
       metrics_(metrics),
       fixed_headers_(std::move(fixed_headers)),
-      on_refusal_(std::move(on_refusal)),
-      trace_state_(rng.next()) {
+      on_refusal_(std::move(on_refusal)) {
   std::byte random[24];
   rng.fill(random);
   host_id_ = base64_encode(random);
@@ -40,9 +30,16 @@ std::string_view SessionHost::date() {
   return date_;
 }
 
+// Nobody can tell from two of them how many were given in between: clients see them as the ids of their requests.
 std::uint64_t SessionHost::next_trace() {
   std::uint64_t trace = 0;
-  while (trace == 0) trace = mix(trace_state_ += 0x9e3779b97f4a7c15u);
+  while (trace == 0) {
+    if (traces_left_ == 0) {
+      rng_.fill(std::as_writable_bytes(std::span(traces_)));
+      traces_left_ = traces_.size();
+    }
+    trace = traces_[--traces_left_];
+  }
   return trace;
 }
 

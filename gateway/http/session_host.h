@@ -2,6 +2,7 @@
 // second, and the source of request ids. One thread, apart from the metrics.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -63,10 +64,11 @@ class SessionHost {
     if (on_refusal_) on_refusal_(peer, refusal);
   }
   std::string_view date();     // valid until the next call
-  std::uint64_t next_trace();  // not 0; does not repeat in 2^64 calls, nor in practice among hosts
+  std::uint64_t next_trace();  // random, and not 0
 
  private:
   Clock& clock_;
+  Rng& rng_;
   Handler& handler_;
   const SessionLimits limits_;
   HttpMetrics& metrics_;
@@ -74,7 +76,8 @@ class SessionHost {
   const OnRefusal on_refusal_;
   LargeBufferQuota large_buffers_;
   std::string host_id_;
-  std::uint64_t trace_state_;
+  std::array<std::uint64_t, 32> traces_{};  // drawn at once, as the system is asked for them
+  std::size_t traces_left_ = 0;
   WallMicros date_second_ = 0;
   std::string date_;
 };

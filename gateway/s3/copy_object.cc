@@ -156,6 +156,10 @@ task<S3Result<Copied>> copy_once(const Service& service, const Request& request,
     CO_TRY(rewritten, co_await store_copy(service, request, object, ByteRange(0, object.version.size()), recoding));
   }
   auto command = copy_command(request, version, object, rewritten);
+  if (!rewritten.writer) {
+    CO_TRY(*command.mutable_put_object()->mutable_wrapped(),
+           co_await keys_for_copy(service, request, plan.from.record, object, ByteRange(0, object.version.size())));
+  }
   auto result = co_await service.metadata.commit(request.context, std::move(command));
   release_if_committed(rewritten.writer.get(), result);
   if (!result) co_return failure(request, result.error());

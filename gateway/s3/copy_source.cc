@@ -72,4 +72,15 @@ task<S3Result<metadata::Object>> find_source(const Service& service, const Reque
   co_return object;
 }
 
+task<S3Result<WrappedKeys>> keys_for_copy(const Service& service, const Request& request, const metadata::Bucket& from,
+                                          const metadata::Object& source, ByteRange range) {
+  WrappedKeys out;
+  if (from.id() == request.bucket.record.id() || source.version.manifest() == 0) co_return out;
+  auto keys = co_await service.data.wrap_for_others(request.context, source.group, source.version.manifest(), source.manifest,
+                                                    range.offset, range.length);
+  if (!keys) co_return failure(request, keys.error());
+  for (metadata::WrappedAnew& key : *keys) *out.Add() = std::move(key);
+  co_return out;
+}
+
 }  // namespace gabion::gateway::s3

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/s3/range.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
 
@@ -27,5 +28,10 @@ task<S3Result<KnownBucket>> find_source_bucket(const Service& service, const Req
 // must outlive the tasks.
 task<S3Result<metadata::Object>> find_source(const Service& service, const Request& request,
                                              const KnownBucket& bucket, CopySource source);
+
+using WrappedKeys = google::protobuf::RepeatedPtrField<metadata::WrappedAnew>;
+// For the command of a copy that shares these bytes of the source: without them it would be lost with the key of that bucket.
+task<S3Result<WrappedKeys>> keys_for_copy(const Service& service, const Request& request, const metadata::Bucket& from,
+                                          const metadata::Object& source, ByteRange range);
 
 }  // namespace gabion::gateway::s3

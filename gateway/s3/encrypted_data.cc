@@ -62,7 +62,7 @@ std::vector<Span> spans_of(const metadata::Manifest& manifest) {
 task<S3Result<std::unique_ptr<data::Writer>>> open_writer(const Service& service, const Request& request,
                                                           const Encryption& encryption, std::optional<std::uint64_t> size_hint,
                                                           std::vector<Span> spans) {
-  auto writer = co_await service.data.write(request.context, key_name(request.bucket.record.owner(), encryption), size_hint,
+  auto writer = co_await service.data.write(request.context, key_name(request.bucket.record, encryption), size_hint,
                                             request.storage_class);
   if (!writer && writer.error().code == Errc::not_found && !encryption.stored.key().empty()) {
     co_return S3Error(kNoSuchEncryptionKey, "Key '" + encryption.key_arn + "' does not exist");

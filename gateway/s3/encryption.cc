@@ -73,6 +73,10 @@ Encryption described(const Service& service, std::string_view owner, ObjectEncry
   return out;
 }
 
+std::string key_above_bucket(std::string_view owner, const Encryption& encryption) {
+  return encryption.stored.key().empty() ? std::string(owner) : fmt::format("{}/{}", owner, encryption.stored.key());
+}
+
 struct Complaints {
   std::string_view missing, not_needed;
   S3Error wrong;
@@ -163,12 +167,12 @@ void keep_encryption(const Encryption& encryption, metadata::Version& version) {
   else version.set_encryption(encryption.stored.SerializeAsString());
 }
 
-std::string key_name(std::string_view owner, const Encryption& encryption) {
-  return encryption.stored.key().empty() ? std::string(owner) : fmt::format("{}/{}", owner, encryption.stored.key());
+std::string key_name(const metadata::Bucket& bucket, const Encryption& encryption) {
+  return fmt::format("{}#{}", key_above_bucket(bucket.owner(), encryption), bucket.id());
 }
 
 bool are_alike(const Encryption& one, std::string_view its_owner, const Encryption& other, std::string_view others_owner) {
-  return !one.customer && !other.customer && key_name(its_owner, one) == key_name(others_owner, other);
+  return !one.customer && !other.customer && key_above_bucket(its_owner, one) == key_above_bucket(others_owner, other);
 }
 
 void set_encryption_headers(Request& request, const Encryption& encryption) {

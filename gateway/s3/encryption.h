@@ -42,8 +42,8 @@ Encryption encryption_of(const Service& service, std::string_view owner, const m
 void keep_encryption(const Encryption& encryption, metadata::Version& version);
 // Whether bytes that are stored one way may be shared by an object that is to be the other way.
 bool are_alike(const Encryption& one, std::string_view its_owner, const Encryption& other, std::string_view others_owner);
-// The key's name for the data store: TENANT or TENANT/NAME.
-std::string key_name(std::string_view owner, const Encryption& encryption);
+// The key's name for the data store: TENANT#BUCKET or TENANT/NAME#BUCKET, with the bucket's number.
+std::string key_name(const metadata::Bucket& bucket, const Encryption& encryption);
 
 // The headers of the answer, which say nothing of a client's key that is not known.
 void set_encryption_headers(Request& request, const Encryption& encryption);

@@ -107,6 +107,7 @@ task<S3Result<std::optional<metadata::Part>>> copy_once(const Service& service, 
   const bool stays = source.version.storage_class() == request.storage_class;
   if (stays && are_alike(from, plan.from.record.owner(), plan.encryption, request.bucket.record.owner())) {
     share_range(put, source, range);
+    CO_TRY(*put.mutable_wrapped(), co_await keys_for_copy(service, request, plan.from.record, source, range));
   } else {
     const Recoding recoding{from, plan.encryption, {}};
     CO_TRY(rewritten, co_await store_copy(service, request, source, range, recoding));

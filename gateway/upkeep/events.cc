@@ -43,7 +43,7 @@ boost::json::object object_json(const EventSource& source, const metadata::Journ
     object["eTag"] = hex_encode(as_bytes(entry.etag())) + (entry.etag_parts() == 0 ? "" : fmt::format("-{}", entry.etag_parts()));
   }
   if (!entry.version_id().empty()) object["versionId"] = source.version_ids.text(entry.version_id());
-  object["sequencer"] = fmt::format("{:016X}", entry.sequence());
+  object["sequencer"] = fmt::format("{:016X}", entry.order() != 0 ? entry.order() : entry.sequence());
   return object;
 }
 

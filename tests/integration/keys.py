@@ -1,10 +1,13 @@
 """The key store of one server: keys are rotated under load, disabled and destroyed, and with them the data of tenants, buckets and
 objects. Receipts are genuine, and nothing is left of a destroyed key in any file of the drives. Nor is there ever anything of what
-clients store, or of their secret keys."""
+clients store, or of their secret keys. Who has the drives as they were before opens nothing without the master key of then."""
 
 import json
 import os
+import secrets
+import shutil
 import threading
+from types import SimpleNamespace
 
 from accounts import Admin, client
 from outcome import check, check_equal, run_test, say, wait_until
@@ -155,6 +158,46 @@ def destroyed_data(server, admin):
     say("an object and a bucket")
 
 
+def destroyed_bucket(directory):
+    """What is destroyed with a bucket is its alone: neither the tenant's other buckets nor copies there."""
+    master, data = directory / "master", os.urandom(300_000)
+    master.write_text(secrets.token_hex(32))
+    environment = {"GABION_MASTER_KEY_FILE": str(master)}
+    server = Server(directory / "original", drives=3, environment=environment, arguments=["--gc-grace", "0", "--erase-within", "8"])
+    with server:
+        admin, s3 = Admin(server), client(server, ROOT)
+        for bucket in ("plans", "photos"):
+            check(s3.create_bucket(bucket).ok and s3.put(bucket, "one", data).ok, "a bucket and an object")
+        check(s3.put("photos", "copy", b"", {"x-amz-copy-source": "/plans/one"}).ok, "a copy in another bucket")
+        check(s3.put("plans", "two", data).ok, "an object that nobody copies")
+
+        def drives():
+            return json.loads(admin.run("--json", "drive", "ls"))["items"]
+
+        def shards():
+            return sum(drive["shards"] or 0 for drive in drives())
+        wait_until(lambda: shards() == 9, 10, "the drives tell what they have")
+        server.stop()
+        old = SimpleNamespace(drives=[shutil.copytree(drive, directory / "old" / drive.name) for drive in server.drives])
+        server.start()
+        receipt = genuine(server, admin, admin.run("destroy", "bucket", "plans", "--confirm", "plans"))
+        key = receipt["keys"][0]
+        check(key["name"].startswith("default#") and "destroyed" in key["versions"][0], f"the receipt {receipt}")
+        check_equal(receipt["tracesLeftOn"], [], f"nodes with traces of the key, by {receipt}")
+        check_equal(traces(server, wrapped_material(old, key["id"])), [], "files with the bucket's wrapped key")
+        check_equal(s3.request("GET", "/plans/one").status, 404, "what was in the bucket")
+        for name in ("one", "copy"):
+            check(s3.get("photos", name).body == data, f"photos/{name} is another one")
+        admin.run("cluster", "rotate-master-key", "--wait")
+        check(s3.get("photos", "copy").body == data, "photos/copy is another one under the new master key")
+        wait_until(lambda: shards() == 6, 90, "the drives are told to remove what is gone")
+        wait_until(lambda: not any("oldestRemoved" in drive for drive in drives()), 60, "it is erased within its time")
+    copy = Server(directory / "copy", drives=old.drives, environment=environment)
+    copy.start(wait=False)
+    check(copy.wait_exit() != 0, "the drives as they were are opened by the new master key")
+    say("a bucket, and old copies of the drives")
+
+
 def deleted_tenant(server, admin):
     root = admin.key("tenant", "create", "gone")
     gone = client(server, root)
@@ -180,6 +223,7 @@ def body(directory):
         destroyed_key(server, admin)
         destroyed_data(server, admin)
         deleted_tenant(server, admin)
+    destroyed_bucket(directory)
     say("keys")
 
 

@@ -1,4 +1,4 @@
-// The records of group 0 in memory, as a Metadata tells and changes them. None is ever erased.
+// The records of group 0 in memory, as a Metadata tells and changes them. What is erased is remembered for ever.
 #pragma once
 
 #include <algorithm>
@@ -14,10 +14,12 @@ class FakeRecords {
   metadata::Outcome change(const metadata::ChangeRecords& change) {
     for (const metadata::RecordCheck& check : change.checks()) {
       const auto found = records_.find(check.key());
-      if ((found == records_.end() ? 0 : found->second.revision()) != check.revision()) return metadata::STALE;
+      const bool there = found != records_.end() && !found->second.erased();
+      if ((there ? found->second.revision() : 0) != check.revision()) return metadata::STALE;
     }
     ++revision_;
     for (const metadata::Record& record : change.records()) {
+      if (record.erased() && !records_.contains(record.key())) continue;
       records_[record.key()] = record;
       records_[record.key()].set_revision(revision_);
     }

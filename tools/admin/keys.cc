@@ -85,13 +85,13 @@ std::string destruction_text(const boost::json::object& plan) {
 int kms_list(Session& session) {
   const Answer answer = session.client.get("kms/keys");
   const int shown = session.show_table(answer, [&session](const auto& body) {
-    Table table({"KEY", "STATE", "VERSION", "OLDER IN USE", "CREATED", "ID"});
+    Table table({"KEY", "STATE", "VERSION", "OLDER IN USE", "BUCKETS", "CREATED", "ID"});
     for (const auto& item : list_of(body, "items")) {
       if (!item.is_object()) continue;
       const auto& key = item.get_object();
       table.add({text_of(key, "name"), text_of(key, "state"), std::to_string(number_of(key, "version")),
-                 std::to_string(list_of(key, "olderVersions").size()), ago(text_of(key, "created"), session.clock.wall()),
-                 text_of(key, "id")});
+                 std::to_string(list_of(key, "olderVersions").size()), std::to_string(number_of(key, "buckets")),
+                 ago(text_of(key, "created"), session.clock.wall()), text_of(key, "id")});
     }
     return table;
   });

@@ -235,6 +235,10 @@ object drive_json(const DriveView& drive) {
   out["usedBytes"] = figure(drive.known(), drive.used);
   out["availableBytes"] = figure(drive.known(), drive.available);
   out["shards"] = figure(drive.known(), drive.shards);
+  if (drive.garbage_since != 0) {  // the oldest that was removed and is not erased yet
+    out["oldestRemoved"] = iso_date(drive.garbage_since);
+    out["erasedBy"] = iso_date(drive.erase_by);
+  }
   out["weight"] = drive.weight;
   out["places"] = drive.places;
   return out;

@@ -128,6 +128,9 @@ void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
     report->set_available_bytes(drive->available_bytes);
     report->set_shards(drive->shards);
     report->set_shard_bytes(drive->shard_bytes);
+    const WallMicros garbage = drive->garbage_since;
+    report->set_garbage_since_us(garbage);
+    if (garbage != 0) report->set_erase_by_us(garbage + options_.config.erase_within_seconds * 1'000'000);
   }
 }
 

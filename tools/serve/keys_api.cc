@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <map>
 
 #include "common/text.h"
 #include "gateway/data/key_edits.h"
@@ -56,6 +57,7 @@ object key_json(const data::KnownKey& key) {
   out["created"] = iso_date(key.record.created_us());
   if (key.record.delete_at_us() != 0) out["deletion"] = iso_date(key.record.delete_at_us());
   out["version"] = key.newest();
+  if (key.record.bucket() != 0) out["bucketNumber"] = key.record.bucket();
   auto& older = out["olderVersions"].emplace_array();  // under which data may still be
   for (const auto& version : key.record.versions()) {
     if (!version.material().empty() && version.number() != key.newest()) older.push_back(version.number());
@@ -86,7 +88,16 @@ task<Result<object>> list_keys(KeysCall& call) {
   const auto known = call.options.keys->known();
   object out = document("EncryptionKeyList");
   auto& items = out["items"].emplace_array();
-  for (const auto& [id, key] : known->keys) items.push_back(key_json(*key));
+  std::map<std::string, std::uint64_t> buckets;  // that have a key of their own, by the one above it
+  for (const auto& [id, key] : known->keys) {
+    if (key->record.bucket() != 0 && key->record.state() != data::KEY_DESTROYED) ++buckets[key->record.above()];
+  }
+  for (const auto& [id, key] : known->keys) {
+    if (key->record.bucket() != 0) continue;
+    object shown = key_json(*key);
+    shown["buckets"] = buckets[key->record.id()];
+    items.push_back(std::move(shown));
+  }
   const data::Rewrapping& rewrapping = known->rewrapping;
   if (rewrapping.begun_us() == 0) co_return out;
   object& progress = out["rewrapping"].emplace_object();
@@ -166,7 +177,8 @@ task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
   }
   const auto known = call.options.keys->known();
   for (const auto& [id, key] : known->keys) {
-    const bool its_own = key->record.tenant() == what.tenant() && key->record.state() != data::KEY_DESTROYED;
+    const bool its_own = key->record.tenant() == what.tenant() && key->record.bucket() == 0 &&
+                         key->record.state() != data::KEY_DESTROYED;
     if (its_own) keys.push_back(boost::json::string(name_of(key->record)));
   }
   CO_TRY(const auto all, co_await call.options.metadata->buckets(call.ctx));
@@ -216,7 +228,7 @@ task<Result<object>> show_receipt(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
   CO_TRY(const auto current, co_await call.options.metadata->cluster_state(call.ctx));
   const auto known = call.options.keys->known();
-  ReceiptFacts facts{*known, {}, call.options.grace, call.options.clock->wall()};
+  ReceiptFacts facts{*known, {}, call.options.grace, call.options.erase_within, call.options.clock->wall()};
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     if (node.metadata() && !node.out()) facts.metadata_nodes.push_back(NodeId{node.id()});
   }

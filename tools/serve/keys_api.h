@@ -19,7 +19,8 @@ struct KeysApiOptions {
   metadata::Metadata* metadata = nullptr;
   const gateway::audit::SigningKey* receipts = nullptr;
   Clock* clock = nullptr;
-  Duration grace{};  // of the collector
+  Duration grace{};         // of the collector
+  Duration erase_within{};  // of the drives
 };
 
 class KeysApi {

@@ -66,6 +66,7 @@ Result<void> LocalDrives::open_engine(LocalDrive& drive) {
   options.compact_bytes_per_second = config_.compaction_bytes_per_second;
   options.calls = &drive.calls;
   options.patient_readers = drive.patient->executor();
+  options.erase_within = std::chrono::seconds(config_.erase_within_seconds);
   TRY(drive.store, chunkserver::DriveStore::open(options, drive.open.identity, *drive.open.disk, *drive.index,
                                                  drive.writer->executor(), drive.readers.get_executor(), clock_, drive.metrics));
   return {};
@@ -180,6 +181,7 @@ task<std::string> LocalDrives::examine(LocalDrive& drive) {
   drive.available_bytes = status->available_bytes;
   drive.shards = status->shards;
   drive.shard_bytes = status->shard_bytes;
+  drive.garbage_since = status->garbage_since;
   co_return std::string();
 }
 

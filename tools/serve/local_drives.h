@@ -45,6 +45,7 @@ struct LocalDrive {
   bool let_go = false;             // lost, and another drive may be at its path
   std::atomic<bool> up{false};
   std::atomic<std::uint64_t> total_bytes{0}, available_bytes{0}, shard_bytes{0}, shards{0};
+  std::atomic<WallMicros> garbage_since{0};  // as DriveStatus has it
 };
 
 class LocalDrives {

@@ -88,6 +88,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_) {
   if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
+  s3_options_.version_ids = storage.version_ids();
   s3_options_.object_ownership = *gateway::s3::parse_ownership(config.object_ownership);
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.

@@ -13,8 +13,8 @@ constexpr Duration kAnswerTime = std::chrono::seconds(10);
 
 }  // namespace
 
-Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeId self, metadata::Metadata& metadata,
-                                                     Clock& clock, MetricsRegistry& registry) {
+Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeId self, const OpaqueIds& version_ids,
+                                                     metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry) {
   std::unique_ptr<NodeEvents> out(new NodeEvents);
   TRY(auto targets, event_targets(config));
   if (targets.empty()) return out;
@@ -28,6 +28,7 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
     options.node = static_cast<std::uint32_t>(self);
     options.target = target.name;
     options.region = config.region;
+    options.version_ids = version_ids;
     options.send = [events = out.get(), to = webhook.get()](std::string message) {
       return events->send(*to, std::move(message));
     };

@@ -17,8 +17,8 @@ namespace gabion::serve {
 class NodeEvents {
  public:
   // Blocks.
-  static Result<std::unique_ptr<NodeEvents>> open(const Config& config, NodeId self, metadata::Metadata& metadata, Clock& clock,
-                                                  MetricsRegistry& registry);
+  static Result<std::unique_ptr<NodeEvents>> open(const Config& config, NodeId self, const OpaqueIds& version_ids,
+                                                  metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry);
   void start();
   void stop();  // blocks
 

@@ -1,6 +1,7 @@
 #include "tools/serve/node_report.h"
 
 #include <algorithm>
+#include <map>
 
 #include "metadata/cluster/controller.h"
 
@@ -15,6 +16,8 @@ DriveReport drive_report(const metadata::cluster::DriveReport& heard) {
   out.used = heard.shard_bytes();
   out.available = heard.available_bytes();
   out.shards = heard.shards();
+  out.garbage_since = heard.garbage_since_us();
+  out.erase_by = heard.erase_by_us();
   return out;
 }
 
@@ -74,6 +77,23 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     out.push_back(std::move(report));
   }
   return out;
+}
+
+std::optional<WallMicros> oldest_garbage(const metadata::ClusterState& state, const std::vector<NodeReport>& reports) {
+  std::map<std::string, WallMicros> told;
+  for (const NodeReport& report : reports) {
+    for (const DriveReport& drive : report.drives) {
+      if (report.up && drive.up && drive.capacity != 0) told.emplace(drive.id.raw(), drive.garbage_since);
+    }
+  }
+  WallMicros oldest = 0;
+  for (const metadata::DriveInfo& drive : state.drives()) {
+    if (drive.out()) continue;  // what it has is beyond the cluster's reach
+    const auto found = told.find(drive.id());
+    if (found == told.end()) return std::nullopt;
+    if (found->second != 0 && (oldest == 0 || found->second < oldest)) oldest = found->second;
+  }
+  return oldest;
 }
 
 }  // namespace gabion::serve

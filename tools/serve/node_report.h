@@ -39,4 +39,7 @@ struct NodeReport {
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);
 
+// When the oldest of all garbage was removed that drives of the cluster still have; 0: there is none; nullopt: one does not tell.
+std::optional<WallMicros> oldest_garbage(const metadata::ClusterState& state, const std::vector<NodeReport>& reports);
+
 }  // namespace gabion::serve

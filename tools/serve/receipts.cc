@@ -14,12 +14,16 @@ using gateway::data::Destruction;
 using gateway::data::KeyVersion;
 using gateway::data::KnownKeys;
 
+WallMicros later_by(WallMicros time, Duration by) { return time + static_cast<WallMicros>(by / std::chrono::microseconds(1)); }
+
 // Of the versions that the data was under; 0: not all of them are destroyed yet.
 WallMicros add_keys(const Destruction& what, const KnownKeys& known, object& out) {
   WallMicros last = 0;
-  bool all = true;
+  bool all = what.bucket().empty() || what.removed_us() != 0;  // others may be met until then
   auto& keys = out["keys"].emplace_array();
-  for (const auto& up_to : what.keys()) {
+  auto up_to_each = what.own();
+  up_to_each.MergeFrom(what.keys());
+  for (const auto& up_to : up_to_each) {
     const auto id = gateway::data::KeyId::from_raw(up_to.id());
     const auto key = id ? known.find(*id) : nullptr;
     if (!key) continue;
@@ -38,7 +42,7 @@ WallMicros add_keys(const Destruction& what, const KnownKeys& known, object& out
     }
     keys.push_back(std::move(one));
   }
-  return all && what.keys_size() != 0 ? last : 0;
+  return all && !up_to_each.empty() ? last : 0;
 }
 
 void add_traces(const ReceiptFacts& facts, object& out) {
@@ -50,6 +54,14 @@ void add_traces(const ReceiptFacts& facts, object& out) {
   }
   out["tracesErasedOn"] = std::move(gone);
   out["tracesLeftOn"] = std::move(left);
+}
+
+// The ciphertext, which is erased as the drives get to it.
+void add_blocks(const Destruction& what, const ReceiptFacts& facts, object& out) {
+  out["removed"] = iso_date(what.removed_us());
+  const WallMicros released = what.released_us() != 0 ? what.released_us() : later_by(what.removed_us(), facts.grace);
+  if (what.erased_us() != 0) out["blocksErased"] = iso_date(what.erased_us());
+  else out["blocksErasedBy"] = iso_date(later_by(released, facts.erase_within));
 }
 
 }  // namespace
@@ -64,17 +76,13 @@ std::string make_receipt(const Destruction& what, const ReceiptFacts& facts, con
   out["ordered"] = iso_date(what.ordered_us());
   out["by"] = what.by();
   const WallMicros unreadable = add_keys(what, facts.known, out);
-  if (unreadable != 0) {
-    out["unreadableSince"] = iso_date(unreadable);
-    add_traces(facts, out);
-  }
+  if (unreadable != 0) out["unreadableSince"] = iso_date(unreadable);
+  if (unreadable != 0 || what.own_size() != 0 || what.manifests_size() != 0) add_traces(facts, out);
   if (!what.tenant().empty()) {
     out["objects"] = what.objects();
     out["bytes"] = what.bytes();
-    if (what.removed_us() != 0) {
-      out["removed"] = iso_date(what.removed_us());
-      out["blocksReleased"] = iso_date(what.removed_us() + static_cast<WallMicros>(facts.grace / std::chrono::microseconds(1)));
-    }
+    if (what.shared_bytes() != 0) out["bytesThatOthersShare"] = what.shared_bytes();
+    if (what.removed_us() != 0) add_blocks(what, facts, out);
   }
   out["issued"] = iso_date(facts.now);
   out["publicKey"] = key.public_key();

@@ -13,7 +13,8 @@ namespace gabion::serve {
 struct ReceiptFacts {
   const gateway::data::KnownKeys& known;
   std::vector<NodeId> metadata_nodes;  // that have, or had, the wrapped keys
-  Duration grace;                      // before the collector erases what is not referred to
+  Duration grace;                      // before the collector has drives remove what is not referred to
+  Duration erase_within;               // after that
   WallMicros now = 0;
 };
 

@@ -93,11 +93,13 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   share_limits(current.state);
   open_data_path();
   open_books();
-  TRY(events_, NodeEvents::open(config_, self(), metadata(), clock_, registry_));
   // A wrong master key must be found out now, not at the first read.
   auto key = block_on(background_.executor(), keys_->tenant_key(Context{}, kTenant));
   if (!key) return Error(Errc::invalid, "the master key is not the one this cluster was made with: " + key.error().message);
   secrets_.place->proven(drives_.metadata_disks(), secrets_.master_key.all());
+  TRY(const SecretKey ids, block_on(background_.executor(), keys_->ids_secret(Context{})));
+  version_ids_ = OpaqueIds(ids);
+  TRY(events_, NodeEvents::open(config_, self(), version_ids_, metadata(), clock_, registry_));
   if (founding && !config_.cluster_listen.empty()) {
     TRY_OK(block_on(background_.executor(), open_to_others(config_.cluster_listen)));
   }

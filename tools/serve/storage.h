@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "common/opaque_ids.h"
 #include "common/steered_clock.h"
 #include "gateway/data/block_store.h"
 #include "gateway/data/collector.h"
@@ -60,6 +61,7 @@ class Storage {
   metadata::Metadata& metadata() { return metadata_->metadata(); }
   gateway::data::DataStore& data() { return *blocks_; }
   const Secrets& secrets() const { return secrets_; }
+  const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
   NodeId self() const { return self_; }
   std::uint16_t cluster_port() const { return port_->port(); }
   gateway::iam::Directory& directory() { return *directory_; }
@@ -100,8 +102,8 @@ class Storage {
   // Among the gateways of the cluster, also those that do not answer for a while.
   void share_limits(const metadata::ClusterState& state);
   void open_keys();
-  // Nothing is left of erased records in what this node has of the metadata.
-  task<Result<void>> forget_erased();
+  // Nothing is left of erased records, and of these manifests, in what this node has of the metadata.
+  task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
   void open_administration();
   void open_rotation();
   // Where this node finds them at its next start. On the background executor.
@@ -133,6 +135,7 @@ class Storage {
   const std::size_t io_threads_;
   ClusterId cluster_;
   Secrets secrets_;
+  OpaqueIds version_ids_;
   NodeId self_{};
   Membership membership_;  // used on the background executor once start() was called, before by the thread that opens
   Event membership_changed_;

@@ -58,17 +58,24 @@ void Storage::open_keys() {
   gateway::data::Rewrapper::RewrapOptions rewrap;
   rewrap.works_here = works_here;
   rewrapper_ = std::make_unique<gateway::data::Rewrapper>(metadata(), *keys_, clock_, std::move(rewrap));
-  destroyer_ = std::make_unique<gateway::data::Destroyer>(metadata(), *keys_, clock_, rng_, works_here);
+  gateway::data::Destroyer::DestroyerOptions destroy;
+  destroy.works_here = works_here;
+  destroy.oldest_garbage = [this](const metadata::ClusterState& state) {
+    const auto* const controller = duties_->controller();
+    return controller == nullptr ? std::nullopt : oldest_garbage(state, reports_of(controller->nodes()));
+  };
+  destroyer_ = std::make_unique<gateway::data::Destroyer>(metadata(), *keys_, clock_, rng_, std::move(destroy));
   const auto has_reached = [this](std::uint64_t revision) {
     const std::uint64_t applied = metadata_->member() == nullptr ? 0 : metadata_->member()->status().commands;
     return applied == 0 || applied >= revision;  // 0: it has nothing of the metadata
   };
-  traces_ = std::make_unique<TraceEraser>(self(), *keys_, clock_, has_reached, [this] { return forget_erased(); });
+  const auto rewrite = [this](std::vector<metadata::ManifestId> gone) { return forget_erased(std::move(gone)); };
+  traces_ = std::make_unique<TraceEraser>(self(), *keys_, clock_, has_reached, rewrite);
 }
 
-task<Result<void>> Storage::forget_erased() {
+task<Result<void>> Storage::forget_erased(std::vector<metadata::ManifestId> gone) {
   if (metadata_->member() == nullptr) co_return Result<void>();
-  co_return co_await metadata_->member()->forget_erased();
+  co_return co_await metadata_->member()->forget_erased(std::move(gone));
 }
 
 void Storage::open_administration() {
@@ -103,7 +110,7 @@ void Storage::open_administration() {
   administration.accounts = accounts_.get();
   administration.limiter = limiter_.get();
   administration.keys = {keys_.get(), destroyer_.get(), accounts_.get(), &metadata(), &*receipts_, &clock_,
-                         std::chrono::seconds(config_.gc_grace_seconds)};
+                         std::chrono::seconds(config_.gc_grace_seconds), std::chrono::seconds(config_.erase_within_seconds)};
   administration.region = config_.region;
   administration.audit = audit();
   administration.books = [this] { return started_ ? &bookkeeper_->books() : nullptr; };

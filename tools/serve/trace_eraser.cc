@@ -22,15 +22,16 @@ void TraceEraser::start(const Executor& executor) {
 
 task<void> TraceEraser::cycle() {
   const auto known = keys_.known();
-  const auto clean = known->clean.find(self_);
-  if (known->erased <= (clean == known->clean.end() ? 0 : clean->second)) co_return;
+  const auto noted = known->clean.find(self_);
+  const std::uint64_t clean = noted == known->clean.end() ? 0 : noted->second;
+  if (known->erased <= clean) co_return;
   if (!has_reached_(known->erased)) co_return;
-  const auto erased = co_await erase(known->erased);
+  const auto erased = co_await erase(clean, known->erased);
   if (!erased) LOG(warn, "keys", "traces of destroyed keys are removed later", field("error", erased.error().message));
 }
 
-task<Result<void>> TraceEraser::erase(std::uint64_t revision) {
-  CO_CHECK(co_await rewrite_());
+task<Result<void>> TraceEraser::erase(std::uint64_t clean, std::uint64_t revision) {
+  CO_CHECK(co_await rewrite_(keys_.known()->manifests_erased_after(clean)));
   LOG(info, "keys", "nothing is left of destroyed keys in this node's metadata");
   co_return co_await keys_.write(Context{}, gateway::data::clean_record(self_), std::to_string(revision));
 }

@@ -64,6 +64,8 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
     out.used = drive.used;
     out.available = drive.available;
     out.shards = drive.shards;
+    out.garbage_since = drive.garbage_since;
+    out.erase_by = drive.erase_by;
   }
   return out;
 }

@@ -13,6 +13,7 @@
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/range.h"
 #include "gateway/s3/request.h"
+#include "gateway/s3/versions.h"
 
 namespace {
 
@@ -35,6 +36,9 @@ void check_target(const std::string& text) {
 void check_copy_source(const std::string& text) {
   const auto source = parse_copy_source(text);
   if (source) GABION_CHECK(!source->key.empty() && check_key(source->key).has_value(), "copy sources name a key");
+  const OpaqueIds ids;
+  const auto version = parse_version_text(ids, text);
+  if (version) GABION_CHECK(version_text(ids, *version) == text, "a version has one name");
 }
 
 void check_ranges(const std::string& text) {

@@ -26,6 +26,7 @@ DriveOptions random_options(SeededRng& rng, Mutation mutation) {
   options.open_segments = 1 + rng.below(4);
   options.reserve_share = 0;
   options.reserve_segments = rng.below(3);
+  if (rng.below(3) == 0) options.erase_within = std::chrono::microseconds(rng.below(1000));
   options.mutation = mutation;
   return options;
 }

@@ -349,6 +349,49 @@ TEST_CASE("tombstones go once nothing is left that they cover, and compaction co
   CHECK(world.status().segment_bytes < 1000);
 }
 
+TEST_CASE("what was removed is in no segment any more after the time for that, however little it is") {
+  DriveOptions options = small_options();
+  options.erase_within = std::chrono::hours(8);
+  World world(options);
+  for (std::uint64_t i = 0; i < 20; ++i) REQUIRE(world.put(i, pattern(i, 5000)).has_value());
+  const auto is_somewhere = [&world](std::uint64_t i) {
+    for (std::size_t s = 0; s < world.segments().size(); ++s) {
+      const auto file = *world.drive.disk.open(world.segment(s), OpenMode::read);
+      const Buffer content(*file->size());
+      REQUIRE(file->read(0, content.span(), ReadMode::wait).has_value());
+      if (Bytes(content).text().find(pattern(i, 5000)) != std::string_view::npos) return true;
+    }
+    return false;
+  };
+  CHECK(world.status().garbage_since == 0);
+  const WallMicros before = world.world.clock().wall();
+  REQUIRE(world.remove(2).has_value());
+  REQUIRE(world.put(19, pattern(119, 5000)).has_value());  // in the segment that still grows
+  CHECK(world.status().garbage_since >= before);
+  world.world.run_for(std::chrono::hours(4));
+  CHECK(!world.compact());
+  CHECK(is_somewhere(2));
+  SECTION("in one go") {}
+  SECTION("also after a restart") { world.reopen(); }
+  SECTION("also when nobody knows since when it is there") {
+    world.drive.close();
+    world.drive.index.damage();
+    world.open();
+    CHECK(world.status().garbage_since == kLongAgo);
+  }
+  world.world.run_for(std::chrono::hours(3));
+  while (world.compact()) {
+  }
+  CHECK(!is_somewhere(2));
+  CHECK(!is_somewhere(19));
+  CHECK(world.status().garbage_since == 0);
+  for (std::uint64_t i = 0; i < 20; ++i) {
+    if (i != 2) CHECK(world.read(i)->text() == pattern(i == 19 ? 119 : i, 5000));
+  }
+  REQUIRE(world.put(30, "it goes on").has_value());
+  CHECK(!world.compact());
+}
+
 TEST_CASE("compaction keeps to its rate") {
   DriveOptions options = small_options();
   options.compact_bytes_per_second = 10 * KiB;

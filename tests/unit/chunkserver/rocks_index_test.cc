@@ -24,9 +24,9 @@ IndexBatch random_batch(SeededRng& rng, std::uint64_t step) {
     batch.shards.emplace_back(key_of(rng.below(30), static_cast<std::uint8_t>(rng.below(3))), entry);
   }
   std::optional<SegmentStats> stats;
-  if (rng.below(4) != 0) stats = SegmentStats{rng.next(), rng.next(), rng.next(), rng.next(), rng.next()};
+  if (rng.below(4) != 0) stats = SegmentStats{rng.next(), rng.next(), rng.next(), rng.next(), rng.next(), rng.next()};
   batch.segments[rng.below(6)] = stats;
-  batch.position = {step, rng.next(), rng.next()};
+  batch.position = {step, rng.next(), rng.next(), rng.next()};
   return batch;
 }
 

@@ -3,10 +3,13 @@
 #include "common/aead.h"
 #include "common/digest.h"
 #include "common/encoding.h"
+#include "common/opaque_ids.h"
 #include "common/rng.h"
 
 namespace gabion {
 namespace {
+
+using namespace std::string_literals;
 
 TEST_CASE("digests and HMACs give the published values") {
   CHECK(hex_encode(as_bytes(md5(as_bytes("abc")))) == "900150983cd24fb0d6963f7d28e17f72");
@@ -83,4 +86,21 @@ TEST_CASE("a wrapped key unwraps with the same key and purpose only") {
 }
 
 }  // namespace
+TEST_CASE("ids are told apart by who has the secret alone, and old ones stay what they were") {
+  SeededRng rng(1);
+  const OpaqueIds ids(SecretKey::random(rng)), others(SecretKey::random(rng));
+  const std::string first = "\x80\0\0\0\0\0\0\x01"s, second = "\x80\0\0\0\0\0\0\x02"s, old = "\0\0\0\0\0\0\x12\x34"s;
+  CHECK(ids.text(first).size() == 32);
+  CHECK(ids.text(first) == ids.text(first));
+  CHECK(ids.text(first).substr(0, 16) != ids.text(second).substr(0, 16));
+  CHECK(ids.parse(ids.text(first)) == first);
+  CHECK(ids.text(old) == "0000000000001234");
+  CHECK(ids.parse("0000000000001234") == old);
+  // What was never told is no id: neither a number that is to be hidden, nor another cluster's id, nor another spelling.
+  for (const std::string& text :
+       {hex_encode(as_bytes(first)), others.text(first), "00000000000012AB"s, std::string(32, '0'), ""s}) {
+    CHECK(!ids.parse(text));
+  }
+}
+
 }  // namespace gabion

@@ -195,4 +195,67 @@ TEST_CASE("a key that is to be deleted is of no use until then, and can be kept"
   CHECK(enable(key).error().code == Errc::conflict);
 }
 
+TEST_CASE("a bucket has a key of its own, whose end touches nothing else, and which ends with the one above it") {
+  KeyWorld w;
+  const auto one = w.make("acme#1"), two = w.make("acme#2"), named = w.make("acme#1"), tenants = w.make("acme");
+  CHECK(w.keys.known()->keys.size() == 3);
+  CHECK(w.keys.wrapped_by(one.wrapped)->key == w.keys.wrapped_by(named.wrapped)->key);
+  CHECK(w.opens(w.elsewhere, one));
+  // A copy elsewhere outlives the bucket.
+  KeyStore::DataKey copied = one;
+  copied.wrapped = w.world.run(w.elsewhere.wrap_for_others(Context(), one.wrapped)).value().value();
+  CHECK(!w.world.run(w.keys.wrap_for_others(Context(), copied.wrapped)).value());
+  w.change("acme#1", [](KeyRecord& key) { return destroy(key, 1); });
+  CHECK(w.open(w.keys, one).error().code == Errc::denied);
+  CHECK(w.keys.is_destroyed(one.wrapped));
+  CHECK(w.world.run(w.keys.new_data_key(Context(), "acme#1")).error().code == Errc::denied);
+  for (const auto& key : {two, tenants, copied}) CHECK(w.opens(w.elsewhere, key));
+
+  w.change("acme", disable);
+  CHECK(w.open(w.keys, two).error().code == Errc::denied);
+  CHECK(w.world.run(w.keys.check(Context(), two.wrapped)).error().code == Errc::denied);
+  w.change("acme", enable);
+  CHECK(w.opens(w.keys, two));
+  w.change("acme", [](KeyRecord& key) { return destroy(key, 1); });
+  CHECK(w.open(w.keys, two).error().code == Errc::denied);
+  CHECK(w.keys.is_destroyed(two.wrapped));
+  REQUIRE(w.world.run(w.keys.align_bucket_keys(Context())).has_value());
+  CHECK(w.open(w.keys, two, KeyStore::Use::upkeep).error().code == Errc::denied);
+  for (const auto& [id, key] : w.keys.known()->keys) CHECK(key->versions.empty());
+  // The tenant goes on with another key, and so do its buckets.
+  REQUIRE(w.world.run(w.keys.create(Context(), "acme", "")).has_value());
+  CHECK(w.opens(w.elsewhere, w.make("acme#1")));
+  CHECK(w.world.run(w.keys.new_data_key(Context(), "acme#")).error().code == Errc::invalid);
+  CHECK(w.world.run(w.keys.new_data_key(Context(), "acme/none#1")).error().code == Errc::not_found);
+}
+
+TEST_CASE("keys of buckets are rotated with the one above them, unless that is rotated alone") {
+  KeyWorld w;
+  w.make("acme#1");
+  REQUIRE(w.world.run(w.keys.rotate(Context(), w.id("acme"), KeyStore::Rotation::alone)).has_value());
+  REQUIRE(w.world.run(w.keys.align_bucket_keys(Context())).has_value());
+  CHECK(w.keys.known()->named("acme#1")->newest() == 1);
+  REQUIRE(w.world.run(w.keys.rotate(Context(), w.id("acme"))).has_value());
+  for (int i = 0; i < 2; ++i) REQUIRE(w.world.run(w.keys.align_bucket_keys(Context())).has_value());
+  CHECK(w.keys.known()->named("acme#1")->newest() == 2);
+  REQUIRE(w.world.run(w.keys.rotate(Context(), w.id("acme#1"), KeyStore::Rotation::alone)).has_value());
+  REQUIRE(w.world.run(w.keys.align_bucket_keys(Context())).has_value());
+  CHECK(w.keys.known()->named("acme#1")->newest() == 3);
+  CHECK(w.keys.known()->named("acme")->newest() == 3);
+}
+
+TEST_CASE("the secret of ids is the same everywhere, also under another master key") {
+  KeyWorld w;
+  const auto text = [](const Result<SecretKey>& key) { return std::string(as_text(key.value().view())); };
+  const std::string secret = text(w.world.run(w.keys.ids_secret(Context())));
+  CHECK(text(w.world.run(w.elsewhere.ids_secret(Context()))) == secret);
+  const SecretKey next = SecretKey::random(w.world.rng());
+  KeyStore changing(MasterKeys({next, w.master}), w.metadata, w.world.clock(), w.world.rng());
+  REQUIRE(w.world.run(changing.wrap_keys_anew(Context())).has_value());
+  KeyStore after(next, w.metadata, w.world.clock(), w.world.rng());
+  CHECK(text(w.world.run(after.ids_secret(Context()))) == secret);
+  KeyStore before(w.master, w.metadata, w.world.clock(), w.world.rng());
+  CHECK(w.world.run(before.ids_secret(Context())).error().code == Errc::denied);
+}
+
 }  // namespace gabion::test

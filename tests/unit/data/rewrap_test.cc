@@ -130,4 +130,27 @@ TEST_CASE("repair leaves alone what is under a destroyed key, and goes on under 
   w.world.run(repairer.stop());
 }
 
+TEST_CASE("the key of a bucket that is gone is forgotten, but not while anything is under it") {
+  RotatingWorld w(1);
+  const auto write = [&w](const std::string& tenant) {
+    auto writer = w.world.run(w.store.write(Context(), tenant, 4));
+    REQUIRE(w.world.run((*writer)->append(as_bytes("text"))).has_value());
+    const auto written = w.world.run((*writer)->finish());
+    (*writer)->release();
+    return w.metadata.put(tenant, written->manifest);
+  };
+  const metadata::ManifestId kept = write("default#1");  // the fake metadata has no buckets
+  write("default#2");
+  w.metadata.remove("default#2");
+  const KeyId one = w.keys.known()->named("default#1")->id, two = w.keys.known()->named("default#2")->id;
+  w.rewrapper.start(w.world.executor());
+  w.world.run_for(std::chrono::minutes(20));
+  CHECK(w.keys.known()->find(two));  // nobody goes through everything for one of them
+  REQUIRE(w.world.run(w.keys.rotate(Context(), w.keys.known()->named("default")->id, KeyStore::Rotation::alone)).has_value());
+  w.world.run_for(std::chrono::minutes(20));
+  CHECK(!w.keys.known()->find(two));
+  CHECK(w.keys.known()->find(one));
+  CHECK(w.read(kept).value() == "text");
+}
+
 }  // namespace gabion::test

@@ -1,5 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "tests/support/run.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;
@@ -140,4 +141,18 @@ TEST_CASE("an empty object is copied too") {
   world.put("/from/empty", "");
   CHECK(world.copy("/dest/empty", "from/empty").status == 200);
   CHECK(world.get("/dest/empty").status == 200);
+}
+
+TEST_CASE("what another bucket shares is not lost with the key of the bucket that it was written in") {
+  CopyWorld world;
+  const auto key_of = [&world](const std::string& bucket, const std::string& object) {
+    const auto id = test::run(world.metadata.bucket(Context(), "acme:" + bucket))->id();
+    return test::run(world.metadata.object(Context(), id, object, metadata::Metadata::With::manifest))->manifest.wrapped_key();
+  };
+  const std::string its_own = key_of("from", "source");
+  CHECK(its_own.starts_with("acme#"));
+  CHECK(world.copy("/from/same", "from/source").status == 200);
+  CHECK(key_of("from", "same") == its_own);
+  CHECK(world.copy("/dest/copy", "from/source").status == 200);
+  CHECK(key_of("dest", "copy") == "acme");
 }

@@ -158,13 +158,13 @@ TEST_CASE("a named key is the tenant's, is used below and told in answers") {
     REQUIRE(put.status == 200);
     CHECK(put.header("x-amz-server-side-encryption-aws-kms-key-id") == arn);
   }
-  CHECK(stored_in(world, "key").manifest.wrapped_key() == "acme/invoices");
+  CHECK(stored_in(world, "key").manifest.wrapped_key().starts_with("acme/invoices#"));
   const Answer head = world.send("HEAD", "/bucket/key");
   CHECK(head.header("x-amz-server-side-encryption") == "aws:kms");
   CHECK(head.header("x-amz-server-side-encryption-aws-kms-key-id") == arn);
   CHECK(world.get("/bucket/key").body == "text");
   CHECK(world.put("/bucket/copy", "", {{"x-amz-copy-source", "bucket/key"}}).status == 200);
-  CHECK(stored_in(world, "copy").manifest.wrapped_key() == "acme");
+  CHECK(stored_in(world, "copy").manifest.wrapped_key().starts_with("acme#"));
 
   const auto asked = [&](const std::string& id) {
     return world.put("/bucket/key", "text", {{"x-amz-server-side-encryption", "aws:kms"},

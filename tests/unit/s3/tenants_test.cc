@@ -28,7 +28,8 @@ struct TwoTenants : S3World {
     std::map<std::string, int> out;
     const auto all = test::run(metadata.manifests(Context(), metadata::kRootGroup, 0, 100));
     for (const auto& listed : all.value()) {
-      if (listed.manifest.slices().empty()) ++out[listed.manifest.wrapped_key()];
+      const std::string& key = listed.manifest.wrapped_key();  // TENANT#BUCKET
+      if (listed.manifest.slices().empty()) ++out[key.substr(0, key.find('#'))];
     }
     return out;
   }

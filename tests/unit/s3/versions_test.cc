@@ -208,3 +208,14 @@ TEST_CASE("MFA delete asks the tenant's root for a code before a version goes") 
   CHECK(world.remove("key").status == 204);
   CHECK(world.remove("key?versionId=" + id, {{"x-amz-mfa", "device 123456"}}).status == 204);
 }
+
+TEST_CASE("the id of a version does not tell how much was written since the last one") {
+  VersionedWorld world;
+  const std::string first = world.write("one");
+  const std::string second = world.write("two");
+  CHECK(first.size() == 32);
+  int same = 0;
+  for (std::size_t i = 0; i < first.size(); ++i) same += first[i] == second[i] ? 1 : 0;
+  CHECK(same < 12);  // as two random ids have
+  CHECK(world.get("/bucket/key?versionId=" + first).body == "one");
+}

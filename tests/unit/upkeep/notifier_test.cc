@@ -106,6 +106,8 @@ TEST_CASE("a target hears what it is to be told, from then on, in AWS's words") 
   world.remove("in/a b");
   world.world.run_for(seconds(10));
   CHECK(world.heard == "+in/a+b -in/a+b ");
+  const std::string sequencer(world.last.at("s3").at("object").at("sequencer").as_string());
+  const WallMicros before = world.world.clock().wall();
   world.put("in/\xc3\xa9");
   world.world.run_for(seconds(10));
   const auto& record = world.last;
@@ -116,7 +118,10 @@ TEST_CASE("a target hears what it is to be told, from then on, in AWS's words") 
   CHECK(record.at("s3").at("bucket").at("name") == "photos");
   CHECK(record.at("s3").at("object").at("key") == "in/%C3%A9");
   CHECK(record.at("s3").at("object").at("eTag") == "65656565656565656565656565656565");
-  CHECK(record.at("s3").at("object").at("sequencer").as_string().size() == 16);
+  const std::string next(record.at("s3").at("object").at("sequencer").as_string());
+  CHECK(next.size() == 16);
+  CHECK(next > sequencer);
+  CHECK(std::stoull(next, nullptr, 16) == before);  // the time, and not how much was written
 }
 
 TEST_CASE("what happens while the target is away is told when it is back, in order") {
