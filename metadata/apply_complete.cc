@@ -121,6 +121,7 @@ Result<void> append_part(Transaction& tx, const Step& step, const Part& part, Ma
   span.set_number(part.number());
   span.set_size(part.size());
   if (part.has_checksum()) *span.mutable_checksum() = part.checksum();
+  if (!part.salt().empty()) span.set_salt(part.salt());
   whole.set_size(whole.size() + part.size());
   if (part.manifest() == 0) return {};
   Manifest manifest;

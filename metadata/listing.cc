@@ -12,6 +12,9 @@ Error damaged_listing() { return {Errc::corrupt, "a record of the metadata state
 // Rows of one common prefix that are stepped over before a seek is cheaper.
 constexpr int kStepsBeforeSeek = 8;
 
+// Keys that are stepped over because they were deleted, before the page is broken off: some 10 ms.
+constexpr std::size_t kDeletedMax = 10'000;
+
 bool decode_checksum(std::string_view bytes, ListedObject& out) {
   WireReader reader(bytes);
   for (Field field; reader.next(field);) {
@@ -19,12 +22,6 @@ bool decode_checksum(std::string_view bytes, ListedObject& out) {
     if (field.number == Checksum::kCompositeFieldNumber) out.checksum_composite = field.value != 0;
   }
   return reader.ok();
-}
-
-// Whether the key of a row is to be seen: not when it was deleted.
-Result<bool> is_present(std::string_view row) {
-  ListedObject ignored;
-  return decode_listed(row, ignored);
 }
 
 }  // namespace
@@ -79,8 +76,10 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
   page.objects.reserve(std::min<std::size_t>(request.limit, 1000));
   const Names names{request.bucket, request.prefix, request.delimiter};
   const auto rows = state.store.iterate(Table::objects, end_of(keys::rows_from(request.bucket, request.prefix), asked.to));
-  const std::string from = names.row_after(request.after);
+  const std::string from =
+      request.broken_off ? keys::row_after_object(request.bucket, request.after) : names.row_after(request.after);
   if (from.empty()) return page;
+  std::size_t deleted = 0;
   for (rows->seek(std::max(from, asked.from)); rows->valid();) {
     const auto [key, current] = keys::key_of_row(rows->key());
     // The other versions of a key; or all of a shorter key, of which the prefix is one with its end: not a match.
@@ -90,23 +89,23 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
     }
     const std::string_view common_prefix = names.common_prefix(key);
     const bool full = page.objects.size() + page.common_prefixes.size() == request.limit;
-    if (full || !common_prefix.empty()) {
-      TRY(const bool present, is_present(rows->value()));
-      if (!present) {
-        rows->next();
-        continue;
-      }
-      page.truncated = full;
-      if (full && mutated(Mutation::skip_at_page_edge)) page.last = key;
-      if (full) break;
+    ListedObject object;
+    TRY(const bool present, decode_listed(rows->value(), object));
+    if (!present && ++deleted < kDeletedMax) {
+      rows->next();
+      continue;
+    }
+    page.truncated = full || !present;
+    page.broken_off = page.truncated && page.objects.empty() && page.common_prefixes.empty();
+    if (page.broken_off || (full && mutated(Mutation::skip_at_page_edge))) page.last = key;
+    if (page.truncated) break;
+    if (!common_prefix.empty()) {
       page.last = page.common_prefixes.emplace_back(common_prefix);
       skip_prefix(*rows, keys::rows_from(request.bucket, page.last));
       continue;
     }
-    ListedObject& object = page.objects.emplace_back();
-    TRY(const bool present, decode_listed(rows->value(), object));
-    if (present) object.key = key;
-    else page.objects.pop_back();
+    object.key = key;
+    page.objects.push_back(std::move(object));
     rows->next();
   }
   TRY_OK(rows->status());

@@ -73,8 +73,8 @@ struct ObjectPage {
   std::vector<std::string> common_prefixes;  // ascending by bytes
   bool truncated = false;
   std::string last;  // the key or common prefix to pass as `after` for the next page; set when anything was listed
-  // There were too many deleted keys to look at all at once: the page is short, perhaps empty, and `last` is where it got to, for
-  // the next one with ListRequest.broken_off.
+  // There were too many deleted keys to look at all at once: the page is empty, and `last` is where it got to, for the next one
+  // with ListRequest.broken_off.
   bool broken_off = false;
 };
 

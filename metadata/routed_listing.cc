@@ -15,7 +15,8 @@ std::size_t entries(const VersionPage& page) { return page.versions.size() + pag
 std::size_t entries(const UploadPage& page) { return page.uploads.size() + page.common_prefixes.size(); }
 
 void add(ObjectPage& page, ObjectPage next) {
-  if (entries(next) != 0) page.last = std::move(next.last);
+  page.broken_off = next.broken_off && entries(page) == 0;
+  if (entries(next) != 0 || page.broken_off) page.last = std::move(next.last);
   append(page.objects, std::move(next.objects));
   append(page.common_prefixes, std::move(next.common_prefixes));
   page.truncated = next.truncated;
@@ -43,7 +44,9 @@ void add(UploadPage& page, UploadPage next) {
 
 // From here on; a common prefix that goes over the boundary of a range is skipped in the next one.
 void go_on(ListRequest& request, const ObjectPage& page) {
-  if (!page.last.empty()) request.after = page.last;
+  if (page.last.empty()) return;
+  request.after = page.last;
+  request.broken_off = false;
 }
 void go_on(ListVersionsRequest& request, const VersionPage& page) {
   if (!page.next_key_marker.empty()) request.key_marker = page.next_key_marker;
@@ -80,7 +83,7 @@ task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, std::strin
       continue;
     }
     if (!next) co_return next;
-    if (entries(page) == limit) page.truncated = entries(*next) != 0;
+    if (entries(page) == limit) page.truncated = entries(*next) != 0 || next->truncated;
     else add(page, *std::move(next));
     if (page.truncated) co_return page;
     go_on(request, page);

@@ -9,7 +9,7 @@ namespace gabion::metadata::wire {
 
 // Pages without an end marker of their own are cut to about this many bytes; who asks goes on from the last entry.
 inline constexpr std::size_t kPageBytesMax = 8 * MiB;
-inline constexpr std::uint64_t kLimitMax = 10'000;
+inline constexpr std::uint64_t kLimitMax = 10'001;  // a page of 10,000, and one that tells of more
 
 Bucket encode(const Bucket& value);
 Document encode(const Document& value);

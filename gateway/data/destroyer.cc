@@ -86,6 +86,7 @@ task<Result<void>> Destroyer::check(Context ctx, Destruction what) {
   if (what.keys_size() != 0) co_return Result<void>();
   if (what.bucket().empty()) co_return co_await check_locks(ctx, metadata_, what.tenant());
   CO_TRY(const metadata::Bucket bucket, co_await metadata_.bucket(ctx, what.bucket()));
+  if (bucket.owner() != what.tenant()) co_return Error(Errc::not_found, "the tenant has no such bucket");
   CO_CHECK(check_lock(bucket));
   if (what.object().empty()) co_return Result<void>();
   Place start;
@@ -186,11 +187,12 @@ task<Result<void>> Destroyer::carry_out(Context ctx, Destruction& what) {
   co_return co_await rotate_keys(ctx, what);
 }
 
-// The bucket, or the object. What has its name by now may be another one.
+// The bucket, or the object. What has its name by now may be another one, of another tenant even.
 task<Result<void>> Destroyer::empty(Context ctx, Destruction& what) {
   const auto bucket = co_await metadata_.bucket(ctx, what.bucket());
   if (!bucket && bucket.error().code != Errc::not_found) co_return bucket.error();
-  if (!bucket || (what.bucket_number() != 0 && bucket->id() != what.bucket_number())) co_return Result<void>();
+  if (!bucket || bucket->owner() != what.tenant()) co_return Result<void>();
+  if (what.bucket_number() != 0 && bucket->id() != what.bucket_number()) co_return Result<void>();
   // A locked version would have this tried for years, and all that is written meanwhile be removed.
   CO_CHECK(check_lock(*bucket));
   if (what.object().empty()) co_return co_await remove_bucket(ctx, what, *bucket);

@@ -60,7 +60,8 @@ task<Result<void>> Permit::begin(Context ctx, Claim claim) {
   if (limiter_ == nullptr) co_return Result<void>();
   const auto all = limiter_->subjects();
   if (!all->empty()) {
-    for (auto subject : {find(all->tenants, claim.owner), find(all->users, claim.user), find(all->buckets, claim.bucket)}) {
+    for (auto subject : {find(all->tenants, claim.owner), find(all->users, claim.user),
+                         find(all->buckets, bucket_name(claim.owner, claim.bucket))}) {
       if (subject) subjects_.push_back(std::move(subject));
     }
   }

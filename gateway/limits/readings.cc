@@ -110,7 +110,8 @@ task<Result<void>> Readings::find_buckets(Context ctx, const Subjects& subjects)
   CO_TRY(const auto all, co_await options_.metadata->buckets(ctx));
   buckets_.clear();
   for (const metadata::Bucket& bucket : all) {
-    buckets_[bucket.id()] = {find(subjects.tenants, bucket.owner()), find(subjects.buckets, bucket.name())};
+    buckets_[bucket.id()] = {find(subjects.tenants, bucket.owner()),
+                             find(subjects.buckets, bucket_name(bucket.owner(), bucket.name()))};
   }
   co_return Result<void>();
 }

@@ -21,8 +21,8 @@ void add(Subjects::ByName& to, const Subjects::ByName& before, Subject subject) 
 
 }  // namespace
 
-std::string bucket_name(const std::string& tenant, const std::string& bucket) {
-  return tenant == iam::kDefaultTenant ? bucket : tenant + ":" + bucket;
+std::string bucket_name(std::string_view owner, std::string_view bucket) {
+  return std::string(owner).append(":").append(bucket.substr(bucket.rfind(':') + 1));
 }
 
 bool Stored::begin(const iam::Limits& limits, const Amount& growth, unsigned shares) {

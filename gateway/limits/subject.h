@@ -87,13 +87,14 @@ struct Subjects {
 
   ByName tenants;  // by name
   ByName users;    // by id
-  ByName buckets;  // by the names that the metadata has: "photos", "acme:photos"
+  ByName buckets;  // by bucket_name()
   bool empty() const { return tenants.empty() && users.empty() && buckets.empty(); }
   std::vector<SubjectPtr> with_quota() const;
 };
 
-// What the metadata calls a bucket of the tenant.
-std::string bucket_name(const std::string& tenant, const std::string& bucket);
+// "acme:photos", from the name that the tenant has for its bucket or from that of the metadata. Who shares names with others has
+// limits for those that are its own.
+std::string bucket_name(std::string_view owner, std::string_view bucket);
 
 // Gives nullptr where there is none.
 inline SubjectPtr find(const Subjects::ByName& subjects, std::string_view name) {

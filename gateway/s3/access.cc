@@ -69,8 +69,8 @@ struct Asked {
   const metadata::Version* object = nullptr;  // where it decides
 };
 
-// What policies of another tenant than the owner's call the resource, as a bucket of their own may have the same name:
-// "arn:aws:s3:::acme:photos/key".
+// What policies of a tenant that does not share the owner's names call the resource, as a bucket of its own may have the same
+// name: "arn:aws:s3:::acme:photos/key".
 std::string arn_elsewhere(const Asked& asked) {
   std::string out = asked.resource;
   return out.insert(kBucketArn.size(), std::string(asked.owner).append(":"));
@@ -96,7 +96,9 @@ policy::Decision decide(const Service& service, const Request& request, const As
     rights.boundary = who->boundary.get();
     rights.session = who->session;
   }
-  const std::string elsewhere = who && who->tenant != asked.owner ? arn_elsewhere(asked) : std::string();
+  const bool has_names = !who || who->tenant == asked.owner ||
+                         service.credentials.traits(who->tenant).names == service.credentials.traits(asked.owner).names;
+  const std::string elsewhere = has_names ? std::string() : arn_elsewhere(asked);
   rights.resource = elsewhere;
   const RequestFacts facts(request, service.clock.wall(), asked.owner, service.options.region);
   const policy::Question question{asked.action, asked.resource, caller, facts};

@@ -28,6 +28,12 @@ S3Result<std::string> find_tenant(const CredentialSource& tenants, std::string_v
   return std::string(id);
 }
 
+S3Result<std::string> find_email(const CredentialSource& tenants, std::string_view address) {
+  std::string tenant = tenants.tenant_of_email(address);
+  if (tenant.empty()) return S3Error(kUnresolvableGrant);
+  return tenant;
+}
+
 S3Result<std::string> find_group(std::string_view uri, Places places) {
   const auto group = group_of_uri(uri);
   if (!group) return invalid_argument("Invalid group uri", places.uri, uri);
@@ -50,7 +56,7 @@ S3Result<std::string> parse_grantee(const CredentialSource& tenants, const http:
   constexpr Places kPlaces{"id", "uri"};
   if (type == "id") return find_tenant(tenants, value, kPlaces);
   if (type == "uri") return find_group(value, kPlaces);
-  if (type == "emailAddress") return S3Error(kUnresolvableGrant);
+  if (type == "emailAddress") return find_email(tenants, value);
   return invalid_argument("Argument format not recognized", header.name, header.value);
 }
 
@@ -71,7 +77,10 @@ S3Result<Grant> parse_grant(const CredentialSource& tenants, const XmlElement& e
   if (element.name() != "Grant" || !permission || !grantee.exists()) return S3Error(kMalformedACLError);
   const std::string type = grantee.attribute("type");
   constexpr Places kPlaces{"CanonicalUser/ID", "Group/URI"};
-  if (type == "AmazonCustomerByEmail") return S3Error(kUnresolvableGrant);
+  if (type == "AmazonCustomerByEmail") {
+    TRY(auto tenant, find_email(tenants, trimmed_text(grantee.child("EmailAddress"))));
+    return Grant{*permission, std::move(tenant)};
+  }
   const bool is_group = type == "Group";
   const XmlElement who = grantee.child(is_group ? "URI" : "ID");
   if ((!is_group && type != "CanonicalUser") || !who.exists()) return S3Error(kMalformedACLError);

@@ -28,6 +28,10 @@ std::shared_ptr<const Ownership> decode_ownership(std::string_view text) {
   return std::make_shared<Ownership>(parse_ownership(text).value_or(Ownership::bucket_owner_enforced));
 }
 
+void PublicAccessBlock::add(const PublicAccessBlock& other) {
+  for (const auto member : kSwitches) this->*member |= other.*member;
+}
+
 std::string PublicAccessBlock::encode() const {
   std::string out;
   for (const auto member : kSwitches) out.push_back(this->*member ? '1' : '0');

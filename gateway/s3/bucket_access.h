@@ -27,7 +27,9 @@ struct PublicAccessBlock {
   bool ignore_public_acls = false;       // those there are grant the public nothing
   bool block_public_policy = false;      // no new one
   bool restrict_public_buckets = false;  // a public policy grants nothing to other tenants
+  static PublicAccessBlock everything() { return {true, true, true, true}; }
 
+  void add(const PublicAccessBlock& other);  // what either blocks is blocked
   std::string encode() const;  // as its document has it
 };
 

@@ -67,11 +67,12 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
                                         std::string_view owner_header) {
   const iam::Identity* who = request.authentication.identity.get();
   const std::string_view tenant = who ? std::string_view(who->tenant) : iam::kDefaultTenant;
-  auto found = co_await service.metadata.bucket(request.context, bucket_record(name, tenant));
+  auto found = co_await service.metadata.bucket(request.context, bucket_record(service.credentials, name, tenant));
   if (!found && found.error().code != Errc::not_found) co_return failure(request, found.error());
   if (!found) {
-    const bool own = who && parse_bucket_name(name, tenant).tenant == tenant;
-    co_return own ? no_such_bucket(std::move(name)) : S3Error(kAccessDenied);
+    const std::string_view named = parse_bucket_name(name, tenant).tenant;
+    const bool may_know = (who && named == tenant) || service.credentials.traits(named).shares_names;
+    co_return may_know ? no_such_bucket(std::move(name)) : S3Error(kAccessDenied);
   }
   const std::string* expected = request.find_header(owner_header);
   if (expected && *expected != found->owner()) co_return S3Error(kAccessDenied);
@@ -82,6 +83,8 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
     const auto read = co_await read_access(service, request.context, out);
     if (!read) co_return failure(request, read.error());
   }
+  const std::string of_tenant = service.credentials.traits(out.record.owner()).public_access;
+  if (!of_tenant.empty()) out.block.add(*decode_public_access_block(of_tenant));
   co_return out;
 }
 

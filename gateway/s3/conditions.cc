@@ -17,6 +17,7 @@ struct ConditionNames {
 };
 constexpr ConditionNames kOwn{"", ""};
 constexpr ConditionNames kCopySource{"x-amz-copy-source-", "x-amz-copy-source-"};
+constexpr ConditionNames kRenamedObject{"x-amz-rename-source-", "x-amz-rename-source-"};
 
 enum class Verdict { proceed, if_match, if_unmodified_since, if_none_match, if_modified_since };
 
@@ -72,6 +73,12 @@ S3Error failed(const ConditionNames& names, Verdict verdict) {
   return S3Error(kPreconditionFailed).with("Condition", std::string(names.error_prefix).append(name_of(verdict)));
 }
 
+S3Result<> check_all(const Request& request, const ConditionNames& names, const metadata::Version& version, WallMicros now) {
+  const Verdict verdict = Evaluation(request, names, version, now).verdict();
+  if (verdict == Verdict::proceed) return {};
+  return failed(names, verdict);
+}
+
 }  // namespace
 
 std::string etag_text(std::string_view md5, std::uint32_t parts) {
@@ -111,9 +118,15 @@ S3Result<ReadOutcome> check_read_conditions(const Request& request, const metada
 }
 
 S3Result<> check_copy_conditions(const Request& request, const metadata::Version& source, WallMicros now) {
-  const Verdict verdict = Evaluation(request, kCopySource, source, now).verdict();
-  if (verdict == Verdict::proceed) return {};
-  return failed(kCopySource, verdict);
+  return check_all(request, kCopySource, source, now);
+}
+
+S3Result<> check_rename_conditions(const Request& request, const metadata::Version& source, WallMicros now) {
+  return check_all(request, kRenamedObject, source, now);
+}
+
+S3Result<> check_replaced_conditions(const Request& request, const metadata::Version& replaced, WallMicros now) {
+  return check_all(request, kOwn, replaced, now);
 }
 
 bool range_applies(const Request& request, const metadata::Version& version) {

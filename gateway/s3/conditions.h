@@ -35,6 +35,9 @@ enum class ReadOutcome { proceed, not_modified };
 S3Result<ReadOutcome> check_read_conditions(const Request& request, const metadata::Version& version, WallMicros now);
 // The x-amz-copy-source-if-* conditions, where every failure is PreconditionFailed.
 S3Result<> check_copy_conditions(const Request& request, const metadata::Version& source, WallMicros now);
+// Those of RenameObject, likewise: x-amz-rename-source-if-* of what gets another name, and plain ones of what it replaces.
+S3Result<> check_rename_conditions(const Request& request, const metadata::Version& source, WallMicros now);
+S3Result<> check_replaced_conditions(const Request& request, const metadata::Version& replaced, WallMicros now);
 // Whether a range applies: If-Range is absent, or names this very version.
 bool range_applies(const Request& request, const metadata::Version& version);
 

@@ -40,35 +40,22 @@ S3Result<bool> wants_locks(const Request& request) {
   return S3Error(kInvalidArgument).with("ArgumentName", std::string(kLockHeader)).with("ArgumentValue", *text);
 }
 
-// A bucket that was to lock its versions and does not would be taken for one that does: it goes again.
-task<S3Result<>> enable_locks(const Service& service, const Request& request, metadata::Bucket bucket) {
-  metadata::Command command;
-  auto& set = *command.mutable_set_versioning();
-  set.set_bucket(bucket.id());
-  set.set_versioning(metadata::VERSIONING_ENABLED);
-  set.set_object_lock(true);
-  auto enabled = co_await commit(service, request, std::move(command));
-  if (enabled) co_return S3Result<>();
-  metadata::Command undo;
-  undo.mutable_delete_bucket()->set_name(bucket.name());
-  const auto undone = co_await service.metadata.commit(request.context, std::move(undo));
-  if (!undone) failure(request, undone.error());
-  co_return enabled.error();
-}
-
 // For questions about a bucket that is still to be made.
-KnownBucket planned_bucket(const std::string& name, const std::string& tenant) {
+KnownBucket planned_bucket(const Service& service, const std::string& name, const std::string& tenant) {
   KnownBucket out;
-  out.record.set_name(bucket_record(name, tenant));
+  out.record.set_name(bucket_record(service.credentials, name, tenant));
   out.record.set_owner(tenant);
+  const std::string block = service.credentials.traits(tenant).public_access;
+  if (!block.empty()) out.block = *decode_public_access_block(block);
   return out;
 }
 
 // A bucket that is made with ACLs or the right to have them needs permission for these, too.
-S3Result<NewBucketAccess> plan_access(const Service& service, const Request& request, const std::string& name,
-                                      const std::string& tenant) {
+S3Result<NewBucketAccess> plan_access(const Service& service, const Request& request, KnownBucket bucket) {
+  const std::string& tenant = bucket.record.owner();
   TRY(auto access, read_bucket_access(service, request, tenant));
-  const KnownBucket bucket = planned_bucket(name, tenant);
+  bucket.ownership = access.ownership;
+  TRY_OK(check_acl(bucket, access.acl));
   if (!access.acl.is_private_to(tenant)) TRY_OK(authorize(service, request, bucket, "s3:PutBucketAcl", {}));
   if (request.has_header("x-amz-object-ownership")) {
     TRY_OK(authorize(service, request, bucket, "s3:PutBucketOwnershipControls", {}));
@@ -76,12 +63,16 @@ S3Result<NewBucketAccess> plan_access(const Service& service, const Request& req
   return access;
 }
 
-// The bucket is private until this is done.
-task<S3Result<>> set_access(const Service& service, const Request& request, NewBucketAccess access) {
-  if (access.ownership == Ownership::bucket_owner_enforced) co_return S3Result<>();
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_OWNERSHIP, std::string(name_of(access.ownership))));
-  if (access.acl.is_private_to(request.bucket.record.owner())) co_return S3Result<>();
-  co_return co_await set_document(service, request, metadata::DOCUMENT_ACL, access.acl.encode());
+void add_document(metadata::CreateBucket& create, metadata::DocumentKind kind, std::string content) {
+  metadata::Document& document = *create.add_documents();
+  document.set_kind(kind);
+  document.set_content(std::move(content));
+}
+
+void add_access(metadata::CreateBucket& create, const NewBucketAccess& access) {
+  if (access.ownership == Ownership::bucket_owner_enforced) return;
+  add_document(create, metadata::DOCUMENT_OWNERSHIP, std::string(name_of(access.ownership)));
+  if (!access.acl.is_private_to(create.owner())) add_document(create, metadata::DOCUMENT_ACL, access.acl.encode());
 }
 
 }  // namespace
@@ -97,13 +88,18 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
   CO_TRY(auto body, co_await payload->read_all(kCreationBytesMax));
   CO_TRY(const auto wanted, parse_create_bucket(std::move(body)));
   CO_CHECK(check_location(wanted.location, service.options.region));
-  if (!wanted.tags.empty()) CO_CHECK(authorize(service, request, planned_bucket(name, tenant), "s3:PutBucketTagging", {}));
+  const KnownBucket planned = planned_bucket(service, name, tenant);
+  if (!wanted.tags.empty()) CO_CHECK(authorize(service, request, planned, "s3:PutBucketTagging", {}));
+  CO_TRY(const auto access, plan_access(service, request, planned));
 
-  CO_TRY(auto access, plan_access(service, request, name, tenant));
   metadata::Command command;
-  command.mutable_create_bucket()->set_name(bucket_record(name, tenant));
-  command.mutable_create_bucket()->set_owner(tenant);
-  command.mutable_create_bucket()->set_account(iam::owner_record(request.authentication.identity->account));
+  metadata::CreateBucket& create = *command.mutable_create_bucket();
+  create.set_name(planned.record.name());
+  create.set_owner(tenant);
+  create.set_account(iam::owner_record(request.authentication.identity->account));
+  create.set_object_lock(locks);
+  add_access(create, access);
+  if (!wanted.tags.empty()) add_document(create, metadata::DOCUMENT_TAGGING, tagging_xml(wanted.tags));
   auto result = co_await service.metadata.commit(request.context, std::move(command));
   if (!result) co_return failure(request, result.error());
   if (result->outcome() == metadata::BUCKET_EXISTS && result->bucket().owner() == tenant) {
@@ -111,12 +107,7 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
   }
   if (result->outcome() == metadata::STALE) co_return S3Error(kAccessDenied);  // the tenant was deleted meanwhile
   if (result->outcome() != metadata::APPLIED) co_return refusal(request, *result);
-  if (locks) CO_CHECK(co_await enable_locks(service, request, result->bucket()));
   request.bucket.record = std::move(*result->mutable_bucket());
-  CO_CHECK(co_await set_access(service, request, std::move(access)));
-  if (!wanted.tags.empty()) {
-    CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_TAGGING, tagging_xml(wanted.tags)));
-  }
   request.exchange.set_header("Location", "/" + name);
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();

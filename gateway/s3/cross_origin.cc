@@ -41,7 +41,7 @@ task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& reques
   metadata::Bucket bucket = request.bucket.record;
   if (request.target.bucket.empty()) co_return CorsRulesPtr();
   if (bucket.id() == 0) {
-    std::string name = bucket_record(request.target.bucket, tenant_of(service, request));
+    std::string name = bucket_record(service.credentials, request.target.bucket, tenant_of(service, request));
     auto found = co_await service.metadata.bucket(request.context, std::move(name));
     if (!found) co_return CorsRulesPtr();
     bucket = *std::move(found);

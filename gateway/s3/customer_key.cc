@@ -74,6 +74,7 @@ void CustomerCipher::enter_span(std::uint64_t offset) {
   GABION_CHECK(span_ < spans_.size(), "an object has no more bytes than its parts");
   std::string purpose = "gabion customer key " + nonce_;
   append_be32(purpose, spans_[span_].part);
+  purpose += spans_[span_].salt;
   stream_.emplace(*SecretKey::from_raw(hmac_sha256(as_text(key_.view()), purpose)), offset);
   left_ = spans_[span_].size - offset;
 }

@@ -29,11 +29,11 @@ S3Result<std::optional<CustomerKey>> read_customer_key(const Request& request, K
 struct Span {
   std::uint32_t part = 0;  // its number in the multipart upload; 0: the object is none
   std::uint64_t size = ~0ull;
+  std::string salt = {};  // tells a part from others that were sent for its number; empty: it is none, or older than this
 };
 
 // Encrypts or decrypts the bytes of one object, in order from `offset` on. Each part has a key of its own, made of the client's
-// and the object's nonce. A part that is uploaded again under its number in the same upload gets the same one: whoever could read
-// what is stored below, of both, would learn where they differ. Not thread-safe.
+// and the object's nonce, and of a salt, so that one that is sent again under its number has another. Not thread-safe.
 class CustomerCipher {
  public:
   CustomerCipher(const SecretKey& key, std::string nonce, std::vector<Span> spans, std::uint64_t offset);

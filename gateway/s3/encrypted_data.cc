@@ -47,7 +47,7 @@ class CustomersReader final : public data::Reader {
 };
 
 CustomerCipher cipher_of(const Encryption& encryption, std::vector<Span> spans, std::uint64_t offset) {
-  if (spans.empty()) spans.push_back({encryption.part});
+  if (spans.empty()) spans.push_back({encryption.part, ~0ull, encryption.salt});
   return CustomerCipher(encryption.customer->key, encryption.stored.nonce(), std::move(spans), offset);
 }
 
@@ -55,7 +55,7 @@ CustomerCipher cipher_of(const Encryption& encryption, std::vector<Span> spans, 
 
 std::vector<Span> spans_of(const metadata::Manifest& manifest) {
   std::vector<Span> spans;
-  for (const metadata::PartSpan& part : manifest.parts()) spans.push_back({part.number(), part.size()});
+  for (const metadata::PartSpan& part : manifest.parts()) spans.push_back({part.number(), part.size(), part.salt()});
   return spans;
 }
 

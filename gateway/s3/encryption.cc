@@ -139,6 +139,7 @@ S3Result<Encryption> encryption_of_part(const Service& service, const Request& r
   TRY(Encryption out, with_customer_key(service, request.bucket.record.owner(), upload.attributes().encryption(),
                                         std::move(customer), complaints));
   out.part = part;
+  if (out.customer) out.salt = opaque_digest(service.rng);
   return out;
 }
 
@@ -211,6 +212,12 @@ S3Result<std::string> parse_key_id(std::string_view id, std::string_view owner) 
 
 std::string arn_of_key(std::string_view region, std::string_view owner, std::string_view name) {
   return fmt::format("arn:aws:kms:{}:{}:{}{}", region, owner, name.empty() ? "" : "key/", name.empty() ? kOwnKey : name);
+}
+
+std::string opaque_digest(Rng& rng) {
+  std::string out(16, '\0');
+  rng.fill(std::as_writable_bytes(std::span(out)));
+  return out;
 }
 
 }  // namespace gabion::gateway::s3

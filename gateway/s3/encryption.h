@@ -21,6 +21,7 @@ struct Encryption {
   std::string key_arn;  // of a named key
   std::optional<CustomerKey> customer;
   std::uint32_t part = 0;  // that it is about, of a multipart upload
+  std::string salt;        // of that part: see Span
 };
 
 // Of an object that the request makes: as its headers say, or else the bucket.
@@ -53,6 +54,8 @@ void set_encryption_headers(Request& request, const Encryption& encryption);
 S3Result<std::string> parse_key_id(std::string_view id, std::string_view owner);
 // The body of PutBucketEncryption. MalformedXML for what is none; NotImplemented for what cannot be had here.
 S3Result<ObjectEncryption> parse_bucket_encryption(std::string body, std::string_view owner);
+// What the ETag is made of where it must not tell anything of the bytes: 16 random ones.
+std::string opaque_digest(Rng& rng);
 std::string arn_of_key(std::string_view region, std::string_view owner, std::string_view name);
 
 }  // namespace gabion::gateway::s3

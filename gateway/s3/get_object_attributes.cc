@@ -95,7 +95,7 @@ task<S3Result<>> get_object_attributes(const Service& service, Request& request)
   XmlWriter xml("GetObjectAttributesResponse");
   if (wants("ETag")) xml.text("ETag", etag_text(version));
   if (wants("Checksum")) write_checksums(xml, version);
-  if (wants("ObjectParts") && version.etag_parts() > 0) {
+  if (wants("ObjectParts") && !object.manifest.parts().empty()) {
     write_parts(xml, object, marker, std::min(limit, kPartsPerPageMax));
   }
   if (wants("StorageClass")) {

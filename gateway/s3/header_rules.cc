@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "common/text.h"
+#include "gateway/s3/routes.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -19,14 +20,15 @@ struct Rule {
   std::string_view accepted;  // comma-separated; "" accepts nothing, except an empty value where `empty_is_absent`
   bool empty_is_absent = false;
   std::string_view why;
+  std::string_view operation = {};  // that knows what it says
 };
 
 constexpr Rule kRules[] = {
     {"x-amz-server-side-encryption-context", Match::exact, "", false, "keys are used without a context"},
     {"x-amz-bucket-namespace", Match::exact, "global", false, "one namespace"},
-    {"x-amz-write-offset-bytes", Match::exact, "", false, "no appends yet"},
+    {"x-amz-write-offset-bytes", Match::exact, "", false, "others do not append", "PutObject"},
     {"x-amz-if-match-initiated-time", Match::exact, "", false, "of directory buckets"},
-    {"x-amz-rename-source", Match::prefix, "", false, "of directory buckets"},
+    {"x-amz-rename-source", Match::prefix, "", false, "others rename nothing", "RenameObject"},
 };
 
 bool accepts(const Rule& rule, std::string_view value) {
@@ -39,9 +41,9 @@ bool concerns(const Rule& rule, std::string_view name) {
   return rule.match == Match::exact ? name == rule.name : name.starts_with(rule.name);
 }
 
-S3Result<> check_header(std::string_view name, std::string_view value) {
+S3Result<> check_header(const Request& request, std::string_view name, std::string_view value) {
   for (const Rule& rule : kRules) {
-    if (!concerns(rule, name) || accepts(rule, value)) continue;
+    if (!concerns(rule, name) || accepts(rule, value) || rule.operation == request.route->name) continue;
     return S3Error(kNotImplemented)
         .with("Header", std::string(name))
         .with("additionalMessage", fmt::format("This value is not supported: {}.", rule.why));
@@ -53,9 +55,9 @@ S3Result<> check_header(std::string_view name, std::string_view value) {
 
 S3Result<> check_headers(const Request& request) {
   for (const auto& header : request.head.headers) {
-    if (header.name.starts_with("x-amz-")) TRY_OK(check_header(header.name, header.value));
+    if (header.name.starts_with("x-amz-")) TRY_OK(check_header(request, header.name, header.value));
   }
-  for (const auto& header : request.hoisted) TRY_OK(check_header(header.name, header.value));
+  for (const auto& header : request.hoisted) TRY_OK(check_header(request, header.name, header.value));
   // A link that says what a browser takes a public object for has to be signed.
   const auto is_override = [](const QueryParameter& parameter) { return parameter.name.starts_with("response-"); };
   if (request.authentication.anonymous && std::any_of(request.uri.query.begin(), request.uri.query.end(), is_override)) {
@@ -72,6 +74,7 @@ std::string header_rules_markdown() {
       if (!value.empty()) accepted.append(accepted.empty() ? "`" : ", `").append(value).append("`");
     }
     if (rule.empty_is_absent) accepted = "empty";
+    if (!rule.operation.empty()) accepted = fmt::format("by {}", rule.operation);
     out += fmt::format("| `{}{}` | {} | 501 | {} |\n", rule.name, rule.match == Match::prefix ? "*" : "",
                        accepted.empty() ? "–" : accepted, rule.why);
   }

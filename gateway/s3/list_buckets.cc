@@ -18,7 +18,7 @@ constexpr std::uint64_t kBucketsMax = 10000;
 struct BucketQuery {
   BucketQuery() = default;
   std::string prefix;
-  std::string after;
+  std::string after;   // as the metadata has it
   std::string region;  // empty: any
   std::size_t limit = kBucketsMax;
 };
@@ -46,19 +46,19 @@ S3Result<BucketQuery> read_buckets_query(const Request& request) {
 std::string_view name_of(const metadata::Bucket& bucket) { return parse_bucket_name(bucket.name(), {}).bucket; }
 
 std::string to_xml(const Service& service, std::string_view owner, const BucketQuery& query,
-                   const std::vector<const metadata::Bucket*>& page, bool truncated) {
+                   const std::vector<metadata::Bucket>& page, bool truncated) {
   XmlWriter xml("ListAllMyBucketsResult", XmlWriter::Namespace::s3, 512 + page.size() * 128);
   write_owner(xml, owner);
   xml.open("Buckets");
-  for (const metadata::Bucket* bucket : page) {
+  for (const metadata::Bucket& bucket : page) {
     xml.open("Bucket");
-    xml.text("Name", name_of(*bucket));
-    xml.date("CreationDate", bucket->created_us());
+    xml.text("Name", name_of(bucket));
+    xml.date("CreationDate", bucket.created_us());
     xml.text("BucketRegion", service.options.region);
     xml.close("Bucket");
   }
   xml.close("Buckets");
-  if (truncated) xml.text("ContinuationToken", encode_token(name_of(*page.back())));
+  if (truncated) xml.text("ContinuationToken", encode_token(page.back().name()));
   if (!query.prefix.empty()) xml.text("Prefix", query.prefix);
   return std::move(xml).finish();
 }
@@ -67,20 +67,17 @@ std::string to_xml(const Service& service, std::string_view owner, const BucketQ
 
 task<S3Result<>> list_buckets(const Service& service, Request& request) {
   CO_TRY(const BucketQuery query, read_buckets_query(request));
-  auto all = co_await service.metadata.buckets(request.context);
-  if (!all) co_return failure(request, all.error());
   const std::string& tenant = request.authentication.identity->tenant;
-  std::vector<const metadata::Bucket*> page;
-  bool truncated = false;
-  const bool here = query.region.empty() || query.region == service.options.region;
-  for (const metadata::Bucket& bucket : *all) {
-    const bool wanted = here && bucket.owner() == tenant && name_of(bucket).starts_with(query.prefix) &&
-                        name_of(bucket) > query.after;
-    if (!wanted) continue;
-    truncated = page.size() == query.limit;
-    if (truncated) break;
-    page.push_back(&bucket);
+  std::vector<metadata::Bucket> page;
+  if (query.region.empty() || query.region == service.options.region) {
+    // One more, to know whether there are more.
+    const std::string prefix = bucket_record(service.credentials, query.prefix, tenant);
+    auto found = co_await service.metadata.owned_buckets(request.context, {tenant, prefix, query.after, query.limit + 1});
+    if (!found) co_return failure(request, found.error());
+    page = *std::move(found);
   }
+  const bool truncated = page.size() > query.limit;
+  if (truncated) page.resize(query.limit);
   co_return co_await respond_xml(request, to_xml(service, tenant, query, page, truncated));
 }
 

@@ -1,6 +1,7 @@
 // ListObjects and ListObjectsV2: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/listing.h"
+#include "gateway/s3/names.h"
 #include "gateway/s3/numbers.h"
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/operations.h"
@@ -11,9 +12,28 @@ namespace {
 
 constexpr std::size_t kObjectEntryBytes = 320;  // what a key takes in XML, about
 
+// Ends the marker of a page that was broken off among deleted keys, where others would stand for a common prefix. No key has this
+// character, and XML can say it only where names are URL-encoded.
+constexpr char kBrokenOff = '\0';
+
+std::string next_marker(const ListingQuery& query, const metadata::ObjectPage& page) {
+  return page.broken_off && !query.delimiter.empty() ? page.last + kBrokenOff : page.last;
+}
+
+S3Result<std::string> read_marker(const Request& request, const ListingQuery& query) {
+  const std::string_view marker = request.parameter("marker");
+  if (!marker.ends_with(kBrokenOff) || query.encoding != KeyEncoding::url) return read_position(request, "marker");
+  TRY_OK(check_key(marker.substr(0, marker.size() - 1)));
+  return std::string(marker);
+}
+
+enum class Patience { limited, endless };  // endless: the client could not be told where to go on
+
+// Keys that were deleted take time where their versions are kept: when there are too many for one page of the metadata, the next
+// one is asked for, until there is something to tell.
 task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Request& request,
                                                metadata::BucketId bucket, const ListingQuery& query,
-                                               std::string after) {
+                                               std::string after, Patience patience = Patience::limited) {
   if (query.limit == 0) co_return metadata::ObjectPage();
   metadata::ListRequest list;
   list.bucket = bucket;
@@ -21,7 +41,16 @@ task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Req
   list.delimiter = query.delimiter;
   list.after = std::move(after);
   list.limit = query.limit;
-  auto page = co_await service.metadata.list_objects(request.context, std::move(list));
+  list.broken_off = list.after.ends_with(kBrokenOff);
+  if (list.broken_off) list.after.pop_back();
+  const TimePoint until = service.clock.now() + service.options.list_patience;
+  auto page = co_await service.metadata.list_objects(request.context, list);
+  while (page && page->broken_off) {
+    if (patience == Patience::limited && service.clock.now() >= until) break;
+    list.after = std::move(page->last);
+    list.broken_off = true;
+    page = co_await service.metadata.list_objects(request.context, list);
+  }
   if (!page) co_return failure(request, page.error());
   // Without ACLs everything is the bucket owner's, whoever wrote it.
   if (request.bucket.ownership == Ownership::bucket_owner_enforced) {
@@ -75,14 +104,18 @@ S3Result<V2Query> read_v2_query(const Request& request) {
 
 task<S3Result<>> list_objects(const Service& service, Request& request) {
   CO_TRY(const ListingQuery query, read_listing_query(request, "max-keys"));
-  CO_TRY(const std::string marker, read_position(request, "marker"));
+  CO_TRY(const std::string marker, read_marker(request, query));
   const metadata::Bucket& bucket = request.bucket.record;
-  CO_TRY(const auto page, co_await read_page(service, request, bucket.id(), query, marker));
+  const bool can_go_on = query.delimiter.empty() || query.encoding == KeyEncoding::url;
+  CO_TRY(const auto page, co_await read_page(service, request, bucket.id(), query, marker,
+                                             can_go_on ? Patience::limited : Patience::endless));
   XmlWriter xml = begin_result(request, query, page);
   write_name(xml, "Marker", marker, query.encoding);
   write_tail(xml, query, page);
-  // Without a delimiter clients go on from the last key.
-  if (page.truncated && !query.delimiter.empty()) write_name(xml, "NextMarker", page.last, query.encoding);
+  // Without a delimiter clients go on from the last key, if there is one.
+  if (page.truncated && (!query.delimiter.empty() || page.broken_off)) {
+    write_name(xml, "NextMarker", next_marker(query, page), query.encoding);
+  }
   write_objects(xml, page.objects, query.encoding, bucket.owner());
   write_common_prefixes(xml, page.common_prefixes, query.encoding);
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
@@ -99,7 +132,7 @@ task<S3Result<>> list_objects_v2(const Service& service, Request& request) {
   if (v2.token) xml.text("ContinuationToken", *v2.token);
   xml.number("KeyCount", page.objects.size() + page.common_prefixes.size());
   write_tail(xml, query, page);
-  if (page.truncated) xml.text("NextContinuationToken", encode_token(page.last));
+  if (page.truncated) xml.text("NextContinuationToken", encode_token(next_marker(query, page)));
   write_objects(xml, page.objects, query.encoding, v2.fetch_owner ? std::string_view(bucket.owner()) : std::string_view());
   write_common_prefixes(xml, page.common_prefixes, query.encoding);
   request.exchange.set_header("x-amz-bucket-region", service.options.region);

@@ -74,10 +74,11 @@ BucketName parse_bucket_name(std::string_view name, std::string_view own_tenant)
   return {name.substr(0, colon), name.substr(colon + 1)};
 }
 
-std::string bucket_record(std::string_view name, std::string_view own_tenant) {
+std::string bucket_record(const iam::CredentialSource& tenants, std::string_view name, std::string_view own_tenant) {
   const BucketName parsed = parse_bucket_name(name, own_tenant);
-  if (parsed.tenant == iam::kDefaultTenant) return std::string(parsed.bucket);
-  return std::string(parsed.tenant).append(":").append(parsed.bucket);
+  std::string names = tenants.traits(parsed.tenant).names;
+  if (names == iam::kDefaultTenant) return std::string(parsed.bucket);
+  return names.append(":").append(parsed.bucket);
 }
 
 S3Result<> check_key(std::string_view key) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/iam/credentials.h"
 #include "gateway/s3/error.h"
 
 namespace gabion::gateway::s3 {
@@ -26,7 +27,8 @@ struct BucketName {
   std::string_view bucket;
 };
 BucketName parse_bucket_name(std::string_view name, std::string_view own_tenant);
-// What the metadata calls it: the default tenant's buckets by their name alone, all others with their tenant's.
-std::string bucket_record(std::string_view name, std::string_view own_tenant);
+// What the metadata calls it: the default tenant's buckets by their name alone, all others with their tenant's, or with that of
+// the tenant whose names it shares.
+std::string bucket_record(const iam::CredentialSource& tenants, std::string_view name, std::string_view own_tenant);
 
 }  // namespace gabion::gateway::s3

@@ -37,12 +37,14 @@ S3Result<PublicAccessBlock> parse_block(std::string body) {
 
 }  // namespace
 
-task<S3Result<>> get_public_access_block(const Service&, Request& request) {
-  if (document_revision(request.bucket.record, metadata::DOCUMENT_PUBLIC_ACCESS) == 0) {
-    co_return S3Error(kNoBlock).with("BucketName", request.target.bucket);
-  }
+// What the bucket itself has: KnownBucket.block has that of its tenant, too.
+task<S3Result<>> get_public_access_block(const Service& service, Request& request) {
+  const auto block = co_await service.documents.find(request.context, request.bucket.record, metadata::DOCUMENT_PUBLIC_ACCESS,
+                                                     &decode_public_access_block);
+  if (!block) co_return failure(request, block.error());
+  if (!*block) co_return S3Error(kNoBlock).with("BucketName", request.target.bucket);
   XmlWriter xml("PublicAccessBlockConfiguration");
-  for (const Switch& each : kSwitchNames) xml.boolean(each.name, request.bucket.block.*each.member);
+  for (const Switch& each : kSwitchNames) xml.boolean(each.name, (**block).*each.member);
   co_return co_await respond_xml(request, std::move(xml).finish());
 }
 

@@ -1,4 +1,5 @@
 // PutObject: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html
+#include "gateway/s3/append_object.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
@@ -30,6 +31,7 @@ metadata::Command put_command(const Request& request, metadata::BucketId bucket,
   *put.mutable_version() = std::move(version);
   if (body.size > 0) *put.mutable_manifest() = std::move(body.written.manifest);
   if (auto conditions = write_conditions(request)) *put.mutable_conditions() = *std::move(conditions);
+  if (request.has_header(kWriteOffset)) put.mutable_conditions()->set_if_sequence(0);  // it is to be the first
   for (auto& intent : body.written.intents) *put.add_intents() = std::move(intent);
   return command;
 }
@@ -39,6 +41,10 @@ metadata::Command put_command(const Request& request, metadata::BucketId bucket,
 task<S3Result<>> put_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
   CO_CHECK(choose_storage_class(service, request));
+  if (request.has_header(kWriteOffset)) {
+    CO_TRY(const bool appended, co_await append_if_there(service, request));
+    if (appended) co_return S3Result<>();
+  }
   metadata::Version version;
   CO_CHECK(read_object_headers(request, version));
   CO_CHECK(read_lock(service, request, version));

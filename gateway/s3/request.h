@@ -118,6 +118,7 @@ struct Request {
   mutable bool needed_acl = false;           // no policy would have let it in
 
   std::optional<ServiceCaller> service;  // absent: a client has sent it
+  bool appends = false;                  // the bytes it brings go behind those of an object, and make none
   limits::Permit* permit = nullptr;  // what it may do by its limits (limits.h); nullptr: everything
   OpaqueIds version_ids;             // how its sender sees the ids of versions
   std::string storage_class;         // that the bytes it brings are written in, once that is known; empty: STANDARD

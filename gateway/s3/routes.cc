@@ -18,7 +18,6 @@ using enum Support;
 constexpr std::string_view kAbsentNote = "answers that there is none";
 constexpr std::string_view kNoneListed = "also the list of them, which is empty";
 constexpr std::string_view kNoClasses = "no classes that have to be restored";
-constexpr std::string_view kNoMail = "no grants by email address";
 
 // The rows that plain requests select come first, as most requests are plain.
 constexpr Route kRoutes[] = {
@@ -30,8 +29,7 @@ constexpr Route kRoutes[] = {
     {"ListObjectsV2", bucket, "GET", "list-type", "", full, &list_objects_v2, "", "s3:ListBucket"},
     {"ListObjects", bucket, "GET", "", "", full, &list_objects, "", "s3:ListBucket"},
     {"HeadBucket", bucket, "HEAD", "", "", full, &head_bucket, "", "s3:ListBucket"},
-    {"CreateBucket", bucket, "PUT", "", "", full, &create_bucket, "",
-     "s3:CreateBucket"},
+    {"CreateBucket", bucket, "PUT", "", "", full, &create_bucket, "", "s3:CreateBucket"},
     {"DeleteBucket", bucket, "DELETE", "", "", full, &delete_bucket, "", "s3:DeleteBucket"},
     {"ListBuckets", service, "GET", "", "", full, &list_buckets, "", "s3:ListAllMyBuckets"},
 
@@ -52,9 +50,9 @@ constexpr Route kRoutes[] = {
     {"PutBucketVersioning", bucket, "PUT", "versioning", "", full, &put_bucket_versioning, "", "s3:PutBucketVersioning"},
     {"ListObjectVersions", bucket, "GET", "versions", "", full, &list_object_versions, "", "s3:ListBucketVersions"},
     {"GetBucketAcl", bucket, "GET", "acl", "", full, &get_bucket_acl, "", "s3:GetBucketAcl"},
-    {"PutBucketAcl", bucket, "PUT", "acl", "", full, &put_bucket_acl, kNoMail, "s3:PutBucketAcl"},
+    {"PutBucketAcl", bucket, "PUT", "acl", "", full, &put_bucket_acl, "", "s3:PutBucketAcl"},
     {"GetObjectAcl", object, "GET", "acl", "", full, &get_object_acl, "", "s3:GetObjectAcl"},
-    {"PutObjectAcl", object, "PUT", "acl", "", full, &put_object_acl, kNoMail, "s3:PutObjectAcl"},
+    {"PutObjectAcl", object, "PUT", "acl", "", full, &put_object_acl, "", "s3:PutObjectAcl"},
     {"GetObjectTagging", object, "GET", "tagging", "", full, &get_object_tagging, "", "s3:GetObjectTagging"},
     {"PutObjectTagging", object, "PUT", "tagging", "", full, &put_object_tagging, "needs `s3:PutObjectTagging`"},
     {"DeleteObjectTagging", object, "DELETE", "tagging", "", full, &delete_object_tagging, "", "s3:DeleteObjectTagging"},
@@ -155,7 +153,7 @@ constexpr Route kRoutes[] = {
     {"RestoreObject", object, "POST", "restore", "", none, nullptr, ""},
     {"SelectObjectContent", object, "POST", "select", "", none, nullptr, ""},
     {"GetObjectTorrent", object, "GET", "torrent", "", none, nullptr, "withdrawn by AWS"},
-    {"RenameObject", object, "PUT", "renameObject", "", none, nullptr, "of directory buckets"},
+    {"RenameObject", object, "PUT", "renameObject", "", full, &rename_object, "in every bucket", "s3:PutObject"},
     {"UpdateObjectEncryption", object, "PUT", "encryption", "", none, nullptr, ""},
 };
 

@@ -30,7 +30,7 @@ task<S3Result<StoredBody>> store_body(const Service& service, const Request& req
                                       const Encryption& encryption) {
   StoredBody out;
   // Room and the writer come before the first byte, so that a node short of memory answers before the client sends anything.
-  const std::uint64_t objects = request.has_parameter("uploadId") ? 0 : 1;  // parts are none
+  const std::uint64_t objects = request.has_parameter("uploadId") || request.appends ? 0 : 1;  // parts are none
   CO_CHECK(co_await make_room(request, payload->length().value_or(0), objects));
   if (payload->length() != 0u) {
     CO_TRY(out.writer, co_await open_writer(service, request, encryption, payload->length()));
@@ -76,12 +76,6 @@ task<S3Result<StoredBody>> store_copy(const Service& service, const Request& req
   if (!written) co_return failure(request, written.error());
   out.written = *std::move(written);
   co_return out;
-}
-
-std::string opaque_digest(Rng& rng) {
-  std::string out(16, '\0');
-  rng.fill(std::as_writable_bytes(std::span(out)));
-  return out;
 }
 
 }  // namespace gabion::gateway::s3

@@ -38,7 +38,5 @@ struct Recoding {
 };
 task<S3Result<StoredBody>> store_copy(const Service& service, const Request& request, metadata::Object source, ByteRange range,
                                       const Recoding& recoding);
-// What the ETag is made of where it must not tell anything of the bytes: 16 random ones.
-std::string opaque_digest(Rng& rng);
 
 }  // namespace gabion::gateway::s3

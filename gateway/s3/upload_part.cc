@@ -11,7 +11,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-metadata::Command part_command(const Request& request, metadata::BucketId bucket, std::uint32_t number,
+metadata::Command part_command(const Request& request, metadata::BucketId bucket, const Encryption& encryption,
                                StoredBody& body) {
   metadata::Command command;
   auto& put = *command.mutable_put_part();
@@ -19,7 +19,8 @@ metadata::Command part_command(const Request& request, metadata::BucketId bucket
   put.set_key(request.target.key);
   put.set_upload_id(std::string(request.parameter("uploadId")));
   auto& part = *put.mutable_part();
-  part.set_number(number);
+  part.set_number(encryption.part);
+  part.set_salt(encryption.salt);
   part.set_size(body.size);
   part.set_md5(body.md5);
   *part.mutable_checksum() = body.checksum;
@@ -39,7 +40,7 @@ task<S3Result<>> upload_part(const Service& service, Request& request) {
   CO_TRY(auto payload, open_upload(service, request, part_checksum(upload)));
   CO_TRY(auto body, co_await store_body(service, request, std::move(payload), encryption));
   CO_CHECK(check_part_checksum(upload, body.checksum));
-  auto command = part_command(request, bucket.id(), number, body);
+  auto command = part_command(request, bucket.id(), encryption, body);
   CO_CHECK(co_await commit_written(service, request, std::move(command), std::move(body.writer)));
   request.exchange.set_header("ETag", quoted(etag_text(body.md5, 0)));
   if (const ChecksumKind* kind = checksum_kind(body.checksum.algorithm())) {

@@ -97,6 +97,7 @@ task<S3Result<std::optional<metadata::Part>>> copy_once(const Service& service, 
   CO_TRY(auto part, co_await describe_part(service, request, source, from, range, plan.algorithm));
   if (plan.encryption.customer) part.set_md5(opaque_digest(service.rng));
   part.set_number(plan.number);
+  part.set_salt(plan.encryption.salt);
   metadata::Command command;
   auto& put = *command.mutable_put_part();
   put.set_bucket(request.bucket.record.id());
@@ -141,8 +142,8 @@ task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
   CO_TRY(plan.from, co_await find_source_bucket(service, request, source));
   plan.source = source;
   plan.algorithm = part_checksum(upload);
-  CO_TRY(plan.encryption, encryption_of_part(service, request, upload, plan.number));
   for (int attempt = 0; attempt < kPartCopyAttempts; ++attempt) {
+    CO_TRY(plan.encryption, encryption_of_part(service, request, upload, plan.number));  // no two texts have one salt
     CO_TRY(const auto part, co_await copy_once(service, request, plan));
     if (!part) continue;
     set_encryption_headers(request, plan.encryption);

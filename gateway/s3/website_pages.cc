@@ -36,7 +36,8 @@ WebsitePtr read_website(std::string_view text) {
 
 // Whether the bucket exists without one is nobody's business.
 task<S3Result<WebsitePtr>> find_website(const Service& service, Request& request) {
-  auto bucket = co_await service.metadata.bucket(request.context, bucket_record(request.target.bucket, iam::kDefaultTenant));
+  auto bucket = co_await service.metadata.bucket(
+      request.context, bucket_record(service.credentials, request.target.bucket, iam::kDefaultTenant));
   if (!bucket && bucket.error().code != Errc::not_found) co_return failure(request, bucket.error());
   if (!bucket) co_return S3Error(kNoWebsitePage);
   request.bucket.record = *std::move(bucket);

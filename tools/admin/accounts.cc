@@ -76,10 +76,19 @@ int tenant_list(Session& session) {
   });
 }
 
-int tenant_create(Session& session, const std::string& name) {
+int tenant_create(Session& session, const std::string& name, const TenantWish& wish) {
   boost::json::object body;
   body["name"] = name;
+  if (!wish.names_of.empty()) body["shareNamesWith"] = wish.names_of;
+  if (wish.email) body["email"] = *wish.email;
   return show_key(session, session.client.post("tenants", body));
+}
+
+int tenant_set(Session& session, const std::string& name, const TenantWish& wish) {
+  boost::json::object body;
+  if (wish.email) body["email"] = *wish.email;
+  if (!wish.public_access.empty()) body["blockPublicAccess"] = wish.public_access == "block";
+  return show_lines(session, session.client.post(account_path(name, "change"), body));
 }
 
 int tenant_show(Session& session, const std::string& name) {

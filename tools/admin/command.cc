@@ -28,6 +28,7 @@ struct Given {
   std::string bucket, key;
   std::string tenant = "default";
   bool root = false;
+  TenantWish tenant_wish;
   KeyWish key_wish;
   PolicyHolder holder;
   std::string user, action, resource;
@@ -322,8 +323,19 @@ void Builder::yes_flag(CLI::App* command) { command->add_flag("-y,--yes", given_
 void Builder::tenant() {
   CLI::App* parent = noun("tenant", "Tenants: each with its own buckets, users and keys");
   verb(parent, "ls", "List them", tenant_list);
-  named(parent, "create", "Make one; prints the access key of its root user, once", "TENANT",
-        [](Session& session, const Given& given) { return tenant_create(session, given.name); });
+  TenantWish& wish = given_->tenant_wish;
+  CLI::App* create = named(parent, "create", "Make one; prints the access key of its root user, once", "TENANT",
+                           [](Session& session, const Given& given) {
+                             return tenant_create(session, given.name, given.tenant_wish);
+                           });
+  create->add_option("--share-names-with", wish.names_of,
+                     "a tenant: no two buckets of both have one name, and each finds the other's by it, as among AWS accounts");
+  create->add_option("--email", wish.email, "by which ACLs may name it");
+  CLI::App* set = named(parent, "set", "Change one", "TENANT",
+                        [](Session& session, const Given& given) { return tenant_set(session, given.name, given.tenant_wish); });
+  set->add_option("--email", wish.email, "by which ACLs may name it; '': none any more");
+  set->add_option("--public-access", wish.public_access, "whether its buckets may be opened to everybody")
+      ->check(CLI::IsMember({"allow", "block"}));
   named(parent, "show", "Show one", "TENANT",
         [](Session& session, const Given& given) { return tenant_show(session, given.name); });
   const auto act = [&](const char* action, const char* help) {

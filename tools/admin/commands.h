@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -59,7 +60,14 @@ int range_list(Session& session);
 int range_split(Session& session, const std::string& bucket, const std::string& key);
 
 int tenant_list(Session& session);
-int tenant_create(Session& session, const std::string& name);
+struct TenantWish {
+  TenantWish() = default;
+  std::string names_of;              // the tenant whose names of buckets it is to share
+  std::optional<std::string> email;  // "": none any more
+  std::string public_access;         // "block", "allow"; empty: as it is
+};
+int tenant_create(Session& session, const std::string& name, const TenantWish& wish);
+int tenant_set(Session& session, const std::string& name, const TenantWish& wish);
 int tenant_show(Session& session, const std::string& name);
 int tenant_act(Session& session, const std::string& name, const std::string& action);  // suspend, resume, delete
 

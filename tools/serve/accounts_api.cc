@@ -10,6 +10,7 @@
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
 #include "gateway/policy/decide.h"
+#include "gateway/s3/bucket_access.h"
 #include "tools/serve/accounts_json.h"
 #include "tools/serve/admin_json.h"
 #include "tools/serve/json_texts.h"
@@ -70,8 +71,24 @@ task<Result<object>> list_tenants(AccountsCall& call) {
 
 task<Result<object>> create_tenant(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
-  CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), name));
+  iam::NewTenant more;
+  CO_TRY(more.names_of, text_in(call.body, "shareNamesWith"));
+  CO_TRY(more.email, text_in(call.body, "email"));
+  CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), name, more));
   co_return document_of("NewKey", new_key_json(key, name));
+}
+
+task<Result<object>> change_tenant(AccountsCall& call) {
+  iam::TenantChange change;
+  if (call.body.contains("email")) {
+    CO_TRY(change.email, text_in(call.body, "email"));
+  }
+  if (const auto* block = call.body.if_contains("blockPublicAccess")) {
+    if (!block->is_bool()) co_return Error(Errc::invalid, "\"blockPublicAccess\" must be true or false");
+    change.public_access = block->get_bool() ? gateway::s3::PublicAccessBlock::everything().encode() : std::string();
+  }
+  CO_CHECK(co_await call.accounts.change_tenant(call.ctx, call.by(), call.names[0], std::move(change)));
+  co_return co_await show_tenant(call);
 }
 
 task<Result<object>> suspend_tenant(AccountsCall& call) {
@@ -351,6 +368,7 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{"GET", "tenants", list_tenants},
     AccountsRoute{"POST", "tenants", create_tenant},
     AccountsRoute{"GET", "tenants/*", show_tenant},
+    AccountsRoute{"POST", "tenants/*/change", change_tenant},
     AccountsRoute{"POST", "tenants/*/suspend", suspend_tenant},
     AccountsRoute{"POST", "tenants/*/resume", resume_tenant},
     AccountsRoute{"POST", "tenants/*/class", set_default_class},

@@ -48,6 +48,9 @@ object tenant_json(const iam::TenantView& tenant) {
   out["state"] = data.tenant.suspended() ? "suspended" : "active";
   if (data.tenant.created_us() != 0) out["created"] = iso_date(data.tenant.created_us());
   out["storageClass"] = class_text(data.tenant.storage_class());
+  if (!data.tenant.names_of().empty()) out["sharesNamesWith"] = data.tenant.names_of();
+  if (!data.tenant.email().empty()) out["email"] = data.tenant.email();
+  out["blocksPublicAccess"] = !data.tenant.public_access().empty();
   out["users"] = data.users.size();
   out["groups"] = data.groups.size();
   out["roles"] = data.roles.size();

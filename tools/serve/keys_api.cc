@@ -150,7 +150,7 @@ task<Result<object>> schedule_deletion(KeysCall& call) {
 
 // --- Destruction ---
 
-Result<data::Destruction> order_in(const object& body) {
+Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants, const object& body) {
   data::Destruction what;
   TRY(const std::string tenant, text_in(body, "tenant"));
   TRY(const std::string bucket, text_in(body, "bucket"));
@@ -159,7 +159,7 @@ Result<data::Destruction> order_in(const object& body) {
     return Error(Errc::invalid, "name a \"tenant\", or with it a \"bucket\", or with that an \"object\"");
   }
   what.set_tenant(tenant);
-  if (!bucket.empty()) what.set_bucket(gateway::s3::bucket_record(bucket, tenant));
+  if (!bucket.empty()) what.set_bucket(gateway::s3::bucket_record(tenants, bucket, tenant));
   what.set_object(name);
   what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
   return what;
@@ -191,7 +191,7 @@ task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
 }
 
 task<Result<object>> destroy(KeysCall& call) {
-  CO_TRY(data::Destruction what, order_in(call.body));
+  CO_TRY(data::Destruction what, order_in(*call.options.tenants, call.body));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
   const auto* dry = call.body.if_contains("dryRun");
   if (dry != nullptr && dry->is_bool() && dry->get_bool()) co_return co_await rehearse(call, std::move(what));

@@ -21,6 +21,7 @@ struct KeysApiOptions {
   Clock* clock = nullptr;
   Duration grace{};         // of the collector
   Duration erase_within{};  // of the drives
+  const gateway::iam::CredentialSource* tenants = nullptr;
 };
 
 class KeysApi {

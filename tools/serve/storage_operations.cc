@@ -110,7 +110,8 @@ void Storage::open_administration() {
   administration.accounts = accounts_.get();
   administration.limiter = limiter_.get();
   administration.keys = {keys_.get(), destroyer_.get(), accounts_.get(), &metadata(), &*receipts_, &clock_,
-                         std::chrono::seconds(config_.gc_grace_seconds), std::chrono::seconds(config_.erase_within_seconds)};
+                         std::chrono::seconds(config_.gc_grace_seconds), std::chrono::seconds(config_.erase_within_seconds),
+                         directory_.get()};
   administration.region = config_.region;
   administration.audit = audit();
   administration.books = [this] { return started_ ? &bookkeeper_->books() : nullptr; };

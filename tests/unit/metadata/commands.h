@@ -76,6 +76,20 @@ inline Command copy(BucketId bucket, const std::string& key, const Version& sour
   if (source.manifest() != 0) op.mutable_share()->set_manifest(source.manifest());
   return command;
 }
+inline Command append(BucketId bucket, const std::string& key, const std::string& block, std::uint32_t length, std::uint64_t at) {
+  Command command = put_blocks(bucket, key, block, length);
+  command.mutable_put_object()->set_append_at(at);
+  return command;
+}
+inline Command rename(BucketId bucket, const std::string& from, const std::string& to, std::uint64_t sequence) {
+  Command command;
+  RenameObject& op = *command.mutable_rename_object();
+  op.set_bucket(bucket);
+  op.set_source(from);
+  op.set_key(to);
+  op.set_source_sequence(sequence);
+  return command;
+}
 inline Command remove(BucketId bucket, const std::string& key) {
   Command command;
   command.mutable_delete_object()->set_bucket(bucket);

@@ -54,6 +54,9 @@ TEMPLATE_TEST_CASE("a bucket exists once and is found by its name until it is de
   const auto all = subject.run(subject.metadata().buckets(Context())).value();
   REQUIRE(all.size() == 2);
   CHECK(all[0].name() == "a");
+  const auto owned = subject.run(subject.metadata().owned_buckets(Context(), {"tenant", "", "a", 10})).value();
+  REQUIRE(owned.size() == 1);
+  CHECK(owned[0].name() == "b");
   CHECK(statistics(subject).buckets == 2);
   CHECK(subject.commit(delete_bucket("b")).outcome() == APPLIED);
   CHECK(subject.commit(delete_bucket("b")).outcome() == NO_SUCH_BUCKET);

@@ -133,6 +133,37 @@ TEST_CASE("a common prefix with many keys is passed over, also with a real store
   CHECK(flat(reads::list_objects({*store, kEverything}, request).value()).names == std::vector<std::string>{"a", ">dir/", "z"});
 }
 
+TEST_CASE("a page is broken off among very many deleted keys, and gone on from without a loss") {
+  MemoryKv store(std::make_shared<MemoryImage>());
+  Changes changes;
+  auto& objects = changes[static_cast<std::size_t>(Table::objects)];
+  Version version;
+  version.set_size(1);
+  const std::string there = version.SerializeAsString();
+  version.set_delete_marker(true);
+  const std::string deleted = version.SerializeAsString();
+  for (int i = 0; i < 25'000; ++i) objects[keys::object_row(1, fmt::format("dir/{:05}", i))] = deleted;
+  for (const char* key : {"a", "dir/24999", "z"}) objects[keys::object_row(1, key)] = there;
+  REQUIRE(store.write(changes).has_value());
+  ListRequest request;
+  request.bucket = 1;
+  request.delimiter = GENERATE("", "/");
+  request.limit = GENERATE(1u, 100u);
+  std::vector<std::string> names;
+  int broken_off = 0;
+  for (;;) {
+    const ObjectPage page = reads::list_objects({store, kEverything}, request).value();
+    for (const std::string& name : flat(page).names) names.push_back(name);
+    CHECK(page.broken_off == (page.truncated && flat(page).names.empty()));
+    broken_off += page.broken_off ? 1 : 0;
+    request.broken_off = page.broken_off;
+    request.after = page.last;
+    if (!page.truncated) break;
+  }
+  CHECK(names == std::vector<std::string>{"a", request.delimiter.empty() ? "dir/24999" : ">dir/", "z"});
+  CHECK(broken_off == 2);
+}
+
 TEST_CASE("a listed object shows what the version says") {
   Version version;
   version.set_size(1ull << 40);

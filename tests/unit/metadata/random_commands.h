@@ -27,6 +27,7 @@ class RandomCommands {
     if (command.has_create_bucket()) buckets_.push_back(result.bucket().id());
     if (result.version().manifest() != 0) manifests_.push_back(result.version().manifest());
     if (result.version().sequence() != 0) made_.push_back(result.version().version_id());
+    if (command.has_put_object()) last_ = {command.put_object().bucket(), command.put_object().key(), result.version()};
     if (command.has_create_upload()) {
       uploads_.push_back({command.create_upload().bucket(),
                           command.create_upload().upload().key(),
@@ -48,6 +49,12 @@ class RandomCommands {
     std::map<std::uint32_t, std::string> parts;
   };
 
+  struct Written {
+    BucketId bucket = 1;
+    std::string key = "none";
+    Version version;
+  };
+
   BucketId bucket() { return buckets_.empty() ? 1 : buckets_[rng_.below(buckets_.size())]; }
   std::string key() { return std::string(1, static_cast<char>('a' + rng_.below(5))) + (rng_.below(2) == 0 ? "/x" : ""); }
   ManifestId manifest() {
@@ -61,6 +68,7 @@ class RandomCommands {
     const Versioning versioning = rng_.below(3) == 0 ? VERSIONING_SUSPENDED : VERSIONING_ENABLED;
     if (command.has_put_object()) command.mutable_put_object()->set_versioning(versioning);
     if (command.has_complete_upload()) command.mutable_complete_upload()->set_versioning(versioning);
+    if (command.has_rename_object()) command.mutable_rename_object()->set_versioning(versioning);
     if (command.has_delete_object()) choose_version(*command.mutable_delete_object(), versioning);
     if (!command.has_delete_objects()) return;
     for (DeleteObject& object : *command.mutable_delete_objects()->mutable_objects()) choose_version(object, versioning);
@@ -74,7 +82,7 @@ class RandomCommands {
 
   Command make() {
     if (buckets_.empty() || rng_.below(60) == 0) return create_bucket("bucket" + std::to_string(rng_.below(4)));
-    switch (rng_.below(14)) {
+    switch (rng_.below(16)) {
       case 0: return put(bucket(), key(), "inline");
       case 1:
       case 2: {
@@ -105,6 +113,12 @@ class RandomCommands {
       case 10:
       case 11: return finish_upload();
       case 12: return maintenance();
+      case 13: return append(last_.bucket, last_.key, block(), 1000, last_.version.size());
+      case 14: {
+        const std::string name = key();
+        if (name != last_.key) return rename(last_.bucket, last_.key, name, last_.version.sequence());
+        return remove(last_.bucket, name);
+      }
       default: return rng_.below(8) == 0 ? delete_bucket("bucket" + std::to_string(rng_.below(4))) : remove(bucket(), key());
     }
   }
@@ -182,6 +196,7 @@ class RandomCommands {
   Rng& rng_;
   const bool versions_;
   std::vector<std::string> made_;  // ids of versions
+  Written last_;                   // that was put, and may have gone since
   std::uint64_t time_us_ = 1'000'000;
   std::uint64_t blocks_ = 0;
   std::uint64_t upload_ids_ = 0;

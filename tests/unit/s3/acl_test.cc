@@ -101,6 +101,19 @@ TEST_CASE("an ACL that was read can be written back, with everything in it") {
   CHECK(world.get("/bucket/key").header("last-modified") == http_date(world.clock.wall()));
 }
 
+TEST_CASE("a tenant may be named by its address of email") {
+  AclWorld world;
+  world.credentials.emails.emplace("people@other.example", "other");
+  for (const char* target : kTargets) {
+    INFO(target);
+    REQUIRE(world.put(target, policy(grant("AmazonCustomerByEmail", "<EmailAddress>people@other.example</EmailAddress>", "READ")))
+                .status == 200);
+    CHECK(world.get(target).body.find("CanonicalUser\"><ID>other</ID>") != std::string::npos);
+    REQUIRE(world.send("PUT", target, {{"x-amz-grant-write-acp", "emailAddress=people@other.example"}}).status == 200);
+    CHECK(world.get(target).elements("Permission") == std::vector<std::string>{"WRITE_ACP"});
+  }
+}
+
 TEST_CASE("an ACL that makes no sense is refused, and says why") {
   AclWorld world;
   const std::string id = "<ID>acme</ID>";

@@ -32,6 +32,23 @@ TEST_CASE("a bucket is created once, found, and deleted when it is empty") {
   CHECK(world.send("DELETE", "/bucket").code() == "NoSuchBucket");
 }
 
+TEST_CASE("a bucket is made with all that it is to have at once, or not at all") {
+  S3World world;
+  const std::string body =
+      "<CreateBucketConfiguration><Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags></CreateBucketConfiguration>";
+  const S3World::Headers headers{{"x-amz-acl", "public-read"}, {"x-amz-object-ownership", "ObjectWriter"},
+                                 {"x-amz-bucket-object-lock-enabled", "true"}};
+  int commits = 0;
+  world.metadata.before_commit([&](const metadata::Command&) { return ++commits == 0; }, [] {});
+  REQUIRE(world.put("/bucket", body, headers).status == 200);
+  CHECK(commits == 1);
+  CHECK(world.get("/bucket?tagging").element("Key") == "a");
+  CHECK(world.get("/bucket?acl").elements("Permission") == std::vector<std::string>{"READ", "FULL_CONTROL"});
+  CHECK(world.get("/bucket?ownershipControls").element("ObjectOwnership") == "ObjectWriter");
+  CHECK(world.get("/bucket?object-lock").element("ObjectLockEnabled") == "Enabled");
+  CHECK(world.get("/bucket?versioning").element("Status") == "Enabled");
+}
+
 TEST_CASE("bucket names are checked when they are created") {
   S3World world;
   for (const char* name : {"ab", "UPPER", "a_b", "192.168.5.4", "health", "minio", "xn--abc"}) {

@@ -130,6 +130,23 @@ TEST_CASE("parts under a client's key have the upload's, and ranges over them ar
   CHECK(world.get("/bucket/copy", joined(kB, {{"range", over}})).body == "xx0123");
 }
 
+TEST_CASE("a part that is sent again is encrypted anew, so that both together tell nothing") {
+  EncryptionWorld world;
+  const std::string id = world.send("POST", "/bucket/key?uploads", kA).element("UploadId");
+  const auto stored = [&] {
+    const auto all = test::run(world.metadata.manifests(Context(), metadata::kRootGroup, 0, 100)).value();
+    REQUIRE(all.size() == 1);
+    return all[0].manifest.inline_data();
+  };
+  const std::string target = "/bucket/key?partNumber=1&uploadId=" + id;
+  world.put(target, "0123456789", kA);
+  const std::string first = stored();
+  const Answer again = world.put(target, "0123456789", kA);
+  CHECK(stored() != first);
+  CHECK(world.send("POST", "/bucket/key?uploadId=" + id, {}, complete_body({again.header("ETag")})).status == 200);
+  CHECK(world.get("/bucket/key", kA).body == "0123456789");
+}
+
 TEST_CASE("a copy has the encryption that it asks for, whatever its source has") {
   EncryptionWorld world;
   const Headers source{{"x-amz-copy-source", "bucket/secret"}};

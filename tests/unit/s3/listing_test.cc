@@ -1,5 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
+#include "metadata/keys.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;
@@ -169,4 +171,38 @@ TEST_CASE("what was written is listed at once and what was deleted is not") {
   CHECK(world.get("/bucket").elements("Key") == Names{"a", "b"});
   world.send("DELETE", "/bucket/a");
   CHECK(world.get("/bucket").elements("Key") == Names{"b"});
+}
+
+TEST_CASE("a listing passes by very many deleted keys, or says where to go on") {
+  const bool patient = GENERATE(true, false);
+  const std::string query = GENERATE("", "&delimiter=/", "&delimiter=/&encoding-type=url");
+  const bool v2 = GENERATE(true, false);
+  CAPTURE(patient, query, v2);
+  gateway::s3::Options options;
+  options.list_patience = patient ? std::chrono::seconds(10) : Duration::zero();
+  S3World world(options);
+  world.put("/bucket");
+  metadata::Version version;
+  version.set_delete_marker(true);
+  metadata::Changes changes;
+  auto& objects = changes[static_cast<std::size_t>(metadata::Table::objects)];
+  const std::string deleted = version.SerializeAsString();
+  for (int i = 0; i < 11'000; ++i) objects[metadata::keys::object_row(1, fmt::format("dir/{:05}", i))] = deleted;
+  REQUIRE(world.metadata.store().write(changes).has_value());
+  world.put("/bucket/dir/last", "x");
+  std::string from;
+  Names names;
+  int pages = 0;
+  for (bool more = true; more; ++pages) {
+    REQUIRE(pages < 5);
+    const Answer page = world.get((v2 ? "/bucket?list-type=2" : "/bucket?") + query + from);
+    REQUIRE(page.status == 200);
+    for (const std::string& name : query.empty() ? page.elements("Key") : prefixes(page)) names.push_back(name);
+    more = page.element("IsTruncated") == "true";
+    const std::string next = page.element(v2 ? "NextContinuationToken" : "NextMarker");
+    from = (v2 ? "&continuation-token=" : "&marker=") + next;
+  }
+  CHECK(names == Names{query.empty() ? "dir/last" : "dir/"});
+  // Where names are not encoded, a marker cannot say that it stands for no common prefix.
+  CHECK(pages == (patient || (!v2 && query == "&delimiter=/") ? 1 : 2));
 }

@@ -58,6 +58,47 @@ TEST_CASE("bucket names live inside their tenant") {
   CHECK(world.put("/acme:new").code() == "AccessDenied");
 }
 
+TEST_CASE("tenants that share names find each other's buckets by them, as accounts of AWS do") {
+  S3World world;
+  world.credentials.add("OTHER", gateway::iam::root_of("other", "default"));
+  gateway::iam::TenantTraits shared("acme");
+  shared.shares_names = true;
+  world.credentials.traits_of = {{"acme", shared}, {"other", shared}};
+  REQUIRE(world.put("/photos").status == 200);
+  world.put("/photos/key", "text");
+  world.sender = "OTHER";
+  CHECK(world.put("/photos").code() == "BucketAlreadyExists");
+  CHECK(world.get("/photos/key").code() == "AccessDenied");
+  CHECK(world.get("/nothing/key").code() == "NoSuchBucket");
+  CHECK(world.put("/theirs").status == 200);
+  CHECK(world.get("/").elements("Name") == std::vector<std::string>{"theirs"});
+  world.sender = test::kAccessKey;
+  CHECK(world.get("/").elements("Name") == std::vector<std::string>{"photos"});
+  CHECK(world.get("/acme:photos/key").body == "text");
+  CHECK(world.get("/theirs").code() == "AccessDenied");
+  world.put("/photos?policy", std::string(kAll));
+  // One name is one bucket to both, also in the policies of their users.
+  world.credentials.add("ALICE", test::user("other", "alice", R"({"Statement":{"Effect":"Allow","Action":"s3:GetObject",
+                                                                 "Resource":"arn:aws:s3:::photos/*"}})"));
+  world.sender = "ALICE";
+  CHECK(world.get("/photos/key").body == "text");
+  world.sender = "OTHER";
+  CHECK(world.send("DELETE", "/theirs").status == 204);
+}
+
+TEST_CASE("what a tenant keeps from the public is kept in all its buckets") {
+  S3World world;
+  const S3World::Headers open{{"x-amz-acl", "public-read"}, {"x-amz-object-ownership", "ObjectWriter"}};
+  REQUIRE(world.put("/open", "", open).status == 200);
+  world.put("/open/key", "text", {{"x-amz-acl", "public-read"}});
+  CHECK(world.send_unsigned("GET", "/acme:open/key").body == "text");
+  world.credentials.traits_of.emplace("acme", gateway::iam::TenantTraits("acme")).first->second.public_access = "1111";
+  CHECK(world.send_unsigned("GET", "/acme:open/key").code() == "AccessDenied");
+  CHECK(world.put("/open/key", "text", {{"x-amz-acl", "public-read"}}).code() == "AccessDenied");
+  CHECK(world.put("/more", "", open).code() == "AccessDenied");
+  CHECK(world.get("/open?publicAccessBlock").code() == "NoSuchPublicAccessBlockConfiguration");
+}
+
 TEST_CASE("a bucket of another tenant that exists and one that does not are the same to who may not use it") {
   TwoTenants world;
   const std::string body = "<Delete><Object><Key>key</Key></Object></Delete>";

@@ -74,7 +74,7 @@ TEST_CASE("headers that cannot be honoured are refused by name") {
   S3World world;
   world.put("/bucket");
   for (const auto& header : S3World::Headers{{"x-amz-server-side-encryption-context", "e30="},
-                                             {"x-amz-write-offset-bytes", "0"}}) {
+                                             {"x-amz-rename-source", "key"}}) {
     INFO(header.name);
     const Answer answer = world.put("/bucket/key", "text", {header});
     CHECK(answer.status == 501);
