@@ -1,13 +1,17 @@
 # s3: the S3 dialect, one operation a file.
 add_subdirectory(auth)
 set(generated ${CMAKE_BINARY_DIR}/generated)
-add_custom_command(
-  OUTPUT ${generated}/gateway/s3/encryption.pb.cc ${generated}/gateway/s3/encryption.pb.h
-  COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
-  COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} gateway/s3/encryption.proto
-  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-  DEPENDS encryption.proto VERBATIM)
-add_library(gateway_s3_records STATIC ${generated}/gateway/s3/encryption.pb.cc ${generated}/gateway/s3/encryption.pb.h)
+foreach(records encryption reports)
+  add_custom_command(
+    OUTPUT ${generated}/gateway/s3/${records}.pb.cc ${generated}/gateway/s3/${records}.pb.h
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
+    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} gateway/s3/${records}.proto
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    DEPENDS ${records}.proto VERBATIM)
+endforeach()
+add_library(gateway_s3_records STATIC
+  ${generated}/gateway/s3/encryption.pb.cc ${generated}/gateway/s3/encryption.pb.h
+  ${generated}/gateway/s3/reports.pb.cc ${generated}/gateway/s3/reports.pb.h)
 target_include_directories(gateway_s3_records SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
 target_link_libraries(gateway_s3_records PUBLIC protobuf::libprotobuf-lite)
 target_compile_options(gateway_s3_records PRIVATE -w)
@@ -28,5 +32,6 @@ gabion_component(gateway_s3
     post_object.cc request_payment.cc tagging.cc tags.cc website.cc website_pages.cc bucket_lifecycle.cc
     bucket_notification.cc lifecycle_body.cc lifecycle_dates.cc notification_body.cc xml_fields.cc
     bucket_encryption.cc customer_key.cc encrypted_data.cc encryption.cc
+    access_log.cc bucket_inventory.cc bucket_logging.cc delivery.cc inventory_body.cc logging_body.cc origin.cc
   LINK common gateway_s3_records gateway_upkeep gateway_limits gateway_usage gateway_http gateway_data gateway_s3_auth
     gateway_iam gateway_policy metadata_records pugixml::pugixml)

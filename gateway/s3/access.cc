@@ -78,6 +78,7 @@ std::string arn_elsewhere(const Asked& asked) {
 
 policy::Caller caller_of(const Request& request) {
   policy::Caller out;
+  if (request.service) out.service = request.service->name;
   if (const Identity* who = request.authentication.identity.get()) {
     out.account = out.canonical_id = who->tenant;
     out.names = who->principals;
@@ -103,8 +104,13 @@ policy::Decision decide(const Service& service, const Request& request, const As
   const RequestFacts facts(request, service.clock.wall(), asked.owner, service.options.region);
   const policy::Question question{asked.action, asked.resource, caller, facts};
   const OwnersAnswer owners = asked.bucket ? ask_owner(*asked.bucket, asked.object, question)
-                                           : OwnersAnswer{policy::Answer::none, policy::Side::own_account};
-  return policy::decide(question, rights, owners.answer, owners.side);
+                                           : OwnersAnswer{policy::Answer::none, policy::Answer::none, policy::Side::own_account};
+  const policy::Decision decision = policy::decide(question, rights, owners.answer, owners.side);
+  // The access log of a bucket tells it, so that its owner knows whether he can do without ACLs.
+  if (decision == policy::Decision::allowed && owners.answer != owners.by_policy) {
+    request.needed_acl |= policy::decide(question, rights, owners.by_policy, owners.side) != policy::Decision::allowed;
+  }
+  return decision;
 }
 
 // Within his own tenant a sender is told what is missing; others learn nothing.

@@ -75,6 +75,7 @@ policy::Answer answer_to(std::string_view grantee, const policy::Caller& caller,
   const bool has_account = !caller.account.empty();
   if (grantee == kAllUsers) return ignore_public ? policy::Answer::none : policy::Answer::allow;
   if (grantee == kAuthenticatedUsers) return has_account && !ignore_public ? policy::Answer::allow : policy::Answer::none;
+  if (grantee == kLogDelivery) return caller.service == kLogService ? policy::Answer::allow : policy::Answer::none;
   return has_account && grantee == caller.account ? policy::Answer::delegated : policy::Answer::none;
 }
 

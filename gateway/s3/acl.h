@@ -23,7 +23,8 @@ std::optional<Permission> parse_permission(std::string_view name);
 // Groups are written as no tenant can be called.
 inline constexpr std::string_view kAllUsers = "*";
 inline constexpr std::string_view kAuthenticatedUsers = "@";
-inline constexpr std::string_view kLogDelivery = "+";  // who writes the access logs of AWS: nobody here
+inline constexpr std::string_view kLogDelivery = "+";  // kLogService
+inline constexpr std::string_view kLogService = "logging.s3.amazonaws.com";  // that writes access logs
 std::string_view group_uri(std::string_view group);    // empty for a tenant
 std::optional<std::string_view> group_of_uri(std::string_view uri);
 

@@ -4,7 +4,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/s3/xml.h"
+#include "gateway/s3/owner.h"
 #include "gateway/s3/xml_fields.h"
 
 namespace gabion::gateway::s3 {
@@ -88,6 +88,24 @@ S3Result<Grant> parse_grant(const CredentialSource& tenants, const XmlElement& e
   return Grant{*permission, std::move(name)};
 }
 
+void write_grant(XmlWriter& xml, const Grant& grant) {
+  const std::string_view uri = group_uri(grant.grantee);
+  xml.open("Grant");
+  xml.raw("<Grantee xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"");
+  xml.raw(uri.empty() ? "CanonicalUser\">" : "Group\">");
+  if (uri.empty()) xml.raw(identity_markup(grant.grantee));
+  else xml.text("URI", uri);
+  xml.close("Grantee");
+  xml.text("Permission", name_of(grant.permission));
+  xml.close("Grant");
+}
+
+// Groups before tenants, these by name: the order has no meaning, but there are clients that compare lists.
+bool comes_first(const Grant& one, const Grant& other) {
+  const bool is_tenant = group_uri(one.grantee).empty(), other_is = group_uri(other.grantee).empty();
+  return is_tenant == other_is ? one.grantee < other.grantee : other_is;
+}
+
 bool is_about_acl(const http::Header& header) {
   return header.name.starts_with(kGrantPrefix) || header.name == kCannedHeader;
 }
@@ -123,6 +141,10 @@ S3Result<Acl> parse_acl(const CredentialSource& tenants, std::string body, std::
   if (!root.child("Owner").child("ID").exists() || !list.exists()) return S3Error(kMalformedACLError);
   // An ACL gives nothing away but permissions.
   if (trimmed_text(root.child("Owner").child("ID")) != owner) return S3Error(kAccessDenied);
+  return parse_grants(tenants, list);
+}
+
+S3Result<Acl> parse_grants(const CredentialSource& tenants, const XmlElement& list) {
   const auto grants = list.children();
   if (grants.size() > kGrantsMax) return S3Error(kMalformedACLError, "An ACL has at most 100 grants.");
   Acl out;
@@ -131,6 +153,11 @@ S3Result<Acl> parse_acl(const CredentialSource& tenants, std::string body, std::
     out.add(std::move(grant));
   }
   return out;
+}
+
+void write_grants(XmlWriter& xml, Acl acl) {
+  std::stable_sort(acl.grants.begin(), acl.grants.end(), &comes_first);
+  for (const Grant& grant : acl.grants) write_grant(xml, grant);
 }
 
 }  // namespace gabion::gateway::s3

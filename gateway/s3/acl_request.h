@@ -9,6 +9,7 @@
 #include "gateway/s3/acl.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
+#include "gateway/s3/xml.h"
 
 namespace gabion::gateway::s3 {
 
@@ -19,5 +20,9 @@ S3Result<Acl> read_acl_headers(const Service& service, const Request& request, A
 // An AccessControlPolicy of something that `owner` owns, and goes on owning. MalformedACLError, or InvalidArgument for a grantee
 // that there is not.
 S3Result<Acl> parse_acl(const CredentialSource& tenants, std::string body, std::string_view owner);
+
+// A list of <Grant>, as bodies have it: AccessControlList, TargetGrants.
+S3Result<Acl> parse_grants(const CredentialSource& tenants, const XmlElement& list);
+void write_grants(XmlWriter& xml, Acl acl);
 
 }  // namespace gabion::gateway::s3

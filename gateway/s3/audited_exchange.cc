@@ -30,6 +30,7 @@ audit::Event event_of(const Request& request, std::string_view access_key) {
     event.tenant = request.authentication.identity->tenant;
     event.principal = request.authentication.identity->arn;
   }
+  if (request.service) event.principal = request.service->name;
   event.operation = request.route ? request.route->name : std::string_view(request.head.method);
   event.bucket = request.target.bucket;
   if (const std::string& owner = request.bucket.record.owner(); owner != event.tenant) event.owner = owner;

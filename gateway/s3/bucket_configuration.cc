@@ -21,14 +21,12 @@ struct Empty {
   std::string_view root;
 };
 constexpr Empty kEmpty[] = {
-    {"logging", "BucketLoggingStatus"},
     {"accelerate", "AccelerateConfiguration"},
 };
 
 // Of these a bucket may have several, each with an id.
 constexpr Empty kLists[] = {
     {"analytics", "ListBucketAnalyticsConfigurationResult"},
-    {"inventory", "ListInventoryConfigurationsResult"},
     {"metrics", "ListMetricsConfigurationsResult"},
     {"intelligent-tiering", "ListBucketIntelligentTieringConfigurationsOutput"},
 };

@@ -12,6 +12,7 @@
 #include "gateway/s3/locks.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/request_bodies.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/uploads.h"
@@ -213,7 +214,9 @@ task<S3Result<>> complete_multipart_upload(const Service& service, Request& requ
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(service, request, version));
   auto command = complete_command(request, bucket.id(), wanted);
   *command.mutable_complete_upload()->mutable_version() = std::move(version);
+  set_origin(request, metadata::CAUSE_COMPLETE, command);
   CO_TRY(const auto result, co_await commit(service, request, std::move(command)));
+  request.object_size = result.version().size();
   if (!result.version().version_id().empty()) set_version_headers(request, result.version());
   if (has_lifecycle(request)) co_await tell_expiration(service, request, result.version());
   set_encryption_headers(request, encryption_of(service, request.bucket.record.owner(), result.version()));

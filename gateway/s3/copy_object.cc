@@ -12,6 +12,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/stored_body.h"
@@ -160,6 +161,7 @@ task<S3Result<Copied>> copy_once(const Service& service, const Request& request,
     CO_TRY(*command.mutable_put_object()->mutable_wrapped(),
            co_await keys_for_copy(service, request, plan.from.record, object, ByteRange(0, object.version.size())));
   }
+  set_origin(request, metadata::CAUSE_COPY, command);
   auto result = co_await service.metadata.commit(request.context, std::move(command));
   release_if_committed(rewritten.writer.get(), result);
   if (!result) co_return failure(request, result.error());
@@ -203,6 +205,8 @@ task<S3Result<>> copy_object(const Service& service, Request& request) {
     if (!copied.source_gone) break;
   }
   if (copied.source_gone) co_return S3Error(kServiceUnavailable);
+  request.object_size = copied.version.size();
+  note_source(request, plan.from, source, copied.version.size());
   if (!copied.version.version_id().empty()) set_version_headers(request, copied.version);
   set_encryption_headers(request, plan.encryption);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, copied.version);

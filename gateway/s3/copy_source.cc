@@ -83,4 +83,12 @@ task<S3Result<WrappedKeys>> keys_for_copy(const Service& service, const Request&
   co_return out;
 }
 
+void note_source(Request& request, const KnownBucket& bucket, const CopySource& source, std::uint64_t size) {
+  CopiedFrom& from = request.copied_from.emplace();
+  from.bucket = bucket.record;
+  from.key = source.key;
+  if (source.version) from.version = version_text(request.version_ids, *source.version);
+  from.size = size;
+}
+
 }  // namespace gabion::gateway::s3

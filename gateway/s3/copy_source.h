@@ -33,5 +33,7 @@ using WrappedKeys = google::protobuf::RepeatedPtrField<metadata::WrappedAnew>;
 // For the command of a copy that shares these bytes of the source: without them it would be lost with the key of that bucket.
 task<S3Result<WrappedKeys>> keys_for_copy(const Service& service, const Request& request, const metadata::Bucket& from,
                                           const metadata::Object& source, ByteRange range);
+// For the access log of the source's bucket, once the copy is made.
+void note_source(Request& request, const KnownBucket& bucket, const CopySource& source, std::uint64_t size);
 
 }  // namespace gabion::gateway::s3

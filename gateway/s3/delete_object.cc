@@ -4,6 +4,7 @@
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/second_factor.h"
 #include "gateway/s3/versions.h"
 
@@ -53,6 +54,7 @@ task<S3Result<>> delete_object(const Service& service, Request& request) {
   remove.set_key(request.target.key);
   remove.set_versioning(bucket.versioning());
   CO_CHECK(co_await name_version(service, request, remove));
+  set_origin(request, metadata::CAUSE_PLAIN, command);
   auto result = co_await commit(service, request, std::move(command));
   // What is not there is deleted already.
   if (!result && result.error().code != &kNoSuchKey) co_return result.error();

@@ -8,6 +8,7 @@
 #include "gateway/s3/names.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/request_bodies.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/second_factor.h"
@@ -86,6 +87,7 @@ task<S3Result<>> commit_all(const Service& service, const Request& request, std:
     sent.push_back(&deletion);
   }
   if (sent.empty()) co_return S3Result<>();
+  set_origin(request, metadata::CAUSE_PLAIN, command);
   CO_TRY(const auto result, co_await commit(service, request, std::move(command)));
   for (int i = 0; i < result.each_size() && static_cast<std::size_t>(i) < sent.size(); ++i) {
     const auto& each = result.each(i);

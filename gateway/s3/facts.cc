@@ -6,6 +6,7 @@
 #include "gateway/iam/caller_facts.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/s3/copy_source.h"
+#include "gateway/s3/delivery.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/tags.h"
 
@@ -26,13 +27,6 @@ Values truth(bool value) { return one(value ? "true" : "false"); }
 Values number(std::uint64_t value) { return one(std::to_string(value)); }
 Values unless_null(const std::string* value) { return value ? one(*value) : Values(); }
 std::uint64_t since(WallMicros then, WallMicros now) { return now - std::min(now, then); }
-
-// "192.0.2.7:50312" and "[2001:db8::1]:50312" without the port.
-std::string_view address_of(std::string_view peer) {
-  peer = peer.substr(0, peer.rfind(':'));
-  if (peer.starts_with('[') && peer.ends_with(']')) return peer.substr(1, peer.size() - 2);
-  return peer;
-}
 
 Values signature_age(const RequestFacts& facts) {
   const auto signed_at = parse_amz_date(facts.request.authentication.timestamp);
@@ -119,6 +113,7 @@ policy::Values RequestFacts::find(std::string_view key) const {
   for (const Key& known : kKeys) {
     if (known.name == key) return known.value(*this);
   }
+  if (request.service) return find_service_fact(*request.service, key);
   const auto& sender = request.authentication;
   if (!sender.identity) return key == "aws:principaltype" ? one("Anonymous") : Values();
   for (const Key& known : kSignatureKeys) {

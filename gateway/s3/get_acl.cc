@@ -1,7 +1,5 @@
 // GetBucketAcl and GetObjectAcl: https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObjectAcl.html
-#include <algorithm>
-
-#include "gateway/s3/acl.h"
+#include "gateway/s3/acl_request.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
@@ -13,30 +11,11 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-void write_grant(XmlWriter& xml, const Grant& grant) {
-  const std::string_view uri = group_uri(grant.grantee);
-  xml.open("Grant");
-  xml.raw("<Grantee xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"");
-  xml.raw(uri.empty() ? "CanonicalUser\">" : "Group\">");
-  if (uri.empty()) xml.raw(identity_markup(grant.grantee));
-  else xml.text("URI", uri);
-  xml.close("Grantee");
-  xml.text("Permission", name_of(grant.permission));
-  xml.close("Grant");
-}
-
-// Groups before tenants, these by name: the order has no meaning, but there are clients that compare lists.
-bool comes_first(const Grant& one, const Grant& other) {
-  const bool is_tenant = group_uri(one.grantee).empty(), other_is = group_uri(other.grantee).empty();
-  return is_tenant == other_is ? one.grantee < other.grantee : other_is;
-}
-
 std::string to_xml(std::string_view owner, Acl acl) {
-  std::stable_sort(acl.grants.begin(), acl.grants.end(), &comes_first);
   XmlWriter xml("AccessControlPolicy");
   write_owner(xml, owner);
   xml.open("AccessControlList");
-  for (const Grant& grant : acl.grants) write_grant(xml, grant);
+  write_grants(xml, std::move(acl));
   xml.close("AccessControlList");
   return std::move(xml).finish();
 }

@@ -145,6 +145,7 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   CO_TRY(metadata::Object object,
          co_await find_requested(service, request,
                                  needs_manifest ? metadata::Metadata::With::manifest : metadata::Metadata::With::version));
+  request.object_size = object.version.size();
   CO_TRY(Encryption encryption, encryption_to_read(service, request, object.version));
   CO_TRY(const bool done, co_await answer_not_modified(service, request, object.version));
   if (done) co_return S3Result<>();

@@ -52,6 +52,8 @@ S3Result<> set_owner_and_acl(const Service& service, const Request& request, met
   const std::string& owner = owner_of_new_object(request);
   version.set_owner(owner);
   version.clear_acl();
+  // Who has reports written says who may read them.
+  if (request.service && bucket.ownership != Ownership::bucket_owner_enforced) version.set_acl(request.service->grants);
   if (!has_acl_headers(request)) return {};
   TRY(const Acl acl, read_acl_headers(service, request, AclOf::object, owner, bucket.record.owner()));
   TRY_OK(check_acl(bucket, acl));

@@ -23,7 +23,8 @@ Answer ask_policy(const KnownBucket& bucket, std::string_view owner, const polic
   // It forbids what it likes, but permits nothing about what others own in the bucket.
   const std::string& bucket_owner = bucket.record.owner();
   if (owner != bucket_owner) return Answer::none;
-  const bool restricted = bucket.block.restrict_public_buckets && question.caller.account != bucket_owner;
+  const bool is_elsewhere = question.caller.account != bucket_owner && question.caller.service.empty();
+  const bool restricted = bucket.block.restrict_public_buckets && is_elsewhere;
   return restricted && bucket.policy->is_public() ? Answer::none : answer;
 }
 
@@ -42,7 +43,8 @@ OwnersAnswer ask_owner(const KnownBucket& bucket, const metadata::Version* objec
   const std::string& owner = owner_of(bucket, object);
   OwnersAnswer out;
   out.side = question.caller.account == owner ? policy::Side::own_account : policy::Side::other_account;
-  out.answer = std::max(ask_policy(bucket, owner, question), ask_acl(bucket, object, question));
+  out.by_policy = ask_policy(bucket, owner, question);
+  out.answer = std::max(out.by_policy, ask_acl(bucket, object, question));
   return out;
 }
 

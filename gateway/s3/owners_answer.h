@@ -11,6 +11,7 @@ namespace gabion::gateway::s3 {
 
 struct OwnersAnswer {
   policy::Answer answer = policy::Answer::none;
+  policy::Answer by_policy = policy::Answer::none;  // without any ACL
   policy::Side side = policy::Side::other_account;  // of the sender
 };
 

@@ -4,6 +4,7 @@
 #include "gateway/s3/new_access.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/versions.h"
 
 namespace gabion::gateway::s3 {
@@ -53,6 +54,7 @@ task<S3Result<>> put_object_acl(const Service& service, Request& request) {
     change.set_key(request.target.key);
     change.set_version_id(object.version.version_id());
     change.set_acl(acl.is_private_to(owner) ? std::string() : acl.encode());
+    set_origin(request, metadata::CAUSE_PUT_ACL, command);
     CO_CHECK(co_await commit(service, request, std::move(command)));
   }
   co_await request.exchange.respond(200, {});

@@ -9,7 +9,9 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/owner.h"
+#include "gateway/s3/routes.h"
 #include "gateway/s3/stored_body.h"
 #include "gateway/s3/versions.h"
 #include "gateway/s3/write_check.h"
@@ -59,6 +61,8 @@ task<S3Result<>> put_object(const Service& service, Request& request) {
 
   CO_TRY(auto body, co_await store_body(service, request, std::move(payload), encryption));
   auto command = put_command(request, bucket.id(), std::move(version), body);
+  set_origin(request, request.route->run == &post_object ? metadata::CAUSE_POST : metadata::CAUSE_PLAIN, command);
+  request.object_size = body.size;
   CO_TRY(const auto result, co_await commit_written(service, request, std::move(command), std::move(body.writer)));
 
   if (has_lifecycle(request)) co_await tell_expiration(service, request, result.version());

@@ -52,6 +52,12 @@ S3Result<Target> find_target(std::string_view path, std::string_view host, const
   return out;
 }
 
+std::string_view address_of(std::string_view peer) {
+  peer = peer.substr(0, peer.rfind(':'));
+  if (peer.starts_with('[') && peer.ends_with(']')) return peer.substr(1, peer.size() - 2);
+  return peer;
+}
+
 const std::string* Request::find_parameter(std::string_view name) const {
   const QueryParameter* found = uri.find(name);
   return found ? &found->value : nullptr;

@@ -49,6 +49,9 @@ struct KnownBucket {
   std::array<std::string_view, 2> undecided;
 };
 
+// "192.0.2.7:50312" and "[2001:db8::1]:50312" without the port.
+std::string_view address_of(std::string_view peer);
+
 using TagSet = google::protobuf::RepeatedPtrField<metadata::Pair>;
 
 // The tags that the object of a request has, for policies whose conditions name them. Most do not, so they are read only when one
@@ -66,6 +69,7 @@ struct ServiceCaller {
   std::string name;            // "logging.s3.amazonaws.com"
   std::string source_bucket;   // whose logs or inventory it writes
   std::string source_account;  // the tenant of that one
+  std::string grants;          // who else may use what it writes, as an ACL has it; empty: nobody
 };
 
 // Of the object that a copy was made from, for the access log of its bucket.
@@ -116,6 +120,7 @@ struct Request {
   std::optional<std::uint64_t> object_size;  // of the object that it wrote, or read or a part of it
   std::optional<CopiedFrom> copied_from;
   mutable bool needed_acl = false;           // no policy would have let it in
+  bool website = false;                      // it asks for a page
 
   std::optional<ServiceCaller> service;  // absent: a client has sent it
   bool appends = false;                  // the bytes it brings go behind those of an object, and make none

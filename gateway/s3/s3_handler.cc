@@ -13,6 +13,7 @@
 #include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/routes.h"
+#include "gateway/s3/timed_exchange.h"
 #include "gateway/s3/website_pages.h"
 
 namespace gabion::gateway::s3 {
@@ -48,7 +49,8 @@ S3Handler::S3Handler(Options options, metadata::Metadata& metadata, data::DataSt
       metrics_(metrics),
       audit_(companions.audit),
       meter_(companions.meter),
-      limiter_(companions.limiter) {}
+      limiter_(companions.limiter),
+      access_log_(companions.access_log) {}
 
 S3Result<> S3Handler::locate(Request& request) const {
   request.version_ids = options_.version_ids;
@@ -61,6 +63,10 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form) const {
   if (form) {
     request.route = &route_of(&post_object);
     TRY(request.authentication, form->authenticate(service_.credentials, auth_, service_.clock.wall()));
+    return check_headers(request);
+  }
+  if (request.service) {
+    TRY(request.route, find_route(request));
     return check_headers(request);
   }
   if (!is_known_method(request.head.method)) {
@@ -103,20 +109,34 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
   co_return co_await request.route->run(service_, request);
 }
 
-task<void> S3Handler::handle(http::Exchange& exchange) {
+task<void> S3Handler::handle(http::Exchange& exchange) { co_await answer(exchange, std::nullopt); }
+
+task<S3Result<>> S3Handler::deliver(Context ctx, Delivery delivery) {
+  ServiceCaller sender = std::move(delivery.sender);
+  DeliveryExchange exchange(ctx, std::move(delivery), service_.rng);
+  co_return co_await answer(exchange, std::move(sender));
+}
+
+task<S3Result<>> S3Handler::answer(http::Exchange& exchange, std::optional<ServiceCaller> service) {
   const TimePoint start = service_.clock.now();
+  const WallMicros began = service_.clock.wall();
   limits::Permit permit(limiter_);
   LimitedExchange limited(exchange, permit);
-  AuditedExchange audited(limited, audit_);
+  TimedExchange timed(limited, service_.clock);
+  AuditedExchange audited(timed, audit_);
   const auto form = FormUpload::is_one(exchange.head()) ? std::make_unique<FormUpload>(audited) : nullptr;
   Request request(form ? static_cast<http::Exchange&>(*form) : audited);
   request.permit = &permit;
+  request.service = std::move(service);
   audited.follow(request);
   auto result = co_await serve(request, form.get());
   if (!result && form && form->failure()) result = *form->failure();
   if (!result && !exchange.responded()) co_await respond_error(request, result.error());
   audited.finish(result);
-  account(request, service_.clock.now() - start);
+  const Duration latency = service_.clock.now() - start;
+  account(request, latency);
+  if (access_log_ != nullptr) log_access(*access_log_, request, result, {began, latency, timed.turnaround()});
+  co_return result;
 }
 
 void S3Handler::account(const Request& request, Duration latency) const {

@@ -9,6 +9,8 @@
 #include "gateway/audit/trail.h"
 #include "gateway/http/exchange.h"
 #include "gateway/limits/limiter.h"
+#include "gateway/s3/access_log.h"
+#include "gateway/s3/delivery.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/s3_metrics.h"
 #include "gateway/s3/service.h"
@@ -22,6 +24,7 @@ struct Companions {
   usage::Meter* meter = nullptr;         // nullptr: nobody is charged
   limits::Limiter* limiter = nullptr;    // nullptr: nothing is limited
   SecondFactor second_factor = nullptr;  // nullptr: there are no devices
+  AccessLog* access_log = nullptr;       // nullptr: nobody writes access logs
 };
 
 class FormUpload;
@@ -34,8 +37,12 @@ class S3Handler final : public http::Handler {
             S3Metrics& metrics, Companions companions = {});
 
   task<void> handle(http::Exchange& exchange) override;
+  // Stores an object for the cluster itself, as its sender may.
+  task<S3Result<>> deliver(Context ctx, Delivery delivery);
 
  private:
+  // `service`: of the cluster, that sends it; nullopt: a client does.
+  task<S3Result<>> answer(http::Exchange& exchange, std::optional<ServiceCaller> service);
   // `form`: what the request was made of, when it is an upload from one; else nullptr.
   task<S3Result<>> serve(Request& request, FormUpload* form);
   // What it is about; who sent it and what it asks for: into `request`.
@@ -52,6 +59,7 @@ class S3Handler final : public http::Handler {
   audit::Trail* const audit_;
   usage::Meter* const meter_;
   limits::Limiter* const limiter_;
+  AccessLog* const access_log_;
 };
 
 }  // namespace gabion::gateway::s3

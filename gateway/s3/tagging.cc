@@ -6,6 +6,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/tags.h"
 #include "gateway/s3/versions.h"
@@ -29,6 +30,7 @@ task<S3Result<>> change_tags(const Service& service, const Request& request, Tag
   change.set_bucket(request.bucket.record.id());
   change.set_key(request.target.key);
   change.set_version_id(version.version_id());
+  set_origin(request, request.head.method == "DELETE" ? metadata::CAUSE_DELETE_TAGS : metadata::CAUSE_PUT_TAGS, command);
   *change.mutable_tags()->mutable_tags() = std::move(tags);
   CO_CHECK(co_await commit(service, request, std::move(command)));
   co_return S3Result<>();

@@ -40,6 +40,7 @@ task<S3Result<>> upload_part(const Service& service, Request& request) {
   CO_TRY(auto payload, open_upload(service, request, part_checksum(upload)));
   CO_TRY(auto body, co_await store_body(service, request, std::move(payload), encryption));
   CO_CHECK(check_part_checksum(upload, body.checksum));
+  request.object_size = body.size;
   auto command = part_command(request, bucket.id(), encryption, body);
   CO_CHECK(co_await commit_written(service, request, std::move(command), std::move(body.writer)));
   request.exchange.set_header("ETag", quoted(etag_text(body.md5, 0)));

@@ -146,6 +146,8 @@ task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
     CO_TRY(plan.encryption, encryption_of_part(service, request, upload, plan.number));  // no two texts have one salt
     CO_TRY(const auto part, co_await copy_once(service, request, plan));
     if (!part) continue;
+    request.object_size = part->size();
+    note_source(request, plan.from, source, part->size());
     set_encryption_headers(request, plan.encryption);
     co_return co_await respond_xml(request, to_xml(*part, service.clock.wall()));
   }

@@ -180,6 +180,7 @@ std::optional<std::string> website_bucket(std::string_view host, const WebsiteDo
 task<S3Result<>> answer_from_website(const Service& service, Request& request, std::string bucket) {
   request.target.bucket = std::move(bucket);
   request.target.virtual_host = true;
+  request.website = true;
   auto result = co_await answer(service, request);
   if (!result && !request.exchange.responded()) co_await respond_html(request, result.error());
   co_return result;

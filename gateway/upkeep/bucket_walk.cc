@@ -137,6 +137,7 @@ task<Result<void>> BucketWalk::remove(Context ctx, std::vector<Listed> due) {
     std::vector<task<Result<Removal>>> looks;
     for (Listed& listed : take_some(due)) looks.push_back(look_again(ctx, std::move(listed)));
     metadata::Command command;
+    command.mutable_origin()->set_cause(metadata::CAUSE_EXPIRATION);
     auto& removals = *command.mutable_delete_objects();
     for (auto& looked : co_await gather(std::move(looks))) {
       if (!looked) co_return looked.error();

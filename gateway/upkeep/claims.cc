@@ -1,5 +1,7 @@
 #include "gateway/upkeep/claims.h"
 
+#include "common/log.h"
+
 namespace gabion::gateway::upkeep {
 namespace {
 
@@ -59,6 +61,27 @@ task<Result<void>> Claims::erase(Context ctx, std::string name, std::uint64_t re
   CO_CHECK(co_await change(ctx, revision, std::move(record)));
   claims_.erase(name);
   co_return Result<void>();
+}
+
+task<Result<bool>> Post::is_mine(Context ctx) {
+  const Claims::Claim known = claims_.find(name_);
+  const bool mine = revision_ != 0 && known.revision == revision_;
+  if (mine && clock_.now() - known.heard < Claims::kRenewal) co_return true;
+  // What this node wrote before it died is its own as well.
+  const bool is_free = mine || known.value.empty() || known.value == self_ || claims_.is_given_up(known);
+  if (!is_free) co_return false;
+  const auto taken = co_await claims_.write(ctx, name_, known.revision, self_);
+  if (!taken && taken.error().code != Errc::conflict) co_return taken.error();
+  if (taken) revision_ = claims_.find(name_).revision;
+  co_return taken.has_value();
+}
+
+task<void> Post::leave() {
+  if (revision_ == 0 || claims_.find(name_).revision != revision_) co_return;
+  Context ctx;
+  ctx.deadline = clock_.now() + std::chrono::seconds(1);
+  const auto left = co_await claims_.write(ctx, name_, revision_, "");
+  if (!left) LOG(debug, "upkeep", "another node goes on in a minute", field("post", name_), field("error", left.error().message));
 }
 
 }  // namespace gabion::gateway::upkeep

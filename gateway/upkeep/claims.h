@@ -51,4 +51,22 @@ class Claims {
   std::map<std::string, Claim, std::less<>> claims_;
 };
 
+// Post is a piece of work that one node does for as long as it lives, with a record of its own among the claims. For one task.
+class Post {
+ public:
+  Post(Claims& claims, Clock& clock, std::uint32_t node, std::string name)
+      : claims_(claims), clock_(clock), self_(std::to_string(node)), name_(std::move(name)) {}
+
+  // Whether it is this node's. Where nobody has it, it becomes so. Asked often enough, it stays so. The claims have caught up.
+  task<Result<bool>> is_mine(Context ctx);
+  // Another node goes on at once.
+  task<void> leave();
+
+ private:
+  Claims& claims_;
+  Clock& clock_;
+  const std::string self_, name_;
+  std::uint64_t revision_ = 0;  // of the record by which it is this node's; 0: it never was
+};
+
 }  // namespace gabion::gateway::upkeep

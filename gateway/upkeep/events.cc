@@ -12,13 +12,40 @@ namespace gabion::gateway::upkeep {
 namespace {
 
 // A delete marker is put, too, and has no ETag.
+bool is_marker(const metadata::JournalEntry& entry) {
+  return entry.kind() == metadata::JOURNAL_PUT && entry.etag().empty();
+}
+
+std::string_view name_of_removal(const metadata::JournalEntry& entry) {
+  const bool expired = entry.origin().cause() == metadata::CAUSE_EXPIRATION;
+  if (is_marker(entry)) return expired ? "LifecycleExpiration:DeleteMarkerCreated" : "ObjectRemoved:DeleteMarkerCreated";
+  return expired ? "LifecycleExpiration:Delete" : "ObjectRemoved:Delete";
+}
+
+// Empty: there is no event of this.
 std::string_view name_of(const metadata::JournalEntry& entry) {
-  if (entry.kind() == metadata::JOURNAL_DELETE) return "ObjectRemoved:Delete";
-  return entry.etag().empty() ? "ObjectRemoved:DeleteMarkerCreated" : "ObjectCreated:Put";
+  if (entry.kind() == metadata::JOURNAL_DELETE || is_marker(entry)) return name_of_removal(entry);
+  switch (entry.origin().cause()) {
+    case metadata::CAUSE_POST: return "ObjectCreated:Post";
+    case metadata::CAUSE_COPY: return "ObjectCreated:Copy";
+    case metadata::CAUSE_COMPLETE: return "ObjectCreated:CompleteMultipartUpload";
+    case metadata::CAUSE_PUT_TAGS: return "ObjectTagging:Put";
+    case metadata::CAUSE_DELETE_TAGS: return "ObjectTagging:Delete";
+    case metadata::CAUSE_PUT_ACL: return "ObjectAcl:Put";
+    case metadata::CAUSE_TRANSITION: return "LifecycleTransition";
+    default: break;
+  }
+  return entry.kind() == metadata::JOURNAL_PUT ? "ObjectCreated:Put" : "";
+}
+
+// Of the form of messages: events that came later to AWS have it higher.
+std::string_view version_of(std::string_view name) {
+  return name.starts_with("ObjectCreated:") || name.starts_with("ObjectRemoved:") ? "2.1" : "2.3";
 }
 
 // "s3:ObjectCreated:*" or a name.
 bool matches(std::string_view wanted, std::string_view name) {
+  if (name.empty()) return false;
   wanted.remove_prefix(std::string_view("s3:").size());
   if (!wanted.ends_with('*')) return wanted == name;
   return name.starts_with(wanted.substr(0, wanted.size() - 1));
@@ -38,7 +65,7 @@ std::string encoded_key(std::string_view key) {
 boost::json::object object_json(const EventSource& source, const metadata::JournalEntry& entry) {
   boost::json::object object;
   object["key"] = encoded_key(entry.key());
-  if (entry.kind() == metadata::JOURNAL_PUT && !entry.etag().empty()) {
+  if (entry.kind() != metadata::JOURNAL_DELETE && !entry.etag().empty()) {
     object["size"] = entry.size();
     object["eTag"] = hex_encode(as_bytes(entry.etag())) + (entry.etag_parts() == 0 ? "" : fmt::format("-{}", entry.etag_parts()));
   }
@@ -57,13 +84,25 @@ boost::json::object record(const EventSource& source, const Notification& notifi
   s3["configurationId"] = notification.id();
   s3["bucket"] = std::move(bucket);
   s3["object"] = object_json(source, entry);
+  const std::string_view name = name_of(entry);
+  const metadata::Origin& origin = entry.origin();
   boost::json::object out;
-  out["eventVersion"] = "2.1";
+  out["eventVersion"] = version_of(name);
   out["eventSource"] = "aws:s3";
   out["awsRegion"] = source.region;
   out["eventTime"] = iso_date(entry.time_us());
-  out["eventName"] = name_of(entry);
+  out["eventName"] = name;
+  // What the cluster does by itself is done by nobody, from nowhere.
+  out["userIdentity"].emplace_object()["principalId"] = origin.principal().empty() ? "s3.amazonaws.com" : origin.principal();
+  out["requestParameters"].emplace_object()["sourceIPAddress"] = origin.source().empty() ? "s3.amazonaws.com" : origin.source();
+  boost::json::object& answer = out["responseElements"].emplace_object();
+  answer["x-amz-request-id"] = origin.request_id();
+  answer["x-amz-id-2"] = origin.host_id();
   out["s3"] = std::move(s3);
+  if (origin.cause() == metadata::CAUSE_TRANSITION) {
+    const std::string_view storage_class = entry.storage_class().empty() ? "STANDARD" : std::string_view(entry.storage_class());
+    out["lifecycleEventData"].emplace_object()["transitionEventData"].emplace_object()["destinationStorageClass"] = storage_class;
+  }
   return out;
 }
 

@@ -13,9 +13,13 @@
 
 namespace gabion::gateway::upkeep {
 
-// The events that can be asked for. The journal does not tell how an object was written, so the kinds of "ObjectCreated" cannot.
-inline constexpr std::string_view kEvents[] = {"s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectRemoved:Delete",
-                                             "s3:ObjectRemoved:DeleteMarkerCreated"};
+// The events that can be asked for.
+inline constexpr std::string_view kEvents[] = {
+    "s3:ObjectCreated:*", "s3:ObjectCreated:Put", "s3:ObjectCreated:Post", "s3:ObjectCreated:Copy",
+    "s3:ObjectCreated:CompleteMultipartUpload",
+    "s3:ObjectRemoved:*", "s3:ObjectRemoved:Delete", "s3:ObjectRemoved:DeleteMarkerCreated",
+    "s3:LifecycleExpiration:*", "s3:LifecycleExpiration:Delete", "s3:LifecycleExpiration:DeleteMarkerCreated",
+    "s3:LifecycleTransition", "s3:ObjectTagging:*", "s3:ObjectTagging:Put", "s3:ObjectTagging:Delete", "s3:ObjectAcl:Put"};
 
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry);
 

@@ -56,21 +56,16 @@ Notifier::Notifier(metadata::Metadata& metadata, Clock& clock, NotifierOptions o
       clock_(clock),
       options_(std::move(options)),
       background_(clock, options_.interval),
-      claims_(metadata, clock, fmt::format("events/{}/", options_.target)) {}
+      claims_(metadata, clock, fmt::format("events/{}/", options_.target)),
+      post_(claims_, clock, options_.node, std::string(kWorker)) {}
 
 void Notifier::start(const Executor& executor) {
   background_.start(executor, [this] { return cycle(); });
 }
 
-// Another node goes on at once.
 task<void> Notifier::stop() {
   co_await background_.stop();
-  const Claims::Claim worker = claims_.find(kWorker);
-  if (claim_ == 0 || worker.revision != claim_) co_return;
-  Context ctx;
-  ctx.deadline = clock_.now() + std::chrono::seconds(1);
-  const auto left = co_await claims_.write(ctx, std::string(kWorker), claim_, "");
-  if (!left) LOG(debug, "events", "another node goes on in a minute", field("error", left.error().message));
+  co_await post_.leave();
 }
 
 void Notifier::add_to(MetricsRegistry& registry) const {
@@ -91,7 +86,7 @@ task<Result<void>> Notifier::work(Context ctx) {
   CO_CHECK(co_await look_for_buckets(ctx));
   if (followers_.empty()) co_return Result<void>();
   CO_CHECK(co_await claims_.catch_up(ctx));
-  CO_TRY(const bool mine, co_await is_mine(ctx));
+  CO_TRY(const bool mine, co_await post_.is_mine(ctx));
   if (!mine || clock_.now() < next_try_) co_return Result<void>();
   CO_CHECK(co_await forget_others(ctx));
   Groups groups;
@@ -102,26 +97,12 @@ task<Result<void>> Notifier::work(Context ctx) {
   Result<void> outcome;
   for (const auto& [bucket, follower] : followers_) {
     if (follower.wanted.empty()) continue;
-    CO_TRY(const bool still_mine, co_await is_mine(ctx));
+    CO_TRY(const bool still_mine, co_await post_.is_mine(ctx));
     if (!still_mine || background_.stopping()) break;
     if (auto told = co_await tell(ctx, bucket, follower, groups); !told) outcome = std::move(told);
     if (clock_.now() < next_try_) break;  // else it is this bucket alone that cannot be told
   }
   co_return outcome;
-}
-
-task<Result<bool>> Notifier::is_mine(Context ctx) {
-  const Claims::Claim worker = claims_.find(kWorker);
-  const bool mine = claim_ != 0 && worker.revision == claim_;
-  if (mine && clock_.now() - worker.heard < Claims::kRenewal) co_return true;
-  // What this node wrote before it died is its own as well.
-  const std::string self = std::to_string(options_.node);
-  const bool is_free = mine || worker.value.empty() || worker.value == self || claims_.is_given_up(worker);
-  if (!is_free) co_return false;
-  const auto taken = co_await claims_.write(ctx, std::string(kWorker), worker.revision, self);
-  if (!taken && taken.error().code != Errc::conflict) co_return taken.error();
-  if (taken) claim_ = claims_.find(kWorker).revision;
-  co_return taken.has_value();
 }
 
 // --- Who wants what ---

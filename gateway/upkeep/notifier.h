@@ -53,7 +53,6 @@ class Notifier {
 
   task<void> cycle();
   task<Result<void>> work(Context ctx);
-  task<Result<bool>> is_mine(Context ctx);
   task<Result<void>> look_for_buckets(Context ctx);
   task<Result<Follower>> read_follower(Context ctx, metadata::Bucket bucket);
   task<Result<void>> forget_others(Context ctx);
@@ -70,7 +69,7 @@ class Notifier {
   data::Background background_;
   Claims claims_;
   // On the executor of start().
-  std::uint64_t claim_ = 0;  // revision of the record by which this node is the one that works; 0: it never was
+  Post post_;
   std::map<metadata::BucketId, Follower> followers_;
   std::optional<TimePoint> looked_;
   Duration pause_{};  // 0: the target took the last message

@@ -2,12 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/text.h"
 
 namespace gabion::gateway::usage {
 namespace {
 
-constexpr const char* kBucket = "$usage";  // '$' is in no name that a request may have. Its key has this name, too: no tenant's
 constexpr std::size_t kListed = 1000;
 
 metadata::Command put_command(metadata::BucketId bucket, std::string name, std::size_t size, std::uint64_t sequence,
@@ -40,7 +41,7 @@ std::uint64_t hour_of_page(std::string_view name) {
 
 task<Result<metadata::BucketId>> Books::find_bucket(Context ctx) {
   if (const metadata::BucketId known = bucket_.load()) co_return known;
-  CO_TRY(const metadata::Bucket bucket, co_await metadata_.bucket(ctx, kBucket));
+  CO_TRY(const metadata::Bucket bucket, co_await metadata_.bucket(ctx, name_));
   bucket_.store(bucket.id());
   co_return bucket.id();
 }
@@ -49,14 +50,14 @@ task<Result<metadata::BucketId>> Books::make_bucket(Context ctx) {
   auto found = co_await find_bucket(ctx);
   if (found || found.error().code != Errc::not_found) co_return found;
   metadata::Command command;
-  command.mutable_create_bucket()->set_name(kBucket);
+  command.mutable_create_bucket()->set_name(name_);
   CO_CHECK(co_await metadata_.commit(ctx, std::move(command)));  // another node may have been first
   co_return co_await find_bucket(ctx);
 }
 
 task<Result<std::uint64_t>> Books::write(Context ctx, std::string name, std::string content, std::uint64_t sequence) {
   CO_TRY(const metadata::BucketId bucket, co_await make_bucket(ctx));
-  CO_TRY(const auto writer, co_await data_.write(ctx, kBucket, content.size()));
+  CO_TRY(const auto writer, co_await data_.write(ctx, name_, content.size()));
   CO_CHECK(co_await writer->append(as_bytes(content)));
   CO_TRY(data::Written written, co_await writer->finish());
   auto command = put_command(bucket, std::move(name), content.size(), sequence, std::move(written));
@@ -95,24 +96,38 @@ task<Result<std::string>> Books::read(Context ctx, std::string name) {
   }
 }
 
-task<Result<std::vector<std::string>>> Books::list(Context ctx, std::string after, std::string before) {
+task<Result<std::vector<std::string>>> Books::list(Context ctx, std::string after, std::string before, std::size_t limit) {
   std::vector<std::string> names;
   const auto bucket = co_await find_bucket(ctx);
   if (!bucket && bucket.error().code == Errc::not_found) co_return names;
   if (!bucket) co_return bucket.error();
   metadata::ListRequest request;
   request.bucket = *bucket;
-  request.limit = kListed;
+  request.limit = std::min(kListed, limit);
   request.after = std::move(after);
   for (;;) {
     CO_TRY(const metadata::ObjectPage page, co_await metadata_.list_objects(ctx, request));
     for (const metadata::ListedObject& object : page.objects) {
       if (object.key >= before) co_return names;
       names.push_back(object.key);
+      if (names.size() == limit) co_return names;
     }
     if (!page.truncated) co_return names;
     request.after = page.last;
+    request.broken_off = page.broken_off;
   }
+}
+
+task<Result<void>> Books::erase(Context ctx, std::vector<std::string> names) {
+  CO_TRY(const metadata::BucketId bucket, co_await find_bucket(ctx));
+  metadata::Command command;
+  for (std::string& name : names) {
+    metadata::DeleteObject& page = *command.mutable_delete_objects()->add_objects();
+    page.set_bucket(bucket);
+    page.set_key(std::move(name));
+  }
+  CO_CHECK(co_await metadata_.commit(ctx, std::move(command)));
+  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::usage

@@ -9,7 +9,9 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gateway/data/data_store.h"
@@ -25,15 +27,20 @@ std::uint64_t hour_of_page(std::string_view name);
 
 class Books {
  public:
-  Books(metadata::Metadata& metadata, data::DataStore& data) : metadata_(metadata), data_(data) {}
+  // `name`: of the bucket, which begins with a '$', as in no name that a request may have. Its key has this name, too: no
+  // tenant's.
+  Books(metadata::Metadata& metadata, data::DataStore& data, std::string name = "$usage")
+      : metadata_(metadata), data_(data), name_(std::move(name)) {}
 
   // Writes a page in the place of its version `sequence` (0: there is none), and gives the new one. conflict: it has another by
   // now. unknown_outcome: it may have been written, and still may be: sequence_of() tells.
   task<Result<std::uint64_t>> write(Context ctx, std::string name, std::string content, std::uint64_t sequence);
   task<Result<std::uint64_t>> sequence_of(Context ctx, std::string name);  // 0: there is no such page
   task<Result<std::string>> read(Context ctx, std::string name);           // not_found
-  // The names between two, in order, neither of them among them.
-  task<Result<std::vector<std::string>>> list(Context ctx, std::string after, std::string before);
+  // The names between two, in order, neither of them among them; the first of them, where there are more than `limit`.
+  task<Result<std::vector<std::string>>> list(Context ctx, std::string after, std::string before, std::size_t limit = SIZE_MAX);
+  // At once, as far as one group of the metadata has them all.
+  task<Result<void>> erase(Context ctx, std::vector<std::string> names);
 
  private:
   task<Result<metadata::BucketId>> find_bucket(Context ctx);  // not_found: nothing was ever written
@@ -41,6 +48,7 @@ class Books {
 
   metadata::Metadata& metadata_;
   data::DataStore& data_;
+  const std::string name_;
   std::atomic<metadata::BucketId> bucket_{0};  // 0: not known yet
 };
 

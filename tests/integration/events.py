@@ -74,8 +74,11 @@ def body(directory):
         s3.put_object(Bucket=BUCKET, Key="a.jpg", Body=b"1")
         s3.put_object(Bucket=BUCKET, Key="a.txt", Body=b"1")
         s3.delete_object(Bucket=BUCKET, Key="a.jpg")
-        expected = [("ObjectCreated:Put", "a.jpg"), ("ObjectRemoved:Delete", "a.jpg")]
-        wait_until(lambda: len(hook.told) >= 2, PATIENCE, "the webhook is told")
+        s3.put_object(Bucket=BUCKET, Key="a.jpg", Body=b"1")
+        s3.copy_object(Bucket=BUCKET, Key="copy.jpg", CopySource=f"{BUCKET}/a.jpg")
+        expected = [("ObjectCreated:Put", "a.jpg"), ("ObjectRemoved:Delete", "a.jpg"), ("ObjectCreated:Put", "a.jpg"),
+                    ("ObjectCreated:Copy", "copy.jpg")]
+        wait_until(lambda: len(hook.told) >= 4, PATIENCE, "the webhook is told")
         check_equal(hook.events(), expected, "what it is told")
         say("told")
 
@@ -86,7 +89,7 @@ def body(directory):
         s3.put_object(Bucket=BUCKET, Key="c.jpg", Body=b"1")
         hook.away = False
         expected += [("ObjectCreated:Put", "b.jpg"), ("ObjectCreated:Put", "c.jpg")]
-        wait_until(lambda: len(hook.told) >= 4, PATIENCE, "the webhook is told the rest")
+        wait_until(lambda: len(hook.told) >= 6, PATIENCE, "the webhook is told the rest")
         check_equal(hook.events(), expected, "what it is told in all")
         say("nothing was lost")
 

@@ -13,11 +13,12 @@ gabion_component(serve
   SOURCES acme/client.cc acme/renewal.cc acme/signature.cc acme/transport.cc addresses.cc admin_handler.cc
   authority_change.cc authorization_file.cc certificates.cc cluster_duties.cc cluster_layout.cc cluster_port.cc
   cluster_setup.cc config.cc drives.cc enrolment.cc event_targets.cc joining.cc leader_spread.cc local_drives.cc
-  membership.cc metadata_members.cc node.cc node_audit.cc node_events.cc node_metadata.cc process_metrics.cc
+  membership.cc metadata_members.cc node.cc node_audit.cc node_events.cc node_metadata.cc node_reports.cc process_metrics.cc
   redirect.cc secrets.cc storage.cc storage_operations.cc threads.cc trace_eraser.cc audit_key.cc environment.cc
   guarded_key.cc http_options.cc kept_text.cc master_key.cc master_key_rotation.cc sealed.cc storage_keys.cc vault.cc
-  LINK common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http gateway_data
-    gateway_iam_api gateway_s3 gateway_upkeep serve_admin serve_records Boost::json tomlplusplus::tomlplusplus)
+  LINK common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http
+    gateway_data gateway_iam_api gateway_reports gateway_s3 gateway_upkeep serve_admin serve_records Boost::json
+    tomlplusplus::tomlplusplus)
 target_compile_definitions(serve PRIVATE GABION_VERSION="${PROJECT_VERSION}")
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.

@@ -26,6 +26,7 @@
 #include "tools/serve/event_targets.h"
 #include "tools/serve/guarded_key.h"
 #include "tools/serve/http_options.h"
+#include "tools/serve/node_reports.h"
 #include "tools/serve/process_metrics.h"
 #include "tools/serve/redirect.h"
 #include "tools/serve/storage.h"
@@ -72,6 +73,7 @@ class Front {
   std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
   const gateway::iam::api::Backend backend_;
   gateway::console::Console console_;
+  std::unique_ptr<NodeReports> reports_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_;
   AdminHandler admin_;
@@ -100,6 +102,10 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
     lanes_.push_back(std::make_unique<gateway::s3::Md5Lanes>(thread->executor()));
     asio::post(thread->context(), [lanes = lanes_.back().get()] { t_md5_lanes = lanes; });
   }
+  reports_ = std::make_unique<NodeReports>(
+      NodeReports::ReportsNeeds{config, storage.self(), storage.metadata(), storage.data(), clock, rng, s3_options_.version_ids},
+      [this](Context ctx, gateway::s3::Delivery delivery) { return s3_->deliver(ctx, std::move(delivery)); });
+  reports_->add_to(registry);
   s3_ = std::make_unique<gateway::s3::S3Handler>(
       s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng, [] { return t_md5_lanes; },
       [this] { return serving_ && storage_.ready(); }, s3_metrics_,
@@ -107,7 +113,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
                               [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
                                 return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
                                                                              std::move(code));
-                              }});
+                              },
+                              &reports_->access_log()});
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;
@@ -158,6 +165,7 @@ Result<void> Front::start(const Certificates& certificates) {
 Result<void> Front::start_s3(gateway::http::ServerOptions options) {
   s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *iam_, options, http_metrics_);
   TRY(port_, s3_server_->start());
+  reports_->start();
   return {};
 }
 
@@ -178,6 +186,7 @@ void Front::stop(Duration grace) {
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
   if (refusals_) block_on(executor, refusals_->stop());
+  reports_->stop();
 }
 
 Result<void> raise_limits(std::size_t drives) {

@@ -102,6 +102,9 @@ constexpr Operation kOperations[] = {
     {"GetBucketNotificationConfiguration", "GET", "/acme:b?notification", "s3:GetBucketNotification"},
     {"PutBucketNotificationConfiguration", "PUT", "/acme:b?notification", "s3:PutBucketNotification", "{}"},
     {"GetBucketLogging", "GET", "/acme:b?logging", "s3:GetBucketLogging"},
+    {"PutBucketLogging", "PUT", "/acme:b?logging", "s3:PutBucketLogging", "{}"},
+    {"PutBucketInventoryConfiguration", "PUT", "/acme:b?inventory&id=x", "s3:PutInventoryConfiguration", "{}"},
+    {"DeleteBucketInventoryConfiguration", "DELETE", "/acme:b?inventory&id=x", "s3:PutInventoryConfiguration"},
     {"GetBucketAccelerateConfiguration", "GET", "/acme:b?accelerate", "s3:GetAccelerateConfiguration"},
 };
 

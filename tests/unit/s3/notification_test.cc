@@ -1,7 +1,9 @@
 // Event notifications as clients set and read them: what is taken, what is refused and how.
+#include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/notification_body.h"
+#include "gateway/upkeep/events.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;
@@ -59,7 +61,7 @@ TEST_CASE("notifications that cannot be told are refused") {
       {queue(kHook), "MalformedXML"},
       {queue("<Queue>arn:gabion:sqs::other:webhook</Queue>" + kCreated), "InvalidArgument"},
       {queue("<Queue>arn:aws:sqs:us-east-1:1:hook</Queue>" + kCreated), "InvalidArgument"},
-      {queue(kHook + "<Event>s3:ObjectCreated:Copy</Event>"), "InvalidArgument"},
+      {queue(kHook + "<Event>s3:ObjectRestore:Post</Event>"), "InvalidArgument"},
       {queue(filter("<FilterRule><Name>prefix</Name><Value>a</Value></FilterRule>")), "InvalidArgument"},
       {queue(filter("<FilterRule><Name>infix</Name><Value>a</Value></FilterRule>")), "InvalidArgument"},
       {notification_document("<TopicConfiguration></TopicConfiguration>"), "NotImplemented"},
@@ -90,4 +92,50 @@ TEST_CASE("what is wanted still goes on from where it is") {
   CHECK(since() == begun);
   world.put("/box?notification", queue(kHook + "<Event>s3:ObjectRemoved:*</Event>"));
   CHECK(since() == world.clock.wall());
+}
+
+TEST_CASE("events tell how an object came to be, who did it, and what became of it") {
+  S3World world(with_hook());
+  world.put("/quiet");
+  world.put("/box", "", {{"x-amz-object-ownership", "ObjectWriter"}});
+  std::string wanted = kHook;
+  for (const std::string name : {"ObjectCreated:*", "ObjectTagging:*", "ObjectAcl:Put", "ObjectRemoved:Delete"}) {
+    wanted += "<Event>s3:" + name + "</Event>";
+  }
+  REQUIRE(world.put("/box?notification", queue(wanted)).status == 200);
+  world.put("/box/a", "text");
+  world.put("/quiet/a", "text");
+  world.put("/box/b", "", {{"x-amz-copy-source", "box/a"}});
+  const std::string upload = world.send("POST", "/box/c?uploads").element("UploadId");
+  const std::string etag = world.put("/box/c?partNumber=1&uploadId=" + upload, "part").header("ETag");
+  const std::string part = "<Part><PartNumber>1</PartNumber><ETag>" + etag + "</ETag></Part>";
+  world.send("POST", "/box/c?uploadId=" + upload, {}, "<CompleteMultipartUpload>" + part + "</CompleteMultipartUpload>");
+  world.put("/box/a?tagging", "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>");
+  world.send("DELETE", "/box/a?tagging");
+  world.put("/box/a?acl", "", {{"x-amz-acl", "public-read"}});
+  world.send("DELETE", "/box/a");
+
+  sim::SimWorld runner(1);
+  const auto buckets = runner.run(world.metadata.buckets({}));
+  const auto document = runner.run(world.metadata.document({}, buckets->at(0).id(), metadata::DOCUMENT_NOTIFICATION));
+  gateway::upkeep::Notifications all;
+  REQUIRE(all.ParseFromString(document->content()));
+  const auto entries = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(0).id(), 0, 100));
+  const std::string message = event_message({"here", "box", "acme"}, {all.notifications(0)}, *entries);
+  std::vector<std::string> told;
+  const auto records = boost::json::parse(message);
+  for (const auto& record : records.at("Records").as_array()) {
+    told.push_back(std::string(record.at("eventName").as_string()) + " " +
+                   std::string(record.at("s3").at("object").at("key").as_string()));
+    CHECK(record.at("userIdentity").at("principalId") == "AWS:default");
+    CHECK(record.at("requestParameters").at("sourceIPAddress") == "192.0.2.7");
+    CHECK(record.at("responseElements").at("x-amz-request-id") == "4442587FB7D0A2F9");
+  }
+  CHECK(told == std::vector<std::string>{"ObjectCreated:Put a", "ObjectCreated:Copy b", "ObjectCreated:CompleteMultipartUpload c",
+                                         "ObjectTagging:Put a", "ObjectTagging:Delete a", "ObjectAcl:Put a",
+                                         "ObjectRemoved:Delete a"});
+  // Nobody is told of the other bucket, so its journal says no more than it needs to.
+  const auto quiet = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(1).id(), 0, 100));
+  REQUIRE(quiet->size() == 1);
+  CHECK_FALSE(quiet->at(0).has_origin());
 }

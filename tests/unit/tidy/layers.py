@@ -34,6 +34,8 @@ LAYERS = {
                       "metadata/records.pb.h"],
     "gateway/s3": ["common/", "gateway/upkeep/", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam/", "gateway/limits/", "gateway/policy/",
                    "gateway/data/data_store.h", "metadata/metadata.h", "metadata/records.pb.h", "gateway/audit/trail.h"],
+    "gateway/reports": ["common/", "gateway/s3/", "gateway/data/background.h", "gateway/data/rate_limit.h", "gateway/upkeep/claims.h",
+                        "gateway/usage/books.h", "metadata/metadata.h", "metadata/records.pb.h"],
     "tools": ["common/", "ring/", "erasure/", "chunkserver/", "metadata/", "gateway/", "tools/"],
 }
 

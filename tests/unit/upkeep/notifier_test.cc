@@ -162,6 +162,29 @@ TEST_CASE("one node tells, and another goes on when it stops") {
   CHECK(world.heard == "+a +b +c ");
 }
 
+TEST_CASE("what lifecycle rules do is not what clients do") {
+  const auto name = [](metadata::JournalKind kind, metadata::Cause cause, const std::string& etag) {
+    Notification all;
+    for (const char* event : {"s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:LifecycleExpiration:*", "s3:LifecycleTransition"}) {
+      all.add_events(event);
+    }
+    metadata::JournalEntry entry;
+    entry.set_kind(kind);
+    entry.set_etag(etag);
+    entry.mutable_origin()->set_cause(cause);
+    const std::string message = event_message({"here", "photos", "acme"}, {all}, {entry});
+    if (message.empty()) return std::string();
+    return std::string(boost::json::parse(message).at("Records").at(0).at("eventName").as_string());
+  };
+  using enum metadata::JournalKind;
+  CHECK(name(JOURNAL_PUT, metadata::CAUSE_EXPIRATION, "") == "LifecycleExpiration:DeleteMarkerCreated");
+  CHECK(name(JOURNAL_DELETE, metadata::CAUSE_EXPIRATION, "e") == "LifecycleExpiration:Delete");
+  CHECK(name(JOURNAL_DELETE, metadata::CAUSE_PLAIN, "e") == "ObjectRemoved:Delete");
+  CHECK(name(JOURNAL_CHANGE, metadata::CAUSE_TRANSITION, "e") == "LifecycleTransition");
+  CHECK(name(JOURNAL_CHANGE, metadata::CAUSE_PUT_TAGS, "e").empty());
+  CHECK(name(JOURNAL_CHANGE, metadata::CAUSE_PLAIN, "e").empty());
+}
+
 TEST_CASE("events of other targets are not this one's") {
   NotifierWorld world;
   world.notify({"s3:ObjectCreated:*"}, "", "other");

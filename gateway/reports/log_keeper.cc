@@ -1,0 +1,77 @@
+#include "gateway/reports/log_keeper.h"
+
+#include <fmt/format.h>
+
+#include "common/async.h"
+#include "common/log.h"
+#include "gateway/reports/progress.pb.h"
+
+namespace gabion::gateway::reports {
+namespace {
+
+constexpr Duration kWritePatience = std::chrono::seconds(10);
+constexpr Duration kLastWritePatience = std::chrono::seconds(2);  // when the node stops, and perhaps its cluster with it
+constexpr std::size_t kWrittenAtOnce = 16;
+constexpr WallMicros kSecond = 1'000'000;
+
+}  // namespace
+
+std::string log_page_name(WallMicros period, metadata::BucketId bucket, std::string_view source, std::uint64_t number) {
+  return fmt::format("{}{:016x}/{}/{:08}", log_pages_from(period), bucket, source, number);
+}
+
+std::string log_pages_from(WallMicros period) { return fmt::format("log/{:010}/", period / kSecond); }
+
+LogKeeper::LogKeeper(s3::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source)
+    : log_(log), books_(books), metadata_(metadata), clock_(clock), source_(std::move(source)), background_(clock, kInterval) {}
+
+void LogKeeper::start(const Executor& executor) {
+  background_.start(executor, [this] { return cycle(kWritePatience); });
+}
+
+task<void> LogKeeper::stop() {
+  co_await background_.stop();
+  co_await cycle(kLastWritePatience);
+}
+
+task<void> LogKeeper::cycle(Duration patience) {
+  Context ctx;
+  ctx.deadline = clock_.now() + patience;
+  ctx.priority = Priority::background;
+  const auto written = co_await write(ctx);
+  if (!written) LOG(warn, "reports", "access logs are written down later", field("error", written.error().message));
+}
+
+task<Result<void>> LogKeeper::write(Context ctx) {
+  // While something waits, what comes stays where its size is bounded.
+  if (waiting_.empty()) {
+    for (s3::LoggedRequests& requests : log_.take()) waiting_.push_back({std::move(requests), ++pages_});
+  }
+  while (!waiting_.empty()) {
+    const std::size_t first = waiting_.size() - std::min(waiting_.size(), kWrittenAtOnce);
+    std::vector<task<Result<void>>> writes;
+    for (std::size_t i = first; i < waiting_.size(); ++i) writes.push_back(write_page(ctx, waiting_[i]));
+    for (const auto& written : co_await gather(std::move(writes))) CO_CHECK(written);
+    waiting_.resize(first);
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> LogKeeper::write_page(Context ctx, const Waiting& waiting) {
+  const s3::LoggedRequests& requests = waiting.requests;
+  const auto document = co_await metadata_.document(ctx, requests.bucket, metadata::DOCUMENT_LOGGING);
+  if (!document && document.error().code == Errc::not_found) co_return Result<void>();  // there is to be no log any more
+  if (!document) co_return document.error();
+  LogPage page;
+  if (!page.mutable_to()->ParseFromString(document->content())) co_return Result<void>();  // GetBucketLogging says so
+  page.set_bucket(requests.name);
+  page.set_owner(requests.owner);
+  page.set_lines(requests.lines);
+  std::string name = log_page_name(requests.period, requests.bucket, source_, waiting.number);
+  const auto written = co_await books_.write(ctx, std::move(name), page.SerializeAsString(), 0);
+  // conflict: an earlier attempt has done it.
+  if (!written && written.error().code != Errc::conflict) co_return written.error();
+  co_return Result<void>();
+}
+
+}  // namespace gabion::gateway::reports
