@@ -1,5 +1,6 @@
-// SteeredClock is the clock of a node: this machine's, with the wall time that its cluster goes by. So what is to expire does so at
-// the same moment everywhere, whatever the machine's own clock says. Monotonic time is the machine's. Thread-safe.
+// SteeredClock is the clock of a node: this machine's, with the wall time that its cluster goes by. So what
+// is to expire does so at the same moment everywhere, whatever the machine's own clock says. Monotonic time
+// is the machine's. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -140,6 +140,8 @@ void set_slices_aside(Transaction& tx, const Step& step, ManifestId manifest,
                       const google::protobuf::RepeatedPtrField<Slice>& slices);
 // More than one refers to it.
 Result<bool> is_shared(Transaction& tx, ManifestId manifest);
+// One reference to a manifest of slices goes, and the caller has one to each of what they refer to instead.
+Result<void> take_slices(Transaction& tx, const Step& step, ManifestId id, const Manifest& manifest);
 // What a command brings along from another group, for the manifests that it refers to and that are not here. Nothing when it was
 // begun too long ago: see RefuseCopies.
 class Adoptable {

@@ -10,6 +10,7 @@ namespace {
 Result<void> take_in(Transaction& tx, ManifestId id, const Manifest& manifest) {
   name_contents(tx, id, manifest);
   tx.write(Table::manifests, keys::manifest(id), manifest);
+  TRY_OK(enter_domain(tx, id, manifest));
   google::protobuf::RepeatedPtrField<RepairIntent> intents;
   add_stale_placements(tx, manifest, intents);
   return add_intents(tx, id, intents);

@@ -133,11 +133,8 @@ Result<void> append_part(Transaction& tx, const Step& step, const Part& part, Ma
     slice.set_length(part.size());
     return {};
   }
-  for (const Slice& slice : manifest.slices()) {
-    TRY_OK(add_reference(tx, slice.manifest()));
-    *whole.add_slices() = slice;
-  }
-  return drop_reference(tx, step, part.manifest());
+  for (const Slice& slice : manifest.slices()) *whole.add_slices() = slice;
+  return take_slices(tx, step, part.manifest(), manifest);
 }
 
 // Conditions were meant for the key as it was when the upload began: a change since then defeats them.

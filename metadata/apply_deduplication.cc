@@ -40,6 +40,7 @@ Result<bool> brought_along(Transaction& tx, ManifestId id, const KeepBlock& comm
   if (!command.has_manifest()) return false;
   Manifest manifest;
   TRY_OK(tx.read(Table::manifests, keys::manifest(id), manifest));
+  if (command.manifest().blocks_size() == 0) return manifest.inline_data() == command.manifest().inline_data();
   return manifest.blocks_size() == 1 && manifest.blocks(0).id() == command.manifest().blocks(0).id();
 }
 
@@ -101,6 +102,7 @@ Result<void> enter_domain(Transaction& tx, ManifestId id, const Manifest& manife
   TRY(const ManifestId known, find_block(tx, manifest.fingerprint()));
   TRY(const bool sound, is_sound(tx, known));
   if (!sound) set_block(tx, manifest.fingerprint(), id);
+  count_for_domain(tx, id, manifest);
   return count_in_domain(tx, manifest.domain(), static_cast<std::int64_t>(manifest.size()), 0);
 }
 
@@ -108,6 +110,7 @@ Result<void> leave_domain(Transaction& tx, ManifestId id, const Manifest& manife
   if (manifest.fingerprint().empty()) return {};
   TRY(const ManifestId known, find_block(tx, manifest.fingerprint()));
   if (known == id) tx.erase(Table::other, keys::block_of(manifest.fingerprint()));
+  tx.erase(Table::other, keys::references(id));
   return count_in_domain(tx, manifest.domain(), -static_cast<std::int64_t>(manifest.size()), 0);
 }
 

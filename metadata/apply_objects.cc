@@ -36,6 +36,7 @@ std::optional<CommandResult> check_write(const Preconditions& conditions, const 
 }
 
 Result<void> add_manifest(Transaction& tx, const Step& step, PutObject& command) {
+  take_kept_blocks(tx, *command.mutable_manifest());
   tx.write(Table::manifests, keys::manifest(step.made), command.manifest());
   add_stale_placements(tx, command.manifest(), *command.mutable_intents());
   return add_intents(tx, step.made, *command.mutable_intents());
@@ -51,6 +52,8 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
   if (mutated(Mutation::order_by_clock) && before.visible() != nullptr && before.visible()->modified_us() > step.time_us) {
     return CommandResult();
   }
+  TRY(const bool kept, has_kept_blocks(tx, command.manifest()));
+  if (!kept) return refuse(STALE, "blocks");
   if (command.has_append_at()) return append_object(tx, step, command, before);
 
   Version& version = *command.mutable_version();

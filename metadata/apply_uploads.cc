@@ -199,6 +199,8 @@ Result<CommandResult> put_part(Transaction& tx, const Step& step, PutPart& comma
   TRY(const auto stored, find_upload(tx, command.bucket(), command.key(), command.upload_id()));
   if (!stored) return refuse(NO_SUCH_UPLOAD);
   if (placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE);
+  TRY(const bool kept, has_kept_blocks(tx, command.manifest()));
+  if (!kept) return refuse(STALE, "blocks");
   Part& part = *command.mutable_part();
   if (part.number() == 0 || part.number() > kPartNumberMax) {
     CommandResult refusal = refuse(INVALID_PART);
@@ -220,6 +222,7 @@ Result<CommandResult> put_part(Transaction& tx, const Step& step, PutPart& comma
   } else if (command.has_manifest()) {
     part.set_manifest(step.made);
     part.set_size(command.manifest().size());
+    take_kept_blocks(tx, *command.mutable_manifest());
     tx.write(Table::manifests, keys::manifest(step.made), command.manifest());
     add_stale_placements(tx, command.manifest(), *command.mutable_intents());
     TRY_OK(add_intents(tx, step.made, *command.mutable_intents()));

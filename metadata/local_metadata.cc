@@ -55,7 +55,8 @@ task<Result<std::unique_ptr<LocalMetadata>>> LocalMetadata::open(LocalMetadataOp
 
 task<Result<void>> LocalMetadata::start() {
   LogOptions log;
-  for (const MetadataDrive& drive : options_.drives) log.drives.emplace_back(drive.id, drive.disk, drive.executor, drive.watched.calls);
+  for (const MetadataDrive& drive : options_.drives)
+    log.drives.emplace_back(drive.id, drive.disk, drive.executor, drive.watched.calls);
   log.required = options_.required_log_replicas;
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;

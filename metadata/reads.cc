@@ -263,6 +263,12 @@ Result<Statistics> statistics(const KvStore& store, ReadMode mode) {
   out.objects = totals.objects;
   out.repairs_pending = totals.repairs;
   out.doomed_pending = totals.doomed;
+  if (mode == ReadMode::cached_only) return Error(Errc::would_block, "what is deduplicated is read from the store");
+  TRY(out.deduplicated, collect<DeduplicatedBytes>(store, Table::other, keys::all_deduplicated(), keys::all_deduplicated(),
+                                                   SIZE_MAX));
+  const auto aside = store.iterate(Table::other, keys::successor(keys::all_slices_aside()));
+  for (aside->seek(keys::all_slices_aside()); aside->valid(); aside->next()) ++out.slices_pending;
+  TRY_OK(aside->status());
   return out;
 }
 

@@ -6,22 +6,41 @@
 namespace gabion::metadata::apply {
 namespace {
 
-// Rows exist for counts of two and more; a manifest without one has one reference.
-Result<std::uint64_t> count_of(Transaction& tx, ManifestId manifest) {
+// How often a manifest is referred to. One that is deduplicated has its domain and its size here as well, so that its references
+// are counted with what they save and nobody has to read the manifest for it.
+struct References {
+  std::uint64_t count = 1;
+  std::uint64_t size = 0;
+  std::string domain;  // empty: it is not deduplicated
+};
+
+// Row: the count, and of what is deduplicated the size and the domain behind it. A manifest without a row has one reference.
+Result<References> references_of(Transaction& tx, ManifestId manifest) {
+  constexpr std::size_t kNumber = sizeof(std::uint64_t);
+  References out;
   std::string row;
   TRY(const bool found, tx.get(Table::other, keys::references(manifest), row));
-  if (!found) return std::uint64_t{1};
-  if (row.size() != 8) return Error(Errc::corrupt, "a reference count is damaged");
-  return load_le<std::uint64_t>(row.data());
+  if (!found) return out;
+  if (row.size() != kNumber && row.size() <= 2 * kNumber) return Error(Errc::corrupt, "a reference count is damaged");
+  out.count = load_le<std::uint64_t>(row.data());
+  if (row.size() == kNumber) return out;
+  out.size = load_le<std::uint64_t>(row.data() + kNumber);
+  out.domain = row.substr(2 * kNumber);
+  return out;
 }
 
-void set_count(Transaction& tx, ManifestId manifest, std::uint64_t count) {
-  if (count == 1) {
+void set_references(Transaction& tx, ManifestId manifest, const References& to) {
+  if (to.count == 1 && to.domain.empty()) {
     tx.erase(Table::other, keys::references(manifest));
     return;
   }
-  std::string row(8, '\0');
-  store_le(row.data(), count);
+  std::string row(sizeof to.count, '\0');
+  store_le(row.data(), to.count);
+  if (!to.domain.empty()) {
+    row.resize(2 * sizeof to.count);
+    store_le(row.data() + sizeof to.count, to.size);
+    row += to.domain;
+  }
   tx.put(Table::other, keys::references(manifest), std::move(row));
 }
 
@@ -59,6 +78,11 @@ Result<void> remove_manifest(Transaction& tx, const Step& step, ManifestId id) {
   std::unordered_set<std::string_view> live;
   for (const Block& block : made.blocks()) live.insert(block.id());
   TRY_OK(doom_blocks(tx, step, id, manifest, live));
+  TRY_OK(leave_domain(tx, id, manifest));
+  if (manifest.slices_size() > kSlicesAtOnce) {
+    set_slices_aside(tx, step, id, manifest.slices());
+    return {};
+  }
   // Slices refer to leaves only, so this goes one level deep.
   for (const Slice& slice : manifest.slices()) TRY_OK(drop_reference(tx, step, slice.manifest()));
   return {};
@@ -106,22 +130,40 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
   return {};
 }
 
+void count_for_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {
+  set_references(tx, id, {1, manifest.size(), manifest.domain()});
+}
+
 Result<void> add_reference(Transaction& tx, ManifestId manifest) {
-  TRY(const std::uint64_t count, count_of(tx, manifest));
-  set_count(tx, manifest, count + 1);
-  return {};
+  TRY(References known, references_of(tx, manifest));
+  ++known.count;
+  set_references(tx, manifest, known);
+  if (known.domain.empty()) return {};
+  return count_in_domain(tx, known.domain, 0, static_cast<std::int64_t>(known.size));
 }
 
 Result<void> drop_reference(Transaction& tx, const Step& step, ManifestId manifest) {
-  TRY(const std::uint64_t count, count_of(tx, manifest));
-  if (count == 1) return remove_manifest(tx, step, manifest);
-  set_count(tx, manifest, count - 1);
-  return {};
+  TRY(References known, references_of(tx, manifest));
+  if (known.count == 1) return remove_manifest(tx, step, manifest);
+  --known.count;
+  set_references(tx, manifest, known);
+  if (known.domain.empty()) return {};
+  return count_in_domain(tx, known.domain, 0, -static_cast<std::int64_t>(known.size));
 }
 
 Result<bool> is_shared(Transaction& tx, ManifestId manifest) {
-  TRY(const std::uint64_t count, count_of(tx, manifest));
-  return count > 1;
+  TRY(const References known, references_of(tx, manifest));
+  return known.count > 1;
+}
+
+Result<void> take_slices(Transaction& tx, const Step& step, ManifestId id, const Manifest& manifest) {
+  TRY(const bool shared, is_shared(tx, id));
+  if (!shared) {
+    tx.erase(Table::manifests, keys::manifest(id));
+    return {};
+  }
+  for (const Slice& slice : manifest.slices()) TRY_OK(add_reference(tx, slice.manifest()));
+  return drop_reference(tx, step, id);
 }
 
 Result<void> add_intent(Transaction& tx, const RepairIntent& intent) {

@@ -5,6 +5,7 @@
 #include "common/async.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/deduplicated.h"
 #include "metadata/routed_asking.h"
 
 namespace gabion::metadata {
@@ -154,6 +155,8 @@ task<Result<Statistics>> RoutedMetadata::statistics(Context ctx) {
     sum.objects += one->objects;
     sum.repairs_pending += one->repairs_pending;
     sum.doomed_pending += one->doomed_pending;
+    sum.slices_pending += one->slices_pending;
+    add_deduplicated(sum.deduplicated, one->deduplicated);
   }
   co_return sum;
 }

@@ -15,8 +15,8 @@ constexpr std::size_t kLoanIdMax = 64;
 constexpr int kDeleteMax = 1000;
 constexpr std::size_t kDocumentMax = 128 * 1024;
 constexpr int kForgetMax = 1000;
-constexpr int kSharesMax = 2'000;    // 5 GiB in parts of 5 MiB, each on its own
-constexpr int kAdoptedMax = 10'001;  // an object of as many parts as there may be, and they
+constexpr int kSharesMax = 25'000;   // 5 GiB in pieces as small as deduplication makes them, each on its own
+constexpr int kAdoptedMax = 25'001;  // an object of so many, and they
 constexpr int kVotersMax = 16;
 constexpr int kRecordsMax = 1000;
 constexpr std::size_t kRecordBytesMax = 1 * MiB;  // of all in a command
@@ -26,6 +26,9 @@ constexpr std::size_t kClassNameMax = 64;
 constexpr std::size_t kCommandIdSize = 16;
 constexpr std::size_t kWishMax = 64;
 constexpr int kNewDocumentsMax = 8;
+constexpr std::size_t kWriteIdSize = 16;
+constexpr std::size_t kFingerprintSize = 32;
+constexpr std::size_t kDomainMax = 256;
 constexpr GroupId kGroupNumbers = kSecondManifest >> kManifestIndexBits;  // that manifest ids have room for
 
 // Rows end at the first 0x00, so names cannot contain one.
@@ -43,7 +46,40 @@ Result<void> check_upload_id(std::string_view id) {
 
 Result<void> check_leaf(const Manifest& manifest) {
   if (manifest.slices_size() != 0) return Error(Errc::invalid, "slices are made by the state machine only");
-  return {};
+  if (manifest.fingerprint().empty() && manifest.domain().empty() && manifest.write().empty()) return {};
+  return Error(Errc::invalid, "only what is kept for a write is deduplicated");
+}
+
+// New bytes, or slices of all that was kept for a write.
+Result<void> check_new(const Manifest& manifest) {
+  if (manifest.slices_size() == 0) return check_leaf(manifest);
+  if (manifest.slices_size() > kSharesMax) return Error(Errc::too_large, "a write has kept too many blocks");
+  bool sound = manifest.write().size() == kWriteIdSize && manifest.blocks_size() == 0 && manifest.inline_data().empty() &&
+               manifest.fingerprint().empty();
+  std::uint64_t size = 0;
+  for (const Slice& slice : manifest.slices()) {
+    size += slice.length();
+    sound = sound && slice.offset() == 0 && slice.length() != 0 && slice.length() <= UINT32_MAX;
+  }
+  if (sound && size == manifest.size()) return {};
+  return Error(Errc::invalid, "a manifest of kept blocks is not made of them alone");
+}
+
+Result<void> check_fingerprint(const std::string& fingerprint, const std::string& domain) {
+  if (fingerprint.size() == kFingerprintSize && !domain.empty() && domain.size() <= kDomainMax) return {};
+  return Error(Errc::invalid, "a block to deduplicate has no proper fingerprint or domain");
+}
+
+Result<void> check_keep(const KeepBlock& keep) {
+  const Manifest& manifest = keep.manifest();
+  TRY_OK(check_fingerprint(keep.fingerprint(), keep.domain()));
+  if (keep.write().size() != kWriteIdSize || keep.length() == 0) return Error(Errc::invalid, "a block is kept for no write");
+  if (keep.has_manifest()) {
+    const bool one = manifest.blocks_size() == 1 || (manifest.blocks_size() == 0 && !manifest.inline_data().empty());
+    if (!one || manifest.size() != keep.length()) return Error(Errc::invalid, "a block to keep comes with something else");
+    TRY_OK(check_leaf(manifest));
+  }
+  return check_key(keep.key());
 }
 
 // What comes along from another group is whole: slices lie within manifests that come too, and those have none.
@@ -57,6 +93,10 @@ Result<void> check_adopted(const google::protobuf::RepeatedPtrField<AdoptedManif
   for (const AdoptedManifest& each : adopted) {
     const Manifest& manifest = each.manifest();
     if (manifest.slices_size() > kAdoptedMax) return Error(Errc::too_large, "a manifest of another group has too many slices");
+    if (!manifest.fingerprint().empty()) {
+      if (manifest.slices_size() != 0) return Error(Errc::invalid, "a manifest of slices has a fingerprint");
+      TRY_OK(check_fingerprint(manifest.fingerprint(), manifest.domain()));
+    }
     std::uint64_t size = manifest.slices_size() == 0 ? manifest.size() : 0;
     for (const Slice& slice : manifest.slices()) {
       size += slice.length();
@@ -155,7 +195,7 @@ Result<void> check_part(const PutPart& part) {
   if (part.shares_size() == 0 && part.adopted_size() != 0) return Error(Errc::invalid, "a part shares none of what is adopted");
   TRY_OK(check_adopted(part.adopted()));
   TRY_OK(check_wrapped(part.wrapped()));
-  TRY_OK(check_leaf(part.manifest()));
+  TRY_OK(check_new(part.manifest()));
   TRY_OK(check_upload_id(part.upload_id()));
   return check_key(part.key());
 }
@@ -164,9 +204,10 @@ Result<void> check_put(const PutObject& put) {
   if (put.has_share() && put.has_manifest()) return Error(Errc::invalid, "an object has either new bytes or shared ones");
   if (!put.has_share() && put.adopted_size() != 0) return Error(Errc::invalid, "an object shares none of what is adopted");
   if (put.has_append_at() && put.manifest().size() == 0) return Error(Errc::invalid, "nothing is appended");
+  if (put.has_append_at()) TRY_OK(check_leaf(put.manifest()));  // what there is gets a slice of it
   TRY_OK(check_adopted(put.adopted()));
   TRY_OK(check_wrapped(put.wrapped()));
-  TRY_OK(check_leaf(put.manifest()));
+  TRY_OK(check_new(put.manifest()));
   return check_key(put.key());
 }
 
@@ -212,6 +253,10 @@ Result<void> validate(const Command& command) {
       TRY_OK(check_upload_id(command.abort_upload().upload_id()));
       return check_key(command.abort_upload().key());
     case Command::kChangeVersion: return check_key(command.change_version().key());
+    case Command::kKeepBlock: return check_keep(command.keep_block());
+    case Command::kEndWrite:
+      if (command.end_write().write().empty() || command.end_write().write().size() == kWriteIdSize) return {};
+      return Error(Errc::invalid, "the id of a write is not 16 bytes");
     case Command::kTransitionVersion: return check_transition(command.transition_version());
     case Command::kReplaceBlocks: return check_leaf(command.replace_blocks().blocks());
     case Command::kDeleteBucket: return check_boundary(command.delete_bucket().to());

@@ -4,10 +4,13 @@
 
 #include "gateway/data/block_reader.h"
 #include "gateway/data/block_writer.h"
+#include "gateway/data/deduplicating_writer.h"
 #include "gateway/data/group_walk.h"
 
 namespace gabion::gateway::data {
 namespace {
+
+constexpr std::size_t kLookupsAtOnce = 64;  // an object may be made of thousands of pieces
 
 // The part of slice `slice`, which begins at byte `begin` of the whole, that lies within [offset, end) of the whole.
 std::optional<ReadSource> clip(const metadata::Slice& slice, std::uint64_t begin, std::uint64_t offset,
@@ -54,6 +57,18 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write_anew(Context ctx, metada
   co_return writer;
 }
 
+task<Result<std::unique_ptr<Writer>>> BlockStore::write_deduplicated(Context ctx, std::string tenant,
+                                                                     std::optional<std::uint64_t> size_hint,
+                                                                     std::string storage_class, DeduplicationScope scope) {
+  if (size_hint && *size_hint <= kCopiesMax) {
+    co_return co_await write(ctx, std::move(tenant), size_hint, std::move(storage_class));
+  }
+  CO_TRY(const SecretKey secret, co_await core_.deps.keys.fingerprint_secret(ctx, tenant));
+  std::unique_ptr<Writer> writer = std::make_unique<DeduplicatingWriter>(core_, ctx, size_hint, std::move(tenant), secret,
+                                                                         std::move(storage_class), std::move(scope));
+  co_return writer;
+}
+
 task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                                        metadata::Manifest manifest, std::uint64_t offset,
                                                        std::uint64_t length) {
@@ -76,10 +91,7 @@ task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::Gr
       begin += slice.length();
     }
     if (begin != manifest.size()) co_return Error(Errc::corrupt, "a manifest's slices do not add up to its size");
-    // All at once: once the object is deleted these can no longer be looked up.
-    for (ReadSource& source : sources) {
-      CO_TRY(source.manifest, co_await find_manifest(ctx, group, source.id));
-    }
+    CO_CHECK(co_await find_manifests(ctx, group, sources));
   }
   // At once, too: by the time the last one is read its wrapping may be by a version that was destroyed after a rotation.
   for (ReadSource& source : sources) {
@@ -110,6 +122,21 @@ task<Result<std::vector<metadata::WrappedAnew>>> BlockStore::wrap_for_others(
     out.back().set_key(*std::move(anew));
   }
   co_return out;
+}
+
+// All before the first is read: once the object is deleted these can no longer be looked up.
+task<Result<void>> BlockStore::find_manifests(Context ctx, metadata::GroupId group, std::deque<ReadSource>& sources) {
+  for (std::size_t next = 0; next < sources.size();) {
+    std::vector<task<Result<metadata::Manifest>>> lookups;
+    for (std::size_t i = next; i < sources.size() && lookups.size() < kLookupsAtOnce; ++i) {
+      lookups.push_back(find_manifest(ctx, group, sources[i].id));
+    }
+    for (auto& found : co_await gather(std::move(lookups))) {
+      CO_TRY(sources[next].manifest, std::move(found));
+      ++next;
+    }
+  }
+  co_return Result<void>();
 }
 
 // A split may have moved the object, and this with it, to another group since it was looked up.

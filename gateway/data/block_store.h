@@ -4,11 +4,14 @@
 // their tasks run until it has returned.
 #pragma once
 
+#include <deque>
 #include <memory>
 
 #include "gateway/data/core.h"
 
 namespace gabion::gateway::data {
+
+struct ReadSource;
 
 class BlockStore final : public DataStore {
  public:
@@ -19,6 +22,9 @@ class BlockStore final : public DataStore {
   task<Result<std::unique_ptr<Writer>>> write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
                                                    std::uint64_t offset, std::uint64_t length,
                                                    std::string storage_class) override;
+  task<Result<std::unique_ptr<Writer>>> write_deduplicated(Context ctx, std::string tenant,
+                                                           std::optional<std::uint64_t> size_hint, std::string storage_class,
+                                                           DeduplicationScope scope) override;
   bool has_class(std::string_view name) const override { return core_.deps.placement.view()->classes.contains(name); }
   task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                              metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length) override;
@@ -32,6 +38,7 @@ class BlockStore final : public DataStore {
   Core& core() { return core_; }
 
  private:
+  task<Result<void>> find_manifests(Context ctx, metadata::GroupId group, std::deque<ReadSource>& sources);
   task<Result<metadata::Manifest>> find_manifest(Context ctx, metadata::GroupId group, metadata::ManifestId id);
 
   Core core_;

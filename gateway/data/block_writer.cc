@@ -7,9 +7,9 @@
 namespace gabion::gateway::data {
 
 BlockWriter::BlockWriter(Core& core, Context ctx, std::optional<std::uint64_t> size_hint, KeyStore::DataKey key,
-                         std::string storage_class)
+                         std::string storage_class, MemoryBudget::Lease reserved)
     : core_(core), ctx_(ctx), size_hint_(size_hint), storage_class_(std::move(storage_class)),
-      profile_(core.profile(storage_class_)), key_(std::move(key)), aead_(key_.key) {
+      profile_(core.profile(storage_class_)), key_(std::move(key)), aead_(key_.key), reserved_(std::move(reserved)) {
   staging_ = !size_hint_ || *size_hint_ <= kInlineMax;
   written_.manifest.set_data_shards(profile_.data);
   written_.manifest.set_parity_shards(profile_.parity);
@@ -46,7 +46,7 @@ task<Result<void>> BlockWriter::stage(ByteView plaintext) {
     if (plaintext.empty()) co_return Result<void>();
     if (staged_.size() == 0) {
       const std::size_t bytes = size_hint_ ? std::max<std::size_t>(*size_hint_, plaintext.size()) : kInlineMax;
-      CO_TRY(auto lease, co_await core_.deps.memory.acquire(ctx_, MemoryBudget::footprint(bytes)));
+      CO_TRY(auto lease, co_await take_memory(bytes));
       staged_ = core_.deps.memory.allocate(std::move(lease), bytes);
     }
     if (staged_bytes_ + plaintext.size() <= staged_.size()) {
@@ -80,6 +80,12 @@ std::size_t BlockWriter::next_capacity() const {
   return static_cast<std::size_t>(std::min<std::uint64_t>(kBlockBytes, *size_hint_ - size_));
 }
 
+task<Result<MemoryBudget::Lease>> BlockWriter::take_memory(std::size_t bytes) {
+  const std::size_t needed = MemoryBudget::footprint(bytes);
+  if (reserved_.bytes() >= needed) co_return reserved_.split(needed);
+  co_return co_await core_.deps.memory.acquire(ctx_, needed);
+}
+
 // Blocks of this profile may be committed for as long as blocks may that were placed by this ring.
 void BlockWriter::begin_placing() {
   const auto view = core_.deps.placement.view();
@@ -103,7 +109,7 @@ task<Result<void>> BlockWriter::begin_block() {
   // same. A block that ends early needs less.
   const bool copies = filling.capacity <= kCopiesMax;
   const std::size_t bytes = BlockLayout(filling.block.profile, filling.capacity, copies).buffer_bytes();
-  CO_TRY(auto lease, co_await core_.deps.memory.acquire(ctx_, MemoryBudget::footprint(bytes)));
+  CO_TRY(auto lease, co_await take_memory(bytes));
   filling.buffer = core_.deps.memory.allocate(std::move(lease), bytes);
   filling_.emplace(std::move(filling));
   filling_->sealer.emplace(aead_, filling_->block.id, filling_->block.ordinal, filling_->buffer.span());

@@ -15,8 +15,9 @@ class BlockWriter final : public Writer {
  public:
   static constexpr std::size_t kBlocksInMemory = 2;  // one being filled and one being written
 
+  // `reserved`: memory that it need not wait for.
   BlockWriter(Core& core, Context ctx, std::optional<std::uint64_t> size_hint, KeyStore::DataKey key,
-              std::string storage_class);
+              std::string storage_class, MemoryBudget::Lease reserved = MemoryBudget::Lease());
   ~BlockWriter() override;
 
   task<Result<void>> append(ByteView plaintext) override;
@@ -44,6 +45,7 @@ class BlockWriter final : public Writer {
   // Waits until no more than `most` blocks are being written.
   task<Result<void>> settle(std::size_t most);
   task<Result<void>> stage(ByteView plaintext);
+  task<Result<MemoryBudget::Lease>> take_memory(std::size_t bytes);
 
   Core& core_;
   const Context ctx_;
@@ -52,6 +54,7 @@ class BlockWriter final : public Writer {
   erasure::Profile profile_;
   KeyStore::DataKey key_;
   Aead aead_;
+  MemoryBudget::Lease reserved_;
   std::uint64_t size_ = 0;    // plaintext taken so far
   std::uint64_t ordinal_ = 0;
   std::optional<RingsInUse::Mark> mark_;  // of the ring that the first block was begun by

@@ -67,7 +67,10 @@ task<void> Collector::cycle() {
 
 task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
   const std::uint64_t discarded = co_await collect_discards(ctx);
+  const auto ended = co_await end_abandoned(ctx);
+  if (!ended) LOG(info, "gc", "what was kept for writes that were given up stays longer", field("error", ended.error().message));
   if (options_.collects_here && !options_.collects_here()) co_return discarded;
+  CO_CHECK(co_await drop_slices(ctx));
   std::uint64_t erased = discarded;
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
@@ -249,6 +252,29 @@ task<Result<void>> Collector::commit_in(Context ctx, std::vector<metadata::Group
   co_return Result<void>();
 }
 
+// In all groups, as a split may have left some of it in two. What is not ended now is so by its age.
+task<Result<void>> Collector::end_abandoned(Context ctx) {
+  const auto writes = core_.abandoned_writes.take();
+  if (writes.empty()) co_return Result<void>();
+  CO_TRY(const auto groups, co_await core_.deps.metadata.groups(ctx));
+  for (const std::string& write : writes) {
+    metadata::Command end;
+    end.mutable_end_write()->set_write(write);
+    end.mutable_end_write()->set_limit(kRowsAtOnce);
+    CO_CHECK(co_await commit_in(ctx, groups, std::move(end)));
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> Collector::drop_slices(Context ctx) {
+  CO_TRY(const metadata::Statistics known, co_await core_.deps.metadata.statistics(ctx));
+  if (known.slices_pending == 0) co_return Result<void>();
+  metadata::Command drop;
+  drop.mutable_drop_slices();
+  CO_TRY(auto groups, co_await core_.deps.metadata.groups(ctx));
+  co_return co_await commit_in(ctx, std::move(groups), std::move(drop));
+}
+
 task<Result<void>> Collector::clean_up_groups(Context ctx) {
   const WallMicros now = core_.deps.clock.wall();
   if (now < cleaned_up_at_ + micros(options_.loan_age) / 4) co_return Result<void>();
@@ -258,6 +284,10 @@ task<Result<void>> Collector::clean_up_groups(Context ctx) {
   trim.mutable_trim_journal()->set_before_us(before(options_.journal_age));
   trim.mutable_trim_journal()->set_limit(kRowsAtOnce);
   CO_CHECK(co_await commit_in(ctx, groups, std::move(trim)));
+  metadata::Command end_writes;
+  end_writes.mutable_end_write()->set_before_us(before(options_.kept_age));
+  end_writes.mutable_end_write()->set_limit(kRowsAtOnce);
+  CO_CHECK(co_await commit_in(ctx, groups, std::move(end_writes)));
   metadata::Command end;
   end.mutable_end_loan()->set_before_us(before(options_.loan_age));
   end.mutable_end_loan()->set_limit(kRowsAtOnce);

@@ -23,6 +23,7 @@ class Collector {
     Duration interval = std::chrono::seconds(60);
     Duration grace = std::chrono::hours(1);  // five minutes or more where there are several groups
     Duration loan_age = metadata::kLoanAge;  // of manifests lent for a copy that was never ended
+    Duration kept_age = std::chrono::hours(24);  // of blocks kept for a write that has neither committed nor ended since
     Duration journal_age = std::chrono::hours(7 * 24);  // who follows the journals has so long to hear of a change
     std::size_t batch = 128;  // entries at once
     // In a cluster: whether this node is the one that collects, and what the readers of all other gateways hold on to, as
@@ -57,7 +58,10 @@ class Collector {
   task<Result<std::vector<metadata::ManifestId>>> doomed_in(Context ctx, metadata::GroupId group,
                                                             std::vector<metadata::ManifestId> ids);
   task<Result<void>> commit_in(Context ctx, std::vector<metadata::GroupId> groups, metadata::Command command);
-  // Now and then: what is old in the journals, and loans that nobody ended.
+  // What deduplicated writes kept that commit nothing, and what large objects that are gone referred to.
+  task<Result<void>> end_abandoned(Context ctx);
+  task<Result<void>> drop_slices(Context ctx);
+  // Now and then: what is old in the journals, and loans and writes that nobody ended.
   task<Result<void>> clean_up_groups(Context ctx);
   task<Result<std::vector<metadata::ManifestId>>> pinned_elsewhere(Context ctx);
   task<Result<bool>> orphans_are_sought(Context ctx);

@@ -39,6 +39,8 @@ void DataMetrics::add_to(MetricsRegistry& registry, const MemoryBudget& memory) 
   };
   counter("blocks_written_total", "Blocks made durable.", blocks_written);
   counter("written_bytes_total", "Plaintext bytes in blocks made durable.", bytes_written);
+  counter("blocks_known_total", "Blocks that were not written, as the tenant had them already.", blocks_known);
+  counter("known_bytes_total", "Plaintext bytes in blocks that were not written.", bytes_known);
   counter("shards_displaced_total", "Shards written to a drive that is not their home.", shards_displaced);
   counter("shards_unwritten_total", "Shards that no drive had taken when their block was acknowledged.", shards_unwritten);
   counter("shard_put_errors_total", "Shard writes that failed.", put_errors);

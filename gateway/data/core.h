@@ -64,7 +64,8 @@ struct Options {
 };
 
 struct DataMetrics {
-  Counter blocks_written, bytes_written, shards_displaced, shards_unwritten, put_errors, writes_refused, rings_followed;
+  Counter blocks_written, bytes_written, blocks_known, bytes_known;
+  Counter shards_displaced, shards_unwritten, put_errors, writes_refused, rings_followed;
   Counter fetches, bytes_read, reconstructions, hedges, bad_shards, searches, reads_failed, tag_failures;
   Histogram block_write_latency, shard_read_latency;
   void add_to(MetricsRegistry& registry, const MemoryBudget& memory) const;

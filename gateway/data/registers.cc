@@ -146,4 +146,16 @@ std::size_t Discards::size() const {
   return queue_.size();
 }
 
+// --- AbandonedWrites ---
+
+void AbandonedWrites::add(std::string write) {
+  const std::lock_guard lock(mutex_);
+  writes_.push_back(std::move(write));
+}
+
+std::vector<std::string> AbandonedWrites::take() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(writes_, {});
+}
+
 }  // namespace gabion::gateway::data

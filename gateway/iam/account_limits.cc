@@ -11,6 +11,9 @@ Result<void> check_limits(const Limits& limits, Limited::Kind kind) {
   if (limits.has_buckets() && kind != Limited::Kind::tenant) {
     return Error(Errc::invalid, "how many buckets there may be is a limit of tenants alone");
   }
+  if (limits.has_deduplicate() && kind == Limited::Kind::user) {
+    return Error(Errc::invalid, "what is deduplicated is decided for tenants and buckets, not for users");
+  }
   for (const std::uint64_t rate : {limits.bytes_in_per_second(), limits.bytes_out_per_second()}) {
     if (rate != 0 && rate < kBandwidthMin) return Error(Errc::invalid, "the least bandwidth is 64 KiB a second");
   }

@@ -86,7 +86,7 @@ task<void> LogCarrier::cycle() {
 
 task<Result<void>> LogCarrier::carry(Context ctx) {
   const WallMicros until = clock_.wall() - std::min(clock_.wall(), kLateness);
-  const std::string end = log_pages_from(until - until % options_.period);
+  const std::string end = log_pages_from(s3::beginning_of_period(until, options_.period));
   // Most clusters have no access logs: nobody needs to work.
   CO_TRY(const auto first, co_await books_.list(ctx, log_pages_from(0), end, 1));
   if (first.empty()) co_return Result<void>();
@@ -147,7 +147,9 @@ task<Result<std::size_t>> LogCarrier::carry_some(Context ctx, std::vector<std::s
   delivery.sender.source_account = first.owner();
   delivery.sender.grants = first.to().grants();
   delivery.bucket = first.to().target();
-  delivery.key = log_key({first, options_.region, period, period + options_.period, unique});
+  // The last period of a day may be a short one.
+  const WallMicros delivered = s3::beginning_of_period(period + options_.period, options_.period);
+  delivery.key = log_key({first, options_.region, period, delivered, unique});
   delivery.headers.push_back({"content-type", "text/plain"});
   delivery.body = std::move(lines);
   const auto stored = co_await deliver_(ctx, std::move(delivery));

@@ -12,7 +12,17 @@ namespace {
 constexpr Duration kWritePatience = std::chrono::seconds(10);
 constexpr Duration kLastWritePatience = std::chrono::seconds(2);  // when the node stops, and perhaps its cluster with it
 constexpr std::size_t kWrittenAtOnce = 16;
+constexpr std::size_t kPageBytes = 4 * MiB;
 constexpr WallMicros kSecond = 1'000'000;
+
+// Lines for one page, taken from the front.
+std::string take_lines(std::string& lines) {
+  const std::size_t end = lines.size() <= kPageBytes ? std::string::npos : lines.find('\n', kPageBytes);
+  if (end == std::string::npos) return std::exchange(lines, std::string());
+  std::string out = lines.substr(0, end + 1);
+  lines.erase(0, end + 1);
+  return out;
+}
 
 }  // namespace
 
@@ -26,6 +36,7 @@ LogKeeper::LogKeeper(s3::AccessLog& log, usage::Books& books, metadata::Metadata
     : log_(log), books_(books), metadata_(metadata), clock_(clock), source_(std::move(source)), background_(clock, kInterval) {}
 
 void LogKeeper::start(const Executor& executor) {
+  log_.when_much([this] { background_.wake(); });
   background_.start(executor, [this] { return cycle(kWritePatience); });
 }
 
@@ -45,7 +56,13 @@ task<void> LogKeeper::cycle(Duration patience) {
 task<Result<void>> LogKeeper::write(Context ctx) {
   // While something waits, what comes stays where its size is bounded.
   if (waiting_.empty()) {
-    for (s3::LoggedRequests& requests : log_.take()) waiting_.push_back({std::move(requests), ++pages_});
+    for (s3::LoggedRequests& requests : log_.take()) {
+      std::string lines = std::move(requests.lines);
+      while (!lines.empty()) {
+        requests.lines = take_lines(lines);
+        waiting_.push_back({requests, ++pages_});
+      }
+    }
   }
   while (!waiting_.empty()) {
     const std::size_t first = waiting_.size() - std::min(waiting_.size(), kWrittenAtOnce);

@@ -135,12 +135,14 @@ bool is_logged(const metadata::Bucket& bucket) { return document_revision(bucket
 }  // namespace
 
 void AccessLog::add(const metadata::Bucket& bucket, WallMicros at, std::string_view line) {
-  const WallMicros period = at - at % period_;
+  const WallMicros period = beginning_of_period(at, period_);
   const std::lock_guard lock(mutex_);
   if (bytes_ + line.size() > kBytesMax) {
     lost_.add();
     return;
   }
+  constexpr std::size_t kMuch = kBytesMax / 4;
+  if (bytes_ < kMuch && bytes_ + line.size() >= kMuch) tell_much_();
   bytes_ += line.size();
   LoggedRequests& logged = requests_[{bucket.id(), period}];
   if (logged.bucket == 0) {

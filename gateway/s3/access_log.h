@@ -3,6 +3,7 @@
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/LogFormat.html
 #pragma once
 
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -26,6 +27,9 @@ struct LoggedRequests {
   std::string lines;
 };
 
+// Each day (UTC) is divided into periods of this length, so that none is of two days.
+inline WallMicros beginning_of_period(WallMicros at, WallMicros period) { return at - at % 86'400'000'000 % period; }
+
 class AccessLog {
  public:
   // What does not fit any more is lost, and counted.
@@ -33,6 +37,8 @@ class AccessLog {
 
   // `period`: how much time one log object is about.
   explicit AccessLog(WallMicros period) : period_(period) {}
+  // `tell` is called, from any thread, when there is so much that it should be taken soon. Set before there are requests.
+  void when_much(std::function<void()> tell) { tell_much_ = std::move(tell); }
 
   void add(const metadata::Bucket& bucket, WallMicros at, std::string_view line);
   std::vector<LoggedRequests> take();
@@ -41,6 +47,7 @@ class AccessLog {
 
  private:
   const WallMicros period_;
+  std::function<void()> tell_much_ = [] {};
   std::mutex mutex_;
   // Guarded by mutex_.
   std::map<std::pair<metadata::BucketId, WallMicros>, LoggedRequests> requests_;

@@ -1,6 +1,7 @@
 #include "gateway/s3/encrypted_data.h"
 
 #include "gateway/s3/catalog.h"
+#include "gateway/s3/names.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -51,6 +52,25 @@ CustomerCipher cipher_of(const Encryption& encryption, std::vector<Span> spans, 
   return CustomerCipher(encryption.customer->key, encryption.stored.nonce(), std::move(spans), offset);
 }
 
+// Of an object that is larger, its first so many bytes are deduplicated alone: its list of blocks is read with each GET.
+constexpr std::uint64_t kDeduplicatedMax = 64 * GiB;
+
+// nullopt: what the request writes is stored on its own. So it is for guests in another tenant's bucket, who could tell by the
+// time that it takes what that one has; for what a client's key has made random; and for what is appended, which is one piece.
+std::optional<data::DeduplicationScope> deduplication_scope(const Service& service, const Request& request,
+                                                            const Encryption& encryption, std::uint64_t size) {
+  const metadata::Bucket& bucket = request.bucket.record;
+  const iam::Identity* const who = request.authentication.identity.get();
+  if (encryption.customer || who == nullptr || who->tenant != bucket.owner()) return std::nullopt;
+  if (request.has_header("x-amz-write-offset-bytes") || encryption.part * size > kDeduplicatedMax) return std::nullopt;
+  if (!service.credentials.deduplicates(bucket.owner(), parse_bucket_name(bucket.name(), {}).bucket)) return std::nullopt;
+  data::DeduplicationScope scope;
+  scope.domain = bucket.owner();
+  scope.bucket = bucket.id();
+  scope.key = request.target.key;
+  return scope;
+}
+
 }  // namespace
 
 std::vector<Span> spans_of(const metadata::Manifest& manifest) {
@@ -62,8 +82,12 @@ std::vector<Span> spans_of(const metadata::Manifest& manifest) {
 task<S3Result<std::unique_ptr<data::Writer>>> open_writer(const Service& service, const Request& request,
                                                           const Encryption& encryption, std::optional<std::uint64_t> size_hint,
                                                           std::vector<Span> spans) {
-  auto writer = co_await service.data.write(request.context, key_name(request.bucket.record, encryption), size_hint,
-                                            request.storage_class);
+  std::string key = key_name(request.bucket.record, encryption);
+  auto scope = deduplication_scope(service, request, encryption, size_hint.value_or(0));
+  auto opening = scope ? service.data.write_deduplicated(request.context, std::move(key), size_hint, request.storage_class,
+                                                         *std::move(scope))
+                       : service.data.write(request.context, std::move(key), size_hint, request.storage_class);
+  auto writer = co_await std::move(opening);
   if (!writer && writer.error().code == Errc::not_found && !encryption.stored.key().empty()) {
     co_return S3Error(kNoSuchEncryptionKey, "Key '" + encryption.key_arn + "' does not exist");
   }

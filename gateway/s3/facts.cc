@@ -76,7 +76,7 @@ struct Key {
 };
 
 constexpr Key kKeys[] = {
-    {"aws:sourceip", [](const RequestFacts& f) { return one(address_of(f.request.head.peer)); }},
+    {"aws:sourceip", [](const RequestFacts& f) { return f.request.service ? Values() : one(address_of(f.request.head.peer)); }},
     {"aws:securetransport", [](const RequestFacts& f) { return truth(f.request.head.encrypted); }},
     {"aws:currenttime", [](const RequestFacts& f) { return one(iso_date(f.now)); }},
     {"aws:epochtime", [](const RequestFacts& f) { return number(f.now / 1000000); }},

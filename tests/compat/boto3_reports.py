@@ -36,8 +36,7 @@ def read(s3, key):
 
 
 def access_log(s3, server):
-    wanted = {"LoggingEnabled": {"TargetBucket": "reports", "TargetPrefix": "log/", "TargetObjectKeyFormat": {
-        "PartitionedPrefix": {"PartitionDateSource": "EventTime"}}}}
+    wanted = {"LoggingEnabled": {"TargetBucket": "reports", "TargetPrefix": "log/"}}
     s3.put_bucket_logging(Bucket="data", BucketLoggingStatus=wanted)
     check_equal(s3.get_bucket_logging(Bucket="data")["LoggingEnabled"], wanted["LoggingEnabled"], "where the bucket is logged to")
     s3.put_object(Bucket="data", Key="a b", Body=b"12345")
@@ -49,7 +48,7 @@ def access_log(s3, server):
     def operations():
         found = {}
         for key in keys(s3, "log/"):
-            check(re.match(r"log/default/us-east-1/data/\d{4}/\d\d/\d\d/\d{4}-\d\d-\d\d-00-00-00-[0-9A-F]{16}$", key), f"name {key}")
+            check(re.match(r"log/\d{4}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]{16}$", key), f"the name of a log: {key}")
             for line in read(s3, key).decode().splitlines():
                 fields = LINE.match(line)
                 check(fields, f"a line that AWS would not write: {line}")

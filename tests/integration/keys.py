@@ -163,7 +163,7 @@ def destroyed_bucket(directory):
     master, data = directory / "master", os.urandom(300_000)
     master.write_text(secrets.token_hex(32))
     environment = {"GABION_MASTER_KEY_FILE": str(master)}
-    server = Server(directory / "original", drives=3, environment=environment, arguments=["--gc-grace", "0", "--erase-within", "8"])
+    server = Server(directory / "original", drives=3, environment=environment, arguments=["--gc-grace", "1", "--erase-within", "8"])
     with server:
         admin, s3 = Admin(server), client(server, ROOT)
         for bucket in ("plans", "photos"):
@@ -180,6 +180,7 @@ def destroyed_bucket(directory):
         server.stop()
         old = SimpleNamespace(drives=[shutil.copytree(drive, directory / "old" / drive.name) for drive in server.drives])
         server.start()
+        s3 = client(server, ROOT)
         receipt = genuine(server, admin, admin.run("destroy", "bucket", "plans", "--confirm", "plans"))
         key = receipt["keys"][0]
         check(key["name"].startswith("default#") and "destroyed" in key["versions"][0], f"the receipt {receipt}")

@@ -1,7 +1,7 @@
 # admin: `gabion admin`, a client of the public admin API alone. One noun a file.
 gabion_component(admin
   SOURCES
-    accounts.cc audit.cc audit_verify.cc bill.cc capacity.cc change.cc client.cc cluster.cc command.cc drive.cc job.cc
+    accounts.cc audit.cc audit_verify.cc bill.cc capacity.cc change.cc client.cc cluster.cc command.cc deduplication.cc drive.cc job.cc
     limits.cc node.cc orphans.cc prices.cc progress.cc raft.cc range.cc repair.cc ring.cc scrub.cc session.cc
     storage_class.cc
     terminal.cc usage.cc when.cc lifecycle.cc command_keys.cc keys.cc master_key.cc

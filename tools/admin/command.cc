@@ -115,6 +115,7 @@ class Builder {
   void access_key();
   void policy();
   void limits(const char* name, const char* help, LimitNoun noun);
+  void deduplication();
   // One that names something; `help` of the name is "as ...".
   using NamedCommand = std::function<int(Session&, const Given&)>;
   CLI::App* named(CLI::App* parent, const char* name, const char* help, const char* what, NamedCommand command);
@@ -464,6 +465,21 @@ void Builder::limits(const char* name, const char* help, LimitNoun noun) {
   of_one("rm", "Remove one", limit_remove);
 }
 
+void Builder::deduplication() {
+  CLI::App* parent = noun("dedup", "Whether what is the same in a tenant's objects is stored once");
+  tenant_option(parent);
+  verb(parent, "get", "Show it, and what it saves", [given = given_](Session& session) {
+    return deduplication_get(session, given->tenant);
+  });
+  CLI::App* set = verb(parent, "set", "Change it for what is written from now on", [given = given_](Session& session) {
+    return deduplication_set(session, given->tenant, given->bucket, given->name);
+  });
+  set->add_option("WISH", given_->name, "on, off, or inherit: a bucket is as its tenant, and a tenant off")
+      ->required()
+      ->check(CLI::IsMember({"on", "off", "inherit"}));
+  set->add_option("--bucket", given_->bucket, "of one bucket alone");
+}
+
 void Builder::audit() {
   CLI::App* parent = noun("audit", "Who did what: the log of all requests and of operators' actions");
   verb(parent, "status", "How the log of each node is, its public key and its newest checkpoint", audit_status);
@@ -531,6 +547,7 @@ void Builder::build() {
   policy();
   limits("quota", "What tenants, their users and buckets may store", LimitNoun::quota);
   limits("limit", "How many requests and bytes a second tenants, their users and buckets have", LimitNoun::rate);
+  deduplication();
   audit();
   usage();
   add_key_commands(app_, given_->options, [this](CLI::App* parent, const char* name, const char* help, Command command) {

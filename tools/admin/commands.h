@@ -117,6 +117,10 @@ int limit_show(Session& session, LimitNoun noun, const std::string& tenant, cons
 int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish);
 int limit_remove(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish);
 
+// `wish`: on, off or inherit, for the tenant or one of its buckets.
+int deduplication_get(Session& session, const std::string& tenant);
+int deduplication_set(Session& session, const std::string& tenant, const std::string& bucket, const std::string& wish);
+
 int raft_status(Session& session);
 int raft_transfer(Session& session, std::uint64_t group, const std::string& to);
 

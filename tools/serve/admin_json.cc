@@ -264,6 +264,10 @@ object capacity_json(const ClusterView& view) {
   object out = document("Capacity");
   out["storageClass"] = fmt::format("{}+{}", view.data_shards, view.parity_shards);
   out["total"] = space_json(view, space_of(view, NodeId{}));
+  array& deduplicated = out["deduplicated"].emplace_array();
+  for (const DeduplicatedView& of : view.deduplicated) {
+    deduplicated.push_back({{"tenant", of.tenant}, {"storedBytes", of.stored}, {"savedBytes", of.saved}});
+  }
   array& nodes = out["nodes"].emplace_array();
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;

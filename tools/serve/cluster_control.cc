@@ -12,6 +12,7 @@
 #include "gateway/usage/stock.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
+#include "metadata/deduplicated.h"
 #include "tools/serve/class_views.h"
 #include "tools/serve/group_views.h"
 #include "tools/serve/json_texts.h"
@@ -77,6 +78,7 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
     all.objects += counted.objects;
     all.repairs_pending += counted.repairs_pending;
     all.doomed_pending += counted.doomed_pending;
+    metadata::add_deduplicated(all.deduplicated, counted.deduplicated);
   }
   CO_TRY(ClusterView view, view_of_state(state, options_.reports(), all, leader(), options_.clock->wall()));
   view.groups = std::move(groups);

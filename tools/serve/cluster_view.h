@@ -123,6 +123,12 @@ struct RaftGroupView {
   bool lost = false;                    // it has no leader, as far as all nodes that are up tell
 };
 
+// What deduplication does for a tenant, in plaintext bytes.
+struct DeduplicatedView {
+  std::string tenant;
+  std::uint64_t stored = 0, saved = 0;
+};
+
 // Everything at one moment.
 struct ClusterView {
   ClusterId id;
@@ -137,6 +143,7 @@ struct ClusterView {
   RingView ring;
   RepairView repair;
   AuthorityView authority;
+  std::vector<DeduplicatedView> deduplicated;
   std::vector<RaftGroupView> groups;  // of the metadata, ascending
 };
 

@@ -87,7 +87,7 @@ const std::array kOptions = {
     Option{"limits.shutdown", "--shutdown", "GABION_SHUTDOWN", "how long requests may take to finish at SIGTERM",
            Number{&Config::shutdown_seconds, Unit::seconds, 0, kDay}},
     Option{"background.gc_grace", "--gc-grace", "GABION_GC_GRACE", "how long deleted data is kept before it is erased",
-           Number{&Config::gc_grace_seconds, Unit::seconds, 0, 365 * kDay}},
+           Number{&Config::gc_grace_seconds, Unit::seconds, 1, 365 * kDay}},
     Option{"background.scrub_interval", "--scrub-interval", "GABION_SCRUB_INTERVAL",
            "how often the cluster reads and verifies everything that is stored; 0: only when an operator says so",
            Number{&Config::scrub_interval_seconds, Unit::seconds, 0, 3650 * kDay}},

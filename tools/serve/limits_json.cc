@@ -52,6 +52,7 @@ object subject_json(const limits::Subject& subject, std::string_view name) {
   for (const Member& member : kMembers) {
     if (member.is_set(subject.limits)) out[member.name] = (subject.limits.*member.get)();
   }
+  if (subject.limits.has_deduplicate()) out["deduplicate"] = subject.limits.deduplicate();
   const auto stored = subject.has_quota() ? subject.counters->stored.told() : std::nullopt;
   if (stored) {
     out["storedBytes"] = stored->bytes;
@@ -78,6 +79,7 @@ boost::json::array limits_json(const iam::TenantView& tenant, const limits::Subj
 Result<LimitsChange> read_limits_change(const object& body) {
   LimitsChange out;
   std::vector<std::pair<Member, std::optional<std::uint64_t>>> changes;
+  std::optional<boost::json::value> deduplicate;  // a boolean or null
   for (const auto& given : body) {
     const bool is_user = given.key() == "user";
     if (is_user || given.key() == "bucket") {
@@ -88,6 +90,11 @@ Result<LimitsChange> read_limits_change(const object& body) {
       continue;
     }
     const std::string_view name = given.key();
+    if (name == "deduplicate") {
+      deduplicate = given.value();
+      if (deduplicate->is_null() || deduplicate->is_bool()) continue;
+      return Error(Errc::invalid, "\"deduplicate\" must be true, false or null");
+    }
     const auto member = std::find_if(kMembers.begin(), kMembers.end(), [&](const Member& m) { return m.name == name; });
     if (member == kMembers.end()) return Error(Errc::invalid, fmt::format("there is no limit \"{}\"", name));
     boost::system::error_code code;
@@ -95,8 +102,10 @@ Result<LimitsChange> read_limits_change(const object& body) {
     if (code) return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number or null", member->name));
     changes.emplace_back(*member, given.value().is_null() ? std::nullopt : std::optional(number));
   }
-  if (changes.empty()) return Error(Errc::invalid, "no limit is named");
-  out.edit = [changes = std::move(changes)](Limits& edited) {
+  if (changes.empty() && !deduplicate) return Error(Errc::invalid, "no limit is named");
+  out.edit = [changes = std::move(changes), deduplicate](Limits& edited) {
+    if (deduplicate && deduplicate->is_null()) edited.clear_deduplicate();
+    if (deduplicate && deduplicate->is_bool()) edited.set_deduplicate(deduplicate->get_bool());
     for (const auto& [member, value] : changes) {
       if (value) (edited.*member.set)(*value);
       else (edited.*member.clear)();

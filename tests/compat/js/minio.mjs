@@ -1,6 +1,7 @@
 // minio's client for JavaScript, with its defaults.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { writeFile } from "node:fs/promises";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import * as Minio from "minio";
@@ -42,10 +43,11 @@ async function objects() {
 
 async function multipart() {
   const data = bytes("parts", 70 * MiB); // this client's parts are 64 MiB
-  await client.putObject(Bucket, "parts", Readable.from([data.subarray(0, MiB), data.subarray(MiB)]));
+  await writeFile("parts.in", data);
+  await client.fPutObject(Bucket, "parts", "parts.in");
   assert.ok((await read("parts")).equals(data));
   assert.match((await client.statObject(Bucket, "parts")).etag, /-2$/);
-  passed("multipart", "a stream of unknown length");
+  passed("multipart", "a file");
 }
 
 async function access() {

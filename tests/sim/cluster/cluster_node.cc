@@ -55,6 +55,9 @@ ClusterNode::ClusterNode(ClusterShared& shared, NodeId self, MemoryMetadata* loc
   sweeper_ = std::make_unique<OrphanSweeper>(
       *store_, OrphanSweeper::SweepOptions{.memory_bytes = 600, .entries_per_second = 100});
   Collector::CollectorOptions collect{.interval = seconds(5), .grace = shared_.grace};
+  // Some writers are slower than that: what they then commit must be refused.
+  collect.kept_age = std::chrono::minutes(1);
+  collect.loan_age = std::chrono::minutes(2);
   Controller* const controller = controller_.get();
   collect.collects_here = [controller] { return controller != nullptr; };
   collect.pinned_elsewhere = [controller](Context ctx) { return controller->pinned(ctx); };

@@ -29,7 +29,11 @@ constexpr int kStepsOfWorker = 25;
 class Simulation {
  public:
   explicit Simulation(const ClusterSimulation& simulation)
-      : world_(simulation.seed), network_(world_), shared_(world_, network_), outages_(simulation.outages), crowds_(simulation.crowd) {
+      : world_(simulation.seed),
+        network_(world_),
+        shared_(world_, network_),
+        outages_(simulation.outages),
+        crowds_(simulation.crowd) {
     shared_.sabotage = simulation.sabotage;
     shared_.finish_early = simulation.finish_early;
     shared_.recode_unfenced = simulation.recode_unfenced;
@@ -247,9 +251,24 @@ class Simulation {
     }
   }
 
+  // Every third write is deduplicated, of contents that many others have: their blocks come and go with what refers to them.
+  task<Result<std::unique_ptr<Writer>>> open_writer(ClusterNode& at, std::string key, std::string& content) {
+    if (rng().below(3) != 0) {
+      content = random_text(rng(), random_size());
+      return at.store().write(Context(), "default", content.size());
+    }
+    SeededRng common(rng().below(5));
+    content = random_text(common, 2 * kCopiesMax + common.below(3 * kCopiesMax));
+    DeduplicationScope scope;
+    scope.domain = "default";
+    scope.bucket = bucket_;
+    scope.key = std::move(key);
+    return at.store().write_deduplicated(Context(), "default", content.size(), {}, std::move(scope));
+  }
+
   task<void> put_once(ClusterNode& at, std::string key) {
-    const std::string content = random_text(rng(), random_size());
-    auto writer = co_await at.store().write(Context(), "default", content.size());
+    std::string content;
+    auto writer = co_await open_writer(at, key, content);
     if (!writer) co_return;
     for (std::size_t from = 0; from < content.size();) {
       const std::size_t n = 1 + rng().below(200'000);
@@ -563,7 +582,9 @@ class Simulation {
 
   void clear() {
     for (const auto& [key, possible] : std::map(ledger_.keys())) world_.run(delete_once(*nodes_[0], key));
+    world_.run_for(minutes(3));  // what was kept for writes whose gateways died
     settle("after everything was deleted");
+    if (!violation_ && !world_.run(live_blocks(metadata_)).empty()) violate("blocks are kept for writes that are over");
   }
 
   sim::SimWorld world_;

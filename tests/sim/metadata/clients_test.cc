@@ -35,7 +35,7 @@ class Clients {
         case 0: upload(key); break;
         case 1: list(); break;
         case 2: send(remove(bucket_, key), key, {}); break;
-        default: send(put(bucket_, key, "content " + std::to_string(++writes_)), key, "content " + std::to_string(writes_));
+        default: write(key, "content " + std::to_string(++writes_));
       }
       if (!lost_.empty() && choices_.below(3) == 0) send_again();
       read(key);
@@ -59,6 +59,7 @@ class Clients {
     if (content.empty()) there_.erase(key);
     else there_[key] = content;
   }
+  void write(const std::string& key, const std::string& content) { send(put(bucket_, key, content), key, content); }
   void send_again() {
     metadata_.apply(std::move(lost_.front()));
     lost_.pop_front();
@@ -124,7 +125,9 @@ std::string caught(Mutation mutation) {
 TEST_CASE("what was acknowledged last is there, whatever the gateways' clocks say and however often commands are sent") {
   CHECK(caught(Mutation::none).empty());
 }
-TEST_CASE("a command that happens again when it is sent again is noticed") { CHECK_FALSE(caught(Mutation::forget_commands).empty()); }
+TEST_CASE("a command that happens again when it is sent again is noticed") {
+  CHECK_FALSE(caught(Mutation::forget_commands).empty());
+}
 TEST_CASE("writes that are ordered by clocks are noticed") { CHECK_FALSE(caught(Mutation::order_by_clock).empty()); }
 TEST_CASE("an upload that is completed before all its parts are there is noticed") {
   CHECK_FALSE(caught(Mutation::complete_without_parts).empty());

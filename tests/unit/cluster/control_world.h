@@ -129,7 +129,8 @@ class World {
   std::vector<std::unique_ptr<Node>> nodes;
 };
 
-inline Node::Node(World& w, NodeId id) : world(w), self(id), machine(w.sim.clock()), clock(static_cast<Clock&>(machine)), peers(id) {
+inline Node::Node(World& w, NodeId id)
+    : world(w), self(id), machine(w.sim.clock()), clock(static_cast<Clock&>(machine)), peers(id) {
   ControllerOptions control;
   control.self = self;
   control.metadata = &world.metadata;

@@ -15,7 +15,12 @@ using namespace gateway::data;  // NOLINT: the subject of every line here
 namespace commands = metadata::test;
 
 struct DestroyerWorld {
-  DestroyerWorld() { log::set_level(log::Level::error); }
+  DestroyerWorld() {
+    log::set_level(log::Level::error);
+    metadata::Command founded;
+    founded.mutable_set_cluster_state()->mutable_state();
+    metadata.apply(founded);
+  }
   ~DestroyerWorld() { world.run(destroyer.stop()); }
 
   metadata::BucketId make(const std::string& name) {

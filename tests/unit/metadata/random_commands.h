@@ -34,6 +34,7 @@ class RandomCommands {
                           command.create_upload().upload().id(),
                           {}});
     }
+    if (command.has_keep_block()) note_kept(command.keep_block(), result.manifest());
     if (command.has_put_part()) {
       for (auto& upload : uploads_) {
         if (upload.id == command.put_part().upload_id())
@@ -53,6 +54,12 @@ class RandomCommands {
     BucketId bucket = 1;
     std::string key = "none";
     Version version;
+  };
+  // Of an object whose blocks are deduplicated.
+  struct KnownWrite {
+    BucketId bucket;
+    std::string key, id;
+    Manifest manifest;
   };
 
   BucketId bucket() { return buckets_.empty() ? 1 : buckets_[rng_.below(buckets_.size())]; }
@@ -82,7 +89,7 @@ class RandomCommands {
 
   Command make() {
     if (buckets_.empty() || rng_.below(60) == 0) return create_bucket("bucket" + std::to_string(rng_.below(4)));
-    switch (rng_.below(16)) {
+    switch (rng_.below(20)) {
       case 0: return put(bucket(), key(), "inline");
       case 1:
       case 2: {
@@ -119,6 +126,10 @@ class RandomCommands {
         if (name != last_.key) return rename(last_.bucket, last_.key, name, last_.version.sequence());
         return remove(last_.bucket, name);
       }
+      case 15:
+      case 16:
+      case 17:
+      case 18: return deduplicated();
       default: return rng_.below(8) == 0 ? delete_bucket("bucket" + std::to_string(rng_.below(4))) : remove(bucket(), key());
     }
   }
@@ -155,6 +166,80 @@ class RandomCommands {
       part.set_number(number);
       part.set_md5(md5);
     }
+    return command;
+  }
+
+  void note_kept(const KeepBlock& kept, ManifestId manifest) {
+    const auto write = std::find_if(writes_.begin(), writes_.end(), [&](const KnownWrite& w) { return w.id == kept.write(); });
+    if (manifest == 0 || write == writes_.end()) return;
+    Slice& slice = *write->manifest.add_slices();
+    slice.set_manifest(manifest);
+    slice.set_length(kept.length());
+    write->manifest.set_size(write->manifest.size() + kept.length());
+  }
+
+  Command deduplicated() {
+    if (writes_.empty() || rng_.below(6) == 0) {
+      writes_.push_back({bucket(), key(), etag_bytes("write" + std::to_string(++write_ids_)), {}});
+      writes_.back().manifest.set_write(writes_.back().id);
+    }
+    if (writes_.size() > 5) writes_.erase(writes_.begin());  // nobody ends it
+    const auto write = writes_.begin() + static_cast<std::ptrdiff_t>(rng_.below(writes_.size()));
+    const std::size_t what = rng_.below(8);
+    if (what == 0) return end_writes(*write);
+    if (what <= 2 && write->manifest.size() != 0) return commit_write(write);
+    return keep(*write);
+  }
+
+  Command keep(const KnownWrite& write) {
+    Command command;
+    KeepBlock& keep = *command.mutable_keep_block();
+    keep.set_bucket(write.bucket);
+    keep.set_key(write.key);
+    keep.set_write(write.id);
+    keep.set_place(static_cast<std::uint32_t>(write.manifest.slices_size()));
+    const std::size_t content = rng_.below(7);
+    keep.set_fingerprint(std::string(32, static_cast<char>('0' + content)));
+    keep.set_domain(content < 5 ? "tenant" : "other");
+    keep.set_length(1000 + static_cast<std::uint32_t>(content));
+    if (rng_.below(3) == 0) return command;
+    if (content == 0) {
+      *keep.mutable_manifest() = inline_manifest(std::string(1000, '0'));
+      return command;
+    }
+    const std::string name = block();
+    *keep.mutable_manifest() = block_manifest(name, keep.length());
+    if (rng_.below(4) != 0) return command;
+    keep.add_intents()->set_block(etag_bytes(name));
+    keep.mutable_intents(0)->add_shards(1);
+    return command;
+  }
+
+  Command commit_write(std::vector<KnownWrite>::iterator write) {
+    Command command;
+    if (rng_.below(3) == 0) {
+      const KnownUpload& target = upload();
+      command = put_part(target.bucket, target.key, target.id, 1, block(), 0);
+      *command.mutable_put_part()->mutable_manifest() = std::move(write->manifest);
+    } else {
+      command = put(write->bucket, write->key, "");
+      command.mutable_put_object()->mutable_version()->set_size(write->manifest.size());
+      *command.mutable_put_object()->mutable_manifest() = std::move(write->manifest);
+    }
+    writes_.erase(write);
+    return command;
+  }
+
+  Command end_writes(const KnownWrite& write) {
+    Command command;
+    if (rng_.below(4) == 0) {
+      command.mutable_drop_slices();
+      return command;
+    }
+    EndWrite& end = *command.mutable_end_write();
+    if (rng_.below(2) == 0) end.set_write(write.id);
+    else end.set_before_us(time_us_ * 1000 - 100'000);
+    end.set_limit(static_cast<std::uint32_t>(1 + rng_.below(10)));
     return command;
   }
 
@@ -203,6 +288,8 @@ class RandomCommands {
   std::vector<BucketId> buckets_;
   std::vector<ManifestId> manifests_;
   std::vector<KnownUpload> uploads_;
+  std::uint64_t write_ids_ = 0;
+  std::vector<KnownWrite> writes_;
 };
 
 template <class Message, class Visit>
@@ -255,6 +342,30 @@ inline void check_usage(const KvStore& store) {
   }
 }
 
+// What deduplication is told to store and to save, and that every block is found which a fingerprint names.
+inline void check_domains(const KvStore& store, const std::map<ManifestId, Manifest>& manifests,
+                          std::map<ManifestId, std::uint64_t>& references) {
+  std::map<std::string, std::array<std::uint64_t, 2>> counted;
+  for (const auto& [id, manifest] : manifests) {
+    if (manifest.fingerprint().empty()) continue;
+    auto& sums = counted[manifest.domain()];
+    sums[0] += manifest.size();
+    sums[1] += (references[id] - 1) * manifest.size();
+  }
+  std::map<std::string, std::array<std::uint64_t, 2>> told;
+  for_each<DeduplicatedBytes>(store, Table::other, keys::all_deduplicated(), 0,
+                              [&](const std::string&, const DeduplicatedBytes& bytes) {
+                                told[bytes.domain()] = {bytes.stored(), bytes.saved()};
+                              });
+  REQUIRE(told == counted);
+  const auto rows = store.iterate(Table::other, keys::successor(keys::all_blocks_by_fingerprint()));
+  for (rows->seek(keys::all_blocks_by_fingerprint()); rows->valid(); rows->next()) {
+    const auto named = manifests.find(load_le<std::uint64_t>(rows->value().data()));
+    REQUIRE(named != manifests.end());
+    REQUIRE(named->second.fingerprint() == rows->key().substr(1));
+  }
+}
+
 // Counts every reference by a full scan and compares.
 inline void check_references(const KvStore& store) {
   std::map<ManifestId, std::uint64_t> counted;
@@ -268,6 +379,11 @@ inline void check_references(const KvStore& store) {
   });
   for_each<Loan>(store, Table::other, keys::all_loans(), 0,
                  [&](const std::string&, const Loan& loan) { ++counted[loan.manifest()]; });
+  for_each<KeptBlock>(store, Table::other, keys::all_kept_blocks(), 0,
+                      [&](const std::string&, const KeptBlock& kept) { ++counted[kept.manifest()]; });
+  for_each<Manifest>(store, Table::other, keys::all_slices_aside(), 0, [&](const std::string&, const Manifest& aside) {
+    for (const Slice& slice : aside.slices()) ++counted[slice.manifest()];
+  });
   std::map<ManifestId, Manifest> manifests;
   for_each<Manifest>(store, Table::manifests, "", 0, [&](const std::string& key, const Manifest& manifest) {
     manifests[load_be64(key.data())] = manifest;
@@ -285,6 +401,7 @@ inline void check_references(const KvStore& store) {
       REQUIRE(slice.offset() + slice.length() <= manifests[slice.manifest()].size());
     }
   }
+  check_domains(store, manifests, counted);
   std::size_t replaced = 0;
   std::string row_of_name;
   for (const auto& [id, manifest] : manifests) {

@@ -5,6 +5,7 @@
 #include "metadata/apply.h"
 #include "metadata/reads.h"
 #include "metadata/state_machine.h"
+#include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 
 namespace gabion::metadata::test {
@@ -80,6 +81,48 @@ TEST_CASE("blocks of a manifest that is replaced by one with the same blocks are
   apply(put_part(1, "k", "id", 1, "part", 100));
   apply(put_part(1, "k", "id", 1, "part", 100));
   CHECK(doomed() == 1);
+}
+
+TEST_CASE("an object of thousands of slices gives them back a thousand at a time") {
+  constexpr std::uint32_t kPlaces = 2500;
+  GroupMachine group;
+  group.apply(create_bucket("b"));
+  Command keep;
+  KeepBlock& block = *keep.mutable_keep_block();
+  block.set_bucket(1);
+  block.set_key("k");
+  block.set_write(etag_bytes("write"));
+  block.set_fingerprint(std::string(32, 'f'));
+  block.set_domain("tenant");
+  block.set_length(100);
+  CHECK(group.apply(keep).manifest() == 0);
+  *block.mutable_manifest() = block_manifest("block", 100);
+  Command object = put(1, "k", "");
+  Manifest& whole = *object.mutable_put_object()->mutable_manifest();
+  whole.set_write(block.write());
+  whole.set_size(100 * kPlaces);
+  for (std::uint32_t place = 0; place < kPlaces; ++place) {
+    block.set_place(place);
+    const CommandResult kept = group.apply(keep);
+    CHECK(kept.known() == (place != 0));
+    CHECK(group.apply(keep).SerializeAsString() == kept.SerializeAsString());  // it came twice
+    whole.add_slices()->set_manifest(kept.manifest());
+    whole.mutable_slices(static_cast<int>(place))->set_length(100);
+    keep.clear_time_us();
+  }
+  CHECK(group.outcome(object) == APPLIED);
+  CHECK(group.outcome(object) == STALE);  // nothing is kept any more
+  check_references(group.store());
+  group.apply(remove(1, "k"));
+  CHECK(reads::statistics(group.store(), ReadMode::wait)->slices_pending == 3);
+  Command drop;
+  drop.mutable_drop_slices();
+  for (const bool more : {true, true, false}) {
+    check_references(group.store());
+    CHECK(group.apply(drop).more() == more);
+  }
+  CHECK(reads::doomed(group.store(), 0, 10)->size() == 1);
+  check_references(group.store());
 }
 
 }  // namespace gabion::metadata::test

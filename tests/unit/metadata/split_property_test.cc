@@ -54,6 +54,7 @@ class Groups {
       case Command::kDeleteObject: return to_key(command, command.delete_object().bucket(), command.delete_object().key());
       case Command::kCreateUpload:
         return to_key(command, command.create_upload().bucket(), command.create_upload().upload().key());
+      case Command::kKeepBlock: return to_key(command, command.keep_block().bucket(), command.keep_block().key());
       case Command::kPutPart: return to_key(command, command.put_part().bucket(), command.put_part().key());
       case Command::kCompleteUpload: return to_key(command, command.complete_upload().bucket(), command.complete_upload().key());
       case Command::kAbortUpload: return to_key(command, command.abort_upload().bucket(), command.abort_upload().key());
@@ -257,6 +258,12 @@ void finish(Groups& groups, const SplitModel& model, Rng& rng) {
     sweep.mutable_end_loan()->set_before_us(UINT64_MAX);
     sweep.mutable_end_loan()->set_limit(1000);
     while (group.apply(sweep).more()) {}
+    Command end;
+    end.mutable_end_write()->set_before_us(UINT64_MAX);
+    while (group.apply(end).more()) {}
+    Command drop;
+    drop.mutable_drop_slices();
+    while (group.apply(drop).more()) {}
     check_references(group.store());
     objects += group.totals().objects;
   }

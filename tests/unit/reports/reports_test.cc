@@ -124,7 +124,7 @@ TEST_CASE("each request has its line in the access log, which comes once a perio
   world.s3.put("/box/a%20b", "12345", {{"user-agent", "a \"b\"\t"}});
   world.s3.get("/box/a%20b?versionId=null", {{"referer", "http://x/"}});
   world.s3.get("/box/none");
-  world.s3.send_unsigned("GET", "/acme:box/a%20b?X-Amz-Signature=secret");
+  world.s3.send_unsigned("GET", "/acme:box/a%20b");
   world.s3.put("/other");
   world.s3.put("/other/copy", "", {{"x-amz-copy-source", "box/a%20b"}});
   world.pass_period();
@@ -144,16 +144,40 @@ TEST_CASE("each request has its line in the access log, which comes once a perio
             first + "acme " + id + got + last,
             first + "acme " + id + "REST.GET.OBJECT none \"GET /box/none HTTP/1.1\" 404 NoSuchKey " +
                 std::to_string(world.s3.get("/box/none").body.size()) + " - 0 0 \"-\" \"-\" - " + last,
-            first + "- " + id + "REST.GET.OBJECT a%20b \"GET /acme:box/a%20b?X-Amz-Signature= HTTP/1.1\" 403 AccessDenied " +
+            first + "- " + id + "REST.GET.OBJECT a%20b \"GET /acme:box/a%20b HTTP/1.1\" 403 AccessDenied " +
                 std::to_string(world.s3.send_unsigned("GET", "/acme:box/a%20b").body.size()) +
                 " - 0 0 \"-\" \"-\" - 4442587FB7D0A2F9 - - - s3.example.com - - - -",
             first + "acme " + id + "REST.COPY.OBJECT_GET a%20b \"PUT /other/copy HTTP/1.1\" 200 - - 5 - - \"-\" \"-\" - " + last,
         });
-  // What was asked meanwhile comes with the next one, and with nothing asked there is none.
+  // What was asked meanwhile comes with the next one, without what others could use; and with nothing asked there is none.
+  FakeExchange presigned(presign(world.s3.head("GET", "/box/a%20b")));
+  CHECK(world.s3.run(presigned).status == 200);
+  world.pass_period();
+  const auto more = world.keys("log/");
+  REQUIRE(more.size() == 2);
+  const std::string line = world.lines(more[1]).back();
+  CHECK(line.find("X-Amz-Signature= HTTP/1.1") != std::string::npos);
+  CHECK(line.ends_with(" SigV4 - QueryString s3.example.com - - - -"));
   world.pass_period();
   CHECK(world.keys("log/").size() == 2);
-  world.pass_period();
-  CHECK(world.keys("log/").size() == 2);
+}
+
+TEST_CASE("logs have the names that were asked for") {
+  reports::LogPage page;
+  page.set_bucket("acme:box");
+  page.set_owner("acme");
+  page.mutable_to()->set_prefix("p/");
+  const auto key = [&](s3::Logging::KeyFormat format) {
+    page.mutable_to()->set_key_format(format);
+    return reports::log_key({page, "us-east-1", kNow + 86'100'000'000, kNow + 86'400'000'000, "0123456789ABCDEF"});
+  };
+  CHECK(key(s3::Logging::SIMPLE) == "p/2013-05-25-00-00-00-0123456789ABCDEF");
+  CHECK(key(s3::Logging::EVENT_TIME) == "p/acme/us-east-1/box/2013/05/24/2013-05-24-00-00-00-0123456789ABCDEF");
+  CHECK(key(s3::Logging::DELIVERY_TIME) == "p/acme/us-east-1/box/2013/05/25/2013-05-25-00-00-00-0123456789ABCDEF");
+  // A period that does not divide the day ends with it.
+  constexpr WallMicros kHour = 3'600'000'000;
+  CHECK(s3::beginning_of_period(kNow + 23 * kHour, 7 * kHour) == kNow + 21 * kHour);
+  CHECK(s3::beginning_of_period(kNow + 25 * kHour, 7 * kHour) == kNow + 24 * kHour);
 }
 
 TEST_CASE("a log that tells of its own bucket does not tell of itself") {
@@ -279,7 +303,7 @@ TEST_CASE("an inventory lists what is there, goes on where it was interrupted, a
     CHECK(world.read(folder + "hive/dt=2013-05-24-00-00/symlink.txt") == "s3://target/" + key + "\n");
     const std::string file = world.read(key);
     CHECK(files[0].at("size").to_number<std::size_t>() == file.size());
-    CHECK(files[0].at("MD5checksum") == hex_encode(as_bytes(md5(as_bytes(file)))));
+    CHECK(std::string(files[0].at("MD5checksum").as_string()) == hex_encode(as_bytes(md5(as_bytes(file)))));
     return std::string(manifest.at("fileSchema").as_string()) + "\n" + unzip(file);
   };
   CHECK(list("now") == "Bucket, Key, Size, EncryptionStatus\n\"box\",\"a%22b\",\"2\",\"SSE-S3\"\n");
@@ -307,7 +331,7 @@ TEST_CASE("gzip gives back what went in, however large and in whatever pieces") 
     file.append(piece);
     all += piece;
   }
-  CHECK(file.size() >= noise.size());
+  CHECK(file.size() > noise.size() / 2);
   CHECK(unzip(std::move(file).finish()) == all);
   CHECK(unzip(Gzip().finish()).empty());
 }

@@ -121,7 +121,7 @@ TEST_CASE("events tell how an object came to be, who did it, and what became of 
   gateway::upkeep::Notifications all;
   REQUIRE(all.ParseFromString(document->content()));
   const auto entries = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(0).id(), 0, 100));
-  const std::string message = event_message({"here", "box", "acme"}, {all.notifications(0)}, *entries);
+  const std::string message = gateway::upkeep::event_message({"here", "box", "acme"}, {all.notifications(0)}, *entries);
   std::vector<std::string> told;
   const auto records = boost::json::parse(message);
   for (const auto& record : records.at("Records").as_array()) {
