@@ -16,7 +16,9 @@ struct Step {
   std::uint64_t index = 0;  // in the log
   WallMicros time_us = 0;   // of the proposer
   ManifestId made = 0;      // the id of the manifest that it makes, if any
-  const Origin* origin = nullptr;  // of the command; nullptr: it has none
+  // Every command enters the log with one, be it empty. nullptr: it did before ids of versions were hidden and events ordered by
+  // time, and must make what it made then: clients, and the commands behind it, know those ids.
+  const Origin* origin = nullptr;
 };
 
 // --- Commands ---

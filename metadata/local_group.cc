@@ -103,6 +103,7 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   // A clock that is far ahead, at whoever sent it, must not end locks early, nor charge for years.
   if (command.time_us() == 0 || command.time_us() > now + kAheadMax) command.set_time_us(now);
   CO_CHECK(check_timely(command, now));
+  command.mutable_origin();  // see apply::Step
   CO_TRY(const auto encoded, co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command)));
   CommandResult result;
   GABION_CHECK(result.ParseFromString(encoded), "results are encoded by us");

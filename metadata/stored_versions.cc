@@ -23,16 +23,18 @@ void journal(Transaction& tx, const Step& step, BucketId bucket, const std::stri
   JournalEntry entry;
   entry.set_sequence(tx.totals().sequence);
   entry.set_time_us(step.time_us);
-  tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
-  entry.set_order(tx.totals().order);
   entry.set_kind(kind);
   entry.set_key(key);
   entry.set_size(version.size());
   entry.set_etag(version.etag());
   entry.set_etag_parts(version.etag_parts());
   if (!version.version_id().empty()) entry.set_version_id(version.version_id());
-  if (!version.storage_class().empty()) entry.set_storage_class(version.storage_class());
-  if (step.origin != nullptr) *entry.mutable_origin() = *step.origin;
+  if (step.origin != nullptr) {
+    tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
+    entry.set_order(tx.totals().order);
+    if (!version.storage_class().empty()) entry.set_storage_class(version.storage_class());
+    if (step.origin->ByteSizeLong() != 0) *entry.mutable_origin() = *step.origin;
+  }
   tx.write(Table::journal, keys::journal(bucket, entry.sequence()), entry);
 }
 
@@ -111,8 +113,9 @@ Result<Predecessors> find_predecessors(Transaction& tx, BucketId bucket, const s
 Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version,
                          const Predecessors& before) {
   version.set_sequence(++tx.totals().sequence);
-  if (before.versioning == VERSIONING_ENABLED) version.set_version_id(keys::version_id(version.sequence()));
-  else version.clear_version_id();
+  if (before.versioning != VERSIONING_ENABLED) version.clear_version_id();
+  else if (step.origin == nullptr) version.set_version_id(encode_sequence(version.sequence()));
+  else version.set_version_id(keys::version_id(version.sequence()));
   // Clocks may be set back; what clients see of a key must not be.
   version.set_modified_us(before.current ? std::max(step.time_us, before.current->modified_us()) : step.time_us);
   version.clear_class_since_us();

@@ -44,6 +44,7 @@ class MemoryMetadata : public metadata::Metadata {
   }
   metadata::CommandResult apply(metadata::Command command) {
     if (command.time_us() == 0) command.set_time_us(clock_.wall());
+    command.mutable_origin();  // as all that enter a log
     const auto valid = metadata::validate(command);
     GABION_CHECK(valid.has_value(), "the gateway sends valid commands only");
     const std::string encoded = command.SerializeAsString();

@@ -187,6 +187,7 @@ void Scenario::traffic() {
     std::vector<std::string> encoded;
     for (std::size_t n = choices_.below(10) + 1; n > 0; --n) {
       commands.push_back(commands_.next());
+      commands.back().mutable_origin();  // as it enters the log
       encoded.push_back(commands.back().SerializeAsString());
     }
     const auto results = drive(commit_all(metadata_->root(), commands));

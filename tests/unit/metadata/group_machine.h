@@ -17,6 +17,7 @@ class GroupMachine {
 
   CommandResult apply(Command command) {
     if (command.time_us() == 0) command.set_time_us(++time_us_);
+    command.mutable_origin();  // as all that enter a log
     const auto valid = validate(command);
     CAPTURE(valid ? "" : valid.error().message);
     REQUIRE(valid.has_value());
