@@ -160,6 +160,9 @@ Result<bool> find_shared(Transaction& tx, const Adoptable& adoptable, ManifestId
 // Counts one more reference to it, and takes it in when it is not here yet. False, and nothing has changed, when it is neither
 // here nor brought along.
 Result<bool> refer_to(Transaction& tx, const Adoptable& adoptable, ManifestId id);
+// What a command brings along may be here already, under the key of the bucket that it was first written to, while its other
+// group shares it among buckets: it is wrapped as it is there from here on.
+Result<void> wrap_as_adopted(Transaction& tx, const Step& step, const Adoptable::Adopted& adopted);
 // What a command shares with another bucket is wrapped by other keys from here on. What is not here is left out.
 Result<void> wrap_shared(Transaction& tx, const google::protobuf::RepeatedPtrField<WrappedAnew>& wrapped);
 // Another group copies its bytes, or those of a manifest that refers to it. Scans.

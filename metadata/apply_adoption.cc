@@ -1,4 +1,5 @@
 #include "metadata/apply.h"
+#include "metadata/wrapped_keys.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -90,6 +91,20 @@ Result<bool> refer_to(Transaction& tx, const Adoptable& adoptable, ManifestId id
   }
   TRY_OK(take_in(tx, id, manifest));
   return true;
+}
+
+Result<void> wrap_as_adopted(Transaction& tx, const Step& step, const Adoptable::Adopted& adopted) {
+  TRY(const Adoptable adoptable, Adoptable::of(tx, step, adopted));
+  for (const AdoptedManifest& each : adopted) {
+    const std::string& wrapped = each.manifest().wrapped_key();
+    if (adoptable.find(each.id()) == nullptr || wrapped.empty() || wrapped.starts_with(kWrappedForOneBucket)) continue;
+    Manifest here;
+    TRY(const bool found, tx.read(Table::manifests, keys::manifest(each.id()), here));
+    if (!found || !here.wrapped_key().starts_with(kWrappedForOneBucket)) continue;
+    here.set_wrapped_key(wrapped);
+    tx.write(Table::manifests, keys::manifest(each.id()), here);
+  }
+  return {};
 }
 
 }  // namespace gabion::metadata::apply

@@ -6,6 +6,7 @@
 
 #include "common/digest.h"
 #include "common/log.h"
+#include "metadata/wrapped_keys.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -111,7 +112,7 @@ Result<KeyStore::DataKeyRef> KeyStore::parse(std::string_view wrapped) {
     return out;
   }
   out.sealed = 1 + kIdBytes + sizeof(std::uint32_t);
-  if (wrapped[0] != kById || wrapped.size() < out.sealed) return malformed();
+  if ((wrapped[0] != kById && wrapped[0] != metadata::kWrappedForOneBucket) || wrapped.size() < out.sealed) return malformed();
   out.key = *KeyId::from_raw(wrapped.substr(1, kIdBytes));
   out.version = load_le<std::uint32_t>(wrapped.data() + 1 + kIdBytes);
   if (out.key.is_zero()) return malformed();
@@ -120,7 +121,7 @@ Result<KeyStore::DataKeyRef> KeyStore::parse(std::string_view wrapped) {
 
 std::string KeyStore::wrap_data_key(const KnownKey& by, const SecretKey& key) const {
   const std::uint32_t version = by.newest();
-  std::string out(1, kById);
+  std::string out(1, by.record.bucket() == 0 ? kById : metadata::kWrappedForOneBucket);
   out += by.id.raw();
   out.resize(out.size() + sizeof version);
   store_le(out.data() + out.size() - sizeof version, version);

@@ -7,6 +7,7 @@
 //
 // A wrapped data key names what it is wrapped by, so that a manifest shared between tenants stays readable:
 //   u8 2 | 16 bytes of the key's id | u32 (little-endian) its version | 60 bytes of wrap_key(version, data key)
+//   u8 3 | the same, where the key is that of a bucket: see metadata/wrapped_keys.h
 //   u8 1 | u8 length of the tenant's name | name | 60 bytes: of before keys had ids
 //
 // Thread-safe, but for start() and stop(). `metadata`, `clock` and `rng` outlive it.

@@ -1,4 +1,5 @@
 // Copies from one group to another: what is lent, what is taken in, and what counts on it.
+#include "metadata/wrapped_keys.h"
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 
@@ -317,6 +318,24 @@ TEST_CASE("manifests that make no sense together do not enter the log") {
   Command part = put_part(1, "x", "id", 1, "b", 10);
   for (int i = 0; i < 3000; ++i) part.mutable_put_part()->add_shares();
   CHECK(!validate(part).has_value());
+}
+
+TEST_CASE("a copy that comes back to the group of its origin does not depend on the key of the first bucket") {
+  TwoGroups w;
+  Command written = put_blocks(1, "a", "block", 1000);
+  written.mutable_put_object()->mutable_manifest()->set_wrapped_key(kWrappedForOneBucket + std::string("by the bucket's"));
+  const Version source = w.root.apply(written).version();
+  Command away = w.copy_to("x", source);
+  WrappedAnew& anew = *away.mutable_put_object()->add_wrapped();
+  anew.set_manifest(source.manifest());
+  anew.set_key("by the tenant's");
+  REQUIRE(w.child.outcome(away) == APPLIED);
+  REQUIRE(w.child.outcome(w.copy_to("y", source)) == APPLIED);
+  CHECK(manifest_in(w.child, source.manifest()).wrapped_key() == "by the tenant's");
+  Command back = copy(1, "b", source);
+  bring(*back.mutable_put_object()->mutable_adopted(), w.child, source.manifest());
+  REQUIRE(w.root.outcome(back) == APPLIED);
+  CHECK(manifest_in(w.root, source.manifest()).wrapped_key() == "by the tenant's");
 }
 
 }  // namespace gabion::metadata::test

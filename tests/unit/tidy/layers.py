@@ -16,7 +16,7 @@ LAYERS = {
     "gateway/http": ["common/"],
     "gateway/audit": ["common/", "gateway/http/client.h"],
     "gateway/data": ["common/", "ring/ring.h", "erasure/", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h", "metadata/metadata.h",
-                     "metadata/loans.h", "metadata/records.pb.h"],
+                     "metadata/loans.h", "metadata/records.pb.h", "metadata/wrapped_keys.h"],
     "gateway/policy": ["common/"],
     "gateway/iam": ["common/", "gateway/policy/", "metadata/metadata.h", "metadata/records.pb.h"],
     "gateway/limits": ["common/", "gateway/iam/", "metadata/metadata.h", "metadata/records.pb.h"],
