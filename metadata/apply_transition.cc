@@ -62,7 +62,9 @@ Result<bool> replace_piece(Transaction& tx, const Step& step, TransitionVersion&
   manifest.set_storage_class(command.storage_class());
   manifest.set_coded(coded + size);
   const ManifestId old = version.manifest();
-  if (shared) version.set_manifest(step.made | kSecondManifest);  // copies keep the old one
+  // Copies keep the old one, also those that other groups have or that are under way: an id always means the same slices.
+  version.set_manifest(step.made | kSecondManifest);
+  if (!shared) tx.erase(Table::manifests, keys::manifest(old));
   tx.write(Table::manifests, keys::manifest(version.manifest()), manifest);
   for (int i = 0; i < before.slices_size(); ++i) {
     const bool goes = i >= replaced->first && i < replaced->second;

@@ -243,6 +243,7 @@ TEST_CASE("what is too large to move at once comes in pieces, and is in the clas
   CHECK(w.apply(w.transition("k", version, "new1", 0, 2000)).outcome() == APPLIED);
   Version half = w.current("k");
   CHECK(half.storage_class().empty());
+  CHECK(half.manifest() != version.manifest());  // a copy that is under way has wrapped the keys of the old slices
   CHECK(w.at(half.manifest()).coded() == 2000);
   CHECK(w.at(half.manifest()).slices_size() == 2);
   check_references(w.store);
