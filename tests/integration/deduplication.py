@@ -59,6 +59,9 @@ def body(directory):
 
         upload(other, "backups", "monday", MONDAY)
         check_equal(bytes_of(admin, "other"), (len(MONDAY), 0), "another tenant has it for itself")
+        other.create_bucket(Bucket="second")
+        upload(other, "second", "monday", MONDAY)
+        check_equal(bytes_of(admin, "other"), (len(MONDAY), len(MONDAY)), "the buckets of a tenant share what they have")
         acme.put_bucket_policy(Bucket="backups", Policy=WRITING)
         guest = client(server, roots["other"])
         check(guest.put("acme:backups", "guest", MONDAY).ok, "a guest may write")
