@@ -117,6 +117,8 @@ task<S3Result<metadata::Version>> commit_append(const Service& service, const Re
     if (result->outcome() != metadata::STALE) co_return refused_append(request, *result);
     CO_TRY(auto now, co_await find_appended(service, request, version.size()));
     if (!now) co_return S3Error(kInvalidWriteOffset);
+    // The bytes are stored already, as the object was that has been replaced.
+    if (now->encryption() != version.encryption() || now->storage_class() != version.storage_class()) break;
     version = *std::move(now);
   }
   co_return S3Error(kServiceUnavailable);

@@ -153,3 +153,13 @@ TEST_CASE("of two who append at once one is told that he is late") {
   CHECK(world.append("old", "!", 9).status == 200);
   CHECK(world.get("/bucket/old").body == "123456789!");
 }
+
+TEST_CASE("nothing is appended to an object that is encrypted otherwise by the time of the commit") {
+  RenamingWorld world;
+  const auto is_append = [](const metadata::Command& command) { return command.put_object().has_append_at(); };
+  world.metadata.before_commit(is_append, [&] {
+    CHECK(world.put("/bucket/old", "next", {{"x-amz-server-side-encryption", "aws:kms"}}).status == 200);
+  });
+  CHECK(world.append("old", "more", 4).status == 503);
+  CHECK(world.get("/bucket/old").body == "next");
+}
