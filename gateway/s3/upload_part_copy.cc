@@ -1,6 +1,7 @@
 // UploadPartCopy: https://docs.aws.amazon.com/AmazonS3/latest/API/API_UploadPartCopy.html The part shares a slice of the
-// source's manifest; nothing is written, unless it is to be encrypted by another key or stored in another class. The bytes are
-// read where their MD5 or checksum is not known already: the ETag of the finished object is made from them.
+// source's manifest; nothing is written, unless it is to be encrypted by another key or stored in another class, or is in very
+// many pieces. The bytes are read where their MD5 or checksum is not known already: the ETag of the finished object is made from
+// them.
 #include "common/digest.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
@@ -30,6 +31,18 @@ S3Result<ByteRange> copied_range(const Request& request, const metadata::Version
   if (range.length <= kUploadBytesMax) return range;
   return S3Error(kInvalidRequest,
                  "The specified copy source is larger than the maximum allowable size for a copy source: 5368709120");
+}
+
+// The finished object lists the slices of all its parts, in one record, and copies of copies would multiply them without bound.
+// Those of an upload in parts are always shared. Of smaller ones, appended or deduplicated, later parts share ever fewer.
+bool has_few_slices(const metadata::Manifest& source, const ByteRange& range, std::uint32_t part) {
+  constexpr std::uint64_t kLargeSlice = 5 * MiB, kSmallSlicesOfFirstPart = 20'000;
+  std::uint64_t slices = 0, begin = 0;
+  for (const metadata::Slice& slice : source.slices()) {
+    if (begin < range.offset + range.length && begin + slice.length() > range.offset) ++slices;
+    begin += slice.length();
+  }
+  return slices <= 2 + range.length / kLargeSlice + kSmallSlicesOfFirstPart / part;
 }
 
 // The metadata cuts the range out of whatever the source's manifest consists of.
@@ -105,7 +118,8 @@ task<S3Result<std::optional<metadata::Part>>> copy_once(const Service& service, 
   put.set_upload_id(std::string(request.parameter("uploadId")));
   *put.mutable_part() = part;
   StoredBody rewritten;
-  const bool stays = source.version.storage_class() == request.storage_class;
+  const bool stays = source.version.storage_class() == request.storage_class &&
+                     has_few_slices(source.manifest, range, plan.number);
   if (stays && are_alike(from, plan.from.record.owner(), plan.encryption, request.bucket.record.owner())) {
     share_range(put, source, range);
     CO_TRY(*put.mutable_wrapped(), co_await keys_for_copy(service, request, plan.from.record, source, range));

@@ -163,3 +163,17 @@ TEST_CASE("nothing is appended to an object that is encrypted otherwise by the t
   CHECK(world.append("old", "more", 4).status == 503);
   CHECK(world.get("/bucket/old").body == "next");
 }
+
+TEST_CASE("copies in parts do not multiply the pieces of an object without bound") {
+  RenamingWorld world;
+  for (std::uint64_t size = 4; size < 14; ++size) REQUIRE(world.append("old", "x", size).status == 200);
+  const std::string upload = world.send("POST", "/bucket/new?uploads", {}).element("UploadId");
+  const auto writes = [&](const std::string& part) {
+    const int before = world.data.counts().opened;
+    const std::string target = "/bucket/new?partNumber=" + part + "&uploadId=" + upload;
+    CHECK(world.send("PUT", target, {{"x-amz-copy-source", "bucket/old"}}).status == 200);
+    return world.data.counts().opened != before;
+  };
+  CHECK_FALSE(writes("1"));
+  CHECK(writes("10000"));
+}
