@@ -70,6 +70,9 @@ TEST_CASE("the ring is as wide as the widest class, and becomes narrower when dr
   CHECK(drained->state.has_narrowing());
   CHECK(drained->plan.summary.starts_with("what is coded for more drives than its storage class now has is coded anew"));
   state = drained->state;
+  // What is 6+2 would be left in a ring that is narrower.
+  CHECK(set_class(state, "STANDARD_IA", {4, 2}, {}).error().code == Errc::conflict);
+  CHECK(remove_class(state, "STANDARD_IA", {}).error().code == Errc::conflict);
   settle(state);
   CHECK(ring_of(state).width() == 8);
   CHECK(find_drive(state, drive_id(2))->draining());
