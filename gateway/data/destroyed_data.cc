@@ -61,8 +61,6 @@ task<Result<void>> Destroyer::note_keys(Context ctx, Destruction& what, const me
 
 task<Result<void>> Destroyer::find_erased_manifests(Context ctx, Destruction& what) {
   if (what.noted().empty()) co_return Result<void>();
-  CO_TRY(const auto statistics, co_await metadata_.statistics(ctx));
-  if (statistics.slices_pending != 0) co_return Error(Errc::unavailable, "a large object is still being taken apart");
   std::set<metadata::ManifestId> gone(what.noted().begin(), what.noted().end());
   GroupWalk groups(metadata_);
   for (;;) {

@@ -56,6 +56,13 @@ Result<void> check_lock(const metadata::Bucket& bucket) {
   return Error(Errc::denied, fmt::format("the bucket '{}' has object lock: it may have to be kept", bucket.name()));
 }
 
+// The pieces of a large object are there, with their blocks, until the collector has dropped its slices.
+task<Result<void>> check_taken_apart(Context ctx, metadata::Metadata& metadata) {
+  CO_TRY(const auto statistics, co_await metadata.statistics(ctx));
+  if (statistics.slices_pending != 0) co_return Error(Errc::unavailable, "a large object is still being taken apart");
+  co_return Result<void>();
+}
+
 }  // namespace
 
 task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::string tenant) {
@@ -175,7 +182,7 @@ task<Result<void>> Destroyer::carry_out(Context ctx, Destruction& what) {
     for (const metadata::Bucket& bucket : buckets) {
       if (bucket.owner() == what.tenant()) CO_CHECK(co_await remove_bucket(ctx, what, bucket));
     }
-    co_return Result<void>();
+    co_return co_await check_taken_apart(ctx, metadata_);
   }
   CO_CHECK(co_await destroy_keys(ctx, what.own()));
   if (!what.emptied() && what.keys_size() == 0) {
@@ -183,6 +190,7 @@ task<Result<void>> Destroyer::carry_out(Context ctx, Destruction& what) {
     what.set_emptied(true);
     CO_CHECK(co_await save(ctx, what));
   }
+  CO_CHECK(co_await check_taken_apart(ctx, metadata_));
   CO_CHECK(co_await find_erased_manifests(ctx, what));
   co_return co_await rotate_keys(ctx, what);
 }

@@ -163,4 +163,23 @@ TEST_CASE("an order tells when its blocks were released, and when they were on n
   CHECK(w.state(id).erased_us() != 0);
 }
 
+TEST_CASE("a bucket does not count as removed while the pieces of a large object are there") {
+  DestroyerWorld w;
+  const auto bucket = w.make("one");
+  w.metadata.apply(commands::create_upload(bucket, "k", "u"));
+  std::vector<std::pair<std::uint32_t, std::string>> parts;
+  for (std::uint32_t number = 1; number <= 1001; ++number) {
+    parts.emplace_back(number, std::to_string(number));
+    w.metadata.apply(commands::put_part(bucket, "k", "u", number, parts.back().second, 1000));
+  }
+  REQUIRE(w.metadata.apply(commands::complete(bucket, "k", "u", parts)).outcome() == metadata::APPLIED);
+  const KeyId id = w.order("one", "");
+  CHECK_FALSE(w.world.run(w.destroyer.run_once(Context())).value());
+  metadata::Command drop;
+  drop.mutable_drop_slices();
+  while (w.metadata.apply(drop).more()) continue;
+  w.carry_out();
+  CHECK(w.state(id).removed_us() != 0);
+}
+
 }  // namespace gabion::test
