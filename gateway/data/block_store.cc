@@ -81,7 +81,7 @@ task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::Gr
   // Pinned before anything is looked up, so that the collector cannot come in between.
   pins.push_back(core_.pins.pin(id));
   if (manifest.slices().empty()) {
-    if (length != 0) sources.push_back({id, std::move(manifest), offset, length});
+    if (length != 0) sources.push_back({id, std::move(manifest), offset, length, {}});
   } else {
     std::uint64_t begin = 0;
     for (const metadata::Slice& slice : manifest.slices()) {

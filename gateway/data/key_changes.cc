@@ -61,7 +61,7 @@ task<Result<void>> KeyStore::wrap_keys_anew(Context ctx) {
   CO_CHECK(co_await catch_up(ctx));
   const auto known = known_.load();
   for (const auto& [id, key] : known->keys) {
-    const auto anew = [this, id = id](KeyRecord& record) -> Result<void> {
+    const auto anew = [this, id](KeyRecord& record) -> Result<void> {
       for (KeyVersion& version : *record.mutable_versions()) {
         if (version.material().empty()) continue;
         TRY_OK(gabion::wrap_anew(master_, *version.mutable_material(), material_purpose(id, version.number()), rng_));

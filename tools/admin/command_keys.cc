@@ -37,7 +37,7 @@ void add_kms(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVe
                                      std::pair("disable", "Let nobody read or write what is under it"),
                                      std::pair("enable", "Let them again"),
                                      std::pair("cancel-deletion", "Keep one after all; it is disabled then")}) {
-    named(action, help, [action = std::string(action)](Session& session, const KeysGiven& wanted) {
+    named(action, help, [action](Session& session, const KeysGiven& wanted) {
       return kms_act(session, wanted.name, action);
     });
   }

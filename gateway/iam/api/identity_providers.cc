@@ -15,7 +15,7 @@ constexpr Duration kAskAgain = std::chrono::seconds(10);
 constexpr Duration kLeaveAlone = std::chrono::seconds(2);
 constexpr Duration kLookAgain = std::chrono::milliseconds(20);
 constexpr WallMicros kSkew = 60'000'000;
-constexpr std::size_t kProvidersMax = 1000;
+constexpr std::size_t kKnownProvidersMax = 1000;
 
 // Where the provider's keys are, by its discovery document.
 Result<std::string> keys_address(const std::string& document, const std::string& issuer) {
@@ -50,7 +50,7 @@ task<Result<std::shared_ptr<const WebKeys>>> IdentityProviders::keys_for(Identit
   for (;;) {
     {
       const std::lock_guard lock(mutex_);
-      if (known_.size() > kProvidersMax) std::erase_if(known_, [](const auto& entry) { return !entry.second.asking; });
+      if (known_.size() > kKnownProvidersMax) std::erase_if(known_, [](const auto& entry) { return !entry.second.asking; });
       Known& known = known_[place];
       const Duration age = known.asked ? clock_.now() - *known.asked : Duration::max();
       const bool good = known.keys && age < kKeysLast && (key_id.empty() || known.keys->has(key_id) || age < kAskAgain);

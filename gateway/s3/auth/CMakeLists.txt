@@ -7,3 +7,5 @@ gabion_component(gateway_s3_auth
 
 # They are built for other processors than the rest, each for its own.
 set_source_files_properties(lane_md5_avx2.cc lane_md5_avx512.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# OpenSSL deprecates its low-level digests in favour of EVP, which hides the state that these files are about.
+set_source_files_properties(streams.cc lane_kernels.cc PROPERTIES COMPILE_OPTIONS -Wno-deprecated-declarations)

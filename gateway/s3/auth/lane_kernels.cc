@@ -1,4 +1,3 @@
-#define OPENSSL_SUPPRESS_DEPRECATED
 #include "gateway/s3/auth/lane_kernels.h"
 
 #include <openssl/md5.h>

@@ -1,5 +1,3 @@
-// The low-level functions of OpenSSL are deprecated in favour of EVP, which hides the state that this file is about.
-#define OPENSSL_SUPPRESS_DEPRECATED
 #include "gateway/s3/auth/streams.h"
 
 #include <openssl/crypto.h>
