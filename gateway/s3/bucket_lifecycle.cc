@@ -58,6 +58,10 @@ task<S3Result<>> get_bucket_lifecycle(const Service& service, Request& request) 
 }
 
 task<S3Result<>> put_bucket_lifecycle(const Service& service, Request& request) {
+  // Rules would remove versions without a second factor.
+  if (request.bucket.record.mfa_delete()) {
+    co_return S3Error(kInvalidRequest, "Cannot put lifecycle configuration on a bucket that has MFA enabled");
+  }
   CO_TRY(const bool small_transitions, wants_small_transitions(request));
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kLifecycleBytesMax));

@@ -31,6 +31,9 @@ task<S3Result<>> put_bucket_versioning(const Service& service, Request& request)
   CO_TRY(const VersioningBody wanted, parse_versioning(std::move(body)));
   const metadata::Bucket& bucket = request.bucket.record;
   const bool mfa_delete = wanted.mfa_delete.value_or(bucket.mfa_delete());
+  if (mfa_delete && document_revision(bucket, metadata::DOCUMENT_LIFECYCLE) != 0) {
+    co_return S3Error(kVersioningLocked, "Mfa Authentication is not supported on a bucket with lifecycle configuration.");
+  }
   if (mfa_delete || bucket.mfa_delete()) CO_CHECK(co_await check_second_factor(service, request));
   metadata::Command command;
   auto& set = *command.mutable_set_versioning();

@@ -219,3 +219,16 @@ TEST_CASE("the id of a version does not tell how much was written since the last
   CHECK(same < 12);  // as two random ids have
   CHECK(world.get("/bucket/key?versionId=" + first).body == "one");
 }
+
+TEST_CASE("lifecycle rules are no way around MFA delete") {
+  VersionedWorld world;
+  const std::string rules = "<LifecycleConfiguration><Rule><Filter/><Status>Enabled</Status><NoncurrentVersionExpiration>"
+                            "<NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>";
+  const std::string both =
+      "<VersioningConfiguration><Status>Enabled</Status><MfaDelete>Enabled</MfaDelete></VersioningConfiguration>";
+  REQUIRE(world.put("/bucket?lifecycle", rules).status == 200);
+  CHECK(world.put("/bucket?versioning", both, {{"x-amz-mfa", "device 123456"}}).code() == "InvalidBucketState");
+  world.send("DELETE", "/bucket?lifecycle");
+  REQUIRE(world.put("/bucket?versioning", both, {{"x-amz-mfa", "device 123456"}}).status == 200);
+  CHECK(world.put("/bucket?lifecycle", rules).code() == "InvalidRequest");
+}
