@@ -8,10 +8,12 @@
 #include "gateway/s3/acl.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/facts.h"
+#include "gateway/s3/locks.h"
 #include "gateway/s3/names.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/owners_answer.h"
 #include "gateway/s3/routes.h"
+#include "gateway/s3/version_operations.h"
 #include "gateway/s3/versions.h"
 
 namespace gabion::gateway::s3 {
@@ -197,6 +199,11 @@ S3Result<> authorize_object(const Service& service, const Request& request, cons
   return {};
 }
 
+S3Result<> authorize_absence(const Service& service, const Request& request, const KnownBucket& bucket, std::string_view key) {
+  const StatedFact prefix(request, "s3:prefix", std::string(key));
+  return authorize(service, request, bucket, "s3:ListBucket", {});
+}
+
 bool could_change_policy(const Service& service, const Request& request, iam::PolicyPtr policy) {
   if (is_own(request, request.bucket.record) && is_unlimited(*request.authentication.identity)) return true;
   KnownBucket changed = request.bucket;
@@ -207,6 +214,9 @@ bool could_change_policy(const Service& service, const Request& request, iam::Po
 task<S3Result<>> admit(const Service& service, Request& request) {
   const Route& route = *request.route;
   if (route.level == Level::service || route.run == &create_bucket) co_return authorize_in_own_tenant(service, request);
+  // Before the bucket is looked for, so that waiting for the body tells nobody that it exists.
+  const bool sends_lock = route.run == &put_object_retention || route.run == &put_object_legal_hold;
+  if (sends_lock) request.sent_lock.emplace(co_await read_sent_lock(request));
   CO_TRY(request.bucket, co_await find_bucket(service, request, request.target.bucket, kExpectedOwner));
   if (route.action.empty()) {
     // A deletion of many keys asks for each of them, which are in its body, as are the tags of an object. To wait for that would

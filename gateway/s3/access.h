@@ -31,6 +31,9 @@ S3Result<> admit_to_key(const Service& service, const Request& request, KnownBuc
 S3Result<> authorize_object(const Service& service, const Request& request, const KnownBucket& bucket, KeyActions actions,
                             std::string_view key, const metadata::Version& object);
 
+// Whether the sender may learn that a key is not there: he could list what begins with it.
+S3Result<> authorize_absence(const Service& service, const Request& request, const KnownBucket& bucket, std::string_view key);
+
 // Whether the bucket is of the sender's own tenant.
 bool is_own(const Request& request, const metadata::Bucket& bucket);
 

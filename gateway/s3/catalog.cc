@@ -96,7 +96,7 @@ task<S3Result<metadata::Object>> find_object(const Service& service, const Reque
     CO_CHECK(authorize_object(service, request, bucket, bucket.undecided, key, found->version));
     co_return *std::move(found);
   }
-  CO_CHECK(authorize(service, request, bucket, "s3:ListBucket", {}));
+  CO_CHECK(authorize_absence(service, request, bucket, key));
   co_return no_such_key(std::move(key));
 }
 

@@ -3,6 +3,7 @@
 #include "common/encoding.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/facts.h"
 #include "gateway/s3/names.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/versions.h"
@@ -17,6 +18,11 @@ S3Error invalid_source(std::string_view header, std::string text) {
   return S3Error(kInvalidArgument, std::move(text))
       .with("ArgumentName", "x-amz-copy-source")
       .with("ArgumentValue", is_valid_utf8(header) ? std::string(header) : std::string());
+}
+
+StatedFact state_source_version(const Request& request, const CopySource& source) {
+  auto text = source.version ? std::optional(version_text(request.version_ids, *source.version)) : std::nullopt;
+  return StatedFact(request, "s3:versionid", std::move(text));
 }
 
 }  // namespace
@@ -47,6 +53,7 @@ S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds&
 task<S3Result<KnownBucket>> find_source_bucket(const Service& service, const Request& request, CopySource source) {
   CO_TRY(auto bucket, co_await find_bucket(service, request, source.bucket, kExpectedSourceOwner));
   const KeyActions actions{source.version ? "s3:GetObjectVersion" : "s3:GetObject"};
+  const StatedFact named = state_source_version(request, source);
   auto allowed = admit_to_key(service, request, bucket, actions, source.key);
   if (request.existing_tags.asked) {
     allowed = co_await authorize_with_tags(service, request, bucket, actions, source.key, source.version);
@@ -58,6 +65,7 @@ task<S3Result<KnownBucket>> find_source_bucket(const Service& service, const Req
 task<S3Result<metadata::Object>> find_source(const Service& service, const Request& request,
                                              const KnownBucket& bucket, CopySource source) {
   constexpr auto kWith = metadata::Metadata::With::manifest;
+  const StatedFact named = state_source_version(request, source);
   auto found = source.version ? find_version(service, request, bucket, std::move(source.key), *source.version, kWith)
                               : find_object(service, request, bucket, std::move(source.key), kWith);
   CO_TRY(auto object, co_await std::move(found));

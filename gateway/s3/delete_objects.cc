@@ -4,6 +4,7 @@
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/facts.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/names.h"
 #include "gateway/s3/object_tags.h"
@@ -116,6 +117,7 @@ task<std::vector<Deletion>> admit_keys(const Service& service, const Request& re
   out.reserve(keys.size());
   for (KeyToDelete& key : keys) {
     const std::string_view action = key.version_id ? "s3:DeleteObjectVersion" : "s3:DeleteObject";
+    const StatedFact named(request, "s3:versionid", key.version_id);
     auto allowed = authorize(service, request, request.bucket, action, key.key);
     if (request.existing_tags.asked) {
       auto version = key.version_id ? parse_version_text(request.version_ids, *key.version_id) : std::nullopt;

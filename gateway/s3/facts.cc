@@ -7,8 +7,10 @@
 #include "gateway/policy/pattern.h"
 #include "gateway/s3/copy_source.h"
 #include "gateway/s3/delivery.h"
+#include "gateway/s3/lock_bodies.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/tags.h"
+#include "gateway/s3/version_operations.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -70,6 +72,56 @@ Values tag_fact(const Request& request, std::string_view key) {
   return keys;
 }
 
+bool runs(const Request& request, std::initializer_list<Operation> operations) {
+  return request.route && std::find(operations.begin(), operations.end(), request.route->run) != operations.end();
+}
+
+// Headers that the operation takes no notice of say nothing of a lock.
+const std::string* lock_header(const Request& request, std::string_view name) {
+  return runs(request, {&put_object, &post_object, &copy_object, &create_multipart_upload}) ? request.find_header(name) : nullptr;
+}
+
+const metadata::Lock* lock_in_body(const Request& request) {
+  return request.sent_lock && request.sent_lock->has_value() ? &**request.sent_lock : nullptr;
+}
+
+Values asked_lock_mode(const RequestFacts& facts) {
+  const metadata::Lock* const lock = lock_in_body(facts.request);
+  if (lock && lock->mode() != metadata::LOCK_NONE) return one(lock_mode_name(lock->mode()));
+  return unless_null(lock_header(facts.request, "x-amz-object-lock-mode"));
+}
+
+Values asked_legal_hold(const RequestFacts& facts) {
+  const metadata::Lock* const lock = lock_in_body(facts.request);
+  if (lock && runs(facts.request, {&put_object_legal_hold})) return one(lock->legal_hold() ? "ON" : "OFF");
+  return unless_null(lock_header(facts.request, "x-amz-object-lock-legal-hold"));
+}
+
+std::optional<WallMicros> asked_retention_end(const Request& request) {
+  const metadata::Lock* const lock = lock_in_body(request);
+  if (lock && lock->mode() != metadata::LOCK_NONE) return lock->until_us();
+  const std::string* const text = lock_header(request, "x-amz-object-lock-retain-until-date");
+  return text ? parse_iso_date(*text) : std::nullopt;
+}
+
+Values asked_retention_date(const RequestFacts& facts) {
+  const auto until = asked_retention_end(facts.request);
+  return until ? one(iso_date(*until)) : Values();
+}
+
+// A day that is begun counts.
+Values asked_retention_days(const RequestFacts& facts) {
+  constexpr WallMicros kWholeDay = 86'400'000'000;
+  const auto until = asked_retention_end(facts.request);
+  return until ? number((since(facts.now, *until) + kWholeDay - 1) / kWholeDay) : Values();
+}
+
+Values creates_object(const RequestFacts& facts) {
+  if (runs(facts.request, {&create_multipart_upload, &upload_part, &upload_part_copy})) return truth(false);
+  const bool creates = runs(facts.request, {&put_object, &post_object, &copy_object, &complete_multipart_upload, &rename_object});
+  return creates ? truth(true) : Values();
+}
+
 struct Key {
   std::string_view name;  // lower case
   Values (*value)(const RequestFacts& facts);
@@ -89,6 +141,15 @@ constexpr Key kKeys[] = {
     {"s3:delimiter", [](const RequestFacts& f) { return unless_null(f.request.find_parameter("delimiter")); }},
     {"s3:max-keys", [](const RequestFacts& f) { return unless_null(f.request.find_parameter("max-keys")); }},
     {"s3:versionid", [](const RequestFacts& f) { return unless_null(f.request.find_parameter("versionId")); }},
+    {"s3:locationconstraint", [](const RequestFacts& f) { return runs(f.request, {&create_bucket}) ? one(f.region) : Values(); }},
+    {"s3:object-lock-mode", asked_lock_mode},
+    {"s3:object-lock-legal-hold", asked_legal_hold},
+    {"s3:object-lock-retain-until-date", asked_retention_date},
+    {"s3:object-lock-remaining-retention-days", asked_retention_days},
+    {"s3:objectcreationoperation", creates_object},
+    {"s3:if-match", [](const RequestFacts& f) { return unless_null(f.request.head.find("if-match")); }},
+    // Policies demand it so that nothing is replaced. Tags, which AWS does not take here, would not see to that.
+    {"s3:if-none-match", [](const RequestFacts& f) { return f.request.header("if-none-match") == "*" ? one("*") : Values(); }},
     {"s3:tlsversion",
      [](const RequestFacts& f) { return f.request.head.encrypted ? one(f.request.head.tls_version) : Values(); }},
 };
@@ -103,11 +164,16 @@ constexpr Key kSignatureKeys[] = {
        return one(f.request.authentication.presigned ? "REST-QUERY-STRING" : "REST-HEADER");
      }},
     {"s3:signatureage", signature_age},
+    {"aws:principalisawsservice", [](const RequestFacts&) { return truth(false); }},
+    {"aws:viaawsservice", [](const RequestFacts&) { return truth(false); }},
 };
 
 }  // namespace
 
 policy::Values RequestFacts::find(std::string_view key) const {
+  for (const StatedFact* fact = request.stated; fact != nullptr; fact = fact->outer) {
+    if (fact->key == key) return fact->value ? one(*fact->value) : Values();
+  }
   if (key.starts_with(kHeaderKeys)) return header_value(request, key.substr(3));
   if (key.starts_with(kExistingTag) || key.starts_with(kSentTag) || key == kSentTagKeys) return tag_fact(request, key);
   for (const Key& known : kKeys) {

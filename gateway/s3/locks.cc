@@ -4,6 +4,7 @@
 #include "common/text.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
+#include "gateway/s3/configuration.h"
 #include "gateway/s3/lock_bodies.h"
 
 namespace gabion::gateway::s3 {
@@ -12,6 +13,7 @@ namespace {
 constexpr std::string_view kLockMode = "x-amz-object-lock-mode";
 constexpr std::string_view kLockUntil = "x-amz-object-lock-retain-until-date";
 constexpr std::string_view kLegalHold = "x-amz-object-lock-legal-hold";
+constexpr std::size_t kSentLockBytesMax = 4 * KiB;
 
 S3Result<> read_retention(const Service& service, const Request& request, metadata::Lock& lock) {
   const std::string* mode = request.find_header(kLockMode);
@@ -73,6 +75,15 @@ task<S3Result<>> retain_by_default(const Service& service, const Request& reques
   version.mutable_lock()->set_mode(retention.mode);
   version.mutable_lock()->set_until_us(retention.until(service.clock.wall()));
   co_return S3Result<>();
+}
+
+task<S3Result<metadata::Lock>> read_sent_lock(Request& request) {
+  CO_TRY(auto body, co_await read_configuration(request, kSentLockBytesMax));
+  if (request.has_parameter("retention")) co_return parse_retention(std::move(body));
+  CO_TRY(const bool hold, parse_legal_hold(std::move(body)));
+  metadata::Lock out;
+  out.set_legal_hold(hold);
+  co_return out;
 }
 
 void set_lock_headers(const Service& service, const Request& request, const metadata::Version& version) {

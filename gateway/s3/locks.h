@@ -16,6 +16,9 @@ S3Result<> read_lock(const Service& service, const Request& request, metadata::V
 // Retains a version that nothing retains yet as its bucket does by default.
 task<S3Result<>> retain_by_default(const Service& service, const Request& request, metadata::Version& version);
 
+// The body of PutObjectRetention or PutObjectLegalHold. Policies may ask for what it says, so it is read before they decide.
+task<S3Result<metadata::Lock>> read_sent_lock(Request& request);
+
 // The headers of a lock, as far as the sender may know it.
 void set_lock_headers(const Service& service, const Request& request, const metadata::Version& version);
 

@@ -2,6 +2,7 @@
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectLockConfiguration.html, API_PutObjectRetention.html,
 // API_PutObjectLegalHold.html and their kin.
 #include "gateway/s3/catalog.h"
+#include "gateway/s3/configuration.h"
 #include "gateway/s3/lock_bodies.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/respond.h"
@@ -18,11 +19,6 @@ constexpr ErrorCode kNoLock{"NoSuchObjectLockConfiguration", 404,
                             "The specified object does not have a ObjectLock configuration"};
 constexpr ErrorCode kInvalidBucketState{"InvalidBucketState", 409,
                                         "Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration"};
-
-task<S3Result<std::string>> read_body(Request& request) {
-  CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
-  co_return co_await payload->read_all(kLockBytesMax);
-}
 
 S3Result<> check_bucket(const Request& request) {
   if (request.bucket.record.object_lock()) return {};
@@ -70,7 +66,7 @@ task<S3Result<>> get_object_lock_configuration(const Service& service, Request& 
 }
 
 task<S3Result<>> put_object_lock_configuration(const Service& service, Request& request) {
-  CO_TRY(auto body, co_await read_body(request));
+  CO_TRY(auto body, co_await read_configuration(request, kLockBytesMax));
   CO_TRY(const DefaultRetention retention, parse_lock_configuration(std::move(body)));
   CO_CHECK(co_await enable_locks(service, request));
   metadata::Command command;
@@ -96,8 +92,7 @@ task<S3Result<>> get_object_retention(const Service& service, Request& request) 
 
 task<S3Result<>> put_object_retention(const Service& service, Request& request) {
   CO_CHECK(check_bucket(request));
-  CO_TRY(auto body, co_await read_body(request));
-  CO_TRY(const metadata::Lock retention, parse_retention(std::move(body)));
+  CO_TRY(const metadata::Lock retention, S3Result<metadata::Lock>(*request.sent_lock));
   if (retention.mode() != metadata::LOCK_NONE && retention.until_us() <= service.clock.wall()) {
     co_return S3Error(kInvalidArgument, "The retain until date must be in the future!").with("ArgumentName", "RetainUntilDate");
   }
@@ -120,10 +115,9 @@ task<S3Result<>> get_object_legal_hold(const Service& service, Request& request)
 
 task<S3Result<>> put_object_legal_hold(const Service& service, Request& request) {
   CO_CHECK(check_bucket(request));
-  CO_TRY(auto body, co_await read_body(request));
-  CO_TRY(const bool hold, parse_legal_hold(std::move(body)));
+  CO_TRY(const metadata::Lock sent, S3Result<metadata::Lock>(*request.sent_lock));
   CO_TRY(auto command, change_of_requested(request));
-  command.mutable_change_version()->set_legal_hold(hold);
+  command.mutable_change_version()->set_legal_hold(sent.legal_hold());
   CO_CHECK(co_await commit(service, request, std::move(command)));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();

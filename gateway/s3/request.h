@@ -25,6 +25,7 @@ namespace gabion::gateway::s3 {
 
 struct Acl;
 struct Route;
+struct StatedFact;
 
 // What a request is about: the service (no bucket), a bucket (no key) or an object.
 struct Target {
@@ -108,6 +109,8 @@ struct Request {
   KnownBucket bucket;  // the target's, once the request is admitted (access.h)
   mutable ExistingTags existing_tags;
   std::optional<TagSet> sent_tags;  // in the body; others are in x-amz-tagging
+  std::optional<S3Result<metadata::Lock>> sent_lock;  // in the body: see read_sent_lock() in locks.h
+  mutable const StatedFact* stated = nullptr;         // see facts.h
 
   // What became of each key, where there are several, for the audit log.
   struct Item {

@@ -82,7 +82,7 @@ task<S3Result<metadata::Object>> find_version(const Service& service, const Requ
     co_return *std::move(found);
   }
   if (found.error().code != Errc::not_found) co_return failure(request, found.error());
-  CO_CHECK(authorize(service, request, bucket, "s3:ListBucket", {}));
+  CO_CHECK(authorize_absence(service, request, bucket, key));
   co_return S3Error(kNoSuchVersion).with("Key", std::move(key)).with("VersionId", version_text(request.version_ids, id));
 }
 

@@ -17,6 +17,15 @@ std::string about_all(const std::string& effect, const std::string& principal) {
          R"(,"Action":"s3:*","Resource":["arn:aws:s3:::box","arn:aws:s3:::box/*"]}})";
 }
 
+std::string conditional(const std::string& effect, const std::string& action, const std::string& condition) {
+  return R"({"Statement":{"Effect":")" + effect + R"(","Principal":"*","Action":")" + action +
+         R"(","Resource":["arn:aws:s3:::box","arn:aws:s3:::box/*"],"Condition":{)" + condition + "}}}";
+}
+
+void deny_in_box(S3World& world, const std::string& action, const std::string& condition) {
+  REQUIRE(world.put("/box?policy", conditional("Deny", action, condition)).status == 204);
+}
+
 }  // namespace
 
 TEST_CASE("a bucket has the policy that it was given, as it was written, until it is deleted") {
@@ -163,4 +172,61 @@ TEST_CASE("a stored policy that cannot be read any more denies everything but me
   CHECK(world.get("/box").status == 403);
   CHECK(world.send("DELETE", "/box?policy").status == 204);
   CHECK(world.get("/box").status == 200);
+}
+
+TEST_CASE("a policy bounds locks, whether headers or a body ask for them") {
+  S3World world;
+  world.put("/box", "", {{"x-amz-bucket-object-lock-enabled", "true"}});
+  const auto expect = [&](const std::string& mode, WallMicros days, int status) {
+    INFO(mode << " " << days);
+    const std::string until = iso_date(world.clock.wall() + days * 86'400'000'000);
+    const S3World::Headers headers{{"x-amz-object-lock-mode", mode}, {"x-amz-object-lock-retain-until-date", until}};
+    CHECK(world.put("/box/key", "text", headers).status == status);
+    world.put("/box/key", "text");
+    const std::string body = "<Retention><Mode>" + mode + "</Mode><RetainUntilDate>" + until + "</RetainUntilDate></Retention>";
+    CHECK(world.put("/box/key?retention", body, {{"x-amz-object-lock-mode", "GOVERNANCE"}}).status == status);
+  };
+  for (const char* condition : {R"("NumericGreaterThan":{"s3:object-lock-remaining-retention-days":"10"})",
+                                R"("DateGreaterThan":{"s3:object-lock-retain-until-date":"2013-06-03"})",
+                                R"("StringEquals":{"s3:object-lock-mode":"COMPLIANCE"})"}) {
+    INFO(condition);
+    deny_in_box(world, "s3:PutObjectRetention", condition);
+    expect("GOVERNANCE", 10, 200);
+    expect("COMPLIANCE", 11, 403);
+  }
+  deny_in_box(world, "s3:PutObjectLegalHold", R"("StringEquals":{"s3:object-lock-legal-hold":"OFF"})");
+  CHECK(world.put("/box/key?legal-hold", "<LegalHold><Status>ON</Status></LegalHold>").status == 200);
+  CHECK(world.put("/box/key?legal-hold", "<LegalHold><Status>OFF</Status></LegalHold>").status == 403);
+}
+
+TEST_CASE("a policy demands that writes replace nothing") {
+  S3World world;
+  world.put("/box");
+  deny_in_box(world, "s3:PutObject", R"("Null":{"s3:if-none-match":"true"},"Bool":{"s3:ObjectCreationOperation":"true"})");
+  CHECK(world.put("/box/key", "text").status == 403);
+  CHECK(world.put("/box/key", "text", {{"if-none-match", "*"}}).status == 200);
+  CHECK(world.put("/box/key", "text", {{"if-none-match", "other"}}).status == 403);
+  CHECK(world.send("POST", "/box/key?uploads").status == 200);
+}
+
+TEST_CASE("a policy about a version holds wherever a request names it") {
+  for (const char* ownership : {"ObjectWriter", "BucketOwnerEnforced"}) {
+    S3World world;
+    world.put("/box", "", {{"x-amz-object-ownership", ownership}});
+    world.put("/box/key", "text");
+    deny_in_box(world, "s3:*", R"("StringEquals":{"s3:VersionId":"null"})");
+    CHECK(world.put("/box/copy", "", {{"x-amz-copy-source", "box/key?versionId=null"}}).status == 403);
+    const std::string body = "<Delete><Object><Key>key</Key><VersionId>null</VersionId></Object></Delete>";
+    const std::string digest = base64_encode(as_bytes(md5(as_bytes(body))));
+    CHECK(world.send("POST", "/box?delete", {{"content-md5", digest}}, body).code() == "AccessDenied");
+  }
+}
+
+TEST_CASE("who may list a prefix learns which keys are missing there, and nowhere else") {
+  S3World world;
+  world.put("/box", "", {{"x-amz-object-ownership", "ObjectWriter"}});
+  world.put("/box?policy", conditional("Allow", "s3:ListBucket", R"("StringLike":{"s3:prefix":"open/*"})"));
+  CHECK(world.send_unsigned("GET", "/acme:box/open/none").status == 404);
+  CHECK(world.send_unsigned("GET", "/acme:box/closed/none").status == 403);
+  CHECK(world.send_unsigned("GET", "/acme:box/closed/none?prefix=open%2F").status == 403);
 }

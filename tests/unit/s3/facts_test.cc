@@ -61,6 +61,8 @@ TEST_CASE("a request has the condition keys that AWS documents") {
       {"aws:principaltype", "User"},
       {"aws:multifactorauthpresent", "true"},
       {"aws:multifactorauthage", "60"},
+      {"aws:principalisawsservice", "false"},
+      {"aws:viaawsservice", "false"},
       {"s3:prefix", "home/"},
       {"s3:delimiter", "/"},
       {"s3:max-keys", "7"},
