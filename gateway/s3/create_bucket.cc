@@ -90,6 +90,10 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
   CO_CHECK(check_location(wanted.location, service.options.region));
   const KnownBucket planned = planned_bucket(service, name, tenant);
   if (!wanted.tags.empty()) CO_CHECK(authorize(service, request, planned, "s3:PutBucketTagging", {}));
+  if (locks) {
+    CO_CHECK(authorize(service, request, planned, "s3:PutBucketObjectLockConfiguration", {}));
+    CO_CHECK(authorize(service, request, planned, "s3:PutBucketVersioning", {}));
+  }
   CO_TRY(const auto access, plan_access(service, request, planned));
 
   metadata::Command command;

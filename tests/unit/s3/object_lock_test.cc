@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/support/s3_world.h"
+#include "tests/unit/s3/identities.h"
 
 using namespace gabion;
 using test::Answer;
@@ -94,4 +95,13 @@ TEST_CASE("a legal hold keeps a version until it is taken off") {
   CHECK(hold("on").code() == "MalformedXML");
   CHECK(hold("OFF").status == 200);
   CHECK(world.remove(id).status == 204);
+}
+
+TEST_CASE("to make a bucket with locks takes more than to make a bucket") {
+  S3World world;
+  const std::string policy = R"({"Statement":{"Effect":"Allow","Action":"s3:CreateBucket","Resource":"*"}})";
+  world.credentials.add("AKIAALICE", test::user("acme", "alice", policy));
+  world.sender = "AKIAALICE";
+  CHECK(world.put("/bucket", "", {{"x-amz-bucket-object-lock-enabled", "true"}}).code() == "AccessDenied");
+  CHECK(world.put("/bucket").status == 200);
 }
