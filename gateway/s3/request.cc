@@ -82,10 +82,10 @@ std::string_view Request::header(std::string_view name) const {
 }
 
 void Request::hoist_headers() {
-  // SigV2 does not sign these parameters, so there they mean nothing.
-  if (!authentication.presigned || authentication.scope.empty()) return;
+  if (!authentication.presigned) return;
   for (const QueryParameter& parameter : uri.query) {
     std::string lower = to_lower(parameter.name);
+    if (authentication.scope.empty() && has_header(lower)) continue;  // SigV2 signs only the first of a name
     if (is_hoistable(lower) && !head.find(lower)) hoisted.push_back({std::move(lower), parameter.value});
   }
 }

@@ -89,7 +89,7 @@ struct Request {
   const std::string* find_parameter(std::string_view name) const;
   std::string_view parameter(std::string_view name) const;  // empty when absent
   bool has_parameter(std::string_view name) const { return find_parameter(name) != nullptr; }
-  // A header by its lower-case name. Presigned SigV4 URLs may carry x-amz-* headers in their query, as SDKs put them
+  // A header by its lower-case name. Presigned URLs may carry x-amz-* headers in their query, as SDKs put them
   // there; they count as if they were sent as headers, because they are signed.
   const std::string* find_header(std::string_view name) const;
   std::string_view header(std::string_view name) const;  // empty when absent

@@ -126,6 +126,12 @@ S3Result<Authentication> authenticate_v2_query(const SignedRequest& request) {
     return S3Error(kAccessDenied,
                    "Query-string authentication requires the Signature, Expires and AWSAccessKeyId parameters");
   }
+  // They are signed as lines of headers, and none may pass for two or for another.
+  for (const QueryParameter& parameter : request.target.query) {
+    const bool ambiguous = parameter.name.find_first_of(":\n") != std::string::npos ||
+                           parameter.value.find('\n') != std::string::npos;
+    if (ambiguous && to_lower(parameter.name).starts_with("x-amz-")) return S3Error(kInvalidURI);
+  }
   const auto until = parse_u64(expires->value);
   if (!until) {
     return S3Error(kAccessDenied, "Invalid date (should be seconds since epoch): " + expires->value);

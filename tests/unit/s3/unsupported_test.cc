@@ -147,3 +147,18 @@ TEST_CASE("configuration that is absent says so, and configuration that holds is
   }
   CHECK(world.get("/bucket/key?retention").code() == "InvalidRequest");  // the bucket has no locks
 }
+
+TEST_CASE("the headers in a URL of Signature Version 2 count as far as they are signed") {
+  S3World world;
+  world.put("/bucket");
+  const std::string expires = std::to_string(test::kNow / 1'000'000 + 60);
+  const std::string text = "PUT\n\n\n" + expires + "\nx-amz-meta-a:1\nx-amz-meta-b:2\n/bucket/key";
+  const std::string signature = percent_encode(base64_encode(as_bytes(hmac_sha1(test::kSecretKey, text))), Slash::encode);
+  const std::string url =
+      "/bucket/key?AWSAccessKeyId=" + std::string(test::kAccessKey) + "&Expires=" + expires + "&Signature=" + signature;
+  const auto put = [&](const std::string& rest) { return world.send_unsigned("PUT", url + rest, {{"content-length", "0"}}); };
+  CHECK(put("&x-amz-meta-a=1&x-amz-meta-b=2&X-Amz-Meta-A=added").status == 200);
+  CHECK(world.get("/bucket/key").header("x-amz-meta-a") == "1");
+  CHECK(put("&x-amz-meta-a=1&x-amz-meta-b=2&x-amz-meta-c=3").status == 403);
+  CHECK(put("&x-amz-meta-a=1%0Ax-amz-meta-b%3A2").status == 400);
+}
