@@ -47,17 +47,19 @@ std::string log_date(WallMicros at) {
   return fmt::format("[{}/{}/{}:{} +0000]", view.substr(5, 2), view.substr(8, 3), view.substr(12, 4), view.substr(17, 8));
 }
 
-// Who can read the log could use a presigned URL as long as it is valid.
+// Who can read the log could use a presigned URL as long as it is valid, and a client's key in it for ever.
 std::string without_secrets(std::string_view target) {
   const std::size_t question = target.find('?');
   if (question == std::string_view::npos) return std::string(target);
   std::string out(target.substr(0, question));
   char separator = '?';
   for (const std::string_view parameter : split(target.substr(question + 1), '&')) {
-    const std::string name = to_lower(parameter.substr(0, parameter.find('=')));
-    const bool secret = name == "x-amz-signature" || name == "x-amz-security-token" || name == "signature";
+    const std::string_view sent = parameter.substr(0, parameter.find('='));
+    const std::string name = to_lower(percent_decode(sent, Plus::space).value_or(""));
+    const bool secret =
+        name == "x-amz-signature" || name == "x-amz-security-token" || name == "signature" || name.ends_with("-customer-key");
     out.push_back(std::exchange(separator, '&'));
-    out.append(secret ? parameter.substr(0, name.size() + 1) : parameter);
+    out.append(secret ? parameter.substr(0, sent.size() + 1) : parameter);
   }
   return out;
 }

@@ -162,6 +162,16 @@ TEST_CASE("each request has its line in the access log, which comes once a perio
   CHECK(world.keys("log/").size() == 2);
 }
 
+TEST_CASE("a client's key in a URL is in no log") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  world.s3.get("/box/a?x-amz-server-side-encryption-customer-key=SECRET");
+  const auto logged = world.log.take();
+  REQUIRE(logged.size() == 1);
+  CHECK(logged[0].lines.find("-customer-key= HTTP/1.1") != std::string::npos);
+}
+
 TEST_CASE("logs have the names that were asked for") {
   reports::LogPage page;
   page.set_bucket("acme:box");
