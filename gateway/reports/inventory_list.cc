@@ -7,6 +7,7 @@
 #include "common/async.h"
 #include "common/digest.h"
 #include "common/encoding.h"
+#include "gateway/s3/inventory_body.h"
 #include "gateway/s3/names.h"
 
 namespace gabion::gateway::reports {
@@ -192,11 +193,7 @@ task<Result<void>> InventoryList::deliver(Context ctx, std::string key, std::str
   co_return Result<void>();
 }
 
-std::string InventoryList::folder() const {
-  const std::string& prefix = inventory_.prefix();
-  const std::string_view slash = prefix.empty() || prefix.ends_with('/') ? "" : "/";
-  return fmt::format("{}{}{}/{}/", prefix, slash, name_, inventory_.id());
-}
+std::string InventoryList::folder() const { return s3::inventory_folder(inventory_, name_); }
 
 // The same for the same piece, whoever writes it.
 std::string InventoryList::file_name() const {

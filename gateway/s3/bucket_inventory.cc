@@ -85,7 +85,8 @@ task<S3Result<>> check_list_target(const Service& service, const Request& reques
   sender.source_bucket = source.name();
   sender.source_account = source.owner();
   const std::string name = inventory.target(), account = inventory.target_account();
-  const auto target = co_await find_report_target(service, request, std::move(sender), name, inventory.prefix());
+  const std::string folder = inventory_folder(inventory, parse_bucket_name(source.name(), {}).bucket);
+  const auto target = co_await find_report_target(service, request, std::move(sender), name, folder);
   if (!target && target.error().code->status >= 500) co_return target.error();
   if (!target || (!account.empty() && account != target->record.owner())) {
     co_return S3Error(kInvalidListTarget).with("DestinationBucket", name);

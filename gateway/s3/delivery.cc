@@ -30,6 +30,8 @@ DeliveryExchange::DeliveryExchange(Context ctx, Delivery delivery, Rng& rng)
   head_.headers = std::move(delivery.headers);
   head_.encrypted = true;  // nobody could read it on its way
   head_.content_length = body_.size();
+  // As AWS's service says it, and the policies that AWS recommends demand it.
+  if (delivery.sender.name == kInventoryService) head_.headers.push_back({"x-amz-acl", "bucket-owner-full-control"});
   head_.headers.push_back({"content-length", std::to_string(body_.size())});
 }
 
@@ -53,6 +55,7 @@ task<S3Result<KnownBucket>> find_report_target(const Service& service, const Req
                                                std::string name, std::string prefix) {
   CO_TRY(auto target, co_await find_bucket(service, request, std::move(name), {}));
   Delivery trial;
+  trial.sender = sender;
   trial.bucket = target.record.name();
   trial.key = prefix + "x";
   DeliveryExchange exchange(request.context, std::move(trial), service.rng);

@@ -175,4 +175,10 @@ std::string inventories_xml(const Inventories& inventories) {
   return std::move(xml).finish();
 }
 
+std::string inventory_folder(const Inventory& inventory, std::string_view bucket) {
+  std::string out = inventory.prefix();
+  if (!out.empty() && !out.ends_with('/')) out.push_back('/');
+  return out.append(bucket).append("/").append(inventory.id()).append("/");
+}
+
 }  // namespace gabion::gateway::s3

@@ -23,4 +23,7 @@ std::string inventory_xml(const Inventory& inventory);
 // All of them: ListBucketInventoryConfigurations.
 std::string inventories_xml(const Inventories& inventories);
 
+// What the keys of all its files begin with. `bucket`: the one that is listed, as its tenant calls it.
+std::string inventory_folder(const Inventory& inventory, std::string_view bucket);
+
 }  // namespace gabion::gateway::s3

@@ -112,7 +112,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
 task<void> S3Handler::handle(http::Exchange& exchange) { co_await answer(exchange, std::nullopt); }
 
 task<S3Result<>> S3Handler::deliver(Context ctx, Delivery delivery) {
-  ServiceCaller sender = std::move(delivery.sender);
+  ServiceCaller sender = delivery.sender;
   DeliveryExchange exchange(ctx, std::move(delivery), service_.rng);
   co_return co_await answer(exchange, std::move(sender));
 }

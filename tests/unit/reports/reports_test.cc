@@ -281,7 +281,9 @@ TEST_CASE("inventories are configured one by one, and what cannot be listed is r
 
 TEST_CASE("an inventory lists what is there, goes on where it was interrupted, and comes every day") {
   ReportsWorld world;
-  world.allow("s3.amazonaws.com");
+  world.s3.put("/target?policy", R"({"Statement":{"Effect":"Allow","Principal":{"Service":"s3.amazonaws.com"},
+      "Action":"s3:PutObject","Resource":"arn:aws:s3:::target/lists/box/*",
+      "Condition":{"StringEquals":{"s3:x-amz-acl":"bucket-owner-full-control"}}}})");
   world.s3.put("/box?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
   world.s3.put("/box/a%22b", "1");
   world.s3.put("/box/a%22b", "22");
