@@ -153,7 +153,6 @@ task<S3Result<>> answer(const Service& service, Request& request) {
   }
   request.target.key = key.empty() || key.ends_with('/') ? key + website->index : key;
   CO_TRY(request.route, find_route(request));
-  CO_CHECK(co_await begin_within_limits(request));
   auto sent = co_await send_page(service, request);
   if (sent) co_return sent;
   co_return co_await answer_failure(service, request, website, key, sent.error());

@@ -104,6 +104,16 @@ def rates(server, admin, root):
     say("rates")
 
 
+def website(server, admin, root):
+    s3 = client(server, root)
+    s3.create_bucket(Bucket="site")
+    s3.put_bucket_website(Bucket="site", WebsiteConfiguration={"IndexDocument": {"Suffix": "index.html"}})
+    s3.put_object(Bucket="site", Key="index.html", Body=b"page", ACL="public-read")
+    admin.run("limit", "set", "--tenant", "acme", "--bucket", "site", "--requests", "1")
+    check_equal(server.s3().send("GET", "/", {"host": "site.web.test"}).status, 200, "a page counts as one request")
+    say("the rate of a website")
+
+
 def slow_upload(s3, number):
     target, headers = s3.head_of("PUT", object_path("flood", str(number)), payload_hash=UNSIGNED)
     head = f"PUT {target} HTTP/1.1\r\n" + "".join(f"{k}: {v}\r\n" for k, v in headers.items()) + "content-length: 100000\r\n\r\n"
@@ -133,12 +143,13 @@ def connections(server, admin):
 def body(directory):
     if boto3 is None:
         skip("boto3 is not installed")
-    with Server(directory / "server", drives=1) as server:
+    with Server(directory / "server", drives=1, arguments=["--website-domain", "acme:web.test"]) as server:
         admin = Admin(server)
         root = admin.key("tenant", "create", "acme")
         quota(server, admin, root)
         users(server, admin, root)
         rates(server, admin, root)
+        website(server, admin, root)
     with Server(directory / "small", drives=1, arguments=["--connections", str(CONNECTIONS)]) as server:
         connections(server, Admin(server))
 
