@@ -48,6 +48,9 @@ task<S3Result<>> put_object_acl(const Service& service, Request& request) {
   const std::string& owner = has_acls ? object.version.owner() : request.bucket.record.owner();
   CO_TRY(const Acl acl, co_await read_acl(service, request, AclOf::object, owner));
   if (has_acls) {
+    // The sender decides how long his body takes, and the null version may be somebody else's by now.
+    CO_CHECK(co_await find_version(service, request, request.bucket, request.target.key, object.version.version_id(),
+                                   metadata::Metadata::With::version));
     metadata::Command command;
     auto& change = *command.mutable_change_version();
     change.set_bucket(request.bucket.record.id());

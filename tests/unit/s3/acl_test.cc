@@ -5,6 +5,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "gateway/s3/relayed_exchange.h"
 #include "tests/support/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
@@ -288,4 +289,26 @@ TEST_CASE("what others write is listed as theirs, and has the ACL that its uploa
   CHECK(world.get("/bucket/theirs").code() == "AccessDenied");
   // The bucket's owner may always clean up.
   CHECK(world.send("DELETE", "/bucket/theirs").status == 204);
+}
+
+TEST_CASE("an ACL that is sent slowly is not given to what has replaced its object meanwhile") {
+  struct Slow final : gateway::s3::RelayedExchange {
+    Slow(test::FakeExchange& own, test::FakeExchange& o, test::S3World& w) : RelayedExchange(own), other(o), server(w) {}
+    task<Result<ByteView>> read_body() override {
+      if (!other.responded()) co_await server.handler.handle(other);
+      co_return co_await inner_.read_body();
+    }
+    test::FakeExchange& other;
+    test::S3World& server;
+  };
+  test::S3World world;
+  world.put("/bucket", "", {{"x-amz-object-ownership", "ObjectWriter"}});
+  world.put("/bucket/key", "", {{"x-amz-grant-write-acp", "uri=http://acs.amazonaws.com/groups/global/AllUsers"}});
+  const std::string body = world.get("/bucket/key?acl").body;
+  test::FakeExchange change(world.head("PUT", "/acme:bucket/key?acl", {{"content-length", std::to_string(body.size())}}), {body});
+  test::FakeExchange replacement(test::presign(world.head("PUT", "/bucket/key", {{"content-length", "6"}})), {"secret"});
+  Slow slow(change, replacement, world);
+  sim::SimWorld(1).run(world.handler.handle(slow));
+  CHECK(replacement.status() == 200);
+  CHECK(change.status() == 403);
 }
