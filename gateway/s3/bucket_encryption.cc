@@ -30,6 +30,7 @@ S3Result<> read_default(const XmlElement& element, std::string_view owner, Objec
     return S3Error(kInvalidArgument, "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms");
   }
   TRY(*out.mutable_key(), parse_key_id(key, owner));
+  out.set_key_id(key);
   return {};
 }
 
@@ -38,6 +39,7 @@ S3Result<> read_rule(const XmlElement& rule, std::string_view owner, ObjectEncry
     if (child.name() == "ApplyServerSideEncryptionByDefault") {
       TRY_OK(read_default(child, owner, out));
     } else if (child.name() == "BucketKeyEnabled") {
+      if (text_of(child) != "true" && text_of(child) != "false") return S3Error(kMalformedXML);
       out.set_bucket_key(text_of(child) == "true");
     } else if (child.name() == "BlockedEncryptionTypes") {
       if (text_of(child.child("EncryptionType")) != "NONE") return unsupported("SSE-C can be forbidden by the bucket's policy.");
@@ -79,9 +81,8 @@ task<S3Result<>> get_bucket_encryption(const Service& service, Request& request)
   xml.open("Rule");
   xml.open("ApplyServerSideEncryptionByDefault");
   xml.text("SSEAlgorithm", encryption.named_key() ? "aws:kms" : "AES256");
-  if (!encryption.key().empty()) {
-    xml.text("KMSMasterKeyID", arn_of_key(service.options.region, request.bucket.record.owner(), encryption.key()));
-  }
+  const std::string& key = encryption.key_id().empty() ? encryption.key() : encryption.key_id();
+  if (!key.empty()) xml.text("KMSMasterKeyID", key);
   xml.close("ApplyServerSideEncryptionByDefault");
   xml.boolean("BucketKeyEnabled", encryption.bucket_key());
   xml.close("Rule");

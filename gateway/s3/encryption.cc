@@ -54,7 +54,6 @@ S3Result<std::optional<ObjectEncryption>> read_method(const Request& request, st
   if (method == "aws:kms") {
     out.set_named_key(true);
     TRY(*out.mutable_key(), parse_key_id(request.header(kKeyId), owner));
-    out.set_bucket_key(equals_ignoring_case(request.header(kBucketKey), "true"));
   }
   return std::optional(std::move(out));
 }
@@ -122,8 +121,12 @@ task<S3Result<Encryption>> choose_encryption(const Service& service, const Reque
     out.customer = std::move(customer);
     co_return out;
   }
-  if (!method) {
-    CO_TRY(method, co_await default_encryption(service, request));
+  if (!method || method->named_key()) {
+    CO_TRY(const ObjectEncryption usual, co_await default_encryption(service, request));
+    if (!method) method = usual;
+    method->clear_key_id();
+    const std::string* const bucket_key = request.find_header(kBucketKey);
+    method->set_bucket_key(bucket_key ? equals_ignoring_case(*bucket_key, "true") : usual.bucket_key());
   }
   co_return described(service, owner, *std::move(method));
 }

@@ -200,7 +200,7 @@ TEST_CASE("the default of a bucket holds where a request says nothing") {
   REQUIRE(world.put("/bucket?encryption", default_by("aws:kms", "invoices")).status == 200);
   const Answer told = world.get("/bucket?encryption");
   CHECK(told.element("SSEAlgorithm") == "aws:kms");
-  CHECK(told.element("KMSMasterKeyID") == "arn:aws:kms:us-east-1:acme:key/invoices");
+  CHECK(told.element("KMSMasterKeyID") == "invoices");
   CHECK(told.element("BucketKeyEnabled") == "true");
   const Answer put = world.put("/bucket/key", "text");
   CHECK(put.header("x-amz-server-side-encryption") == "aws:kms");
@@ -226,4 +226,14 @@ TEST_CASE("encryption that is none is refused") {
   CHECK(world.put("/bucket/key", "x", {{"x-amz-server-side-encryption-aws-kms-key-id", "k"}}).code() == "InvalidArgument");
   world.put("/bucket/key", "x");
   CHECK(world.get("/bucket/key", {{"x-amz-server-side-encryption", "AES256"}}).code() == "InvalidArgument");
+}
+
+TEST_CASE("a bucket key is used as the request says, or else the bucket") {
+  EncryptionWorld world;
+  REQUIRE(world.put("/bucket?encryption", default_by("aws:kms", "alias/invoices")).status == 200);
+  CHECK(world.get("/bucket?encryption").element("KMSMasterKeyID") == "alias/invoices");
+  const std::string enabled = "x-amz-server-side-encryption-bucket-key-enabled";
+  const Headers named{{"x-amz-server-side-encryption", "aws:kms"}, {"x-amz-server-side-encryption-context", "e30="}};
+  CHECK(world.put("/bucket/key", "text", named).header(enabled) == "true");
+  CHECK_FALSE(world.put("/bucket/key", "text", {{enabled, "false"}}).has(enabled));
 }
