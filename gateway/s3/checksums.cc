@@ -63,7 +63,7 @@ bool can_be_full_object(const ChecksumKind& kind) {
 
 std::string checksum_text(const metadata::Checksum& checksum, std::uint32_t parts) {
   std::string out = checksum_text(checksum.value());
-  if (checksum.composite()) out.append("-").append(std::to_string(parts));
+  if (checksum.composite() && parts != 0) out.append("-").append(std::to_string(parts));
   return out;
 }
 

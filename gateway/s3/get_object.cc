@@ -49,6 +49,7 @@ S3Result<Selection> select_part(const Request& request, const metadata::Object& 
   for (std::uint32_t i = 0; i + 1 < number; ++i) out.range.offset += parts[static_cast<int>(i)].size();
   out.range.length = parts[static_cast<int>(number - 1)].size();
   out.checksum = parts[static_cast<int>(number - 1)].checksum();
+  out.checksum.set_composite(object.version.checksum().composite());  // the type that is told is the object's
   out.parts_count = count;
   return out;
 }
@@ -136,6 +137,7 @@ task<S3Result<bool>> answer_not_modified(const Service& service, Request& reques
   if (outcome == ReadOutcome::proceed) co_return false;
   request.exchange.set_header("ETag", quoted(etag_text(version)));
   request.exchange.set_header("Last-Modified", http_date(version.modified_us()));
+  set_cache_headers(request, version);
   co_await request.exchange.respond(304, {});
   co_return true;
 }

@@ -37,9 +37,9 @@ std::string without_aws_chunked(std::string_view value) {
     const std::string_view coding = trim(item);
     if (coding.empty() || equals_ignoring_case(coding, "aws-chunked")) continue;
     if (!out.empty()) out.append(",");
-    out.append(coding);
+    out.append(item);
   }
-  return out;
+  return std::string(trim(out));
 }
 
 void add_metadata(std::map<std::string, std::string>& out, const http::Header& header) {
@@ -117,18 +117,20 @@ std::optional<std::string> decode_word(std::string_view value) {
   return std::nullopt;
 }
 
+void set_stored_header(Request& request, const metadata::Version& version, const StoredHeader& header) {
+  const std::string* value = request.find_parameter(header.override_parameter);
+  for (const auto& stored : version.headers()) {
+    if (!value && stored.name() == header.canonical) value = &stored.value();
+  }
+  if (value) request.exchange.set_header(header.canonical, http::sanitize_header_value(*value));
+}
+
 void set_content_headers(Request& request, const metadata::Version& version) {
   const std::string* type = request.find_parameter("response-content-type");
   std::string_view content_type = type ? *type : version.content_type();
   if (content_type.empty()) content_type = kDefaultContentType;
   request.exchange.set_header("Content-Type", http::sanitize_header_value(content_type));
-  for (const StoredHeader& header : kStoredHeaders) {
-    const std::string* value = request.find_parameter(header.override_parameter);
-    for (const auto& stored : version.headers()) {
-      if (!value && stored.name() == header.canonical) value = &stored.value();
-    }
-    if (value) request.exchange.set_header(header.canonical, http::sanitize_header_value(*value));
-  }
+  for (const StoredHeader& header : kStoredHeaders) set_stored_header(request, version, header);
 }
 
 void set_user_metadata(Request& request, const metadata::Version& version) {
@@ -226,6 +228,12 @@ void set_object_headers(Request& request, const metadata::Version& version) {
     request.exchange.set_header(kRedirect, http::sanitize_header_value(*address));
   }
   if (!version.storage_class().empty()) request.exchange.set_header("x-amz-storage-class", version.storage_class());
+}
+
+void set_cache_headers(Request& request, const metadata::Version& version) {
+  for (const StoredHeader& header : kStoredHeaders) {
+    if (header.name == "cache-control" || header.name == "expires") set_stored_header(request, version, header);
+  }
 }
 
 }  // namespace gabion::gateway::s3

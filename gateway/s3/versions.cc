@@ -1,5 +1,6 @@
 #include "gateway/s3/versions.h"
 
+#include "common/text.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
 
@@ -11,23 +12,25 @@ constexpr std::string_view kNull = "null";
 S3Error marker_is_named(const Request& request, const metadata::Version& marker) {
   set_version_headers(request, marker);
   request.exchange.set_header("Allow", "DELETE");
+  request.exchange.set_header("Last-Modified", http_date(marker.modified_us()));
   return S3Error(kMethodNotAllowed).with("Method", request.head.method).with("ResourceType", "DeleteMarker");
 }
 
 // Of a key that is not there: whether it was deleted, which costs another look at buckets that keep versions alone.
-task<void> tell_delete_marker(const Service& service, const Request& request) {
+task<std::optional<metadata::Version>> find_delete_marker(const Service& service, const Request& request) {
   metadata::ListVersionsRequest list;
   list.bucket = request.bucket.record.id();
   list.prefix = request.target.key;
   list.limit = 1;
   const auto page = co_await service.metadata.list_versions(request.context, std::move(list));
-  if (!page || page->versions.empty()) co_return;
+  if (!page || page->versions.empty()) co_return std::nullopt;
   const metadata::ListedVersion& newest = page->versions.front();
-  if (newest.key != request.target.key || !newest.delete_marker) co_return;
+  if (newest.key != request.target.key || !newest.delete_marker) co_return std::nullopt;
   metadata::Version marker;
   marker.set_version_id(newest.version_id);
   marker.set_delete_marker(true);
-  set_version_headers(request, marker);
+  marker.set_modified_us(newest.modified);
+  co_return marker;
 }
 
 task<S3Result<metadata::Object>> find_kept(const Service& service, const Request& request, metadata::Metadata::With with) {
@@ -40,7 +43,11 @@ task<S3Result<metadata::Object>> find_kept(const Service& service, const Request
   }
   auto found = co_await find_object(service, request, request.bucket, request.target.key, with);
   if (found) set_version_headers(request, found->version);
-  else if (found.error().code == &kNoSuchKey) co_await tell_delete_marker(service, request);
+  if (found || found.error().code != &kNoSuchKey) co_return found;
+  const auto marker = co_await find_delete_marker(service, request);
+  const bool reads = request.head.method == "GET" || request.head.method == "HEAD";
+  if (marker && !reads) co_return marker_is_named(request, *marker);
+  if (marker) set_version_headers(request, *marker);
   co_return found;
 }
 

@@ -121,6 +121,9 @@ TEST_CASE("a composite checksum is that of the parts' checksums") {
   CHECK(done.element("ChecksumSHA256") == expected);
   CHECK(done.element("ChecksumType") == "COMPOSITE");
   CHECK(world.get("/bucket/key", {{"x-amz-checksum-mode", "ENABLED"}}).header("x-amz-checksum-sha256") == expected);
+  const Answer first = world.get("/bucket/key?partNumber=1", {{"x-amz-checksum-mode", "ENABLED"}});
+  CHECK(first.header("x-amz-checksum-sha256") == sum);
+  CHECK(first.header("x-amz-checksum-type") == "COMPOSITE");
 }
 
 TEST_CASE("checksum plans that S3 does not have are refused") {

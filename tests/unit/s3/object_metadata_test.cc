@@ -41,7 +41,7 @@ TEST_CASE("aws-chunked describes the transfer and is not kept") {
     std::string sent, kept;
   };
   for (const Case& c : {Case{"aws-chunked", ""}, Case{"aws-chunked,gzip", "gzip"}, Case{"gzip, aws-chunked", "gzip"},
-                        Case{"br, gzip", "br,gzip"}, Case{"AWS-Chunked,", ""}}) {
+                        Case{"br, gzip", "br, gzip"}, Case{"AWS-Chunked,", ""}}) {
     INFO(c.sent);
     world.put("/bucket/key", "x", {{"content-encoding", c.sent}});
     const Answer get = world.get("/bucket/key");
@@ -183,4 +183,14 @@ TEST_CASE("a tenant has a class for what is stored without naming one, for as lo
   world.data.classes.clear();
   CHECK(world.put("/bucket/c", "x").status == 200);
   CHECK_FALSE(world.get("/bucket/c").has("x-amz-storage-class"));
+}
+
+TEST_CASE("what is not modified may be cached as long again") {
+  S3World world;
+  world.put("/bucket");
+  world.put("/bucket/key", "text", {{"cache-control", "max-age=60"}, {"content-encoding", "gzip"}});
+  const Answer answer = world.get("/bucket/key", {{"if-none-match", "*"}});
+  CHECK(answer.status == 304);
+  CHECK(answer.header("Cache-Control") == "max-age=60");
+  CHECK_FALSE(answer.has("Content-Encoding"));
 }

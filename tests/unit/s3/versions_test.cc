@@ -90,6 +90,10 @@ TEST_CASE("a deletion hides the object behind a marker, and the marker's removal
   const Answer named = world.get("/bucket/key?versionId=" + marker);
   CHECK(named.status == 405);
   CHECK(named.header("Allow") == "DELETE");
+  CHECK(named.has("Last-Modified"));
+  CHECK(world.put("/bucket/key?acl", "", {{"x-amz-acl", "private"}}).status == 405);
+  CHECK(world.put("/bucket/key?tagging", "<Tagging><TagSet/></Tagging>").status == 405);
+  CHECK(world.get("/bucket/key?acl").status == 404);
   CHECK(named.header("x-amz-delete-marker") == "true");
   CHECK(world.get("/bucket/key?versionId=" + id).body == "text");
   CHECK_FALSE(world.get("/bucket/other").has("x-amz-delete-marker"));
