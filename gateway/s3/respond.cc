@@ -1,5 +1,6 @@
 #include "gateway/s3/respond.h"
 
+#include "common/encoding.h"
 #include "gateway/s3/xml.h"
 
 namespace gabion::gateway::s3 {
@@ -28,8 +29,9 @@ void set_error_headers(Request& request, const S3Error& error) {
 std::string error_xml(const Request& request, const S3Error& error) {
   XmlWriter xml("Error", XmlWriter::Namespace::none);
   xml.text("Code", error.code->name);
-  xml.text("Message", error.message);
-  for (const auto& [name, value] : error.details) xml.text(name, value);
+  // They may quote the request, whose bytes need not be text.
+  xml.text("Message", is_valid_utf8(error.message) ? std::string_view(error.message) : error.code->message);
+  for (const auto& [name, value] : error.details) xml.text(name, is_valid_utf8(value) ? value : std::string());
   xml.text("RequestId", request.exchange.request_id());
   xml.text("HostId", request.exchange.host_id());
   return std::move(xml).finish();

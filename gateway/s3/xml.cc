@@ -35,13 +35,16 @@ std::string_view local_name(std::string_view name) {
   return colon == std::string_view::npos ? name : name.substr(colon + 1);
 }
 
-// Whether there is a reference to the character NUL, which XML forbids and the parser would end a text at.
-bool refers_to_nul(std::string_view body) {
+// Whether there is a reference to NUL, which the parser would end a text at, or to a number that UTF-8 has no bytes for.
+bool refers_to_no_character(std::string_view body) {
   for (auto at = body.find("&#"); at != std::string_view::npos; at = body.find("&#", at + 1)) {
     std::string_view rest = body.substr(at + 2);
-    if (rest.starts_with('x')) rest.remove_prefix(1);
-    const auto digit = rest.find_first_not_of('0');
-    if (digit != 0 && digit != std::string_view::npos && rest[digit] == ';') return true;
+    const bool hex = rest.starts_with('x');
+    if (hex) rest.remove_prefix(1);
+    std::uint32_t code = 0;  // and stays so when it is too large
+    const char* const end = std::from_chars(rest.data(), rest.data() + rest.size(), code, hex ? 16 : 10).ptr;
+    if (end == rest.data() || end == rest.data() + rest.size() || *end != ';') continue;
+    if (code == 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) return true;
   }
   return false;
 }
@@ -182,7 +185,7 @@ XmlDocument& XmlDocument::operator=(XmlDocument&&) noexcept = default;
 XmlDocument::~XmlDocument() = default;
 
 S3Result<XmlDocument> XmlDocument::parse(std::string body, std::string_view root) {
-  if (!is_valid_utf8(body) || body.find('\0') != std::string::npos || refers_to_nul(body)) return S3Error(kMalformedXML);
+  if (!is_valid_utf8(body) || body.find('\0') != std::string::npos || refers_to_no_character(body)) return S3Error(kMalformedXML);
   XmlDocument out;
   *out.text_ = std::move(body);
   // A key may be a single space, so white space counts. The document type is parsed only to be refused.

@@ -154,3 +154,15 @@ TEST_CASE("a client that hangs up before the answer disturbs nobody") {
   world.run(exchange);
   CHECK(world.get("/bucket/key").status == 200);
 }
+
+TEST_CASE("what is no text is neither stored in a document nor quoted in an error") {
+  S3World world;
+  world.put("/bucket");
+  for (const std::string reference : {"&#xD800;", "&#x110000;", "&#4294967296;"}) {
+    const std::string index = "<IndexDocument><Suffix>a" + reference + "</Suffix></IndexDocument>";
+    CHECK(world.put("/bucket?website", "<WebsiteConfiguration>" + index + "</WebsiteConfiguration>").code() == "MalformedXML");
+  }
+  const Answer answer = world.put("/bucket/key", "text", {{"x-amz-storage-class", "\xff"}});
+  CHECK(answer.code() == "InvalidStorageClass");
+  CHECK(is_valid_utf8(answer.body));
+}
