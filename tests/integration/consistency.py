@@ -2,17 +2,21 @@
 few keys by many clients at once, checked as registers; creations with If-None-Match and updates with If-Match; a listing
 during writes shows every key that was acknowledged before it began and none that was deleted before."""
 
+import http.client
 import random
+import resource
+import socket
 import threading
 import time
 
 import payload
 from linear import FOREVER, Event, violation
 from outcome import check, check_equal, run_test, say
-from s3 import Unknown
+from s3 import UNSIGNED, Unknown
 from server import Server
 
 SECONDS = 4
+CROWD = 1000
 SIZES = (200, 20_000, 300_000)
 
 
@@ -99,6 +103,28 @@ def races(server):
     say("30 races to create and 30 to update: one winner each")
 
 
+def crowd(server):
+    """No body is sent before all writers were told to go on: each has seen that the key is free."""
+    client, writers = server.s3(), []
+    conditions = {"If-None-Match": "*", "Expect": "100-continue", "Content-Length": "4"}
+    target, headers = client.head_of("PUT", "/first/crowd", headers=conditions, payload_hash=UNSIGNED)
+    head = f"PUT {target} HTTP/1.1\r\n" + "".join(f"{k}: {v}\r\n" for k, v in headers.items()) + "\r\n"
+    for number in range(CROWD):
+        writers.append(socket.create_connection((client.host, client.port), 60))
+        writers[-1].sendall(head.encode())
+        check_equal(writers[-1].recv(1000), b"HTTP/1.1 100 Continue\r\n\r\n", f"what writer {number} is told")
+    for number, writer in enumerate(writers):
+        writer.sendall(b"%04d" % number)
+    statuses = []
+    for writer in writers:
+        with writer, http.client.HTTPResponse(writer) as answer:
+            answer.begin()
+            statuses.append(answer.status)
+    check_equal((statuses.count(200), statuses.count(412)), (1, CROWD - 1), f"winners and losers among {set(statuses)}")
+    check_equal(client.get("first", "crowd").body, b"%04d" % statuses.index(200), "the winner's bytes")
+    say(f"{CROWD} writers at once: one winner")
+
+
 def listings(server):
     """A writer puts and deletes keys; a lister compares each listing with what was certain around it."""
     lock, stop = threading.Lock(), threading.Event()
@@ -134,10 +160,13 @@ def listings(server):
 
 
 def body(directory):
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     with Server(directory / "server", drives=6) as server:
         check(server.s3().create_bucket("first").ok, "bucket")
         registers(server)
         races(server)
+        crowd(server)
         listings(server)
 
 
