@@ -14,8 +14,9 @@ namespace gabion::gateway::reports {
 // S3Handler::deliver().
 using Deliver = std::function<task<s3::S3Result<>>(Context ctx, s3::Delivery delivery)>;
 
-// denied: the bucket does not take it, which may stay so. All else passes.
+// denied: the bucket does not take it, which may stay so. exhausted: not at this rate. All else passes.
 inline Error delivery_error(const s3::S3Error& error) {
+  if (error.code == &s3::kSlowDown) return Error(Errc::exhausted, error.message);
   const Errc code = error.code->status < 500 ? Errc::denied : Errc::unavailable;
   return Error(code, fmt::format("{}: {}", error.code->name, error.message));
 }

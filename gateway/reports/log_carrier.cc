@@ -108,6 +108,9 @@ task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
     const auto taken = co_await carry_some(ctx, names);
     if (taken) {
       names.resize(*taken);
+    } else if (taken.error().code == Errc::exhausted) {
+      after = names.back();  // a tenant that is over its rate holds up nobody else
+      continue;
     } else if (taken.error().code != Errc::denied && taken.error().code != Errc::corrupt) {
       co_return taken.error();
     } else if (period_of(names.front()) + kRefusalPatience > clock_.wall()) {

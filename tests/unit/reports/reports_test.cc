@@ -78,9 +78,10 @@ struct ReportsWorld {
                         s3.metrics, {nullptr, &s3.meter, nullptr, &S3World::check_code, &log}};
   usage::Books books{s3.metadata, s3.data, "$reports"};
   int refuse_deliveries = 0;
+  const s3::ErrorCode* refusal = &s3::kServiceUnavailable;
   int delivered = 0;
   reports::Deliver deliver = [this](Context ctx, s3::Delivery delivery) -> task<s3::S3Result<>> {
-    if (refuse_deliveries != 0 && --refuse_deliveries == 0) co_return s3::S3Error(s3::kServiceUnavailable);
+    if (refuse_deliveries != 0 && --refuse_deliveries == 0) co_return s3::S3Error(*refusal);
     ++delivered;
     co_return co_await handler.deliver(ctx, std::move(delivery));
   };
@@ -230,6 +231,21 @@ TEST_CASE("a log waits while its bucket does not take it, and an interrupted del
   world.allow("logging.s3.amazonaws.com");
   CHECK(world.run(world.carrier.carry({})));
   CHECK(world.keys("log/").size() == 1);  // after a day it was given up
+}
+
+TEST_CASE("a log that is told to slow down waits, and those behind it do not") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  world.s3.get("/box/x");
+  world.s3.clock.advance(seconds(320));
+  world.s3.get("/box/y");
+  world.refusal = &s3::kSlowDown;
+  world.refuse_deliveries = 1;
+  world.pass_period();
+  CHECK(world.keys("log/").size() == 1);
+  world.pass_period();
+  CHECK(world.keys("log/").size() == 2);
 }
 
 TEST_CASE("the group LogDelivery can be let in by an ACL, and what a grant was needed for is told") {
