@@ -16,7 +16,7 @@
 namespace gabion::gateway::s3 {
 
 std::string checksum_text(std::string_view raw);  // base64
-// Base64, and "-N" behind it for the composite checksum of N parts.
+// Base64, and "-N" behind it for the composite checksum of N parts. 0: it is that of one of them.
 std::string checksum_text(const metadata::Checksum& checksum, std::uint32_t parts);
 std::string_view checksum_type(bool composite);  // "FULL_OBJECT" or "COMPOSITE"
 
