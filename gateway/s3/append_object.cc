@@ -7,6 +7,7 @@
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/stored_body.h"
 #include "gateway/s3/versions.h"
 #include "gateway/s3/write_check.h"
@@ -82,6 +83,7 @@ metadata::Checksum joined_checksum(const metadata::Version& version, const Store
 
 metadata::Command append_command(const Request& request, const metadata::Version& version, const StoredBody& body) {
   metadata::Command command;
+  set_origin(request, metadata::CAUSE_PLAIN, command);
   auto& put = *command.mutable_put_object();
   put.set_bucket(request.bucket.record.id());
   put.set_key(request.target.key);

@@ -11,6 +11,7 @@
 #include "gateway/s3/names.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/origin.h"
 #include "gateway/s3/versions.h"
 #include "gateway/s3/write_check.h"
 
@@ -104,6 +105,7 @@ task<S3Result<metadata::Object>> plan_renaming(const Service& service, const Req
 task<Result<metadata::CommandResult>> move_across(const Service& service, const Request& request,
                                                   const metadata::RenameObject& rename, const metadata::Object& source) {
   metadata::Command copy;
+  set_origin(request, metadata::CAUSE_COPY, copy);
   metadata::PutObject& put = *copy.mutable_put_object();
   put.set_bucket(rename.bucket());
   put.set_key(rename.key());
@@ -119,6 +121,7 @@ task<Result<metadata::CommandResult>> move_across(const Service& service, const 
   if (copied.outcome() == metadata::SOURCE_GONE) copied.set_outcome(metadata::STALE);
   if (copied.outcome() != metadata::APPLIED) co_return copied;
   metadata::Command removal;
+  set_origin(request, metadata::CAUSE_PLAIN, removal);
   metadata::DeleteObject& remove = *removal.mutable_delete_object();
   remove.set_bucket(rename.bucket());
   remove.set_key(rename.source());
@@ -133,6 +136,7 @@ task<Result<metadata::CommandResult>> move_across(const Service& service, const 
 task<Result<metadata::CommandResult>> commit_renaming(const Service& service, const Request& request,
                                                       const metadata::RenameObject& rename, const metadata::Object* source) {
   metadata::Command command;
+  set_origin(request, metadata::CAUSE_COPY, command);
   *command.mutable_rename_object() = rename;
   CO_TRY(auto result, co_await service.metadata.commit(request.context, std::move(command)));
   if (result.outcome() != metadata::SOURCE_ELSEWHERE || source == nullptr) co_return result;

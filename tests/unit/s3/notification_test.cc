@@ -114,6 +114,8 @@ TEST_CASE("events tell how an object came to be, who did it, and what became of 
   world.send("DELETE", "/box/a?tagging");
   world.put("/box/a?acl", "", {{"x-amz-acl", "public-read"}});
   world.send("DELETE", "/box/a");
+  world.put("/box/b", "more", {{"x-amz-write-offset-bytes", "4"}});
+  world.put("/box/d?renameObject", "", {{"x-amz-rename-source", "b"}});
 
   sim::SimWorld runner(1);
   const auto buckets = runner.run(world.metadata.buckets({}));
@@ -133,7 +135,8 @@ TEST_CASE("events tell how an object came to be, who did it, and what became of 
   }
   CHECK(told == std::vector<std::string>{"ObjectCreated:Put a", "ObjectCreated:Copy b", "ObjectCreated:CompleteMultipartUpload c",
                                          "ObjectTagging:Put a", "ObjectTagging:Delete a", "ObjectAcl:Put a",
-                                         "ObjectRemoved:Delete a"});
+                                         "ObjectRemoved:Delete a", "ObjectCreated:Put b", "ObjectCreated:Copy d",
+                                         "ObjectRemoved:Delete b"});
   // Nobody is told of the other bucket, so its journal says no more than it needs to.
   const auto quiet = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(1).id(), 0, 100));
   REQUIRE(quiet->size() == 1);
