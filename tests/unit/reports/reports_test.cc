@@ -78,9 +78,10 @@ struct ReportsWorld {
                         s3.metrics, {nullptr, &s3.meter, nullptr, &S3World::check_code, &log}};
   usage::Books books{s3.metadata, s3.data, "$reports"};
   int refuse_deliveries = 0;
+  const s3::ErrorCode* refusal = &s3::kServiceUnavailable;
   int delivered = 0;
   reports::Deliver deliver = [this](Context ctx, s3::Delivery delivery) -> task<s3::S3Result<>> {
-    if (refuse_deliveries != 0 && --refuse_deliveries == 0) co_return s3::S3Error(s3::kServiceUnavailable);
+    if (refuse_deliveries != 0 && --refuse_deliveries == 0) co_return s3::S3Error(*refusal);
     ++delivered;
     co_return co_await handler.deliver(ctx, std::move(delivery));
   };
@@ -162,6 +163,16 @@ TEST_CASE("each request has its line in the access log, which comes once a perio
   CHECK(world.keys("log/").size() == 2);
 }
 
+TEST_CASE("a client's key in a URL is in no log") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  world.s3.get("/box/a?x-amz-server-side-encryption-customer-key=SECRET");
+  const auto logged = world.log.take();
+  REQUIRE(logged.size() == 1);
+  CHECK(logged[0].lines.find("-customer-key= HTTP/1.1") != std::string::npos);
+}
+
 TEST_CASE("logs have the names that were asked for") {
   reports::LogPage page;
   page.set_bucket("acme:box");
@@ -222,6 +233,21 @@ TEST_CASE("a log waits while its bucket does not take it, and an interrupted del
   CHECK(world.keys("log/").size() == 1);  // after a day it was given up
 }
 
+TEST_CASE("a log that is told to slow down waits, and those behind it do not") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  world.s3.get("/box/x");
+  world.s3.clock.advance(seconds(320));
+  world.s3.get("/box/y");
+  world.refusal = &s3::kSlowDown;
+  world.refuse_deliveries = 1;
+  world.pass_period();
+  CHECK(world.keys("log/").size() == 1);
+  world.pass_period();
+  CHECK(world.keys("log/").size() == 2);
+}
+
 TEST_CASE("the group LogDelivery can be let in by an ACL, and what a grant was needed for is told") {
   ReportsWorld world;
   world.s3.put("/acls", "", {{"x-amz-object-ownership", "ObjectWriter"}, {"x-amz-acl", "log-delivery-write"}});
@@ -271,7 +297,9 @@ TEST_CASE("inventories are configured one by one, and what cannot be listed is r
 
 TEST_CASE("an inventory lists what is there, goes on where it was interrupted, and comes every day") {
   ReportsWorld world;
-  world.allow("s3.amazonaws.com");
+  world.s3.put("/target?policy", R"({"Statement":{"Effect":"Allow","Principal":{"Service":"s3.amazonaws.com"},
+      "Action":"s3:PutObject","Resource":"arn:aws:s3:::target/lists/box/*",
+      "Condition":{"StringEquals":{"s3:x-amz-acl":"bucket-owner-full-control"}}}})");
   world.s3.put("/box?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
   world.s3.put("/box/a%22b", "1");
   world.s3.put("/box/a%22b", "22");

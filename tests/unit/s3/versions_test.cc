@@ -90,6 +90,10 @@ TEST_CASE("a deletion hides the object behind a marker, and the marker's removal
   const Answer named = world.get("/bucket/key?versionId=" + marker);
   CHECK(named.status == 405);
   CHECK(named.header("Allow") == "DELETE");
+  CHECK(named.has("Last-Modified"));
+  CHECK(world.put("/bucket/key?acl", "", {{"x-amz-acl", "private"}}).status == 405);
+  CHECK(world.put("/bucket/key?tagging", "<Tagging><TagSet/></Tagging>").status == 405);
+  CHECK(world.get("/bucket/key?acl").status == 404);
   CHECK(named.header("x-amz-delete-marker") == "true");
   CHECK(world.get("/bucket/key?versionId=" + id).body == "text");
   CHECK_FALSE(world.get("/bucket/other").has("x-amz-delete-marker"));
@@ -218,4 +222,17 @@ TEST_CASE("the id of a version does not tell how much was written since the last
   for (std::size_t i = 0; i < first.size(); ++i) same += first[i] == second[i] ? 1 : 0;
   CHECK(same < 12);  // as two random ids have
   CHECK(world.get("/bucket/key?versionId=" + first).body == "one");
+}
+
+TEST_CASE("lifecycle rules are no way around MFA delete") {
+  VersionedWorld world;
+  const std::string rules = "<LifecycleConfiguration><Rule><Filter/><Status>Enabled</Status><NoncurrentVersionExpiration>"
+                            "<NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>";
+  const std::string both =
+      "<VersioningConfiguration><Status>Enabled</Status><MfaDelete>Enabled</MfaDelete></VersioningConfiguration>";
+  REQUIRE(world.put("/bucket?lifecycle", rules).status == 200);
+  CHECK(world.put("/bucket?versioning", both, {{"x-amz-mfa", "device 123456"}}).code() == "InvalidBucketState");
+  world.send("DELETE", "/bucket?lifecycle");
+  REQUIRE(world.put("/bucket?versioning", both, {{"x-amz-mfa", "device 123456"}}).status == 200);
+  CHECK(world.put("/bucket?lifecycle", rules).code() == "InvalidRequest");
 }
