@@ -103,6 +103,7 @@ task<S3Result<std::unique_ptr<data::Reader>>> open_reader(const Service& service
   auto spans = encryption.customer ? spans_of(object.manifest) : std::vector<Span>();
   auto reader = co_await service.data.read(request.context, object.group, object.version.manifest(), std::move(object.manifest),
                                            offset, length);
+  if (!reader && reader.error().code == Errc::not_found) co_return S3Error(kReplacedMeanwhile);
   if (!reader) co_return failure(request, reader.error());
   if (!encryption.customer) co_return *std::move(reader);
   co_return std::unique_ptr<data::Reader>(

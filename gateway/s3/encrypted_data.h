@@ -13,6 +13,10 @@ namespace gabion::gateway::s3 {
 task<S3Result<std::unique_ptr<data::Writer>>> open_writer(const Service& service, const Request& request,
                                                           const Encryption& encryption, std::optional<std::uint64_t> size_hint,
                                                           std::vector<Span> spans = {});
+
+// The pieces of an object went between its look-up and theirs.
+inline constexpr ErrorCode kReplacedMeanwhile{"ServiceUnavailable", 503, "The object has just been replaced. Please try again."};
+
 // Bytes [offset, offset + length) of the object, as its writer gave them. Takes the manifest out of `object`.
 task<S3Result<std::unique_ptr<data::Reader>>> open_reader(const Service& service, const Request& request,
                                                           const Encryption& encryption, metadata::Object& object,

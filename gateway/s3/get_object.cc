@@ -18,6 +18,7 @@ namespace {
 
 // Bodies up to this size are read before the head is sent: one write to the client, and a failure is a clean error.
 constexpr std::uint64_t kBufferedMax = 64 * KiB;
+constexpr int kReadAttempts = 4;  // while others replace the object
 
 // What to answer: which bytes, with which status, and the checksum of exactly these bytes where one is known.
 struct Selection {
@@ -115,18 +116,17 @@ task<S3Result<>> send_stream(Request& request, data::Reader& reader, const metad
   co_return S3Result<>();
 }
 
-task<S3Result<>> send_body(const Service& service, Request& request, metadata::Object object, Selection selection) {
+// `reader`: nullptr when no bytes are selected.
+task<S3Result<>> send_body(Request& request, data::Reader* reader, const metadata::Version& version, const Selection& selection) {
   const std::uint64_t length = selection.range.length;
+  if (length > kBufferedMax) co_return co_await send_stream(request, *reader, version, selection);
   std::string body;
   if (length > 0) {
-    CO_TRY(const auto reader,
-           co_await open_reader(service, request, selection.encryption, object, selection.range.offset, length));
-    if (length > kBufferedMax) co_return co_await send_stream(request, *reader, object.version, selection);
     auto read = co_await read_all(*reader, length);
     if (!read) co_return failure(request, read.error());
     body = *std::move(read);
   }
-  set_head(request, object.version, selection);
+  set_head(request, version, selection);
   co_await request.exchange.respond(selection.status, std::move(body));
   co_return S3Result<>();
 }
@@ -153,10 +153,14 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   if (done) co_return S3Result<>();
   CO_TRY(Selection selection, select_bytes(request, object));
   selection.encryption = std::move(encryption);
+  std::unique_ptr<data::Reader> reader;
+  if (const ByteRange& range = selection.range; with_body && range.length > 0) {
+    CO_TRY(reader, co_await open_reader(service, request, selection.encryption, object, range.offset, range.length));
+  }
   set_lock_headers(service, request, object.version);
   set_tagging_count(service, request, object.version);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, object.version);
-  if (with_body) co_return co_await send_body(service, request, std::move(object), selection);
+  if (with_body) co_return co_await send_body(request, reader.get(), object.version, selection);
   set_head(request, object.version, selection);
   co_await request.exchange.begin(selection.status, selection.range.length);
   co_return S3Result<>();
@@ -165,7 +169,12 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
 }  // namespace
 
 task<S3Result<>> get_object(const Service& service, Request& request) {
-  co_return co_await answer(service, request, true);
+  for (int attempt = 1;; ++attempt) {
+    auto answered = co_await answer(service, request, true);
+    if (answered || answered.error().code != &kReplacedMeanwhile || attempt == kReadAttempts) co_return answered;
+    // The answer names the version already. It takes a deletion for good or a transition there, and the client asks again.
+    if (keeps_versions(request.bucket.record) || request.has_parameter("versionId")) co_return answered;
+  }
 }
 
 task<S3Result<>> head_object(const Service& service, Request& request) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -38,6 +39,7 @@ class MemoryData final : public gateway::data::DataStore {
   void report_missing_shard(metadata::RepairIntent intent) { intent_ = std::move(intent); }
 
   std::set<std::string, std::less<>> classes;  // that there are beside STANDARD
+  std::function<void()> before_read;           // the next one
 
   task<Result<std::unique_ptr<gateway::data::Writer>>> write(Context, std::string tenant, std::optional<std::uint64_t>,
                                                              std::string storage_class = {}) override {
@@ -75,6 +77,7 @@ class MemoryData final : public gateway::data::DataStore {
                                                             metadata::Manifest manifest, std::uint64_t offset,
                                                             std::uint64_t length) override {
     ++counts_.reads;
+    if (before_read) std::exchange(before_read, nullptr)();
     CO_TRY(auto bytes, co_await bytes_of(ctx, group, std::move(manifest)));
     GABION_CHECK(offset <= bytes.size() && length <= bytes.size() - offset, "a read lies inside the object");
     co_return std::unique_ptr<gateway::data::Reader>(

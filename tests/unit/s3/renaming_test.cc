@@ -177,3 +177,12 @@ TEST_CASE("copies in parts do not multiply the pieces of an object without bound
   CHECK_FALSE(writes("1"));
   CHECK(writes("10000"));
 }
+
+TEST_CASE("an object of several pieces that is replaced while it is opened is read as it is then") {
+  RenamingWorld world;
+  REQUIRE(world.append("old", "more", 4).status == 200);
+  world.data.before_read = [&] { world.put("/bucket/old", "anew"); };
+  const Answer answer = world.get("/bucket/old");
+  CHECK(answer.body == "anew");
+  CHECK(!answer.has("x-amz-tagging-count"));
+}
