@@ -8,6 +8,7 @@
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/limits.h"
 #include "gateway/s3/names.h"
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
@@ -93,7 +94,7 @@ task<S3Result<>> read_target_conditions(const Service& service, const Request& r
 }
 
 task<S3Result<metadata::Object>> plan_renaming(const Service& service, const Request& request, const KnownBucket& from,
-                                      metadata::RenameObject& rename) {
+                                               metadata::RenameObject& rename) {
   CO_TRY(auto source, co_await find_object(service, request, from, rename.source(), metadata::Metadata::With::version));
   CO_CHECK(check_rename_conditions(request, source.version, service.clock.wall()));
   CO_CHECK(co_await read_target_conditions(service, request, rename));
@@ -147,6 +148,10 @@ task<Result<metadata::CommandResult>> commit_renaming(const Service& service, co
 
 task<S3Result<>> rename_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
+  // The new version would get a lock that nobody was permitted to set, or miss the bucket's default.
+  if (request.bucket.record.object_lock()) {
+    co_return S3Error(kInvalidRequest, "Objects of a bucket with object lock cannot be renamed. Copy them instead.");
+  }
   metadata::RenameObject rename;
   rename.set_bucket(request.bucket.record.id());
   rename.set_key(request.target.key);
@@ -161,6 +166,8 @@ task<S3Result<>> rename_object(const Service& service, Request& request) {
     // It may have taken place already: then the token is known, and otherwise the old name has no such version.
     if (!source && rename.token().empty()) co_return source.error();
     if (!source) rename.set_source_sequence(0);
+    const bool source_stays = source && keeps_versions(request.bucket.record);
+    if (source_stays && attempt == 0) CO_CHECK(co_await make_room(request, source->version.size(), 1));
     auto committed = co_await commit_renaming(service, request, rename, source ? &*source : nullptr);
     if (!committed) co_return failure(request, committed.error());
     if (!source && committed->outcome() != metadata::APPLIED) co_return source.error();

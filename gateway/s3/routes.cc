@@ -155,7 +155,7 @@ constexpr Route kRoutes[] = {
     {"RestoreObject", object, "POST", "restore", "", none, nullptr, ""},
     {"SelectObjectContent", object, "POST", "select", "", none, nullptr, ""},
     {"GetObjectTorrent", object, "GET", "torrent", "", none, nullptr, "withdrawn by AWS"},
-    {"RenameObject", object, "PUT", "renameObject", "", full, &rename_object, "in every bucket", "s3:PutObject"},
+    {"RenameObject", object, "PUT", "renameObject", "", full, &rename_object, "not with object lock", "s3:PutObject"},
     {"UpdateObjectEncryption", object, "PUT", "encryption", "", none, nullptr, ""},
 };
 

@@ -68,6 +68,17 @@ def quota(server, admin, root):
     say("the quota of a tenant")
 
 
+def renaming(server, admin):
+    root = admin.key("tenant", "create", "keeper")
+    s3 = client(server, root)
+    s3.create_bucket(Bucket="photos")
+    s3.put_bucket_versioning(Bucket="photos", VersioningConfiguration={"Status": "Enabled"})
+    check_equal(put(s3, "a", 600 * KIB), "ok", "before there is a quota")
+    admin.run("quota", "set", "--tenant", "keeper", "--bytes", "1MiB")
+    renamed = S3("127.0.0.1", server.port, root).request("PUT", "/photos/b", [("renameObject", "")], {"x-amz-rename-source": "a"})
+    check_equal(renamed.code, "QuotaExceeded", "a renaming that leaves the old version behind")
+
+
 def users(server, admin, root):
     people = {}
     for name in ("ann", "bob"):
@@ -147,6 +158,7 @@ def body(directory):
         admin = Admin(server)
         root = admin.key("tenant", "create", "acme")
         quota(server, admin, root)
+        renaming(server, admin)
         users(server, admin, root)
         rates(server, admin, root)
         website(server, admin, root)

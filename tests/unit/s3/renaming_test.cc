@@ -186,3 +186,10 @@ TEST_CASE("an object of several pieces that is replaced while it is opened is re
   CHECK(answer.body == "anew");
   CHECK(!answer.has("x-amz-tagging-count"));
 }
+
+TEST_CASE("what may be locked is not renamed") {
+  RenamingWorld world;
+  world.put("/locked", "", {{"x-amz-bucket-object-lock-enabled", "true"}});
+  REQUIRE(world.put("/locked/old", "text").status == 200);
+  CHECK(world.send("PUT", "/locked/new?renameObject", {{"x-amz-rename-source", "old"}}).code() == "InvalidRequest");
+}
