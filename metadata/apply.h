@@ -136,7 +136,7 @@ Result<void> remove_version(Transaction& tx, const Step& step, BucketId bucket, 
 // A manifest's references: one when it is made, and then counted. The last one to go takes the manifest with it.
 Result<void> add_reference(Transaction& tx, ManifestId manifest);
 Result<void> drop_reference(Transaction& tx, const Step& step, ManifestId manifest);
-// Of a manifest that is gone: more than can be dropped at once. DropSlices does it.
+// Of a manifest that is gone: more than one command may drop. DropSlices does it.
 inline constexpr int kSlicesAtOnce = 1000;
 void set_slices_aside(Transaction& tx, const Step& step, ManifestId manifest,
                       const google::protobuf::RepeatedPtrField<Slice>& slices);

@@ -79,10 +79,11 @@ Result<void> remove_manifest(Transaction& tx, const Step& step, ManifestId id) {
   for (const Block& block : made.blocks()) live.insert(block.id());
   TRY_OK(doom_blocks(tx, step, id, manifest, live));
   TRY_OK(leave_domain(tx, id, manifest));
-  if (manifest.slices_size() > kSlicesAtOnce) {
+  if (step.origin != nullptr && tx.slices_dropped() + manifest.slices_size() > kSlicesAtOnce) {
     set_slices_aside(tx, step, id, manifest.slices());
     return {};
   }
+  tx.slices_dropped() += manifest.slices_size();
   // Slices refer to leaves only, so this goes one level deep.
   for (const Slice& slice : manifest.slices()) TRY_OK(drop_reference(tx, step, slice.manifest()));
   return {};

@@ -42,7 +42,10 @@ class Transaction {
   explicit Transaction(KvStore& store) : store_(store) {}
   Result<void> load();
   // The next command starts: scans are allowed until it changes something.
-  void begin() { changed_ = false; }
+  void begin() {
+    changed_ = false;
+    slices_dropped_ = 0;
+  }
   // Everything is in the store. After an error the transaction is of no use any more.
   Result<void> finish();
 
@@ -72,6 +75,8 @@ class Transaction {
   void set_range(const OwnRange& range);
   // Buckets that were found to be taken: saves a lookup for each command.
   std::unordered_set<std::uint64_t>& known_buckets() { return known_buckets_; }
+  // By the command that is being applied.
+  int& slices_dropped() { return slices_dropped_; }
 
  private:
   Result<void> write_pending();
@@ -82,6 +87,7 @@ class Transaction {
   std::shared_ptr<const GroupRange> range_ = std::make_shared<GroupRange>();
   bool pending_ = false;
   bool changed_ = false;
+  int slices_dropped_ = 0;
   std::string scratch_;
   std::unordered_set<std::uint64_t> known_buckets_;
 };
