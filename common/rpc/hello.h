@@ -17,9 +17,10 @@
 
 namespace gabion::rpc {
 
-// Versions of the protocol that this program speaks. A release speaks its own and that of the one before it.
-inline constexpr std::uint16_t kProtocolVersion = 1;
-inline constexpr std::uint16_t kOldestProtocolVersion = 1;
+// Versions of the protocol that this program speaks. The oldest is raised when programs would apply the same command of the
+// metadata differently: they must not be in one cluster.
+inline constexpr std::uint16_t kProtocolVersion = 2;
+inline constexpr std::uint16_t kOldestProtocolVersion = 2;
 
 // Who a node is. Without a cluster: a stranger, who wants to join one.
 struct Identity {
