@@ -83,25 +83,23 @@ TEST_CASE("blocks of a manifest that is replaced by one with the same blocks are
   CHECK(doomed() == 1);
 }
 
-TEST_CASE("an object of thousands of slices gives them back a thousand at a time") {
-  constexpr std::uint32_t kPlaces = 2500;
-  GroupMachine group;
-  group.apply(create_bucket("b"));
+// Keeps one block for so many places of an object; the command that would commit it.
+static Command keep_pieces(GroupMachine& group, const std::string& key, std::uint32_t places) {
   Command keep;
   KeepBlock& block = *keep.mutable_keep_block();
   block.set_bucket(1);
-  block.set_key("k");
-  block.set_write(etag_bytes("write"));
-  block.set_fingerprint(std::string(32, 'f'));
+  block.set_key(key);
+  block.set_write(etag_bytes(key));
+  block.set_fingerprint(std::string(32, key[0]));
   block.set_domain("tenant");
   block.set_length(100);
   CHECK(group.apply(keep).manifest() == 0);
-  *block.mutable_manifest() = block_manifest("block", 100);
-  Command object = put(1, "k", "");
+  *block.mutable_manifest() = block_manifest(key, 100);
+  Command object = put(1, key, "");
   Manifest& whole = *object.mutable_put_object()->mutable_manifest();
   whole.set_write(block.write());
-  whole.set_size(100 * kPlaces);
-  for (std::uint32_t place = 0; place < kPlaces; ++place) {
+  whole.set_size(100 * places);
+  for (std::uint32_t place = 0; place < places; ++place) {
     block.set_place(place);
     const CommandResult kept = group.apply(keep);
     CHECK(kept.known() == (place != 0));
@@ -110,6 +108,14 @@ TEST_CASE("an object of thousands of slices gives them back a thousand at a time
     whole.mutable_slices(static_cast<int>(place))->set_length(100);
     keep.clear_time_us();
   }
+  return object;
+}
+
+TEST_CASE("an object of thousands of slices gives them back a thousand at a time") {
+  constexpr std::uint32_t kPlaces = 2500;
+  GroupMachine group;
+  group.apply(create_bucket("b"));
+  const Command object = keep_pieces(group, "k", kPlaces);
   CHECK(group.outcome(object) == APPLIED);
   CHECK(group.outcome(object) == STALE);  // nothing is kept any more
   check_references(group.store());
@@ -122,6 +128,20 @@ TEST_CASE("an object of thousands of slices gives them back a thousand at a time
     CHECK(group.apply(drop).more() == more);
   }
   CHECK(reads::doomed(group.store(), 0, 10)->size() == 1);
+  check_references(group.store());
+}
+
+TEST_CASE("many objects that are deleted at once give back a thousand slices in all") {
+  constexpr std::uint32_t kPlaces = 400;
+  GroupMachine group;
+  group.apply(create_bucket("b"));
+  Command removal;
+  for (const char* key : {"a", "b", "c", "d"}) {
+    REQUIRE(group.outcome(keep_pieces(group, key, kPlaces)) == APPLIED);
+    *removal.mutable_delete_objects()->add_objects() = remove(1, key).delete_object();
+  }
+  group.apply(removal);
+  CHECK(reads::statistics(group.store(), ReadMode::wait)->slices_pending == 2);
   check_references(group.store());
 }
 
