@@ -141,6 +141,8 @@ S3Result<Authentication> verify(const SignedRequest& request, const Claim& claim
                                                   claim.payload_hash, claim.left_out);
   auto verified = verify_text(request, claim, string_to_sign(claim.timestamp, claim.scope, canonical), std::move(out));
   if (verified || verified.error().code != &kSignatureDoesNotMatch) return verified;
+  // Browsers send cookies to every port of a host: a page in anybody's bucket could read the console's in this answer.
+  if (claim.signed_headers.find("cookie") != std::string_view::npos) return verified;
   return S3Error(verified.error())
       .with("CanonicalRequest", canonical)
       .with("CanonicalRequestBytes", spaced_hex(canonical));

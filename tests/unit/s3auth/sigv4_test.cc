@@ -248,6 +248,15 @@ TEST_CASE("a wrong signature shows what was signed") {
   CHECK(member(error, "CanonicalRequestBytes").starts_with("50 55 54 0a 2f"));
 }
 
+TEST_CASE("a wrong signature does not show a script the cookies of its browser") {
+  http::RequestHead head = sign(plain());
+  head.headers.push_back({"cookie", "gabion_console=session"});
+  authorization(head, "SignedHeaders=", "SignedHeaders=cookie;");
+  const auto result = check(head);
+  REQUIRE(outcome(result) == "SignatureDoesNotMatch");
+  for (const auto& [name, value] : result.error().details) CHECK_FALSE(name.starts_with("CanonicalRequest"));
+}
+
 TEST_CASE("errors of authentication carry the members that SDKs read") {
   http::RequestHead head = sign(plain());
   authorization(head, "us-east-1", "eu-west-1");
