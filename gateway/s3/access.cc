@@ -204,6 +204,27 @@ S3Result<> authorize_absence(const Service& service, const Request& request, con
   return authorize(service, request, bucket, "s3:ListBucket", {});
 }
 
+task<S3Result<>> screen_stranger(const Service& service, const Request& request, const KnownBucket& bucket, KeyActions actions,
+                                 std::string key, std::optional<std::string> version, S3Result<> so_far) {
+  if (!needed_for(actions.front(), AclOf::object)) co_return so_far;
+  if (so_far ? bucket.undecided.front().empty() : so_far.error().code != &kAccessDenied) co_return so_far;
+  const ExistingTags tags = request.existing_tags;
+  const bool is_let_in = so_far && authorize(service, request, bucket, actions.front(), key);
+  request.existing_tags = tags;
+  if (is_let_in) co_return so_far;
+  constexpr auto kWith = metadata::Metadata::With::version;
+  auto reading = version ? service.metadata.version(request.context, bucket.record.id(), key, *version, kWith)
+                         : service.metadata.object(request.context, bucket.record.id(), key, kWith);
+  const auto found = co_await std::move(reading);
+  if (!so_far) co_return so_far;
+  if (!found && found.error().code != Errc::not_found) co_return failure(request, found.error());
+  const bool is_there = found && (version || !found->version.delete_marker());
+  auto allowed = is_there ? authorize_object(service, request, bucket, actions, key, found->version)
+                          : authorize_absence(service, request, bucket, key);
+  request.existing_tags = tags;
+  co_return allowed;
+}
+
 bool could_change_policy(const Service& service, const Request& request, iam::PolicyPtr policy) {
   if (is_own(request, request.bucket.record) && is_unlimited(*request.authentication.identity)) return true;
   KnownBucket changed = request.bucket;
@@ -217,26 +238,34 @@ task<S3Result<>> admit(const Service& service, Request& request) {
   // Before the bucket is looked for, so that waiting for the body tells nobody that it exists.
   const bool sends_lock = route.run == &put_object_retention || route.run == &put_object_legal_hold;
   if (sends_lock) request.sent_lock.emplace(co_await read_sent_lock(request));
-  CO_TRY(request.bucket, co_await find_bucket(service, request, request.target.bucket, kExpectedOwner));
+  auto bucket = co_await find_bucket(service, request, request.target.bucket, kExpectedOwner);
+  S3Result<> allowed;
+  if (bucket) request.bucket = *std::move(bucket);
+  else allowed = bucket.error();
+  const bool own = is_own(request, request.bucket.record);
   if (route.action.empty()) {
+    CO_CHECK(allowed);
     // A deletion of many keys asks for each of them, which are in its body, as are the tags of an object. To wait for that would
     // tell whoever may do nothing of the kind that the bucket exists.
-    if (!is_own(request, request.bucket.record) && !may_hope(request)) co_return S3Error(kAccessDenied);
+    if (!own && !may_hope(request)) co_return S3Error(kAccessDenied);
     co_return S3Result<>();
   }
   const bool versioned = request.has_parameter("versionId");
   KeyActions actions{versioned ? of_version(route.action) : route.action};
   // Its answer tells of the content, so it needs the permission to read that, too.
   if (route.run == &get_object_attributes) actions.back() = versioned ? "s3:GetObjectVersion" : "s3:GetObject";
-  auto allowed = admit_to_key(service, request, request.bucket, actions, request.target.key);
-  if (request.existing_tags.asked) {
-    CO_TRY(auto version, named_version(request));
-    allowed = co_await authorize_with_tags(service, request, request.bucket, actions, request.target.key, std::move(version));
+  if (allowed) {
+    allowed = admit_to_key(service, request, request.bucket, actions, request.target.key);
+    if (request.existing_tags.asked) {
+      const auto version = named_version(request);
+      if (!version) co_return own ? version.error() : S3Error(kAccessDenied);
+      allowed = co_await authorize_with_tags(service, request, request.bucket, actions, request.target.key, *version);
+    }
   }
-  CO_CHECK(allowed);
-  if (is_about_policy(route.action) && !is_own(request, request.bucket.record)) {
-    co_return method_not_allowed(request, route.query);
-  }
+  if (own) co_return allowed;
+  auto version = versioned ? parse_version_text(request.version_ids, request.parameter("versionId")) : std::nullopt;
+  CO_CHECK(co_await screen_stranger(service, request, request.bucket, actions, request.target.key, std::move(version), allowed));
+  if (is_about_policy(route.action)) co_return method_not_allowed(request, route.query);
   co_return S3Result<>();
 }
 

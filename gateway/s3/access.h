@@ -6,6 +6,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,12 @@ S3Result<> authorize_object(const Service& service, const Request& request, cons
 
 // Whether the sender may learn that a key is not there: he could list what begins with it.
 S3Result<> authorize_absence(const Service& service, const Request& request, const KnownBucket& bucket, std::string_view key);
+
+// After admit_to_key(), which said `so_far`, for a bucket that is not the sender's or was not found (then an empty one). What was
+// left undecided is decided now: else any other error would tell him that the bucket exists, and he would use up its owner's
+// limits. Who is refused anyway waits for the same reading, so that time does not tell either.
+task<S3Result<>> screen_stranger(const Service& service, const Request& request, const KnownBucket& bucket, KeyActions actions,
+                                 std::string key, std::optional<std::string> version, S3Result<> so_far);
 
 // Whether the bucket is of the sender's own tenant.
 bool is_own(const Request& request, const metadata::Bucket& bucket);

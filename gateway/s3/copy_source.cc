@@ -51,12 +51,16 @@ S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds&
 }
 
 task<S3Result<KnownBucket>> find_source_bucket(const Service& service, const Request& request, CopySource source) {
-  CO_TRY(auto bucket, co_await find_bucket(service, request, source.bucket, kExpectedSourceOwner));
+  const auto found = co_await find_bucket(service, request, source.bucket, kExpectedSourceOwner);
+  KnownBucket bucket = found ? *found : KnownBucket();
   const KeyActions actions{source.version ? "s3:GetObjectVersion" : "s3:GetObject"};
   const StatedFact named = state_source_version(request, source);
-  auto allowed = admit_to_key(service, request, bucket, actions, source.key);
-  if (request.existing_tags.asked) {
+  auto allowed = found ? admit_to_key(service, request, bucket, actions, source.key) : S3Result<>(found.error());
+  if (found && request.existing_tags.asked) {
     allowed = co_await authorize_with_tags(service, request, bucket, actions, source.key, source.version);
+  }
+  if (!is_own(request, bucket.record)) {
+    allowed = co_await screen_stranger(service, request, bucket, actions, source.key, source.version, allowed);
   }
   CO_CHECK(allowed);
   co_return bucket;

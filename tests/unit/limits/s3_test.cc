@@ -150,6 +150,15 @@ TEST_CASE("requests over a rate are told to slow down") {
   CHECK(w.put("/bucket/a", 1).status == 200);
 }
 
+TEST_CASE("strangers who are refused use up nothing of a tenant's rate") {
+  LimitsWorld w;
+  REQUIRE(w.put("/bucket", 0, {{"x-amz-object-ownership", "ObjectWriter"}}).status == 200);
+  w.acme.tenant.mutable_limits()->set_requests_per_second(3);
+  w.tell();
+  for (int i = 0; i < 10; ++i) CHECK(w.run(w.base.head("GET", "/acme:bucket/a"), {}).code() == "AccessDenied");
+  CHECK(w.put("/bucket/a", 1).status == 200);
+}
+
 TEST_CASE("without any limit the metadata is not asked for what is stored") {
   LimitsWorld w;
   REQUIRE(w.put("/bucket", 0).status == 200);

@@ -1,5 +1,6 @@
 // Tenants that do not trust each other: nobody reaches, or learns of, what is another's, whatever identifier he gets hold of.
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "common/digest.h"
 #include "tests/support/run.h"
@@ -101,6 +102,9 @@ TEST_CASE("what a tenant keeps from the public is kept in all its buckets") {
 
 TEST_CASE("a bucket of another tenant that exists and one that does not are the same to who may not use it") {
   TwoTenants world;
+  const std::string ownership = GENERATE("BucketOwnerEnforced", "ObjectWriter");
+  REQUIRE(world.as_owner("PUT", "/private", "", {{"x-amz-object-ownership", ownership}}).status == 200);
+  REQUIRE(world.as_owner("PUT", "/private/key", "text").status == 200);
   const std::string body = "<Delete><Object><Key>key</Key></Object></Delete>";
   const S3World::Headers digest = {{"content-md5", base64_encode(as_bytes(md5(as_bytes(body))))}};
   struct Case {
@@ -115,6 +119,9 @@ TEST_CASE("a bucket of another tenant that exists and one that does not are the 
       {"GET", "/key", {}, {}},
       {"GET", "/none", {}, {}},
       {"GET", "/key?versionId=null", {}, {}},
+      {"GET", "/key?versionId=damaged", {}, {}},
+      {"GET", "/key?attributes", {}, {}},
+      {"PUT", "/key?acl", "not XML", {}},
       {"HEAD", "/key", {}, {}},
       {"PUT", "/key", "text", {}},
       {"DELETE", "/key", {}, {}},
@@ -135,8 +142,8 @@ TEST_CASE("a bucket of another tenant that exists and one that does not are the 
   for (const char* sender : {"OTHER", ""}) {
     world.sender = sender;
     for (const Case& c : cases) {
-      INFO(c.method << " " << c.rest << " by '" << sender << "'");
-      const Answer there = world.send(c.method, std::string("/acme:photos") + c.rest, c.headers, c.body);
+      INFO(ownership << ": " << c.method << " " << c.rest << " by '" << sender << "'");
+      const Answer there = world.send(c.method, std::string("/acme:private") + c.rest, c.headers, c.body);
       const std::string read_there = std::exchange(reads, {});
       const Answer absent = world.send(c.method, std::string("/acme:nothing") + c.rest, c.headers, c.body);
       CHECK(read_there == std::exchange(reads, {}));
@@ -146,7 +153,12 @@ TEST_CASE("a bucket of another tenant that exists and one that does not are the 
       CHECK(there.element("Message") == absent.element("Message"));
     }
   }
-  CHECK(world.as_owner("GET", "/photos/key").status == 200);
+  world.sender = "OTHER";
+  const auto copy = [&](const std::string& source) {
+    return world.put("/photos/copy", "", {{"x-amz-copy-source", source}, {"x-amz-server-side-encryption", "none"}}).code();
+  };
+  CHECK(copy("acme:private/key") == copy("acme:nothing/key"));
+  CHECK(world.as_owner("GET", "/private/key").status == 200);
 }
 
 TEST_CASE("a deletion of many keys is refused before its body is read, whether or not another tenant has the bucket") {
