@@ -48,8 +48,10 @@ class LimitsWorld {
     options.executor = sim.executor();
     handler.reset();
     limiter = std::make_unique<gateway::limits::Limiter>(options);
+    gateway::s3::Options with_websites;
+    with_websites.website_domains["acme"] = {"web.example.com"};
     handler = std::make_unique<gateway::s3::S3Handler>(
-        gateway::s3::Options(), base.metadata, base.data, base.credentials, base.clock, base.rng, [] { return nullptr; },
+        with_websites, base.metadata, base.data, base.credentials, base.clock, base.rng, [] { return nullptr; },
         [] { return true; }, metrics,
         gateway::s3::Companions{nullptr, nullptr, limiter.get()});
     tell();

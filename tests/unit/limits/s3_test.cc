@@ -159,6 +159,18 @@ TEST_CASE("strangers who are refused use up nothing of a tenant's rate") {
   CHECK(w.put("/bucket/a", 1).status == 200);
 }
 
+TEST_CASE("a page of a website is one request") {
+  LimitsWorld w;
+  REQUIRE(w.put("/site", 0).status == 200);
+  const std::string website = "<WebsiteConfiguration><IndexDocument><Suffix>i</Suffix></IndexDocument></WebsiteConfiguration>";
+  REQUIRE(w.send("PUT", "/site?website", {}, website).status == 200);
+  w.limits_of_bucket("site").set_requests_per_second(3);
+  w.tell();
+  const auto visit = [&] { return w.run(w.base.head("GET", "/", {{"host", "site.web.example.com"}}), {}).status; };
+  for (int i = 0; i < 3; ++i) CHECK(visit() == 403);
+  CHECK(visit() == 503);
+}
+
 TEST_CASE("without any limit the metadata is not asked for what is stored") {
   LimitsWorld w;
   REQUIRE(w.put("/bucket", 0).status == 200);
