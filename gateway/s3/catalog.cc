@@ -71,7 +71,8 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
   if (!found && found.error().code != Errc::not_found) co_return failure(request, found.error());
   if (!found) {
     const std::string_view named = parse_bucket_name(name, tenant).tenant;
-    const bool may_know = (who && named == tenant) || service.credentials.traits(named).shares_names;
+    const iam::TenantTraits theirs = service.credentials.traits(named);
+    const bool may_know = (who || theirs.shares_names) && theirs.names == service.credentials.traits(tenant).names;
     co_return may_know ? no_such_bucket(std::move(name)) : S3Error(kAccessDenied);
   }
   const std::string* expected = request.find_header(owner_header);

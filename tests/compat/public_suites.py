@@ -75,7 +75,7 @@ def names(main, alt, apart, iam):
     main.put_object(Bucket="photos", Key="key", Body=b"text")
     check_equal((outcome(alt.get_object, Bucket="photos", Key="key"), outcome(alt.list_objects_v2, Bucket="nowhere"),
                  outcome(apart.list_objects_v2, Bucket="default:nowhere"), outcome(iam.list_buckets)),
-                ("AccessDenied", "NoSuchBucket", "NoSuchBucket", "AccessDenied"), "what others learn")
+                ("AccessDenied", "NoSuchBucket", "AccessDenied", "AccessDenied"), "what others learn")
     say("names of buckets")
 
 

@@ -85,6 +85,11 @@ TEST_CASE("tenants that share names find each other's buckets by them, as accoun
   CHECK(world.get("/photos/key").body == "text");
   world.sender = "OTHER";
   CHECK(world.send("DELETE", "/theirs").status == 204);
+  // Which names they have is between them.
+  world.credentials.add("THIRD", gateway::iam::root_of("third", "default"));
+  world.sender = "THIRD";
+  CHECK(world.get("/acme:nothing").code() == "AccessDenied");
+  CHECK(world.send_unsigned("GET", "/acme:nothing").code() == "AccessDenied");
 }
 
 TEST_CASE("what a tenant keeps from the public is kept in all its buckets") {
