@@ -198,7 +198,7 @@ std::string InventoryList::folder() const { return s3::inventory_folder(inventor
 // The same for the same piece, whoever writes it.
 std::string InventoryList::file_name() const {
   const int number = progress_.files_size();
-  const std::string piece = fmt::format("{}/{}/{}/{}", bucket_.id(), inventory_.id(), progress_.started_us(), number);
+  const std::string piece = fmt::format("{}/{}/{}/{}", bucket_.name(), inventory_.id(), progress_.started_us(), number);
   return fmt::format("{}data/{}.csv.gz", folder(), uuid_of(piece));
 }
 

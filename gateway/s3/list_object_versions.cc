@@ -50,6 +50,14 @@ task<S3Result<metadata::VersionPage>> read_versions(const Service& service, cons
   list.delimiter = query.delimiter;
   list.key_marker = markers.key;
   list.version_marker = markers.version;
+  // Anybody can make up an id that is not encrypted, and would find the numbers behind the others by where the page begins. So
+  // unless there is such a version, the key is listed from its newest.
+  if (markers.version && !markers.version->empty() && (markers.version->front() & OpaqueIds::kHidden) == 0) {
+    const auto named = co_await service.metadata.version(request.context, list.bucket, markers.key, *markers.version,
+                                                         metadata::Metadata::With::version);
+    if (!named && named.error().code != Errc::not_found) co_return failure(request, named.error());
+    if (!named) list.version_marker = std::string(OpaqueIds::kBytes, '\xff');
+  }
   list.limit = query.limit;
   auto page = co_await service.metadata.list_versions(request.context, std::move(list));
   if (!page) co_return failure(request, page.error());

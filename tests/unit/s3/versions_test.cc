@@ -221,6 +221,10 @@ TEST_CASE("the id of a version does not tell how much was written since the last
   int same = 0;
   for (std::size_t i = 0; i < first.size(); ++i) same += first[i] == second[i] ? 1 : 0;
   CHECK(same < 12);  // as two random ids have
+  for (const std::string guess : {"0000000000000001", "0000000000ffffff"}) {
+    const Answer behind = world.get("/bucket?versions&key-marker=key&version-id-marker=" + guess);
+    CHECK(behind.elements("VersionId") == std::vector<std::string>{second, first});
+  }
   CHECK(world.get("/bucket/key?versionId=" + first).body == "one");
 }
 
