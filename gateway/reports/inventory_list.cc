@@ -183,6 +183,8 @@ task<Result<void>> InventoryList::deliver(Context ctx, std::string key, std::str
   delivery.bucket = inventory_.target();
   delivery.key = std::move(key);
   delivery.headers.push_back({"content-type", std::move(type)});
+  const std::string& owner = inventory_.target_account();
+  if (!owner.empty()) delivery.headers.push_back({"x-amz-expected-bucket-owner", owner});
   if (!inventory_.encryption().empty()) delivery.headers.push_back({"x-amz-server-side-encryption", inventory_.encryption()});
   if (!inventory_.encryption_key().empty()) {
     delivery.headers.push_back({"x-amz-server-side-encryption-aws-kms-key-id", inventory_.encryption_key()});

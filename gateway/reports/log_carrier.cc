@@ -154,6 +154,7 @@ task<Result<std::size_t>> LogCarrier::carry_some(Context ctx, std::vector<std::s
   const WallMicros delivered = s3::beginning_of_period(period + options_.period, options_.period);
   delivery.key = log_key({first, options_.region, period, delivered, unique});
   delivery.headers.push_back({"content-type", "text/plain"});
+  delivery.headers.push_back({"x-amz-expected-bucket-owner", first.owner()});  // the name may be another tenant's by now
   delivery.body = std::move(lines);
   const auto stored = co_await deliver_(ctx, std::move(delivery));
   if (!stored) co_return delivery_error(stored.error());

@@ -67,10 +67,13 @@ task<S3Result<KnownBucket>> find_report_target(const Service& service, const Req
   co_return target;
 }
 
-policy::Values find_service_fact(const ServiceCaller& caller, std::string_view key) {
+policy::Values find_service_fact(const ServiceCaller& caller, std::string_view target, std::string_view key) {
   policy::Values out;
   if (key == "aws:sourcearn") {
-    out.push_back(std::string("arn:aws:s3:::").append(parse_bucket_name(caller.source_bucket, {}).bucket));
+    // Any tenant can make a bucket with the name of one that the target's owner means.
+    const BucketName source = parse_bucket_name(caller.source_bucket, {});
+    const std::string whose = source.tenant == parse_bucket_name(target, {}).tenant ? "" : caller.source_account + ":";
+    out.push_back(std::string("arn:aws:s3:::").append(whose).append(source.bucket));
   }
   if (key == "aws:sourceaccount") out.push_back(caller.source_account);
   if (key == "aws:principalservicename") out.push_back(caller.name);

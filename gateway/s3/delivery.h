@@ -60,7 +60,7 @@ class DeliveryExchange final : public http::Exchange {
 task<S3Result<KnownBucket>> find_report_target(const Service& service, const Request& request, ServiceCaller sender,
                                                std::string name, std::string prefix);
 
-// The facts about a service that policies ask for: aws:SourceArn and the like.
-policy::Values find_service_fact(const ServiceCaller& caller, std::string_view key);
+// The facts about a service that policies ask for: aws:SourceArn and the like. `target` is Delivery.bucket.
+policy::Values find_service_fact(const ServiceCaller& caller, std::string_view target, std::string_view key);
 
 }  // namespace gabion::gateway::s3

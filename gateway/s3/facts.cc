@@ -179,7 +179,7 @@ policy::Values RequestFacts::find(std::string_view key) const {
   for (const Key& known : kKeys) {
     if (known.name == key) return known.value(*this);
   }
-  if (request.service) return find_service_fact(*request.service, key);
+  if (request.service) return find_service_fact(*request.service, request.target.bucket, key);
   const auto& sender = request.authentication;
   if (!sender.identity) return key == "aws:principaltype" ? one("Anonymous") : Values();
   for (const Key& known : kSignatureKeys) {

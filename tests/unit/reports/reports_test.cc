@@ -295,6 +295,36 @@ TEST_CASE("inventories are configured one by one, and what cannot be listed is r
   CHECK(put(good).code() == "InvalidS3DestinationBucket");
 }
 
+TEST_CASE("another tenant's bucket of the same name is not the source that a policy means") {
+  ReportsWorld world;
+  world.s3.credentials.add("OTHER", gateway::iam::root_of("other", "default"));
+  std::string body = inventory("a", "Current");
+  body.insert(body.find("target"), "acme:");
+  for (const std::string source : {"box", "other:box"}) {
+    world.s3.sender = kAccessKey;
+    world.allow("s3.amazonaws.com", R"(,"Condition":{"ArnLike":{"aws:SourceArn":"arn:aws:s3:::)" + source + "\"}}");
+    world.s3.sender = "OTHER";
+    world.s3.put("/box");
+    CHECK(world.s3.put("/box?inventory&id=a", body).status == (source == "box" ? 400 : 204));
+  }
+}
+
+TEST_CASE("a log does not go to another tenant who has taken the name of its target") {
+  ReportsWorld world;
+  world.s3.credentials.add("OTHER", gateway::iam::root_of("other", "default"));
+  world.s3.credentials.traits_of.emplace("other", gateway::iam::TenantTraits("acme"));
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  REQUIRE(world.s3.send("DELETE", "/target").status == 204);
+  world.s3.get("/box/secret");
+  world.s3.sender = "OTHER";
+  REQUIRE(world.s3.put("/target").status == 200);
+  world.allow("logging.s3.amazonaws.com");
+  world.pass_period();
+  CHECK(world.delivered == 1);
+  CHECK(world.keys("log/").empty());
+}
+
 TEST_CASE("an inventory lists what is there, goes on where it was interrupted, and comes every day") {
   ReportsWorld world;
   world.s3.put("/target?policy", R"({"Statement":{"Effect":"Allow","Principal":{"Service":"s3.amazonaws.com"},
