@@ -17,6 +17,7 @@ namespace {
 constexpr std::string_view kCookie = "gabion_console=";
 constexpr std::size_t kFormMax = 16 * KiB;
 constexpr std::size_t kBucketsShown = 1000;
+constexpr std::size_t kEnteringMax = 4;  // at once from one address
 constexpr WallMicros kStockKept = 10'000'000;
 
 constexpr std::string_view kPolicy =
@@ -165,6 +166,10 @@ task<Answer> Console::enter(Visit& visit) {
   // What is nobody's name may be a password in the wrong field.
   const iam::TenantPtr tenant = backend_.directory.tenant(form.tenant);
   if (tenant && tenant->data().users.find(form.user) != nullptr) visit.claimed = form.tenant + "/" + form.user;
+  const http::Shares::Share share(entering_, visit.head.peer);
+  if (share.held() > kEnteringMax) {
+    co_return Answer(503, sign_in_page(form.tenant, form.user, "Too many sign in from your address just now."), "SlowDown");
+  }
   const auto session = co_await sign_in_.enter(visit.exchange.context(), form);
   if (!session) {
     const Errc error = session.error().code;

@@ -14,6 +14,7 @@
 #include "gateway/console/pages.h"
 #include "gateway/console/sign_in.h"
 #include "gateway/http/exchange.h"
+#include "gateway/http/shares.h"
 #include "gateway/policy/decide.h"
 #include "gateway/usage/stock.h"
 #include "metadata/metadata.h"
@@ -59,6 +60,7 @@ class Console final : public http::Handler {
   metadata::Metadata& metadata_;
   audit::Trail* const audit_;
   const SignIn sign_in_;
+  http::Shares entering_;  // who wait for their passwords to be checked, by address
   std::mutex mutex_;
   std::shared_ptr<const usage::StockPage> stock_;  // guarded by mutex_
 };

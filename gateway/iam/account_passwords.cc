@@ -24,7 +24,7 @@ task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string 
   if (options_.passwords == nullptr) co_return no_passwords();
   std::string verifier;
   if (!wanted.text.empty()) {
-    CO_TRY(verifier, co_await options_.passwords->make_verifier(wanted.text));
+    CO_TRY(verifier, co_await options_.passwords->make_verifier(actor.tenant, wanted.text));
   }
   const WallMicros now = options_.clock->wall();
   const Edit edit = [&](TenantData& data) -> Result<void> {
@@ -85,7 +85,7 @@ task<Result<bool>> Accounts::is_password_of(std::string tenant, std::string user
   if (owner != nullptr && owner->has_password()) {
     CO_TRY(verifier, options_.directory->secrets().open(owner->password().verifier(), owner->id()));
   }
-  co_return co_await options_.passwords->check(tenant + "/" + to_lower(user), std::move(password), std::move(verifier));
+  co_return co_await options_.passwords->check(std::move(tenant), std::move(user), std::move(password), std::move(verifier));
 }
 
 }  // namespace gabion::gateway::iam

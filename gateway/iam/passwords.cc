@@ -80,29 +80,36 @@ Result<void> check_password(const Tenant& tenant, std::string_view user, std::st
   return {};
 }
 
-task<Result<std::string>> Passwords::derive(std::string password, std::string how) {
-  if (waiting_.fetch_add(1) >= kWaitingMax) {
-    waiting_.fetch_sub(1);
-    co_return Error(Errc::exhausted, "too many passwords are to be checked just now");
+task<Result<std::string>> Passwords::derive(std::string tenant, std::string password, std::string how) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (waiting_.size() >= kWaitingMax || waiting_.count(tenant) >= kWaitingMax / 2) {
+      co_return Error(Errc::exhausted, "too many passwords are to be checked just now");
+    }
+    waiting_.insert(tenant);
   }
   auto work = [&password, &how] { return scrypt(password, how); };
   std::string hash = co_await offload(worker_, std::move(work));
-  waiting_.fetch_sub(1);
+  const std::lock_guard lock(mutex_);
+  waiting_.erase(waiting_.find(tenant));
   co_return hash;
 }
 
-task<Result<std::string>> Passwords::make_verifier(std::string password) {
+task<Result<std::string>> Passwords::make_verifier(std::string tenant, std::string password) {
   std::string how(1 + kSaltBytes, static_cast<char>(cost_));
   rng_.fill(std::as_writable_bytes(std::span(how).subspan(1)));
-  CO_TRY(const std::string hash, co_await derive(std::move(password), how));
+  CO_TRY(const std::string hash, co_await derive(std::move(tenant), std::move(password), how));
   co_return how + hash;
 }
 
-task<Result<bool>> Passwords::check(std::string whose, std::string password, std::string verifier) {
-  if (must_wait(whose)) co_return Error(Errc::exhausted, "there were too many wrong passwords; please wait a few minutes");
+task<Result<bool>> Passwords::check(std::string tenant, std::string user, std::string password, std::string verifier) {
+  const std::string whose = sha256(as_bytes(tenant + "/" + to_lower(user)));  // strangers choose how long names are
+  const Error guessing(Errc::exhausted, "there were too many wrong passwords; please wait a few minutes");
+  if (must_wait(whose)) co_return guessing;
   const bool known = verifier.size() == kVerifierBytes && static_cast<unsigned char>(verifier.front()) <= kCostMax;
   if (!known) verifier.assign(kVerifierBytes, static_cast<char>(cost_));
-  CO_TRY(const std::string hash, co_await derive(std::move(password), verifier));
+  CO_TRY(const std::string hash, co_await derive(std::move(tenant), std::move(password), verifier));
+  if (must_wait(whose)) co_return guessing;  // others of his were before it in the line
   const bool good = equal_in_constant_time(hash, std::string_view(verifier).substr(1 + kSaltBytes)) && known;
   note(whose, good);
   co_return good;

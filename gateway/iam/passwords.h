@@ -1,10 +1,11 @@
 // Passwords turns passwords into verifiers, from which nobody gets them back, and checks them. That is made to be slow and to
 // need memory (scrypt), so it is done on a thread of its own, and whoever would have to wait long is refused. Whoever guesses
-// has to wait as well: for five minutes after five wrong ones, at this node. Thread-safe.
+// has to wait as well: for five minutes after five wrong ones, at this node. No tenant has more than half of the places in
+// the line. Thread-safe.
 #pragma once
 
-#include <atomic>
 #include <mutex>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,17 +32,17 @@ class Passwords {
   Passwords(Executor worker, Clock& clock, Rng& rng, unsigned cost = 15)
       : worker_(std::move(worker)), clock_(clock), rng_(rng), cost_(cost) {}
 
-  task<Result<std::string>> make_verifier(std::string password);
-  // `whose` names the user for the count of wrong ones, also one who does not exist: then `verifier` is empty, and it takes as
+  task<Result<std::string>> make_verifier(std::string tenant, std::string password);
+  // Wrong ones are counted for each user, also for one who does not exist: then `verifier` is empty, and it takes as
   // long. exhausted: there were too many, or too much is to be done.
-  task<Result<bool>> check(std::string whose, std::string password, std::string verifier);
+  task<Result<bool>> check(std::string tenant, std::string user, std::string password, std::string verifier);
 
  private:
   struct Failures {
     std::uint32_t count = 0;
     TimePoint last;
   };
-  task<Result<std::string>> derive(std::string password, std::string how);
+  task<Result<std::string>> derive(std::string tenant, std::string password, std::string how);
   bool must_wait(const std::string& whose);
   void note(const std::string& whose, bool good);
 
@@ -49,8 +50,8 @@ class Passwords {
   Clock& clock_;
   Rng& rng_;
   const unsigned cost_;
-  std::atomic<unsigned> waiting_{0};
   std::mutex mutex_;
+  std::multiset<std::string> waiting_;                  // the tenants of what the worker has to do; guarded by mutex_
   std::unordered_map<std::string, Failures> failures_;  // guarded by mutex_
 };
 

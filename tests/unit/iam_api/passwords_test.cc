@@ -1,4 +1,5 @@
 // Passwords of users: set by others, changed by themselves, as the tenant wants them.
+#include "common/async.h"
 #include "gateway/iam/passwords.h"
 #include "tests/unit/iam_api/api_world.h"
 
@@ -28,6 +29,16 @@ TEST_CASE("passwords are held to what the tenant wants") {
   policy.set_symbols(true);
   CHECK_FALSE(good("simple1"));
   CHECK(good("simple1!"));
+}
+
+TEST_CASE("guesses that come at once are no more than five, and leave room for other tenants") {
+  IamWorld world;
+  std::vector<task<Result<bool>>> checks;
+  for (int i = 0; i < 30; ++i) checks.push_back(world.here.passwords.check("flood", "bob", "guess", ""));
+  checks.push_back(world.here.passwords.check("quiet", "bob", "guess", ""));
+  const auto answers = world.run(gather(std::move(checks)));
+  CHECK(std::count_if(answers.begin(), answers.end(), [](const auto& answer) { return answer.has_value(); }) == 5 + 1);
+  CHECK(answers.back().has_value());
 }
 
 TEST_CASE("a login profile is made, read, changed and removed") {

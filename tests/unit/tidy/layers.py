@@ -22,7 +22,7 @@ LAYERS = {
     "gateway/limits": ["common/", "gateway/iam/", "metadata/metadata.h", "metadata/records.pb.h"],
     "gateway/iam/api": ["common/", "gateway/http/", "gateway/iam/", "gateway/policy/", "gateway/s3/auth/", "gateway/s3/error.h",
                         "gateway/s3/xml.h", "metadata/records.pb.h", "gateway/audit/trail.h"],
-    "gateway/console": ["common/", "gateway/audit/trail.h", "gateway/http/exchange.h", "gateway/iam/", "gateway/policy/decide.h",
+    "gateway/console": ["common/", "gateway/audit/trail.h", "gateway/http/", "gateway/iam/", "gateway/policy/decide.h",
                         "gateway/usage/stock.h", "metadata/metadata.h"],
     "gateway/upkeep": ["common/", "gateway/data/background.h", "gateway/data/data_store.h", "gateway/data/rate_limit.h", "metadata/metadata.h",
                        "metadata/records.pb.h"],
