@@ -196,7 +196,6 @@ task<Answer> Console::change_password(Visit& visit) {
                        (is_free_to_all && decision == policy::Decision::no_identity_policy);
   if (!allowed) co_return refuse("You may not change your password.", "AccessDenied");
   if (visit.form.get("new") != visit.form.get("again")) co_return refuse("The new passwords differ.", "ValidationError");
-  if (visit.form.get("new") == visit.form.get("old")) co_return refuse("The new password is the old one.", "ValidationError");
   const auto changed = co_await backend_.accounts.change_password(visit.exchange.context(), iam::Actor(visit.visitor->identity),
                                                                   visit.form.get("old"), visit.form.get("new"));
   if (!changed) co_return refuse(changed.error().message, code_of(changed.error().code));

@@ -36,6 +36,7 @@ task<Result<bool>> SignIn::take_code(Context ctx, iam::IdentityPtr who, const ia
 
 task<Result<std::string>> SignIn::enter(Context ctx, SignInForm form) const {
   CO_CHECK(co_await backend_.directory.catch_up(ctx));
+  const iam::TenantPtr before = backend_.directory.tenant(form.tenant);  // the password may change while it is checked
   CO_TRY(const bool known, co_await backend_.accounts.is_password_of(form.tenant, form.user, std::move(form.password)));
   if (!known) co_return wrong();
   const iam::TenantPtr tenant = backend_.directory.tenant(form.tenant);
@@ -45,15 +46,18 @@ task<Result<std::string>> SignIn::enter(Context ctx, SignInForm form) const {
   const bool has_code = !form.code.empty();
   CO_TRY(const bool good, co_await take_code(ctx, who, *tenant, std::move(form.code)));
   if (!good) co_return wrong();
-  co_return issue(*who, has_code ? backend_.clock.wall() : 0);
+  co_return issue(before, *who, has_code ? backend_.clock.wall() : 0);
 }
 
-Result<std::string> SignIn::issue(const iam::Identity& who, WallMicros mfa_us) const {
+Result<std::string> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity& who, WallMicros mfa_us) const {
+  const iam::User* const user = tenant ? tenant->user(who.id) : nullptr;
+  if (user == nullptr) return wrong();
   iam::api::SessionClaims claims;
   claims.set_kind(iam::api::SessionClaims::SIGNED_IN);
   claims.set_tenant(who.tenant);
   claims.set_account(who.account);
   claims.set_principal(who.id);
+  claims.set_parent_key(std::to_string(user->password().changed_us()));
   claims.set_issued_us(backend_.clock.wall());
   claims.set_expires_us(backend_.clock.wall() + kSessionTime);
   claims.set_mfa_us(mfa_us);
@@ -62,7 +66,7 @@ Result<std::string> SignIn::issue(const iam::Identity& who, WallMicros mfa_us) c
 }
 
 Result<std::string> SignIn::renew(const Visitor& visitor) const {
-  return issue(*visitor.identity, visitor.identity->mfa_us.value_or(0));
+  return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.identity->mfa_us.value_or(0));
 }
 
 Result<Visitor> SignIn::find(std::string_view kept) const {

@@ -37,7 +37,8 @@ class SignIn {
 
  private:
   task<Result<bool>> take_code(Context ctx, iam::IdentityPtr who, const iam::TenantView& tenant, std::string code) const;
-  Result<std::string> issue(const iam::Identity& who, WallMicros mfa_us) const;
+  // For as long as he has the password that he has in `tenant`.
+  Result<std::string> issue(const iam::TenantPtr& tenant, const iam::Identity& who, WallMicros mfa_us) const;
 
   const iam::api::Backend backend_;
 };

@@ -1,4 +1,6 @@
 // Passwords of users, and what the tenant wants of them.
+#include <algorithm>
+
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/passwords.h"
@@ -7,6 +9,7 @@ namespace gabion::gateway::iam {
 namespace {
 
 Error no_passwords() { return {Errc::unavailable, "this node keeps no passwords"}; }
+Error wrong_old_password() { return {Errc::denied, "The old password was incorrect."}; }
 
 Result<void> check_profile(const User& user, NewPassword::Is wanted) {
   if (wanted == NewPassword::Is::first && user.has_password()) {
@@ -30,13 +33,14 @@ task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string 
   const Edit edit = [&](TenantData& data) -> Result<void> {
     TRY(const User* const known, find(data.users, "user", user));
     TRY_OK(check_profile(*known, wanted.is));
+    if (wanted.replaces != 0 && wanted.replaces != known->password().changed_us()) return wrong_old_password();
     if (!verifier.empty()) TRY_OK(check_password(data.tenant, known->name(), wanted.text));
     User& changed = *data.users.edit(user);
     Password& password = *changed.mutable_password();
     if (password.created_us() == 0) password.set_created_us(now);
     if (!verifier.empty()) {
       password.set_verifier(options_.directory->secrets().seal(verifier, changed.id(), *options_.rng));
-      password.set_changed_us(now);
+      password.set_changed_us(std::max<WallMicros>(now, password.changed_us() + 1));  // sessions know it by this
     }
     if (wanted.must_change) password.set_must_change(*wanted.must_change);
     return {};
@@ -45,9 +49,11 @@ task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string 
 }
 
 task<Result<std::string>> Accounts::give_password(Context ctx, Actor actor, std::string user) {
+  CO_TRY(const TenantPtr now, co_await tenant(ctx, actor.tenant));
   NewPassword password;
   // It has letters and digits of its own accord; this gives it all kinds of characters that a tenant may want.
   password.text = make_secret(*options_.rng).substr(0, 20) + "-aZ5";
+  while (password.text.size() < now->data().tenant.password_policy().length_min()) password.text += '-';
   password.must_change = true;
   CO_CHECK(co_await set_password(ctx, actor, std::move(user), password));
   co_return password.text;
@@ -58,9 +64,11 @@ task<Result<void>> Accounts::change_password(Context ctx, Actor actor, std::stri
   CO_TRY(const TenantPtr now, co_await tenant(ctx, actor.tenant));
   const User* const user = now->user(actor.by->id);
   if (user == nullptr || !user->has_password()) co_return Error(Errc::not_found, "only users who have a password can change it");
+  if (new_one.empty() || new_one == old_one) co_return Error(Errc::invalid, "The password must be a new one.");
   CO_TRY(const bool good, co_await is_password_of(now->name(), user->name(), std::move(old_one)));
-  if (!good) co_return Error(Errc::denied, "The old password was incorrect.");
+  if (!good) co_return wrong_old_password();
   NewPassword password;
+  password.replaces = user->password().changed_us();
   password.text = std::move(new_one);
   password.must_change = false;
   password.is = NewPassword::Is::next;

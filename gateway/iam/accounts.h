@@ -70,6 +70,7 @@ struct NewPassword {
   std::string text;          // empty: stays
   std::optional<bool> must_change = std::nullopt;  // at the next sign-in; nullopt: as it was
   enum class Is { first, next, either } is = Is::either;  // already_exists, not_found: he has one, or none
+  WallMicros replaces = 0;  // denied unless this is Password.changed_us of the present one; 0: whichever it is
 };
 
 // What has limits.

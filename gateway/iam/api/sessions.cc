@@ -54,7 +54,8 @@ void become_federated(Identity& identity, const SessionClaims& claims, const Pol
 IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
   if (claims.kind() == SessionClaims::SIGNED_IN) {
     const User* const user = tenant.user(claims.principal());
-    const bool holds = user != nullptr && user->has_password() && claims.issued_us() >= user->password().changed_us();
+    const bool holds =
+        user != nullptr && user->has_password() && claims.parent_key() == std::to_string(user->password().changed_us());
     return holds ? tenant.identity(user->id()) : nullptr;
   }
   if (claims.kind() != SessionClaims::ROLE) {

@@ -160,7 +160,7 @@ TEST_CASE("a password that was given has to be changed first, and a new one ends
   CHECK(change("Correct-horse", "Battery-staple", "other").status == 403);
   CHECK(change("Correct-horse", "Correct-horse", "Correct-horse").status == 403);
   CHECK(change("Correct-horse", "weak", "weak").body.find("The password must") != std::string::npos);
-  world.wait(1s);
+  CHECK(change("Correct-horse", "", "").status == 403);
   CHECK(change("Correct-horse", "Battery-staple", "Battery-staple").status == 303);
   CHECK(browser.get("/console").body.find("Your access keys") != std::string::npos);
   CHECK(other.get("/console").body.find("type=\"password\"") != std::string::npos);

@@ -59,6 +59,19 @@ TEST_CASE("a login profile is made, read, changed and removed") {
   for (const auto& kept : world.trail.kept) CHECK(kept.detail.find("horse") == std::string::npos);
 }
 
+TEST_CASE("a password that an operator gives is long enough, and not replaced by who knew the one before") {
+  ApiWorld world;
+  world.user("Bob");
+  REQUIRE(world.call(world.root, "Action=UpdateAccountPasswordPolicy&MinimumPasswordLength=30").status == 200);
+  const iam::Actor root = world.IamWorld::root();
+  REQUIRE(world.run(world.here.accounts.give_password(Context(), root, "Bob")).has_value());
+  iam::NewPassword late;
+  late.text = std::string(30, 'x');
+  late.replaces = world.here.directory.tenant("default")->data().users.find("Bob")->password().changed_us();
+  REQUIRE(world.run(world.here.accounts.give_password(Context(), root, "Bob")).has_value());
+  CHECK_FALSE(world.run(world.here.accounts.set_password(Context(), root, "Bob", late)).has_value());
+}
+
 TEST_CASE("a user changes his own password, when he may and knows the old one, and guessing ends soon") {
   ApiWorld world;
   const Keys bob = world.user("Bob"), eve = world.user("Eve", kMayChange);
