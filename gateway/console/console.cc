@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "common/digest.h"
@@ -207,16 +208,30 @@ task<Answer> Console::change_password(Visit& visit) {
 
 // --- What a visitor sees ---
 
-policy::Decision Console::decide(const Visit& visit, std::string_view action, const std::string& resource) const {
+policy::Decision Console::decide(const Visit& visit, std::string_view action, const std::string& resource,
+                                 const policy::Policy* of_resource) const {
   const iam::Identity& who = *visit.visitor->identity;
   const iam::api::RequestFacts facts(visit.head, &who, visit.visitor->access_key, backend_.clock.wall());
   const policy::Caller caller = iam::api::caller_of(who);
   const policy::Question question{action, resource, caller, facts};
-  return policy::decide(question, iam::api::rights_of(who), nullptr, policy::Side::own_account);
+  return policy::decide(question, iam::api::rights_of(who), of_resource, policy::Side::own_account);
 }
 
 bool Console::may(const Visit& visit, std::string_view action, const std::string& resource) const {
   return decide(visit, action, resource) == policy::Decision::allowed;
+}
+
+task<bool> Console::may_list(const Visit& visit, const metadata::Bucket& bucket, std::string resource) {
+  const auto is_policy = [](const metadata::Document& document) { return document.kind() == metadata::DOCUMENT_POLICY; };
+  iam::PolicyPtr its_policy;
+  if (std::any_of(bucket.documents().begin(), bucket.documents().end(), is_policy)) {
+    const auto document = co_await metadata_.document(visit.exchange.context(), bucket.id(), metadata::DOCUMENT_POLICY);
+    if (!document) co_return false;
+    const auto parsed = policy::parse(document->content(), policy::Kind::resource);
+    if (!parsed) co_return false;
+    its_policy = *parsed;
+  }
+  co_return decide(visit, "s3:ListBucket", resource, its_policy.get()) == policy::Decision::allowed;
 }
 
 task<std::shared_ptr<const usage::StockPage>> Console::stock(Context ctx) {
@@ -234,7 +249,7 @@ task<std::shared_ptr<const usage::StockPage>> Console::stock(Context ctx) {
 }
 
 task<void> Console::add_buckets(const Visit& visit, Overview& page) {
-  if (!may(visit, "s3:ListAllMyBuckets", "*")) co_return;
+  if (!may(visit, "s3:ListAllMyBuckets", "arn:aws:s3:::*")) co_return;
   metadata::OwnedBucketsRequest owned;
   owned.owner = visit.visitor->identity->tenant;
   owned.limit = kBucketsShown + 1;
@@ -252,7 +267,8 @@ task<void> Console::add_buckets(const Visit& visit, Overview& page) {
     BucketRow& row = page.buckets->emplace_back();
     row.name = bucket.name().substr(bucket.name().find(':') + 1);  // without the tenant's
     row.created = bucket.created_us();
-    if (!stored || !may(visit, "s3:ListBucket", "arn:aws:s3:::" + row.name)) continue;
+    const bool is_shown = co_await may_list(visit, bucket, "arn:aws:s3:::" + row.name);
+    if (!stored || !is_shown) continue;
     row.bytes = row.objects = 0;
     const auto found = known.find(bucket.id());
     if (found == known.end()) continue;

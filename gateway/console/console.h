@@ -50,7 +50,9 @@ class Console final : public http::Handler {
   task<Answer> overview(const Visit& visit);
   task<void> add_buckets(const Visit& visit, Overview& page);
   void add_keys(const Visit& visit, Overview& page) const;
-  policy::Decision decide(const Visit& visit, std::string_view action, const std::string& resource) const;
+  policy::Decision decide(const Visit& visit, std::string_view action, const std::string& resource,
+                          const policy::Policy* of_resource = nullptr) const;
+  task<bool> may_list(const Visit& visit, const metadata::Bucket& bucket, std::string resource);
   bool may(const Visit& visit, std::string_view action, const std::string& resource) const;
   // What all buckets have, as of a few seconds ago; nullptr: nobody knows.
   task<std::shared_ptr<const usage::StockPage>> stock(Context ctx);

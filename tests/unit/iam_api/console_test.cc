@@ -9,7 +9,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* kMaySee = R"({"Version":"2012-10-17","Statement":[
-    {"Effect":"Allow","Action":["s3:ListAllMyBuckets","iam:ListAccessKeys"],"Resource":"*"},
+    {"Effect":"Allow","Action":"iam:ListAccessKeys","Resource":"*"},
+    {"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"arn:aws:s3:::*"},
     {"Effect":"Allow","Action":"s3:ListBucket","Resource":"arn:aws:s3:::photos"}]})";
 
 // Keeps the cookie, and follows what forms and redirections say.
@@ -92,6 +93,35 @@ TEST_CASE("a user signs in, sees what he may, and signs out") {
   CHECK(browser.submit("/console/sign-out", "").status == 303);
   CHECK(browser.cookie.empty());
   CHECK(browser.get("/console").body.find("type=\"password\"") != std::string::npos);
+}
+
+TEST_CASE("a cookie shows nothing of another tenant, nor what the policy of a bucket denies, and signs no request") {
+  ConsoleWorld world;
+  for (const auto& [name, owner] : {std::pair("photos", "default"), std::pair("acme:theirs", "acme")}) {
+    metadata::Command create;
+    create.mutable_create_bucket()->set_name(name);
+    create.mutable_create_bucket()->set_owner(owner);
+    metadata::Document& policy = *create.mutable_create_bucket()->add_documents();
+    policy.set_kind(metadata::DOCUMENT_POLICY);
+    policy.set_content(R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:ListBucket","Resource":"*"}})");
+    world.metadata.apply(create);
+  }
+  REQUIRE(world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "acme")).has_value());
+  REQUIRE(world.run(world.here.accounts.create_user(Context(), world.IamWorld::root("acme"), iam::NewEntity("Bob"))).has_value());
+  Browser& browser = world.browser;
+  CHECK(browser.post("/console/sign-in", "tenant=acme&user=Bob&password=Correct-horse").status == 403);
+  REQUIRE(browser.sign_in("Bob", "Correct-horse").status == 303);
+  const std::string page = browser.get("/console?tenant=acme").body;
+  CHECK(page.find("theirs") == std::string::npos);
+  CHECK(page.find(R"(class="name">photos</td><td data-label="Objects" class="number">–<)") != std::string::npos);
+  const std::string kept = browser.cookie.substr(browser.cookie.find('=') + 1);
+  Keys keys = world.bob;
+  keys.access_key = kept.substr(0, kept.find('.'));
+  keys.token = kept.substr(kept.find('.') + 1);
+  CHECK(world.call(keys, "Action=GetCallerIdentity").status == 403);
+  char& changed = browser.cookie[browser.cookie.size() - 20];
+  changed = changed == 'A' ? 'B' : 'A';
+  CHECK(browser.get("/console").body.find("Sign out") == std::string::npos);
 }
 
 TEST_CASE("who may see nothing is told so, and names are text") {
