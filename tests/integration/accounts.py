@@ -83,6 +83,32 @@ def shared_bucket(server, root):
     say("a shared bucket")
 
 
+def groups_and_roles(server, admin):
+    def run(noun, verb, *arguments, code=0):
+        return admin.run("--json", noun, verb, "--tenant", "acme", *arguments, code=code)
+
+    run("user", "create", "Ann")
+    ann = client(server, admin.key("key", "create", "--tenant", "acme", "ann"))
+    run("group", "create", "Readers")
+    run("policy", "put-inline", "Cats", READING, "--group", "readers")
+    run("group", "add", "readers", "ann")
+    check_equal(ann.request("GET", "/photos/cat").status, 200, "what her group may")
+    listed = [(group["name"], group["members"], group["inlinePolicies"]) for group in json.loads(run("group", "ls"))["items"]]
+    check_equal(listed, [("Readers", ["Ann"], ["Cats"])], "groups of the tenant")
+    run("group", "delete", "readers", "--yes", code=6)
+    run("group", "remove", "readers", "ann")
+    check_equal(ann.request("GET", "/photos/cat").status, 403, "after she has left it")
+    run("policy", "delete-inline", "Cats", "--group", "readers")
+    run("group", "delete", "readers", "--yes")
+    run("user", "delete", "ann", "--yes")
+    trust = json.dumps({"Version": "2012-10-17",
+                        "Statement": [{"Effect": "Allow", "Principal": {"AWS": "acme"}, "Action": "sts:AssumeRole"}]})
+    check_equal(json.loads(run("role", "create", "Backup", trust))["arn"], "arn:aws:iam::acme:role/Backup", "a new role")
+    run("role", "delete", "backup", "--yes")
+    run("role", "show", "backup", code=4)
+    say("groups and roles")
+
+
 def users(server, admin):
     admin.run("user", "create", "--tenant", "acme", "Bob")
     bob = admin.key("key", "create", "--tenant", "acme", "bob", "--description", "laptop")
@@ -115,6 +141,7 @@ def body(directory):
         admin = Admin(server)
         root = tenants(server, admin)
         shared_bucket(server, root)
+        groups_and_roles(server, admin)
         bob = users(server, admin)
         server.restart()
         check_equal(client(server, bob).request("GET", "/photos/cat").status, 200, "after a restart")

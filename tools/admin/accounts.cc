@@ -130,6 +130,33 @@ int user_act(Session& session, const std::string& tenant, const std::string& nam
   return show_lines(session, session.client.post(path, {}));
 }
 
+// --- Groups ---
+
+int group_list(Session& session, const std::string& tenant) {
+  return session.show_table(session.client.get(account_path(tenant, "groups")), [](const auto& body) {
+    return table_of(body, {"GROUP", "MEMBERS", "POLICIES", "INLINE"}, [](const auto& group) {
+      const auto all = [&](std::string_view name) { return or_dash(joined(list_of(group, name), ",")); };
+      return std::vector{text_of(group, "name"), all("members"), all("policies"), all("inlinePolicies")};
+    });
+  });
+}
+
+int group_create(Session& session, const std::string& tenant, const std::string& name) {
+  boost::json::object body;
+  body["name"] = name;
+  return show_lines(session, session.client.post(account_path(tenant, "groups"), body));
+}
+
+int group_delete(Session& session, const std::string& tenant, const std::string& name) {
+  return remove(session, account_path(tenant, "groups", name, "delete"), "group " + name);
+}
+
+int group_member(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
+                 const std::string& user) {
+  const std::string verb = fmt::format("groups/{}/{}", percent_encode(name, Slash::encode), action);
+  return show_lines(session, session.client.post(account_path(tenant, "users", user, verb), {}));
+}
+
 // --- Roles ---
 
 int role_list(Session& session, const std::string& tenant) {
@@ -138,6 +165,19 @@ int role_list(Session& session, const std::string& tenant) {
       return std::vector{text_of(role, "name"), or_dash(joined(list_of(role, "policies"), ",")), text_of(role, "arn")};
     });
   });
+}
+
+int role_create(Session& session, const std::string& tenant, const std::string& name, const std::string& trust_file) {
+  const auto trust = document_of(trust_file);
+  if (!trust) return session.fail(Exit::usage, trust.error().message);
+  boost::json::object body;
+  body["name"] = name;
+  body["trust"] = *trust;
+  return show_lines(session, session.client.post(account_path(tenant, "roles"), body));
+}
+
+int role_delete(Session& session, const std::string& tenant, const std::string& name) {
+  return remove(session, account_path(tenant, "roles", name, "delete"), "role " + name);
 }
 
 int role_show(Session& session, const std::string& tenant, const std::string& name) {
@@ -207,10 +247,13 @@ int policy_show(Session& session, const std::string& tenant, const std::string& 
 }
 
 int policy_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
-               const PolicyHolder& holder) {
+               const PolicyHolder& holder, const std::string& file) {
   const std::string path = account_path(tenant, "policies", name, action);
   if (action == "delete") return remove(session, path, "policy " + name);
+  const auto document = document_of(file);
+  if (!document) return session.fail(Exit::usage, document.error().message);
   boost::json::object body;
+  if (!document->empty()) body["document"] = *document;
   if (!holder.user.empty()) body["user"] = holder.user;
   if (!holder.group.empty()) body["group"] = holder.group;
   if (!holder.role.empty()) body["role"] = holder.role;

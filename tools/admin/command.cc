@@ -27,11 +27,7 @@ struct Given {
   std::string name, path;
   std::string bucket, key;
   std::string tenant = "default";
-  bool root = false;
   TenantWish tenant_wish;
-  KeyWish key_wish;
-  PolicyHolder holder;
-  std::string user, action, resource;
   LimitWish limits;
   AuditChoice audit;
   std::vector<std::string> files;
@@ -110,10 +106,6 @@ class Builder {
   void range();
   void raft();
   void tenant();
-  void user();
-  void role();
-  void access_key();
-  void policy();
   void limits(const char* name, const char* help, LimitNoun noun);
   void deduplication();
   // One that names something; `help` of the name is "as ...".
@@ -356,90 +348,6 @@ void Builder::tenant() {
   remove->add_option("--confirm", given_->confirm, "with --with-data: its name once more, where nobody can be asked");
 }
 
-void Builder::user() {
-  CLI::App* parent = noun("user", "The users of a tenant");
-  tenant_option(parent);
-  verb(parent, "ls", "List them", [given = given_](Session& session) { return user_list(session, given->tenant); });
-  named(parent, "create", "Make one, who may do nothing yet", "USER",
-        [](Session& session, const Given& given) { return user_create(session, given.tenant, given.name); });
-  named(parent, "show", "Show one", "USER",
-        [](Session& session, const Given& given) { return user_show(session, given.tenant, given.name); });
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "USER", [action](Session& session, const Given& given) {
-      return user_act(session, given.tenant, given.name, action);
-    });
-  };
-  act("enable", "Let him in again");
-  act("disable", "Let none of his keys in");
-  act("passwd", "Give him a new password for the console, which he has to change; prints it, once");
-  yes_flag(act("delete", "Delete one with his keys"));
-}
-
-void Builder::role() {
-  CLI::App* parent = noun("role", "The roles of a tenant, which the IAM API makes");
-  tenant_option(parent);
-  verb(parent, "ls", "List them", [given = given_](Session& session) { return role_list(session, given->tenant); });
-  named(parent, "show", "Show one", "ROLE",
-        [](Session& session, const Given& given) { return role_show(session, given.tenant, given.name); });
-  named(parent, "revoke", "End all sessions of one at once", "ROLE",
-        [](Session& session, const Given& given) { return role_revoke(session, given.tenant, given.name); });
-}
-
-void Builder::access_key() {
-  CLI::App* parent = noun("key", "The access keys of a tenant's users");
-  tenant_option(parent);
-  verb(parent, "ls", "List them", [given = given_](Session& session) { return key_list(session, given->tenant); });
-  CLI::App* create = verb(parent, "create", "Make one; prints its secret, once", [given = given_](Session& session) {
-    return key_create(session, given->tenant, given->key_wish);
-  });
-  CLI::Option_group* const owner = create->add_option_group("owner");
-  owner->add_option("USER", given_->key_wish.user, "whose");
-  owner->add_flag("--root", given_->root, "of the tenant's root user");
-  owner->require_option(1);
-  create->add_option("--policy", given_->key_wish.policy, "a policy, or a file with one, that narrows what the key may do");
-  create->add_option("--description", given_->key_wish.description, "what it is for");
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "KEY", [action](Session& session, const Given& given) {
-      return key_act(session, given.tenant, given.name, action);
-    });
-  };
-  act("rotate", "Make another one in its place; the old one stays until it is deleted");
-  act("enable", "Let it in again");
-  act("disable", "Do not let it in");
-  yes_flag(act("delete", "Delete one"));
-}
-
-void Builder::policy() {
-  CLI::App* parent = noun("policy", "The policies of a tenant, and those that every tenant has");
-  tenant_option(parent);
-  verb(parent, "ls", "List them", [given = given_](Session& session) { return policy_list(session, given->tenant); });
-  CLI::App* create = named(parent, "create", "Make one of a JSON document", "POLICY", [](Session& session, const Given& given) {
-    return policy_create(session, given.tenant, given.name, given.path);
-  });
-  create->add_option("FILE", given_->path, "with the document, or the document itself")->required();
-  named(parent, "show", "Show one with its document", "POLICY",
-        [](Session& session, const Given& given) { return policy_show(session, given.tenant, given.name); });
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "POLICY", [action](Session& session, const Given& given) {
-      return policy_act(session, given.tenant, given.name, action, given.holder);
-    });
-  };
-  for (CLI::App* command : {act("attach", "Give it to a user, group or role"), act("detach", "Take it away again")}) {
-    CLI::Option_group* const holder = command->add_option_group("holder");
-    holder->add_option("--user", given_->holder.user);
-    holder->add_option("--group", given_->holder.group);
-    holder->add_option("--role", given_->holder.role);
-    holder->require_option(1);
-  }
-  yes_flag(act("delete", "Delete one that nobody has"));
-  CLI::App* test = verb(parent, "test", "Whether a user's policies allow something", [given = given_](Session& session) {
-    return policy_test(session, given->tenant, given->user, given->action, given->resource);
-  });
-  test->add_option("--user", given_->user)->required();
-  test->add_option("--action", given_->action, "as s3:GetObject")->required();
-  test->add_option("--resource", given_->resource, "as arn:aws:s3:::bucket/key")->required();
-}
-
 void Builder::limits(const char* name, const char* help, LimitNoun noun) {
   CLI::App* parent = this->noun(name, help);
   tenant_option(parent);
@@ -541,18 +449,16 @@ void Builder::build() {
   range();
   raft();
   tenant();
-  user();
-  role();
-  access_key();
-  policy();
+  const AddVerb add_verb = [this](CLI::App* parent, const char* name, const char* help, Command command) {
+    return verb(parent, name, help, std::move(command));
+  };
+  add_account_commands(app_, given_->options, add_verb);
   limits("quota", "What tenants, their users and buckets may store", LimitNoun::quota);
   limits("limit", "How many requests and bytes a second tenants, their users and buckets have", LimitNoun::rate);
   deduplication();
   audit();
   usage();
-  add_key_commands(app_, given_->options, [this](CLI::App* parent, const char* name, const char* help, Command command) {
-    return verb(parent, name, help, std::move(command));
-  });
+  add_key_commands(app_, given_->options, add_verb);
 }
 
 }  // namespace

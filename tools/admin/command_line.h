@@ -11,6 +11,8 @@ namespace gabion::admin {
 // Adds a verb to a noun. The command runs once everything on the command line was understood.
 using AddVerb = std::function<CLI::App*(CLI::App* noun, const char* name, const char* help, std::function<int(Session&)>)>;
 
+// user, group, role, key, policy.
+void add_account_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // kms, destroy, receipt.
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb);
 

@@ -76,7 +76,15 @@ int user_create(Session& session, const std::string& tenant, const std::string& 
 int user_show(Session& session, const std::string& tenant, const std::string& name);
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action);  // enable, ...
 
+int group_list(Session& session, const std::string& tenant);
+int group_create(Session& session, const std::string& tenant, const std::string& name);
+int group_delete(Session& session, const std::string& tenant, const std::string& name);
+int group_member(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
+                 const std::string& user);  // add, remove
+
 int role_list(Session& session, const std::string& tenant);
+int role_create(Session& session, const std::string& tenant, const std::string& name, const std::string& trust_file);
+int role_delete(Session& session, const std::string& tenant, const std::string& name);
 int role_show(Session& session, const std::string& tenant, const std::string& name);
 int role_revoke(Session& session, const std::string& tenant, const std::string& name);
 
@@ -96,7 +104,7 @@ int policy_list(Session& session, const std::string& tenant);
 int policy_create(Session& session, const std::string& tenant, const std::string& name, const std::string& file);
 int policy_show(Session& session, const std::string& tenant, const std::string& name);
 int policy_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
-               const PolicyHolder& holder);  // attach, detach, delete
+               const PolicyHolder& holder, const std::string& file);  // attach, detach, delete, put-inline, delete-inline
 int policy_test(Session& session, const std::string& tenant, const std::string& user, const std::string& action,
                 const std::string& resource);
 

@@ -109,11 +109,12 @@ task<Result<object>> set_default_class(AccountsCall& call) {
   co_return co_await show_tenant(call);
 }
 
-object deleted(const std::string& name) {
-  object out = document("Deleted");
+object changed_entity(std::string_view how, const std::string& name) {
+  object out = document(how);
   out["name"] = name;
   return out;
 }
+object deleted(const std::string& name) { return changed_entity("Deleted", name); }
 
 task<Result<object>> delete_tenant(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_tenant(call.ctx, call.by(), call.names[0]));
@@ -167,7 +168,34 @@ task<Result<object>> delete_user(AccountsCall& call) {
   co_return deleted(call.names[1]);
 }
 
-// --- Roles: made through the IAM API ---
+// --- Groups ---
+
+task<Result<object>> list_user_groups(AccountsCall& call) {
+  CO_TRY(const auto tenant, co_await call.tenant());
+  const auto write = [&](const auto& group) { return user_group_json(*tenant, *group.second); };
+  co_return list_of("GroupList", tenant->data().groups.all(), write);
+}
+
+task<Result<object>> create_user_group(AccountsCall& call) {
+  CO_TRY(const std::string name, needed_text_in(call.body, "name"));
+  CO_CHECK(co_await call.accounts.create_group(call.ctx, call.actor(), iam::NewEntity(name)));
+  co_return changed_entity("Created", name);
+}
+task<Result<object>> delete_user_group(AccountsCall& call) {
+  CO_CHECK(co_await call.accounts.delete_group(call.ctx, call.actor(), call.names[1]));
+  co_return deleted(call.names[1]);
+}
+
+task<Result<object>> join_user_group(AccountsCall& call) {
+  CO_CHECK(co_await call.accounts.add_to_group(call.ctx, call.actor(), call.names[2], call.names[1]));
+  co_return co_await show_user(call);
+}
+task<Result<object>> leave_user_group(AccountsCall& call) {
+  CO_CHECK(co_await call.accounts.remove_from_group(call.ctx, call.actor(), call.names[2], call.names[1]));
+  co_return co_await show_user(call);
+}
+
+// --- Roles ---
 
 task<Result<object>> list_roles(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
@@ -179,6 +207,19 @@ task<Result<object>> show_role(AccountsCall& call) {
   const iam::Role* const role = tenant->data().roles.find(call.names[1]);
   if (role == nullptr) co_return Error(Errc::not_found, fmt::format("there is no role named '{}'", call.names[1]));
   co_return document_of("Role", role_json(*tenant, *role));
+}
+
+task<Result<object>> create_role(AccountsCall& call) {
+  constexpr std::uint32_t kSessionSeconds = 3600;
+  CO_TRY(const std::string name, needed_text_in(call.body, "name"));
+  CO_TRY(const std::string trust, needed_text_in(call.body, "trust"));
+  CO_CHECK(co_await call.accounts.create_role(call.ctx, call.actor(), iam::NewEntity(name), trust, "", kSessionSeconds));
+  call.names.push_back(name);
+  co_return co_await show_role(call);
+}
+task<Result<object>> delete_role(AccountsCall& call) {
+  CO_CHECK(co_await call.accounts.delete_role(call.ctx, call.actor(), call.names[1]));
+  co_return deleted(call.names[1]);
 }
 
 task<Result<object>> revoke_role(AccountsCall& call) {
@@ -298,6 +339,18 @@ task<Result<object>> detach_policy(AccountsCall& call) {
   co_return co_await show_policy(call);
 }
 
+task<Result<object>> put_inline_policy(AccountsCall& call) {
+  CO_TRY(const iam::Holder holder, holder_in(call.body));
+  CO_TRY(const std::string text, needed_text_in(call.body, "document"));
+  CO_CHECK(co_await call.accounts.put_inline_policy(call.ctx, call.actor(), holder, call.names[1], text));
+  co_return changed_entity("Created", call.names[1]);
+}
+task<Result<object>> delete_inline_policy(AccountsCall& call) {
+  CO_TRY(const iam::Holder holder, holder_in(call.body));
+  CO_CHECK(co_await call.accounts.delete_inline_policy(call.ctx, call.actor(), holder, call.names[1]));
+  co_return deleted(call.names[1]);
+}
+
 task<Result<object>> delete_policy(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   CO_TRY(const std::string arn, arn_of(*tenant, call.names[1]));
@@ -380,9 +433,16 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{"POST", "tenants/*/users/*/disable", disable_user},
     AccountsRoute{"POST", "tenants/*/users/*/passwd", give_password},
     AccountsRoute{"POST", "tenants/*/users/*/delete", delete_user},
+    AccountsRoute{"POST", "tenants/*/users/*/groups/*/add", join_user_group},
+    AccountsRoute{"POST", "tenants/*/users/*/groups/*/remove", leave_user_group},
+    AccountsRoute{"GET", "tenants/*/groups", list_user_groups},
+    AccountsRoute{"POST", "tenants/*/groups", create_user_group},
+    AccountsRoute{"POST", "tenants/*/groups/*/delete", delete_user_group},
     AccountsRoute{"GET", "tenants/*/roles", list_roles},
+    AccountsRoute{"POST", "tenants/*/roles", create_role},
     AccountsRoute{"GET", "tenants/*/roles/*", show_role},
     AccountsRoute{"POST", "tenants/*/roles/*/revoke", revoke_role},
+    AccountsRoute{"POST", "tenants/*/roles/*/delete", delete_role},
     AccountsRoute{"GET", "tenants/*/keys", list_access_keys},
     AccountsRoute{"POST", "tenants/*/keys", create_access_key},
     AccountsRoute{"POST", "tenants/*/keys/*/rotate", renew_key},
@@ -394,6 +454,8 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{"GET", "tenants/*/policies/*", show_policy},
     AccountsRoute{"POST", "tenants/*/policies/*/attach", attach_policy},
     AccountsRoute{"POST", "tenants/*/policies/*/detach", detach_policy},
+    AccountsRoute{"POST", "tenants/*/policies/*/put-inline", put_inline_policy},
+    AccountsRoute{"POST", "tenants/*/policies/*/delete-inline", delete_inline_policy},
     AccountsRoute{"POST", "tenants/*/policies/*/delete", delete_policy},
     AccountsRoute{"POST", "tenants/*/policy-test", test_policies},
     AccountsRoute{"GET", "tenants/*/limits", list_limits},

@@ -30,6 +30,13 @@ void add_holders(array& out, std::string_view kind, const iam::Named<T>& entitie
   }
 }
 
+template <class Entity>
+array inline_policies_of(const Entity& entity) {
+  array out;
+  for (const iam::InlinePolicy& policy : entity.policies()) out.push_back(boost::json::string(policy.name()));
+  return out;
+}
+
 array holders_of(const iam::TenantView& tenant, std::string_view arn) {
   array out;
   add_holders(out, "user", tenant.data().users, arn);
@@ -72,11 +79,25 @@ object user_json(const iam::TenantView& tenant, const iam::User& user) {
   }
   out["groups"] = std::move(groups);
   out["policies"] = array_of(user.attached());
-  array inlined;
-  for (const iam::InlinePolicy& policy : user.policies()) inlined.push_back(boost::json::string(policy.name()));
-  out["inlinePolicies"] = std::move(inlined);
+  out["inlinePolicies"] = inline_policies_of(user);
   if (!user.boundary().empty()) out["boundary"] = user.boundary();
   out["keys"] = user.keys_size();
+  return out;
+}
+
+object user_group_json(const iam::TenantView& tenant, const iam::Group& group) {
+  object out;
+  out["name"] = group.name();
+  out["arn"] = iam::make_arn(tenant.name(), "group", group.path(), group.name());
+  array members;
+  const std::string known_as = to_lower(group.name());
+  for (const auto& [name, user] : tenant.data().users.all()) {
+    const auto& groups = user->groups();
+    if (std::find(groups.begin(), groups.end(), known_as) != groups.end()) members.push_back(boost::json::string(user->name()));
+  }
+  out["members"] = std::move(members);
+  out["policies"] = array_of(group.attached());
+  out["inlinePolicies"] = inline_policies_of(group);
   return out;
 }
 
@@ -87,6 +108,7 @@ object role_json(const iam::TenantView& tenant, const iam::Role& role) {
   out["arn"] = iam::make_arn(tenant.name(), "role", role.path(), role.name());
   out["created"] = iso_date(role.created_us());
   out["policies"] = array_of(role.attached());
+  out["inlinePolicies"] = inline_policies_of(role);
   out["trust"] = role.trust();
   if (role.revoked_us() != 0) out["revokedBefore"] = iso_date(role.revoked_us());
   return out;

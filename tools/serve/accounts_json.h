@@ -9,6 +9,7 @@ namespace gabion::serve {
 
 boost::json::object tenant_json(const gateway::iam::TenantView& tenant);
 boost::json::object user_json(const gateway::iam::TenantView& tenant, const gateway::iam::User& user);
+boost::json::object user_group_json(const gateway::iam::TenantView& tenant, const gateway::iam::Group& group);
 boost::json::object role_json(const gateway::iam::TenantView& tenant, const gateway::iam::Role& role);
 // `owner`: name of the user; "": root.
 boost::json::object key_json(const gateway::iam::AccessKey& key, const std::string& owner, gateway::iam::LastUse::When used);

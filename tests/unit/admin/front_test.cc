@@ -84,6 +84,7 @@ constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "POST tenants/acme/users/bob/passwd"}, {'-', "POST tenants/acme/users/bob/delete"}, {'-', "GET tenants/acme/keys"},
     {'-', "POST tenants/acme/keys"}, {'-', "POST tenants/acme/keys/k/rotate"}, {'-', "GET tenants/acme/policies"},
     {'-', "POST tenants/acme/policies/p/attach"}, {'-', "POST tenants/acme/roles/r/revoke"},
+    {'-', "POST tenants/acme/groups"}, {'-', "POST tenants/acme/users/bob/groups/g/add"}, {'-', "POST tenants/acme/roles"},
     {'-', "POST tenants/acme/policy-test"}, {'-', "GET nothing"}};
 
 class Person final : public s3::CredentialSource {
