@@ -183,6 +183,8 @@ task<Result<void>> InventoryList::deliver(Context ctx, std::string key, std::str
   delivery.bucket = inventory_.target();
   delivery.key = std::move(key);
   delivery.headers.push_back({"content-type", std::move(type)});
+  const std::string& owner = inventory_.target_account();
+  if (!owner.empty()) delivery.headers.push_back({"x-amz-expected-bucket-owner", owner});
   if (!inventory_.encryption().empty()) delivery.headers.push_back({"x-amz-server-side-encryption", inventory_.encryption()});
   if (!inventory_.encryption_key().empty()) {
     delivery.headers.push_back({"x-amz-server-side-encryption-aws-kms-key-id", inventory_.encryption_key()});
@@ -198,7 +200,7 @@ std::string InventoryList::folder() const { return s3::inventory_folder(inventor
 // The same for the same piece, whoever writes it.
 std::string InventoryList::file_name() const {
   const int number = progress_.files_size();
-  const std::string piece = fmt::format("{}/{}/{}/{}", bucket_.id(), inventory_.id(), progress_.started_us(), number);
+  const std::string piece = fmt::format("{}/{}/{}/{}", bucket_.name(), inventory_.id(), progress_.started_us(), number);
   return fmt::format("{}data/{}.csv.gz", folder(), uuid_of(piece));
 }
 

@@ -1,4 +1,5 @@
 // Passwords of users: set by others, changed by themselves, as the tenant wants them.
+#include "common/async.h"
 #include "gateway/iam/passwords.h"
 #include "tests/unit/iam_api/api_world.h"
 
@@ -30,6 +31,16 @@ TEST_CASE("passwords are held to what the tenant wants") {
   CHECK(good("simple1!"));
 }
 
+TEST_CASE("guesses that come at once are no more than five, and leave room for other tenants") {
+  IamWorld world;
+  std::vector<task<Result<bool>>> checks;
+  for (int i = 0; i < 30; ++i) checks.push_back(world.here.passwords.check("flood", "bob", "guess", ""));
+  checks.push_back(world.here.passwords.check("quiet", "bob", "guess", ""));
+  const auto answers = world.run(gather(std::move(checks)));
+  CHECK(std::count_if(answers.begin(), answers.end(), [](const auto& answer) { return answer.has_value(); }) == 5 + 1);
+  CHECK(answers.back().has_value());
+}
+
 TEST_CASE("a login profile is made, read, changed and removed") {
   ApiWorld world;
   world.user("Bob");
@@ -46,6 +57,19 @@ TEST_CASE("a login profile is made, read, changed and removed") {
   CHECK(call("DeleteLoginProfile&UserName=Bob").status == 200);
   CHECK(call("DeleteLoginProfile&UserName=Bob").code() == "NoSuchEntity");
   for (const auto& kept : world.trail.kept) CHECK(kept.detail.find("horse") == std::string::npos);
+}
+
+TEST_CASE("a password that an operator gives is long enough, and not replaced by who knew the one before") {
+  ApiWorld world;
+  world.user("Bob");
+  REQUIRE(world.call(world.root, "Action=UpdateAccountPasswordPolicy&MinimumPasswordLength=30").status == 200);
+  const iam::Actor root = world.IamWorld::root();
+  REQUIRE(world.run(world.here.accounts.give_password(Context(), root, "Bob")).has_value());
+  iam::NewPassword late;
+  late.text = std::string(30, 'x');
+  late.replaces = world.here.directory.tenant("default")->data().users.find("Bob")->password().changed_us();
+  REQUIRE(world.run(world.here.accounts.give_password(Context(), root, "Bob")).has_value());
+  CHECK_FALSE(world.run(world.here.accounts.set_password(Context(), root, "Bob", late)).has_value());
 }
 
 TEST_CASE("a user changes his own password, when he may and knows the old one, and guessing ends soon") {
