@@ -40,6 +40,12 @@ Result<void> check_name(std::string_view name) {
                                           fmt::join(std::span(kStorageClasses).subspan(1), ", ")));
 }
 
+// The ring is about to become as narrow as the classes: what the job has passed by would be wider than its rows.
+Result<void> check_not_narrowing(const ClusterState& state) {
+  if (!state.has_narrowing()) return {};
+  return Error(Errc::conflict, "what is stored is being coded anew for the storage classes as they are: wait until that is done");
+}
+
 auto find_class(ClusterState& state, const std::string& name) {
   auto& classes = *state.mutable_classes();
   return std::find_if(classes.begin(), classes.end(), [&](const StorageClass& known) { return known.name() == name; });
@@ -73,6 +79,7 @@ Result<void> check_classes(const ClusterState& state, std::size_t drives) {
 
 Result<Change> set_class(ClusterState state, const std::string& name, erasure::Profile profile, const Facts& facts) {
   TRY_OK(check_name(name));
+  TRY_OK(check_not_narrowing(state));
   const std::vector<std::size_t> nodes = drives_by_node(state);
   const std::size_t drives = std::accumulate(nodes.begin(), nodes.end(), std::size_t{0});
   if (profile.total() > drives) {
@@ -93,6 +100,7 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
 
 Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts) {
   TRY_OK(check_name(name));
+  TRY_OK(check_not_narrowing(state));
   const ClusterState before = state;
   const auto at = find_class(state, name);
   if (at == state.mutable_classes()->end()) {

@@ -2,7 +2,8 @@
 // was configured; REDUCED_REDUNDANCY follows STANDARD unless an operator says otherwise; the others exist once an operator has
 // defined them. What is stored stays as it was coded: each manifest has its own k+m. Pure.
 //
-// All classes share the ring, so its rows are as wide as the widest of them.
+// All classes share the ring, so its rows are as wide as the widest of them. None changes while the ring is becoming
+// narrower (narrowing.h): conflict.
 #pragma once
 
 #include <map>

@@ -29,6 +29,11 @@ Error too_few_drives(const ClusterState& state, std::size_t left) {
                                     erasure::to_string(profile), how, profile.total(), left)};
 }
 
+Error ring_too_wide(unsigned width, std::size_t left) {
+  return {Errc::denied, fmt::format("blocks that were stored earlier may be on {} different drives each, and {} would be left. "
+                                    "Add drives first, or drain what is to go: that codes them anew", width, left)};
+}
+
 // What is known before the new ring.
 Plan plan_for(const ClusterState& before, const ClusterState& state, const ring::Ring& old, std::string summary) {
   Plan plan;
@@ -139,7 +144,9 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
   Plan plan = plan_for(before, state, old, std::move(summary));
   if (left < old.width()) {
     // Only a drain can wait: what else there is in the change would be forgotten.
-    if (follow == FollowClass::wider_only || left >= plan.drives_before) return too_few_drives(before, left);
+    if (follow == FollowClass::wider_only || left >= plan.drives_before) {
+      return left < was.total() ? too_few_drives(before, left) : ring_too_wide(old.width(), left);
+    }
     return begin_narrowing(before, state, std::move(plan), facts);
   }
   const unsigned width = std::max(old.width(), widest_class(state));
