@@ -107,18 +107,24 @@ std::uint64_t Registry::writers_ring() const {
   return version_ == 0 ? 0 : settled_writers();
 }
 
-// Most of all nodes, or, once those that are silent are down, of those that are left. Where there is no such majority, as between
-// two nodes, nobody can tell who is wrong, and each goes on as it does.
+// What the own clocks of most of all nodes say, so that a cluster follows when they are put right one by one. Else what most
+// nodes go by, without those that are down. Where there is no majority, as between two nodes, each goes on as it does.
 std::optional<std::int64_t> Registry::clock_ahead(NodeId node) const {
-  std::vector<std::int64_t> told;
-  std::size_t waited_for = 0;
+  std::vector<std::int64_t> told, own;
+  std::size_t nodes = 0, waited_for = 0;
   for (const auto& [other, known] : known_) {
     if (known.out) continue;
-    if (!up(other)) waited_for += silence(other) < down_after_ ? 1 : 0;
-    else if (heard_.at(other).last.wall_us() != 0) told.push_back(heard_.at(other).clock);
+    ++nodes;
+    if (!up(other)) {
+      waited_for += silence(other) < down_after_ ? 1 : 0;
+    } else if (const Heard& from = heard_.at(other); from.last.wall_us() != 0) {
+      told.push_back(from.clock);
+      own.push_back(from.clock + from.last.clock_ahead_us());
+    }
   }
   const Heard& heard = heard_.at(node);
   const NodeTime time{heard.clock, heard.last.clock_ahead_us()};
+  if (const auto agreed = agreed_time(std::move(own), nodes)) return ahead_of(*agreed, time);
   const std::size_t all = told.size() + waited_for;
   if (const auto agreed = agreed_time(std::move(told), all)) return ahead_of(*agreed, time);
   return waited_for == 0 ? std::optional(time.own_ahead) : std::nullopt;

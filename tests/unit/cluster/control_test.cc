@@ -84,6 +84,18 @@ TEST_CASE("a node whose clock is wrong goes by that of the others, whoever leads
   CHECK(error_of(world, 1) == 0);
 }
 
+TEST_CASE("a cluster whose clocks were all wrong follows when most of them are put right, one after the other") {
+  World world(3);
+  for (std::uint32_t n = 1; n <= 3; ++n) world.node(n).machine.set_ahead(kHourMicros);
+  world.pass(seconds(3));
+  world.node(1).machine.set_ahead(0);
+  world.pass(seconds(3));
+  CHECK(std::abs(error_of(world, 1) + kHourMicros) < 1'000'000);
+  world.node(2).machine.set_ahead(0);
+  world.pass(seconds(3));
+  for (std::uint32_t n = 1; n <= 3; ++n) CHECK(std::abs(error_of(world, n)) < 1'000'000);
+}
+
 TEST_CASE("no time is made up where most nodes do not agree on one") {
   World world(4);
   world.node(2).machine.set_ahead(kHourMicros);
