@@ -33,6 +33,19 @@ class Hanging:
         self.disk.close()
 
 
+def stand_still(server, slow):
+    """The server is stopped in the middle of calls to a drive, for longer than it has patience: that is no fault of the drive."""
+    slow.hang()
+    pause(0.3)
+    server.signal(signal.SIGSTOP)
+    pause(TIMEOUT_SECONDS + 1)
+    server.signal(signal.SIGCONT)
+    pause(0.3)
+    slow.answer()
+    pause(TIMEOUT_SECONDS)
+    check_equal(server.metric_sum("gabion_drive_up"), 6, "drives in use after the server stood still")
+
+
 def body(directory):
     metadata, data = Hanging(directory / "a"), Hanging(directory / "b")
     plain = [directory / f"plain{n}" for n in range(4)]
@@ -43,6 +56,7 @@ def body(directory):
         check(server.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
         load = Load(server, ledger, BUCKET, workers=4).start()
         pause(1)
+        stand_still(server, data)
         for count, (what, hanging) in enumerate((("data", data), ("metadata", metadata)), 1):
             hanging.hang()
             wait_until(lambda n=count: server.metric_sum("gabion_drive_up") == 6 - n, 10 * TIMEOUT_SECONDS,

@@ -395,9 +395,14 @@ task<void> Storage::ask_failed_drives() {
   }
 }
 
+// Time in which this process stood still, as in a machine that was suspended, is not held against its drives.
 task<void> Storage::give_up_hanging_drives() {
+  const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
+  TimePoint looked = clock_.now(), awake_since = looked;
   while (!stopping_) {
-    drives_.give_up_hanging();
+    const TimePoint now = clock_.now();
+    if (now - std::exchange(looked, now) > kAskInterval + patience / 2) awake_since = now;
+    if (now - awake_since >= patience) drives_.give_up_hanging();
     co_await clock_.sleep(kAskInterval);
   }
 }

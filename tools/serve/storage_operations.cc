@@ -139,7 +139,7 @@ task<Result<void>> Storage::open_to_others(std::string listen) {
   const std::string reached = config_.cluster_advertise.empty() ? listen : config_.cluster_advertise;
   CO_CHECK(check_reachable(reached));
   CO_CHECK(co_await serve::open_to_others(metadata(), secrets_, self(), reached, membership_, clock_, rng_));
-  CO_CHECK(write_membership(drives_.disks(), membership_));
+  CO_CHECK(co_await write_membership_up(membership_));
   if (!port_->connected()) CO_CHECK(port_->connect({cluster_, self()}, credentials_of(membership_)));
   CO_CHECK(port_->listen(address));
   LOG(info, "serve", "other nodes may join", field("address", reached));
