@@ -67,7 +67,19 @@ std::vector<StateCopyStatus> StateHost::status() const {
   return copies_;
 }
 
-Room StateHost::room() { return machine_ != nullptr ? storage_.room(primary_) : Room::ample; }
+// A file system may hang over this question too, and must not keep the thread that commits when it was given up.
+Room StateHost::room() {
+  constexpr Duration kStaysAmple = std::chrono::milliseconds(20);
+  if (machine_ == nullptr) return Room::ample;
+  if (!is_watched(primary_)) return storage_.room(primary_);
+  const TimePoint now = options_.clock->now();
+  if (now < ample_until_) return Room::ample;
+  const WatchedDrive& watched = options_.watched[primary_];
+  const auto left = watched.calls->wait(watched.asking, [this, drive = primary_] { return Result<Room>(storage_.room(drive)); });
+  if (left && *left != Room::ample) return *left;
+  ample_until_ = now + kStaysAmple;
+  return Room::ample;  // an error shows itself elsewhere
+}
 
 task<Result<void>> StateHost::load() {
   for (std::size_t i = 0; i < copies_.size(); ++i) {

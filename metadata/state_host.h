@@ -25,6 +25,7 @@ struct StateView {
 struct WatchedDrive {
   DriveCalls* calls = nullptr;  // nullptr: nobody watches whether it hangs
   Executor threads;
+  Executor asking;  // for its free space, which must not wait behind reads
 };
 
 // Of the node: where the groups come from that are split off.
@@ -159,6 +160,7 @@ class StateHost final : public raft::ReplicatedState {
   std::unique_ptr<StateMachine> machine_;
   std::vector<std::shared_ptr<KvStore>> hanging_;  // on drives that hang, as closing them would too
   std::uint64_t reached_ = 0;  // the highest entry that was ever applied or must be
+  TimePoint ample_until_{};    // a watched drive is not asked for its space again before
   std::atomic<std::uint64_t> divisions_{0};  // that were applied, or are about to be
 
   mutable std::mutex mutex_;

@@ -31,7 +31,9 @@ LocalDrive::LocalDrive(OpenDrive drive, Clock& clock)
     : open(std::move(drive)), calls(clock), writer(std::make_unique<IoThread>(fmt::format("drive{}", open.position))),
       patient(std::make_unique<IoThread>(fmt::format("patient{}", open.position), kMovingNiceness)),
       disk(*open.disk, calls, readers.get_executor()) {
-  if (open.identity.metadata) log = std::make_unique<IoThread>(fmt::format("log{}", open.position));
+  if (!open.identity.metadata) return;
+  log = std::make_unique<IoThread>(fmt::format("log{}", open.position));
+  asking = std::make_unique<IoThread>(fmt::format("asking{}", open.position));
 }
 
 LocalDrives::LocalDrives(const Config& config, Clock& clock, MetricsRegistry& registry)

@@ -41,6 +41,7 @@ struct LocalDrive {
   std::unique_ptr<IoThread> patient;  // reads for what moves data, which clients do not wait for
   PatientDisk disk;                // for all but the engine and the metadata
   std::unique_ptr<IoThread> log;  // of the metadata's log; metadata drives only
+  std::unique_ptr<IoThread> asking;  // how much space the metadata has left; the same
   bool tried = false;              // to be opened: once, until the node restarts
   bool let_go = false;             // lost, and another drive may be at its path
   std::atomic<bool> up{false};

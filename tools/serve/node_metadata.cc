@@ -32,7 +32,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   for (const auto& drive : options_.drives.all()) {
     if (!drive->open.identity.metadata) continue;
     options.drives.emplace_back(drive->id(), drive->open.disk.get(), drive->open.path, drive->log->executor(),
-                                metadata::WatchedDrive{&drive->calls, drive->readers.get_executor()});
+                                metadata::WatchedDrive{&drive->calls, drive->readers.get_executor(), drive->asking->executor()});
   }
   if (options.drives.empty()) return Error(Errc::unavailable, "none of the drives that hold the metadata is here");
   options.self = self;
