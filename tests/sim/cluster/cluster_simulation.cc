@@ -3,20 +3,16 @@
 #include <fmt/format.h>
 
 #include "metadata/cluster/jobs.h"
-#include "tests/sim/cluster/cluster_ledger.h"
+#include "tests/sim/cluster/cluster_clients.h"
 #include "tests/sim/cluster/cluster_node.h"
 #include "tests/sim/cluster/crowded_ring.h"
 #include "tests/sim/cluster/live_blocks.h"
-#include "tests/support/data_tasks.h"
 
 namespace gabion::test {
 namespace {
 
 using namespace gateway::data;  // NOLINT: the subject of every line here
-using chunkserver::ShardKey;
 using metadata::Command;
-using metadata::CommandResult;
-using metadata::Metadata;
 namespace cluster = metadata::cluster;
 using std::chrono::milliseconds;
 using std::chrono::minutes;
@@ -66,11 +62,14 @@ class Simulation {
 
   // --- The cluster and its operator ---
 
-  void found() {
+  metadata::BucketId make_bucket() {
     Command bucket;
     bucket.mutable_create_bucket()->set_name("b");
     bucket.mutable_create_bucket()->set_owner("tenant");
-    bucket_ = metadata_.apply(std::move(bucket)).bucket().id();
+    return metadata_.apply(std::move(bucket)).bucket().id();
+  }
+
+  void found() {
     metadata::ClusterState state;
     state.set_automatic_class(true);
     const std::uint64_t each = 1 + rng().below(3);
@@ -241,109 +240,6 @@ class Simulation {
 
   // --- Clients ---
 
-  std::size_t random_size() {
-    switch (rng().below(8)) {
-      case 0: return rng().below(kInlineMax + 2);
-      case 1:
-      case 2: return kInlineMax + rng().below(kCopiesMax);
-      case 3: return kCopiesMax + rng().below(2'000'000);
-      default: return kCopiesMax + rng().below(400'000);
-    }
-  }
-
-  // Every third write is deduplicated, of contents that many others have: their blocks come and go with what refers to them.
-  task<Result<std::unique_ptr<Writer>>> open_writer(ClusterNode& at, std::string key, std::string& content) {
-    if (rng().below(3) != 0) {
-      content = random_text(rng(), random_size());
-      return at.store().write(Context(), "default", content.size());
-    }
-    SeededRng common(rng().below(5));
-    content = random_text(common, 2 * kCopiesMax + common.below(3 * kCopiesMax));
-    DeduplicationScope scope;
-    scope.domain = "default";
-    scope.bucket = bucket_;
-    scope.key = std::move(key);
-    return at.store().write_deduplicated(Context(), "default", content.size(), {}, std::move(scope));
-  }
-
-  task<void> put_once(ClusterNode& at, std::string key) {
-    std::string content;
-    auto writer = co_await open_writer(at, key, content);
-    if (!writer) co_return;
-    for (std::size_t from = 0; from < content.size();) {
-      const std::size_t n = 1 + rng().below(200'000);
-      if (!co_await (*writer)->append(as_bytes(std::string_view(content).substr(from, n)))) co_return;
-      from += n;
-      if (rng().below(30) == 0) co_return;  // the client went away
-      if (rng().below(30) == 0) co_return (*writer)->release();  // the gateway died
-      co_await pause(rng().below(6) == 0 ? seconds(5) : milliseconds(200));
-    }
-    auto written = co_await (*writer)->finish();
-    if (!written) co_return;
-    if (rng().below(6) == 0) co_await pause(seconds(30));
-    const std::string etag = random_text(rng(), 16);
-    Command command;
-    auto& put = *command.mutable_put_object();
-    put.set_bucket(bucket_);
-    put.set_key(key);
-    put.mutable_version()->set_size(content.size());
-    put.mutable_version()->set_etag(etag);
-    if (!content.empty()) *put.mutable_manifest() = written->manifest;
-    for (const auto& intent : written->intents) *put.add_intents() = intent;
-    ledger_.remember(etag, content);
-    ledger_.attempt(key, etag);
-    const auto result = co_await at.metadata().commit(Context(), std::move(command));
-    if (!result && result.error().code != Errc::unknown_outcome) {
-      ledger_.refused(key, etag);
-      co_return;
-    }
-    (*writer)->release();  // also where it was refused: as if the gateway had died before it could clean up
-    if (!result) co_return;
-    if (result->outcome() == metadata::APPLIED) ledger_.acknowledged(key, etag);
-    else ledger_.refused(key, etag);
-  }
-
-  task<void> delete_once(ClusterNode& at, std::string key) {
-    Command command;
-    command.mutable_delete_object()->set_bucket(bucket_);
-    command.mutable_delete_object()->set_key(key);
-    ledger_.attempt(key, ClusterLedger::kAbsent);
-    if (co_await at.metadata().commit(Context(), std::move(command))) ledger_.acknowledged(key, ClusterLedger::kAbsent);
-  }
-
-  // Reads as slowly as the client is. The etag that was read; nothing when it could not be.
-  task<std::optional<std::string>> get_once(ClusterNode& at, std::string key, Duration slowness, bool must_succeed) {
-    const auto object = co_await at.metadata().object(Context(), bucket_, key, Metadata::With::manifest);
-    if (!object) {
-      if (object.error().code == Errc::not_found) co_return ClusterLedger::kAbsent;
-      if (must_succeed) violate("metadata could not be read without a fault: {}", object.error().message);
-      co_return std::nullopt;
-    }
-    const std::string etag = object->version.etag();
-    const std::string* const content = ledger_.content(etag);
-    if (content == nullptr) violate("an object has contents that nobody wrote");
-    if (content == nullptr || content->empty()) co_return etag;
-    auto reader = co_await at.store().read(Context(), object->group, object->version.manifest(), object->manifest, 0,
-                                           content->size());
-    if (!reader) {
-      if (must_succeed) violate("a read was refused without a fault: {}", reader.error().message);
-      co_return std::nullopt;
-    }
-    std::string got;
-    for (;;) {
-      auto piece = co_await (*reader)->next();
-      if (!piece) {
-        if (must_succeed) violate("a read at {} failed without a fault: {}", to_string(at.self()), piece.error().message);
-        co_return std::nullopt;
-      }
-      if (piece->empty()) break;
-      got += piece->text();
-      if (slowness.count() > 0) co_await pause(slowness);
-    }
-    if (got != *content) violate("a read gave wrong bytes");
-    co_return etag;
-  }
-
   task<void> work(std::size_t worker, bool calm) {
     for (int step = 0; step < (calm ? 10 : kStepsOfWorker) && !violation_; ++step) {
       const std::string own = fmt::format("{}/{}", worker, rng().below(kKeysOfWorker));
@@ -356,9 +252,9 @@ class Simulation {
       switch (rng().below(6)) {
         case 0:
         case 1:
-        case 2: co_await put_once(at, own); break;
-        case 3: co_await delete_once(at, own); break;
-        default: co_await get_once(at, any, calm ? seconds(20) : milliseconds(200), calm);
+        case 2: co_await clients_.put_once(at, own); break;
+        case 3: co_await clients_.delete_once(at, own); break;
+        default: co_await clients_.get_once(at, any, calm ? seconds(20) : milliseconds(200), calm);
       }
       at.clients().leave();
       co_await pause(seconds(1));
@@ -516,46 +412,19 @@ class Simulation {
     co_return out;
   }
 
-  // Every live shard is at home and good, and, after a scrub and a search for orphans, nothing else is on any drive.
-  enum class Strays { allowed, forbidden };
   task<void> check_places(std::string when, Strays strays) {
-    const auto ring = ring::Ring::decode((co_await state()).ring()).value();
-    if (ring::quality(ring).crowded_rows != 0) co_return violate("{}: a node has more shards of a block than it must", when);
-    const auto drives = co_await drives_in_service();
-    std::map<DriveId, std::set<ShardKey>> expected;
-    for (const BlockRef& block : co_await live_blocks(metadata_)) {
-      const auto row = ring.row(ring.partition_of(block.id));
-      if (BlockLayout(block).shards() > row.size()) {
-        co_return violate("{}: a block of {} has more shards than a row of the ring has drives", when,
-                          erasure::to_string(block.profile));
-      }
-      for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
-        const DriveId home = ring.drives()[row[shard]].id;
-        const ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
-        expected[home].insert(key);
-        const auto at = drives.find(home);
-        if (at == drives.end()) co_return violate("{}: the home of a shard is a drive that is lost", when);
-        const auto good = co_await at->second->engine->verify({}, key);
-        if (!good) co_return violate("{}: a shard is not at home: {}", when, good.error().message);
-      }
-    }
-    for (const auto& [id, drive] : drives) {
-      if (strays == Strays::allowed) break;
-      const auto page = *co_await drive->engine->list({}, {}, 100'000);
-      for (const auto& shard : page.shards) {
-        if (expected[id].contains(shard.key)) continue;
-        co_return violate("{}: shard {} of block {} is a stray or an orphan on {}", when, shard.key.index,
-                          shard.key.block.to_hex(), id.to_hex());
-      }
-    }
+    auto ring = ring::Ring::decode((co_await state()).ring()).value();
+    auto drives = co_await drives_in_service();
+    const std::string wrong = co_await misplaced(metadata_, std::move(ring), std::move(drives), strays);
+    if (!wrong.empty()) violate("{}: {}", when, wrong);
   }
 
   task<void> check_contents(std::string when) {
-    for (const auto& [key, possible] : ledger_.keys()) {
+    for (const auto& [key, possible] : clients_.ledger().keys()) {
       ClusterNode& at = *nodes_[rng().below(nodes_.size())];
       if (left_.contains(at.self())) continue;
-      const auto etag = co_await get_once(at, key, Duration(0), true);
-      if (etag && !ledger_.may_be(key, *etag)) violate("{}: an acknowledged change of {} is not what is read", when, key);
+      const auto etag = co_await clients_.get_once(at, key, Duration(0), true);
+      if (etag && !clients_.ledger().may_be(key, *etag)) violate("{}: {} is not what was acknowledged", when, key);
     }
   }
 
@@ -574,14 +443,16 @@ class Simulation {
       if (!removed) return violate("a node that drains cannot be removed");
       network_.isolate(leaver);
       left_.insert(leaver);
-      for (const auto& [key, possible] : ledger_.keys()) world_.run(get_once(*nodes_[0], key, Duration(0), true));
+      for (const auto& [key, possible] : clients_.ledger().keys()) {
+        world_.run(clients_.get_once(*nodes_[0], key, Duration(0), true));
+      }
       settle("after a node left");
       if (violation_) return;
     }
   }
 
   void clear() {
-    for (const auto& [key, possible] : std::map(ledger_.keys())) world_.run(delete_once(*nodes_[0], key));
+    for (const auto& [key, possible] : std::map(clients_.ledger().keys())) world_.run(clients_.delete_once(*nodes_[0], key));
     world_.run_for(minutes(3));  // what was kept for writes whose gateways died
     settle("after everything was deleted");
     if (!violation_ && !world_.run(live_blocks(metadata_)).empty()) violate("blocks are kept for writes that are over");
@@ -592,14 +463,13 @@ class Simulation {
   ClusterShared shared_;
   const bool outages_, crowds_;
   MemoryMetadata metadata_{world_.clock()};
-  metadata::BucketId bucket_ = 0;
   std::vector<std::unique_ptr<ClusterNode>> nodes_;
-  ClusterLedger ledger_;
   std::map<std::pair<BlockId, unsigned>, std::set<DriveId>> seen_;
   std::set<DriveId> lost_;
   std::set<DriveId> off_;  // of the node that has no power now
   Gate watching_;
   std::optional<std::string> violation_;
+  ClusterClients clients_{world_, make_bucket(), violation_};
   std::size_t nodes_at_first_ = 0, workers_ = 0, working_ = 0;
   std::set<NodeId> left_;  // nodes that were removed at last
   bool disaster_done_ = false;

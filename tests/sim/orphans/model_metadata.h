@@ -107,6 +107,15 @@ class ModelMetadata final : public BareMetadata {
     co_return out;
   }
 
+  std::set<std::string> live_blocks() const {
+    std::set<std::string> out;
+    for (const auto& [id, group] : groups_) {
+      for (const auto& [manifest, held] : group.manifests) {
+        for (const metadata::Block& block : held.manifest.blocks()) out.insert(block.id());
+      }
+    }
+    return out;
+  }
   task<void> pass_time() { return world_.clock().sleep(Duration(world_.rng().below(kSlowness))); }
 
  private:

@@ -7,8 +7,8 @@
 #include "gateway/data/orphans.h"
 #include "metadata/cluster/fence.h"
 #include "tests/sim/orphans/model_metadata.h"
+#include "tests/sim/orphans/small_drives.h"
 #include "tests/support/data_tasks.h"
-#include "tests/support/sim_drive.h"
 
 namespace gabion::test {
 namespace {
@@ -26,12 +26,6 @@ constexpr unsigned kShards = 3;  // of a block
 constexpr std::size_t kDrives = 4, kSweepers = 2, kGateways = 4, kGroupsMax = 5;
 constexpr Duration kChaos = minutes(4);
 
-std::vector<ring::Drive> ring_drives(const std::vector<std::unique_ptr<sim::SimDrive>>& drives) {
-  std::vector<ring::Drive> out;
-  for (const auto& drive : drives) out.push_back({drive->identity.drive, 1, {"node"}});
-  return out;
-}
-
 // Which keys a group has: those of the first group are divided by their number, again and again.
 struct Key {
   std::string name;
@@ -42,7 +36,7 @@ struct Key {
 class Simulation {
  public:
   explicit Simulation(const OrphanSimulation& simulation)
-      : given_(simulation), world_(simulation.seed), metadata_(world_), drives_(make_drives()),
+      : given_(simulation), world_(simulation.seed), metadata_(world_), drives_(small_drives(world_, kDrives)),
         placement_(*ring::build(ring::Ring(), ring_drives(drives_), kShards, 4)),
         keys_(SecretKey::random(world_.rng()), metadata_, world_.clock(), world_.rng()), memory_(world_.clock(), 64 * MiB),
         store_({placement_, metadata_, keys_, memory_, world_.clock(), world_.rng()}, options()) {
@@ -105,18 +99,6 @@ class Simulation {
   }
   bool on() const { return !calm_ && !violation_ && !over_; }
 
-  std::vector<std::unique_ptr<sim::SimDrive>> make_drives() {
-    chunkserver::DriveOptions small;
-    small.segment_bytes = 64 * KiB;
-    small.batch_bytes = 32 * KiB;
-    small.compact_garbage = 0.1;
-    std::vector<std::unique_ptr<sim::SimDrive>> out;
-    for (std::size_t i = 0; i < kDrives; ++i) {
-      out.push_back(std::make_unique<sim::SimDrive>(world_, small));
-      GABION_CHECK(out.back()->open().has_value(), "a fresh drive opens");
-    }
-    return out;
-  }
   Options options() const {
     Options out;
     out.sabotage = given_.sabotage;
@@ -449,22 +431,9 @@ class Simulation {
 
   // --- What holds ---
 
-  static bool has(sim::SimDrive& drive, const ShardKey& key) {
-    const auto found = drive.index.find(key, ReadMode::wait);
-    return found && found->has_value();
-  }
-  std::set<std::string> live_blocks() {
-    std::set<std::string> out;
-    for (const auto& [id, group] : metadata_.all()) {
-      for (const auto& [manifest, held] : group.manifests) {
-        for (const metadata::Block& block : held.manifest.blocks()) out.insert(block.id());
-      }
-    }
-    return out;
-  }
   task<void> watch() {
     while (!over_ && !violation_) {
-      for (const std::string& raw : live_blocks()) {
+      for (const std::string& raw : metadata_.live_blocks()) {
         const BlockId block = *BlockId::from_raw(raw);
         for (unsigned shard = 0; shard < kShards; ++shard) {
           const ShardKey key{block, static_cast<std::uint8_t>(shard)};
@@ -488,7 +457,7 @@ class Simulation {
                        [](const auto& each) { return each.second.doomed.empty(); });
   }
   task<void> check_empty() {
-    const auto live = live_blocks();
+    const auto live = metadata_.live_blocks();
     for (auto& drive : drives_) {
       const auto page = *co_await drive->engine->list({}, {}, 1'000'000);
       for (const auto& shard : page.shards) {
