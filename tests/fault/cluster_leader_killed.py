@@ -15,7 +15,7 @@ EVERY_SECONDS = 2
 
 
 def body(directory):
-    with Cluster(directory / "cluster", nodes=5) as cluster:
+    with Cluster(directory / "cluster", nodes=6) as cluster:
         ledger = filled(cluster, directory, BUCKET, SIZES, count=2)
         load = ClusterLoad(cluster, ledger, BUCKET, workers=4, sizes=SIZES, seed=12).start()
         began, kills = time.monotonic(), 0

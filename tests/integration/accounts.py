@@ -55,6 +55,12 @@ def tenants(server, admin):
     admin.run("tenant", "create", "Acme Inc", code=2)
     admin.run("tenant", "delete", "acme", code=1)  # nobody says yes
     admin.run("tenant", "delete", "acme", "--yes", code=6)
+    admin.run("tenant", "set", "acme", "--public-access", "block", "--email", "it@acme.example")
+    check("it@acme.example" in admin.run("--json", "tenant", "show", "acme"), "the tenant's address is not shown")
+    admin.run("tenant", "set", "acme", "--public-access", "allow")
+    beta = client(server, admin.key("tenant", "create", "beta", "--share-names-with", "acme"))
+    check_equal(beta.create_bucket("photos").status, 409, "a name that is taken for both tenants")
+    admin.run("tenant", "delete", "beta", "--yes")
     admin.run("tenant", "suspend", "acme")
     check(not let_in(server, root), "nobody of a suspended tenant is let in")
     admin.run("tenant", "resume", "acme")

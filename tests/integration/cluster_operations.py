@@ -97,8 +97,17 @@ def metadata(cluster):
     other = next(m["node"] for m in status["members"] if m["role"] == "voter" and m["node"] != status["leader"])
     cluster.admin("raft", "transfer", "--to", other)
     for looking in (("cluster", "status"), ("node", "ls"), ("ring", "show"), ("repair", "status"), ("range", "ls"),
+                    ("capacity",), ("scrub", "status"), ("orphans", "status"), ("lifecycle", "status"),
                     ("orphans", "start", "--wait=60"), ("scrub", "start", "--wait=60")):
         cluster.admin(*looking)
+
+
+def classes(cluster):
+    cluster.admin("class", "set", "STANDARD_IA", "2+2", "--yes")
+    check("STANDARD_IA" in cluster.admin("class", "ls").stdout, "the new class is not listed")
+    cluster.admin("class", "default", "STANDARD_IA", "--tenant", "default")
+    cluster.admin("class", "default", "STANDARD", "--tenant", "default")
+    cluster.admin("class", "rm", "STANDARD_IA", "--yes")
 
 
 def step_of(words):
@@ -141,6 +150,7 @@ def body(directory):
         drives(cluster, ledger)
         nodes(cluster, ledger)
         jobs(cluster)
+        classes(cluster)
         leader(cluster, ledger)
         lost_node(cluster, ledger)
         metadata(cluster)

@@ -138,7 +138,7 @@ def body(directory):
         reconcile(admin, sent)
         bill(server, admin, sent)
         who_may_ask(server, root)
-        listed = admin.run("usage", "--by", "hour", "--csv").splitlines()
+        listed = admin.run("usage", "--by", "hour", "--from", "2d", "--csv").splitlines()
         check_equal(listed[0], "from,to,tenant,bucket,measure,storage_class,quantity,unit", "the columns")
         say("bill and CSV")
 
