@@ -1,4 +1,4 @@
-// The block path of a cluster (invariants D1-D6, G1-G3, R1-R4, L1-L3) under faults and changes of the layout, and the
+// The block path of a cluster (invariants D1-D6, G1-G3, R1, R2, R4, L1) under faults and changes of the layout, and the
 // mutations that its simulation must catch. GABION_SIM_SEEDS runs that many seeds, from GABION_SIM_FIRST on.
 #include <catch2/catch_test_macros.hpp>
 
