@@ -84,7 +84,8 @@ task<void> ClusterClients::delete_once(ClusterNode& at, std::string key) {
   if (co_await at.metadata().commit(Context(), std::move(command))) ledger_.acknowledged(key, ClusterLedger::kAbsent);
 }
 
-task<std::optional<std::string>> ClusterClients::get_once(ClusterNode& at, std::string key, Duration slowness, bool must_succeed) {
+task<std::optional<std::string>> ClusterClients::get_once(ClusterNode& at, std::string key, Duration slowness,
+                                                          bool must_succeed) {
   const auto object = co_await at.metadata().object(Context(), bucket_, key, Metadata::With::manifest);
   if (!object) {
     if (object.error().code == Errc::not_found) co_return ClusterLedger::kAbsent;
