@@ -76,7 +76,7 @@ def renaming(server, admin):
     check_equal(put(s3, "a", 600 * KIB), "ok", "before there is a quota")
     admin.run("quota", "set", "--tenant", "keeper", "--bytes", "1MiB")
     renamed = S3("127.0.0.1", server.port, root).request("PUT", "/photos/b", [("renameObject", "")], {"x-amz-rename-source": "a"})
-    check_equal(renamed.code, "QuotaExceeded", "a renaming that leaves the old version behind")
+    check_equal(renamed.error_code(), "QuotaExceeded", "a renaming that leaves the old version behind")
 
 
 def users(server, admin, root):
