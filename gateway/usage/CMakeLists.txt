@@ -12,5 +12,5 @@ target_link_libraries(gateway_usage_records PUBLIC protobuf::libprotobuf-lite)
 target_compile_options(gateway_usage_records PRIVATE -w)
 
 gabion_component(gateway_usage
-  SOURCES bookkeeper.cc books.cc meter.cc report.cc stock.cc traffic_book.cc
+  SOURCES bookkeeper.cc books.cc meter.cc report.cc sheets.cc stock.cc traffic_book.cc
   LINK common gateway_data gateway_usage_records metadata_records)

@@ -12,8 +12,8 @@ constexpr Duration kLastPatience = std::chrono::seconds(2);  // when the node st
 }  // namespace
 
 Bookkeeper::Bookkeeper(Options options)
-    : options_(std::move(options)), books_(*options_.metadata, *options_.data), traffic_(books_, options_.source),
-      background_(*options_.clock, options_.interval) {}
+    : options_(std::move(options)), books_(*options_.metadata, *options_.data),
+      traffic_(books_, *options_.meter, options_.source), background_(*options_.clock, options_.interval) {}
 
 void Bookkeeper::start(const Executor& executor) {
   background_.start(executor, [this] { return cycle(kPatience); });
@@ -21,6 +21,7 @@ void Bookkeeper::start(const Executor& executor) {
 
 task<void> Bookkeeper::stop() {
   co_await background_.stop();
+  options_.meter->close_sheets();
   co_await cycle(kLastPatience);
 }
 
@@ -36,7 +37,7 @@ task<void> Bookkeeper::cycle(Duration patience) {
 }
 
 task<Result<void>> Bookkeeper::run_once(Context ctx) {
-  traffic_.add(options_.clock->wall() / kHour, options_.meter->take());
+  options_.meter->set_hour(options_.clock->wall() / kHour);
   const auto stock = co_await take_stock_once(ctx);
   CO_CHECK(co_await traffic_.write(ctx));
   co_return stock;

@@ -1,5 +1,5 @@
-// Bookkeeper keeps the books of usage at one node. Every few seconds it writes down what this gateway has counted: a crash
-// loses no more than that. Where `leads` says so, it also takes stock at the beginning of each hour; should two do so, the
+// Bookkeeper keeps the books of usage at one node. Every few seconds it writes down what this gateway has counted: a power
+// cut loses no more than that. Where `leads` says so, it also takes stock at the beginning of each hour; should two do so, the
 // first one counts. An hour that nobody took stock at, because the cluster or a part of it was down, is charged together with
 // the next one.
 //

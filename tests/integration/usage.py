@@ -124,9 +124,13 @@ def body(directory):
         reconcile(admin, sent)
         say("stored and sent")
 
-        server.kill()
-        server.start()
-        s3.close()
+        for _ in range(3):
+            sent.put("k2", b"w" * 700)
+            sent.get("k3")
+            s3.request("GET", "/health/live")  # on the same connection: the request before it is over
+            server.kill()  # before that is written down
+            server.start()
+            s3.close()
         sent.put("k2", b"z" * 20_000)
         sent.get("k3")
         reconcile(admin, sent)

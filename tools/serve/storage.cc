@@ -292,6 +292,9 @@ void Storage::open_data_path() {
 }
 
 void Storage::open_books() {
+  auto sheets = gateway::usage::open_shared_sheets(fmt::format("{}-{}", cluster_.to_hex(), to_string(self())));
+  if (sheets) meter_.keep_in(*std::move(sheets));
+  else LOG(warn, "usage", "a crash would lose the last seconds of the count of traffic", field("error", sheets.error().message));
   gateway::usage::Bookkeeper::Options options;
   options.metadata = &metadata();
   options.data = blocks_.get();

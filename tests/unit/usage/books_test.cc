@@ -110,6 +110,31 @@ TEST_CASE("what could not be written down is not lost, and counts once") {
   CHECK(w.use_of("photos").traffic.bytes_in() == 20);
 }
 
+TEST_CASE("what a run has counted is written down once by the next, wherever that one ended") {
+  struct Lasting : usage::SheetMemory {
+    explicit Lasting(usage::Sheet& only) : sheet(only) {}
+    std::vector<usage::Sheet*> inherited() override { return {&sheet}; }
+    usage::Sheet* add() override { return nullptr; }
+    usage::Sheet& sheet;
+  };
+  World w;
+  REQUIRE(w.write_down().has_value());
+  usage::Sheet sheet{};
+  const usage::CountedRequest request{"acme", 1000, "acme:photos", usage::RequestKind::read};
+  for (int run = 0; run < 5; ++run) {
+    usage::Meter meter;
+    meter.keep_in(std::make_unique<Lasting>(sheet));
+    meter.set_hour(w.clock.wall() / usage::kHour);
+    usage::TrafficBook book(w.first->books(), meter, "n2-" + std::to_string(run));
+    REQUIRE(run_here(book.write(Context())).has_value());
+    meter.count(request);
+    if (run == 2 || run == 3) w.metadata.fail_next_commit(Error(Errc::unknown_outcome, "cut off"), run == 2);
+    if (run != 0) CHECK(run_here(book.write(Context())).has_value() == (run == 1 || run == 4));
+    meter.count(request);
+  }
+  CHECK(w.use_of("photos").traffic.reads() == 9);  // and one is on the sheet
+}
+
 TEST_CASE("a clock that is set back goes on with the hour that it had") {
   World w;
   w.put("/photos");
