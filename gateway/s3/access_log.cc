@@ -139,13 +139,15 @@ bool is_logged(const metadata::Bucket& bucket) { return document_revision(bucket
 void AccessLog::add(const metadata::Bucket& bucket, WallMicros at, std::string_view line) {
   const WallMicros period = beginning_of_period(at, period_);
   const std::lock_guard lock(mutex_);
-  if (bytes_ + line.size() > kBytesMax) {
+  std::size_t& of_owner = bytes_of_[bucket.owner()];
+  if (bytes_ + of_owner + line.size() > kBytesMax) {
     lost_.add();
     return;
   }
   constexpr std::size_t kMuch = kBytesMax / 4;
   if (bytes_ < kMuch && bytes_ + line.size() >= kMuch) tell_much_();
   bytes_ += line.size();
+  of_owner += line.size();
   LoggedRequests& logged = requests_[{bucket.id(), period}];
   if (logged.bucket == 0) {
     logged.bucket = bucket.id();
@@ -162,6 +164,7 @@ std::vector<LoggedRequests> AccessLog::take() {
   for (auto& [key, logged] : requests_) out.push_back(std::move(logged));
   requests_.clear();
   bytes_ = 0;
+  bytes_of_.clear();
   return out;
 }
 

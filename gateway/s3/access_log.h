@@ -32,7 +32,7 @@ inline WallMicros beginning_of_period(WallMicros at, WallMicros period) { return
 
 class AccessLog {
  public:
-  // What does not fit any more is lost, and counted.
+  // What does not fit any more is lost, and counted. A tenant has half of what the others leave at most.
   static constexpr std::size_t kBytesMax = 32 * MiB;
 
   // `period`: how much time one log object is about.
@@ -52,6 +52,7 @@ class AccessLog {
   // Guarded by mutex_.
   std::map<std::pair<metadata::BucketId, WallMicros>, LoggedRequests> requests_;
   std::size_t bytes_ = 0;
+  std::map<std::string, std::size_t> bytes_of_;  // by owner
   Counter lost_;
 };
 

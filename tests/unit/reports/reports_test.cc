@@ -173,6 +173,19 @@ TEST_CASE("a client's key in a URL is in no log") {
   CHECK(logged[0].lines.find("-customer-key= HTTP/1.1") != std::string::npos);
 }
 
+TEST_CASE("a flood loses lines of its own tenant alone") {
+  s3::AccessLog log(kPeriod);
+  metadata::Bucket flooded, quiet;
+  flooded.set_id(1);
+  flooded.set_owner("flood");
+  quiet.set_id(2);
+  quiet.set_owner("quiet");
+  const std::string line(MiB, 'x');
+  while (log.lost().value() == 0) log.add(flooded, kNow, line);
+  log.add(quiet, kNow, line);
+  CHECK(log.take().size() == 2);
+}
+
 TEST_CASE("logs have the names that were asked for") {
   reports::LogPage page;
   page.set_bucket("acme:box");
