@@ -25,7 +25,7 @@ gabion_component(gateway_s3
     health.cc list_buckets.cc list_multipart_uploads.cc list_object_versions.cc list_objects.cc list_parts.cc
     listing.cc lock_bodies.cc locks.cc names.cc numbers.cc object_headers.cc object_lock.cc opaque_token.cc
     put_object.cc range.cc rename_object.cc request.cc request_bodies.cc respond.cc routes.cc s3_handler.cc s3_metrics.cc
-    second_factor.cc stored_body.cc upload_part.cc upload_part_copy.cc uploads.cc versions.cc write_check.cc xml.cc
+    second_factor.cc slow_exchange.cc stored_body.cc upload_part.cc upload_part_copy.cc uploads.cc versions.cc write_check.cc xml.cc
     limited_exchange.cc limits.cc acl_request.cc bucket_access.cc bucket_documents.cc get_acl.cc new_access.cc
     owners_answer.cc ownership_controls.cc public_access_block.cc put_acl.cc bucket_cors.cc bucket_website.cc
     configuration.cc cors.cc cross_origin.cc form_parser.cc form_policy.cc form_upload.cc object_tags.cc

@@ -82,10 +82,9 @@ task<S3Result<metadata::Checksum>> compute_checksum(const Service& service, cons
     metadata::Object object = source;
     CO_TRY(const auto reader, co_await open_reader(service, request, encryption, object, 0, source.version.size()));
     while (true) {
-      auto piece = co_await reader->next();
-      if (!piece) co_return failure(request, piece.error());
-      if (piece->empty()) break;
-      stream.update(piece->view());
+      CO_TRY(const Bytes piece, co_await next_to_copy(request, *reader));
+      if (piece.empty()) break;
+      stream.update(piece.view());
     }
   }
   metadata::Checksum out;

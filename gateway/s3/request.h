@@ -26,6 +26,7 @@ namespace gabion::gateway::s3 {
 struct Acl;
 struct Route;
 struct StatedFact;
+class SlowExchange;
 
 // What a request is about: the service (no bucket), a bucket (no key) or an object.
 struct Target {
@@ -128,6 +129,7 @@ struct Request {
   std::optional<ServiceCaller> service;  // absent: a client has sent it
   bool appends = false;                  // the bytes it brings go behind those of an object, and make none
   limits::Permit* permit = nullptr;  // what it may do by its limits (limits.h); nullptr: everything
+  SlowExchange* slow = nullptr;      // below `exchange`, for operations that may take long
   OpaqueIds version_ids;             // how its sender sees the ids of versions
   std::string storage_class;         // that the bytes it brings are written in, once that is known; empty: STANDARD
 };

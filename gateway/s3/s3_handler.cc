@@ -13,6 +13,7 @@
 #include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/routes.h"
+#include "gateway/s3/slow_exchange.h"
 #include "gateway/s3/timed_exchange.h"
 #include "gateway/s3/website_pages.h"
 
@@ -123,15 +124,17 @@ task<S3Result<>> S3Handler::answer(http::Exchange& exchange, std::optional<Servi
   limits::Permit permit(limiter_);
   LimitedExchange limited(exchange, permit);
   TimedExchange timed(limited, service_.clock);
-  AuditedExchange audited(timed, audit_);
+  SlowExchange slow(timed, service_.clock, start);
+  AuditedExchange audited(slow, audit_);
   const auto form = FormUpload::is_one(exchange.head()) ? std::make_unique<FormUpload>(audited) : nullptr;
   Request request(form ? static_cast<http::Exchange&>(*form) : audited);
   request.permit = &permit;
+  request.slow = &slow;
   request.service = std::move(service);
   audited.follow(request);
   auto result = co_await serve(request, form.get());
   if (!result && form && form->failure()) result = *form->failure();
-  if (!result && !exchange.responded()) co_await respond_error(request, result.error());
+  if (!result && !slow.responded()) co_await respond_error(request, result.error());
   audited.finish(result);
   const Duration latency = service_.clock.now() - start;
   account(request, latency);

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/limits.h"
+#include "gateway/s3/slow_exchange.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -58,6 +59,14 @@ task<S3Result<StoredBody>> store_body(const Service& service, const Request& req
   co_return out;
 }
 
+task<S3Result<Bytes>> next_to_copy(const Request& request, data::Reader& reader) {
+  const auto told = co_await request.slow->keep_alive();
+  if (!told) co_return failure(request, told.error());
+  auto piece = co_await reader.next();
+  if (!piece) co_return failure(request, piece.error());
+  co_return *std::move(piece);
+}
+
 task<S3Result<StoredBody>> store_copy(const Service& service, const Request& request, metadata::Object source, ByteRange range,
                                       const Recoding& recoding) {
   StoredBody out;
@@ -66,10 +75,9 @@ task<S3Result<StoredBody>> store_copy(const Service& service, const Request& req
   CO_TRY(out.writer, co_await open_writer(service, request, recoding.to, range.length, recoding.spans));
   CO_TRY(const auto reader, co_await open_reader(service, request, recoding.from, source, range.offset, range.length));
   while (true) {
-    auto piece = co_await reader->next();
-    if (!piece) co_return failure(request, piece.error());
-    if (piece->empty()) break;
-    auto appended = co_await out.writer->append(piece->view());
+    CO_TRY(const Bytes piece, co_await next_to_copy(request, *reader));
+    if (piece.empty()) break;
+    auto appended = co_await out.writer->append(piece.view());
     if (!appended) co_return failure(request, appended.error());
   }
   auto written = co_await out.writer->finish();

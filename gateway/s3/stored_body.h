@@ -38,5 +38,7 @@ struct Recoding {
 };
 task<S3Result<StoredBody>> store_copy(const Service& service, const Request& request, metadata::Object source, ByteRange range,
                                       const Recoding& recoding);
+// Of the source of a copy, whose client is kept waiting meanwhile (slow_exchange.h); empty at the end.
+task<S3Result<Bytes>> next_to_copy(const Request& request, data::Reader& reader);
 
 }  // namespace gabion::gateway::s3

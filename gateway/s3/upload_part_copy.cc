@@ -78,11 +78,10 @@ task<S3Result<metadata::Part>> describe_part(const Service& service, const Reque
     metadata::Object object = source;
     CO_TRY(const auto reader, co_await open_reader(service, request, encryption, object, range.offset, range.length));
     while (true) {
-      auto piece = co_await reader->next();
-      if (!piece) co_return failure(request, piece.error());
-      if (piece->empty()) break;
-      md5.update(piece->view());
-      checksum.update(piece->view());
+      CO_TRY(const Bytes piece, co_await next_to_copy(request, *reader));
+      if (piece.empty()) break;
+      md5.update(piece.view());
+      checksum.update(piece.view());
     }
   }
   part.set_md5(md5.finish());

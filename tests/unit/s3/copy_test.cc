@@ -156,3 +156,25 @@ TEST_CASE("what another bucket shares is not lost with the key of the bucket tha
   CHECK(world.copy("/dest/copy", "from/source").status == 200);
   CHECK(key_of("dest", "copy") == "acme");
 }
+
+TEST_CASE("a copy that takes long is answered before it is over, and tells in its body how it ended") {
+  test::S3World world;
+  world.put("/bucket");
+  world.put("/bucket/source", "text");
+  const auto copy = [&] {
+    world.data.before_read = [&] { world.clock.advance(std::chrono::seconds(21)); };
+    const test::Answer answer =
+        world.put("/bucket/copy", "", {{"x-amz-copy-source", "bucket/source"}, {"x-amz-checksum-algorithm", "SHA256"}});
+    CHECK(answer.status == 200);
+    CHECK(answer.body.size() == answer.content_length);
+    CHECK(answer.body.starts_with(R"(<?xml version="1.0" encoding="UTF-8"?> )"));
+    CHECK(answer.body.rfind("<?xml") == 0);
+    return answer;
+  };
+  world.data.fail_reads(Error(Errc::unavailable, "no drives"));
+  CHECK(copy().body.ends_with("</Error>"));
+  CHECK(world.get("/bucket/copy").status == 404);
+  world.data.fail_reads(std::nullopt);
+  CHECK(copy().body.ends_with("</CopyObjectResult>"));
+  CHECK(world.get("/bucket/copy").body == "text");
+}
