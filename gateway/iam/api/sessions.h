@@ -24,6 +24,9 @@ class Sessions final : public CredentialSource {
 
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return directory_.has_tenant(name); }
+  bool deduplicates(std::string_view tenant, std::string_view bucket) const override {
+    return directory_.deduplicates(tenant, bucket);
+  }
   TenantTraits traits(std::string_view tenant) const override { return directory_.traits(tenant); }
   std::string tenant_of_email(std::string_view email) const override { return directory_.tenant_of_email(email); }
   std::string default_class(std::string_view tenant) const override { return directory_.default_class(tenant); }
