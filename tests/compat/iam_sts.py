@@ -73,15 +73,11 @@ def users(aws, server, work):
     check("AccessKeyLastUsed" in aws("iam", "get-access-key-last-used", "--access-key-id", keys["AccessKeyId"]), "last use")
     check(aws("iam", "get-account-summary")["SummaryMap"]["Users"] == 1, "the summary counts users")
     aws("iam", "get-user", "--user-name", "Eve", code=254)
-<<<<<<< HEAD
-    for case in ("users", "groups", "policies", "access keys"):
-        passed("identities", f"aws iam: {case}")
-=======
     profile = aws("iam", "create-login-profile", "--user-name", "Bob", "--password", "Correct-horse-1")["LoginProfile"]
     check_equal(profile["PasswordResetRequired"], False, "a login profile")
     Aws(server, work, keys)("iam", "change-password", "--old-password", "Correct-horse-1", "--new-password", "Battery-staple-2")
-    say("aws iam: users, groups, policies")
->>>>>>> a473d9b157f227675bf2da46f80db12100d2a1f7
+    for case in ("users", "groups", "policies", "access keys", "passwords"):
+        passed("identities", f"aws iam: {case}")
     return keys
 
 

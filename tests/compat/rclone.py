@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 
 from client import MIB, Client, check_same_file, check_same_tree, client_test, write_file, write_tree
 from outcome import check, check_equal, need, say
@@ -63,6 +64,7 @@ def versions(rclone, work):
     for text in ("old", "new"):
         (work / "plan.txt").write_text(text)
         rclone("copyto", "--ignore-times", work / "plan.txt", "g:kept/plan.txt")
+        time.sleep(1)  # versions are dated in whole seconds
     names = rclone("lsf", "--s3-versions", "g:kept").split()
     check(len(names) == 2 and "plan.txt" in names, f"both versions are listed: {names}")
     older = next(name for name in names if name != "plan.txt")
