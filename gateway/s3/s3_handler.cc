@@ -25,6 +25,7 @@ AuthConfig auth_config(const Options& options) {
   out.region = options.region;
   out.max_skew = options.max_skew;
   out.domains = options.domains;
+  out.signature_v2 = options.signature_v2;
   return out;
 }
 

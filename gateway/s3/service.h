@@ -33,6 +33,7 @@ struct Options {
   std::vector<std::string> event_targets;     // names of those that can be told events
   Duration list_patience = std::chrono::seconds(10);  // in which a listing finds a key among deleted ones, or answers without any
   bool customer_keys_in_clear = false;  // keys of clients (SSE-C) may come over plain HTTP
+  bool signature_v2 = true;             // is accepted
   OpaqueIds version_ids;                // how clients see the ids of versions
 };
 

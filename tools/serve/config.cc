@@ -42,6 +42,9 @@ const std::array kOptions = {
            "whether clients may send keys of their own (SSE-C) without TLS: yes, no, or auto (where the node has no certificate, "
            "as behind a proxy that ends TLS)",
            &Config::customer_keys_over_http},
+    Option{"signature_v2", "--signature-v2", "GABION_SIGNATURE_V2",
+           "whether the old Signature Version 2 is accepted, with which boto3 presigns unless it is told otherwise: yes or no",
+           &Config::signature_v2},
     Option{"tls.certificate", "--tls-certificate", "GABION_TLS_CERTIFICATE",
            "PEM files with certificate chains; a client gets the first that is for the host it names, or else the first of all",
            &Config::tls_certificates},
@@ -317,6 +320,7 @@ Result<void> check_tls(const Config& config) {
 }
 
 Result<void> check_keys(const Config& config) {
+  if (config.signature_v2 != "yes" && config.signature_v2 != "no") return Error(Errc::invalid, "signature_v2 must be yes or no");
   const std::string& in_clear = config.customer_keys_over_http;
   if (in_clear != "auto" && in_clear != "yes" && in_clear != "no") {
     return Error(Errc::invalid, "customer_keys_over_http must be auto, yes or no");

@@ -87,6 +87,7 @@ struct Config {
   std::string vault_secret_id_file;
   std::string vault_ca_file;
   std::string customer_keys_over_http = "auto";
+  std::string signature_v2 = "yes";
 
   bool speaks_tls() const { return !tls_certificates.empty() || !acme_directory.empty(); }
   bool takes_customer_keys_over_http() const {

@@ -96,6 +96,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   // The configuration was checked.
   for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name);
   s3_options_.customer_keys_in_clear = config.takes_customer_keys_over_http();
+  s3_options_.signature_v2 = config.signature_v2 == "yes";
   for (const std::string& domain : config.domains) s3_options_.domains.push_back(to_lower(domain));
   s3_options_.website_domains = gateway::s3::parse_website_domains(config.website_domains);
   for (const auto& thread : threads.all()) {

@@ -67,6 +67,10 @@ bool is_aws_chunked(const http::RequestHead& head) {
   return head.find("x-amz-decoded-content-length") && std::any_of(encodings.begin(), encodings.end(), named);
 }
 
+S3Error v2_is_off() {
+  return S3Error(kInvalidRequest, "The authorization mechanism you have provided is not supported. Please use AWS4-HMAC-SHA256.");
+}
+
 }  // namespace
 
 S3Result<void> set_payload_mode(std::string_view value, Authentication& out) {
@@ -167,11 +171,11 @@ S3Result<Authentication> authenticate(const http::RequestHead& head, const Crede
   }
   if (!authorization && !v4_query && !v2_query) return authenticate_nobody(request);
   if (v4_query) return authenticate_v4_query(request);
-  if (v2_query) return authenticate_v2_query(request);
+  if (v2_query) return config.signature_v2 ? authenticate_v2_query(request) : v2_is_off();
   const std::string_view text = *authorization;
   if (text.starts_with("AWS4-HMAC-SHA256")) return authenticate_v4_header(request, text);
   if (text.starts_with("AWS4-ECDSA-P256-SHA256")) return S3Error(kNotImplemented).with("Header", "Authorization");
-  if (text.starts_with("AWS ")) return authenticate_v2_header(request, text);
+  if (text.starts_with("AWS ")) return config.signature_v2 ? authenticate_v2_header(request, text) : v2_is_off();
   return S3Error(kInvalidArgument, "Unsupported Authorization Type")
       .with("ArgumentName", "Authorization")
       .with("ArgumentValue", std::string(text));
@@ -191,7 +195,9 @@ S3Result<Authentication> authenticate_form(const http::RequestHead& fields, cons
   const SignedRequest request{fields, nothing, credentials, config, now};
   const auto has = [&](std::string_view name) { return fields.find(name) != nullptr; };
   if (has("x-amz-signature") || has("x-amz-algorithm") || has("x-amz-credential")) return authenticate_v4_form(request);
-  if (has("policy") || has("signature") || has("awsaccesskeyid")) return authenticate_v2_form(request);
+  if (has("policy") || has("signature") || has("awsaccesskeyid")) {
+    return config.signature_v2 ? authenticate_v2_form(request) : v2_is_off();
+  }
   Authentication out;
   out.anonymous = true;
   return out;

@@ -48,6 +48,7 @@ struct AuthConfig {
   Duration max_skew = std::chrono::minutes(15);
   // Below which the Host names a bucket. SigV2 signs the bucket even where the path does not show it.
   std::vector<std::string> domains;
+  bool signature_v2 = true;  // is accepted
 };
 
 S3Result<Authentication> authenticate(const http::RequestHead& head, const CredentialSource& credentials,

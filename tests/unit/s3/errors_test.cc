@@ -166,3 +166,12 @@ TEST_CASE("what is no text is neither stored in a document nor quoted in an erro
   CHECK(answer.code() == "InvalidStorageClass");
   CHECK(is_valid_utf8(answer.body));
 }
+
+TEST_CASE("signatures of version 2 can be refused") {
+  gateway::s3::Options options;
+  options.signature_v2 = false;
+  test::S3World world(options);
+  CHECK(world.put("/bucket").status == 200);
+  CHECK(world.send_unsigned("GET", "/bucket", {{"authorization", "AWS key:c2ln"}}).code() == "InvalidRequest");
+  CHECK(world.send_unsigned("GET", "/bucket?AWSAccessKeyId=key&Expires=1&Signature=c2ln").code() == "InvalidRequest");
+}
