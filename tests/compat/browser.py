@@ -7,6 +7,7 @@ import queue
 import subprocess
 import threading
 
+from chromium import chromium_command
 from client import client_test
 from outcome import at_end, check_equal, need, skip
 from score import passed
@@ -71,8 +72,7 @@ class Visit(http.server.BaseHTTPRequestHandler):
 
 def visit(site, directory):
     """What the page tells, opened in a browser of its own."""
-    browser = subprocess.Popen(["chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server",
-                                f"--user-data-dir={directory / 'profile'}", f"http://127.0.0.1:{site.server_port}/"],
+    browser = subprocess.Popen(chromium_command(directory / "profile", f"http://127.0.0.1:{site.server_port}/"),
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     at_end.append(browser.kill)
     try:

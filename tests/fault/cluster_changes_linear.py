@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from cluster import Cluster
-from cluster_linear import BUCKET, KEYS, Worker
+from cluster_linear import BUCKET, Worker
 from histories import Histories, selftest
 from lossy import tool
 from outcome import check, check_equal, run_test, say, wait_until

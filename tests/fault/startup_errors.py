@@ -8,7 +8,6 @@ from load import check_sweep, sweep
 from outcome import Failed, check, run_test, say
 from rounds import how_many
 from scenario import files_of, filled
-from server import Server
 from tracer import count, inject, most_per_thread, need_strace, spread
 
 READING = ("openat", "pread64", "preadv2", "read", "getdents64", "newfstatat", "fstat")

@@ -7,7 +7,7 @@ import ssl
 import stat
 import subprocess
 
-from outcome import check, check_equal, need, run_test, say, wait_until
+from outcome import check_equal, need, run_test, say, wait_until
 from server import Server, free_port
 
 HOST = "s3.gabion.test"

@@ -8,7 +8,8 @@ import subprocess
 from pathlib import Path
 
 from accounts import Admin
-from outcome import at_end, check, check_equal, need, run_test, say, wait_until
+from chromium import chromium_command
+from outcome import Failed, at_end, check, check_equal, need, run_test, say, wait_until
 from server import ROOT, Server
 
 USER = "bob"
@@ -28,8 +29,7 @@ class Browser:
             os.dup2(to_browser[0], 3)
             os.dup2(103, 4)
         self.process = subprocess.Popen(
-            ["chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server",
-             "--hide-scrollbars", "--remote-debugging-pipe", f"--user-data-dir={profile}", "about:blank"],
+            chromium_command(profile, "--hide-scrollbars", "--remote-debugging-pipe", "about:blank"),
             preexec_fn=take_pipes, close_fds=False, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         at_end.append(self.process.kill)
         os.close(to_browser[0])
@@ -68,7 +68,10 @@ class Browser:
         return self.evaluate("document.readyState == 'complete' && document.body ? document.body.innerText : ''") or ""
 
     def wait_for(self, text):
-        wait_until(lambda: text in self.text(), 30, f"the page says {text!r}; it says {self.text()!r}", 0.05)
+        try:
+            wait_until(lambda: text in self.text(), 30, f"the page says {text!r}", 0.05)
+        except Failed as failure:
+            raise Failed(f"{failure}; it says {self.text()!r}") from None
 
     def fill(self, **fields):
         for name, value in fields.items():

@@ -3,7 +3,6 @@ cluster its own, and the old version in Vault is then not needed any more. Usage
 installed from conda-forge unless the machine has it."""
 
 import json
-import os
 import shutil
 import subprocess
 import sys
