@@ -175,7 +175,7 @@ task<Answer> Console::enter(Visit& visit) {
   if (!session) {
     const Errc error = session.error().code;
     const bool is_theirs = error == Errc::denied || error == Errc::exhausted;
-    const std::string_view why = is_theirs ? std::string_view(session.error().message) : "That did not work. Please try again.";
+    const std::string why = is_theirs ? session.error().message : "That did not work. Please try again.";
     co_return Answer(is_theirs ? 403 : 503, sign_in_page(form.tenant, form.user, why), code_of(error));
   }
   if (auto found = sign_in_.find(*session)) visit.visitor = *std::move(found);
