@@ -25,6 +25,7 @@ set(GABION_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= ta
 add_compile_options(-Wall -Wextra -Wshadow -Wno-unused-parameter -g1 -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments)
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # or one from ccache is refused after an update of system headers
 endif()
 if(GABION_SANITIZE)
   add_compile_options(-fsanitize=${GABION_SANITIZE} -fno-sanitize-recover=all)

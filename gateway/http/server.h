@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/net/byte_stream.h"
 #include "common/net/listener.h"
 #include "common/net/tls_context.h"
 #include "gateway/http/session_host.h"

@@ -210,7 +210,7 @@ std::string trust_in(const std::string& principal, const char* effect = "Allow")
 
 TEST_CASE("a role is for whom both sides let in") {
   ApiWorld world;
-  const iam::NewKey other = world.run(world.here.accounts.create_tenant(Context(), world.IamWorld::root(), "other")).value();
+  const iam::NewKey other = world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "other")).value();
   const Keys other_root{other.id, other.secret, ""};
   const auto sts = [](const char* effect) {
     return fmt::format(R"({{"Version":"2012-10-17","Statement":{{"Effect":"{}","Action":"sts:*","Resource":"*"}}}})", effect);

@@ -70,45 +70,45 @@ TEST_CASE("the SigV2 requests of the documentation are accepted") {
 }
 
 TEST_CASE("SigV2 signs repeated x-amz headers joined and sorted") {
-  constexpr std::string_view kDate = "Tue, 27 Mar 2007 21:06:08 +0000";
-  const auto head = dated("PUT", "/static.example.com/db-backup.dat.gz", kDate,
+  constexpr std::string_view kSignedAt = "Tue, 27 Mar 2007 21:06:08 +0000";
+  const auto head = dated("PUT", "/static.example.com/db-backup.dat.gz", kSignedAt,
                           {{"Host", "s3.amazonaws.com"}, {"x-amz-acl", "public-read"},
                            {"content-type", "application/x-download"}, {"Content-MD5", "4gJE4saaMU4BqNR0kLY+lw=="},
                            {"X-Amz-Meta-ReviewedBy", "joe@example.com"}, {"X-Amz-Meta-ReviewedBy", "jane@example.com"},
                            {"X-Amz-Meta-FileChecksum", "0x02661779"}, {"X-Amz-Meta-ChecksumAlgorithm", "crc32"}});
-  CHECK(check_at(head, kDate, "jtBQa0Aq+DkULFI8qrpwIjGEx0E=") == "accepted");
+  CHECK(check_at(head, kSignedAt, "jtBQa0Aq+DkULFI8qrpwIjGEx0E=") == "accepted");
 }
 
 TEST_CASE("SigV2 leaves the date line empty where x-amz-date is signed among the headers") {
-  constexpr std::string_view kDate = "Tue, 27 Mar 2007 21:20:26 +0000";
+  constexpr std::string_view kSignedAt = "Tue, 27 Mar 2007 21:20:26 +0000";
   auto head = request("DELETE", "/awsexamplebucket1/photos/puppy.jpg",
                       {{"Host", "s3.us-west-1.amazonaws.com"}, {"Date", "Tue, 27 Mar 2007 21:20:27 +0000"},
-                       {"x-amz-date", std::string(kDate)}});
-  CHECK(check_at(head, kDate, "Ri1hpB1zpS9pGqR7y8kuNFCl4sE=") == "accepted");
+                       {"x-amz-date", std::string(kSignedAt)}});
+  CHECK(check_at(head, kSignedAt, "Ri1hpB1zpS9pGqR7y8kuNFCl4sE=") == "accepted");
 }
 
 TEST_CASE("a SigV2 header that does not match is refused") {
-  constexpr std::string_view kDate = "Tue, 27 Mar 2007 19:36:42 +0000";
+  constexpr std::string_view kSignedAt = "Tue, 27 Mar 2007 19:36:42 +0000";
   constexpr std::string_view kRight = "qgk2+6Sv9/oM7G3qLEjTH1a1l1g=";
-  const auto head = dated("GET", "/photos/puppy.jpg", kDate, {kBucketHost});
-  CHECK(check_at(head, kDate, "qgk2+6Sv9/oM7G3qLEjTH1a1l1h=") == "SignatureDoesNotMatch");
+  const auto head = dated("GET", "/photos/puppy.jpg", kSignedAt, {kBucketHost});
+  CHECK(check_at(head, kSignedAt, "qgk2+6Sv9/oM7G3qLEjTH1a1l1h=") == "SignatureDoesNotMatch");
   auto other = head;
   other.method = "DELETE";
-  CHECK(check_at(other, kDate, kRight) == "SignatureDoesNotMatch");
+  CHECK(check_at(other, kSignedAt, kRight) == "SignatureDoesNotMatch");
   other = head;
   other.target = "/photos/puppy.jpg?acl";
-  CHECK(check_at(other, kDate, kRight) == "SignatureDoesNotMatch");
+  CHECK(check_at(other, kSignedAt, kRight) == "SignatureDoesNotMatch");
   other = head;
   other.target = "/photos/puppy.jpg?attributes";
-  CHECK(check_at(other, kDate, kRight) == "SignatureDoesNotMatch");
+  CHECK(check_at(other, kSignedAt, kRight) == "SignatureDoesNotMatch");
   other = head;
   other.headers.push_back({"x-amz-acl", "public-read"});
-  CHECK(check_at(other, kDate, kRight) == "SignatureDoesNotMatch");
+  CHECK(check_at(other, kSignedAt, kRight) == "SignatureDoesNotMatch");
   // A Host that is not below a configured domain names no bucket, whatever it looks like.
-  other = dated("GET", "/photos/puppy.jpg", kDate, {{"Host", "awsexamplebucket1.example.com"}});
-  CHECK(check_at(other, kDate, kRight) == "SignatureDoesNotMatch");
+  other = dated("GET", "/photos/puppy.jpg", kSignedAt, {{"Host", "awsexamplebucket1.example.com"}});
+  CHECK(check_at(other, kSignedAt, kRight) == "SignatureDoesNotMatch");
   CHECK(check_at(head, "Tue, 27 Mar 2007 19:52:00 +0000", kRight) == "RequestTimeTooSkewed");
-  CHECK(check_at(request("GET", "/", {kBucketHost}), kDate, kRight) == "AccessDenied");
+  CHECK(check_at(request("GET", "/", {kBucketHost}), kSignedAt, kRight) == "AccessDenied");
 }
 
 TEST_CASE("a malformed SigV2 header is refused") {
