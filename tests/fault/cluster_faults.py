@@ -22,7 +22,8 @@ BUCKET, APART = "data", "apart"
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
 GAP_SECONDS = 5
 FAULT_SECONDS = 7
-DRIVE_MIB = 500
+DRIVE_MIB = 800
+REST_SECONDS = 0.1  # of a client, who on a fast machine would fill such drives by himself
 
 
 class Faults:
@@ -152,10 +153,12 @@ def fill_up(drive):
 
 def body(directory):
     small = os.geteuid() == 0
-    with Cluster(directory / "cluster", nodes=6, zones=3, partitions=can_partition(), drive_mib=DRIVE_MIB if small else 0) as cluster:
+    with Cluster(directory / "cluster", nodes=6, zones=3, partitions=can_partition(), drive_mib=DRIVE_MIB if small else 0,
+                 settings=["background.gc_grace=30"]) as cluster:
         ledger = filled(cluster, directory, BUCKET, SIZES, count=2)
         check(cluster.s3().create_bucket(APART).ok, "the bucket cannot be made")
-        load = ClusterLoad(cluster, ledger, BUCKET, workers=4, keys_per_worker=8, sizes=SIZES, multipart=True, seed=5).start()
+        load = ClusterLoad(cluster, ledger, BUCKET, REST_SECONDS, workers=4, keys_per_worker=8, sizes=SIZES, multipart=True,
+                           seed=5).start()
         faults = Faults(cluster, ledger, load)
         for _ in range(how_many("GABION_CLUSTER_ROUNDS", 1)):
             faults.kill("leader killed", [cluster.leader()])

@@ -300,8 +300,9 @@ class ClusterLoad(Load):
 
     timeout = REQUEST_SECONDS
 
-    def __init__(self, cluster, ledger, bucket, **options):
+    def __init__(self, cluster, ledger, bucket, rest=0.0, **options):
         super().__init__(cluster, ledger, bucket, **options)
+        self._rest = rest  # seconds after each operation
         self.successes = []  # pairs of time and worker
         self._noted = threading.Lock()
 
@@ -310,8 +311,7 @@ class ClusterLoad(Load):
         alive = super()._step(client, rng, keys)
         if alive and client.refusals == refusals:
             self.note_success()
-        if not alive:
-            pause(0.05)
+        pause(self._rest if alive else 0.05)
         return not self.problems
 
     def note_success(self):
