@@ -17,8 +17,8 @@ from rounds import how_many
 from server import pause
 
 SIZES = (300, 20_000, 200_000)
-WRONG = {"n2": 3600, "n4": -3600}  # seconds
-KEEPING = 6  # buckets whose objects expire in half an hour; a node looks after some of them
+WRONG = {"n3": 3600, "n5": -3600}  # seconds; most are right at every step while the nodes join
+KEEPING = 6  # buckets whose objects expire within half an hour; a node looks after some of them
 RULES = (b"<LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status><Filter/><Expiration><Days>1</Days></Expiration></Rule>"
          b"</LifecycleConfiguration>")
 

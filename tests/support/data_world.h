@@ -22,7 +22,7 @@ struct DataWorldOptions {
   std::size_t drives = 0;  // 0: one for each shard
   std::size_t memory = 512 * MiB;
   unsigned partition_bits = 4;
-  gateway::data::Options data;
+  gateway::data::Options data = {};
 };
 
 class DataWorld {

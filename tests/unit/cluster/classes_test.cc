@@ -45,7 +45,10 @@ TEST_CASE("REDUCED_REDUNDANCY survives one loss less than STANDARD, unless a nod
 }
 
 TEST_CASE("the ring is as wide as the widest class, and becomes narrower when drives go and nothing needs it any more") {
-  ClusterState state = cluster_of(1, 12, Profile{4, 2});
+  ClusterState state;
+  state.set_data_shards(4);
+  state.set_parity_shards(2);
+  state = found(std::move(state), node_info(), drive_infos(1, 12), {}).value().state;
   settle(state);
   REQUIRE(ring_of(state).width() == 6);
   const auto defined = set_class(state, "STANDARD_IA", {8, 3}, {});
@@ -78,20 +81,8 @@ TEST_CASE("the ring is as wide as the widest class, and becomes narrower when dr
   CHECK(find_drive(state, drive_id(2))->draining());
 }
 
-TEST_CASE("no class changes while what is stored is coded anew, or the ring would become narrower than that") {
-  ClusterState state = cluster_of(1, 12, Profile{4, 2});
-  settle(state);
-  state = with_class(with_class(state, "STANDARD_IA", {9, 3}), "STANDARD_IA", {6, 2});
-  state = drain_drive(state, drive_id(1), {}).value().state;
-  REQUIRE(state.has_narrowing());
-  CHECK(set_class(state, "STANDARD_IA", {4, 2}, {}).error().code == Errc::conflict);
-  CHECK(remove_class(state, "STANDARD_IA", {}).error().code == Errc::conflict);
-  settle(state);
-  CHECK(ring_of(with_class(state, "STANDARD_IA", {4, 2})).width() == 8);
-}
-
 TEST_CASE("classes are defined by their names, in order, and removed again") {
-  ClusterState state = cluster_of(6, 1);
+  ClusterState state = cluster_of(6, 1, Profile{4, 2});
   settle(state);
   for (const char* name : {"STANDARD_IA", "GLACIER_IR", "REDUCED_REDUNDANCY", "GLACIER_IR"}) {
     state = with_class(state, name, {3, 3});

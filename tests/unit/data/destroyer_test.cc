@@ -64,11 +64,14 @@ struct DestroyerWorld {
   const Destruction& state(const KeyId& id) { return *keys.known()->destructions.at(id); }
   std::uint32_t version(const std::string& key) { return keys.known()->named(key)->newest(); }
   void erase_blocks() {
-    metadata::Command command;
-    for (const auto& doomed : *world.run(metadata.doomed(Context(), 0, 0, 100))) {
-      command.mutable_finish_doomed()->add_manifests(doomed.manifest());
+    metadata::Command confirm, finish;
+    const auto all = world.run(metadata.doomed(Context(), 0, 0, 100)).value();
+    for (const auto& doomed : all) {
+      confirm.mutable_confirm_doomed()->add_manifests(doomed.manifest());
+      finish.mutable_finish_doomed()->add_manifests(doomed.manifest());
     }
-    metadata.apply(command);
+    metadata.apply(confirm);
+    metadata.apply(finish);
   }
 
   sim::SimWorld world{3};

@@ -20,7 +20,7 @@ struct RotatingWorld : DataWorld {
 
   // Writes, and reads what was written before, until it is told to end.
   task<void> use() {
-    for (int i = 0; !ending; ++i) {
+    while (!ending) {
       const std::size_t size = world.rng().below(4) == 0 ? 300'000 : world.rng().below(3000) + 1;
       const std::string content = random_text(world.rng(), size);
       auto writer = co_await store.write(Context(), "default", size);

@@ -64,10 +64,10 @@ struct Begun {
     return given;
   }
   std::unique_ptr<MirroredLog> journal() {
-    LogOptions log;
-    log.drives.emplace_back(DriveId::random(world.rng()), &disk, world.executor());
-    log.allow_new = true;
-    return world.run(MirroredLog::open(std::move(log), world.rng())).value();
+    LogOptions wanted;
+    wanted.drives.emplace_back(DriveId::random(world.rng()), &disk, world.executor());
+    wanted.allow_new = true;
+    return world.run(MirroredLog::open(std::move(wanted), world.rng())).value();
   }
   void check(const StateHost& host) {
     const Totals totals = totals_of(*host.current()->store);

@@ -140,7 +140,7 @@ TEST_CASE("a statement is about the principals that it names") {
 }
 
 TEST_CASE("a trust policy names who may assume a role, identity providers and services too") {
-  const auto trust = parsed(R"({"Statement":[
+  const auto trusting = parsed(R"({"Statement":[
       {"Effect":"Allow","Action":"sts:AssumeRoleWithWebIdentity","Principal":{"Federated":"accounts.example.com"}},
       {"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"backup.example.com"}}]})", Kind::trust);
   Caller web;
@@ -148,10 +148,10 @@ TEST_CASE("a trust policy names who may assume a role, identity providers and se
   Caller service;
   service.service = "backup.example.com";
   const ListedFacts given;
-  CHECK(trust->evaluate({"sts:AssumeRoleWithWebIdentity", "", web, given}) == allow);
-  CHECK(trust->evaluate({"sts:AssumeRole", "", web, given}) == none);
-  CHECK(trust->evaluate({"sts:AssumeRole", "", service, given}) == allow);
-  CHECK(trust->evaluate({"sts:AssumeRole", "", Caller(), given}) == none);
+  CHECK(trusting->evaluate({"sts:AssumeRoleWithWebIdentity", "", web, given}) == allow);
+  CHECK(trusting->evaluate({"sts:AssumeRole", "", web, given}) == none);
+  CHECK(trusting->evaluate({"sts:AssumeRole", "", service, given}) == allow);
+  CHECK(trusting->evaluate({"sts:AssumeRole", "", Caller(), given}) == none);
 }
 
 TEST_CASE("a denial counts wherever it is written") {

@@ -109,7 +109,7 @@ TEST_CASE("a policy that is not one, or not of the bucket, is refused with what 
     }
     CHECK(answer.element("Message").starts_with(message));
   }
-  for (const char* resource : {"*", "arn:aws:s3:::*", "arn:aws:s3:::b*", "arn:aws:s3:::???/x"}) {
+  for (const char* resource : {"*", "arn:aws:s3:::*", "arn:aws:s3:::b*", "arn:aws:s3:::??\?/x"}) {
     INFO(resource);
     const std::string begin = R"({"Statement":{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":")";
     CHECK(world.put("/box?policy", begin + resource + "\"}}").status == 204);
