@@ -144,8 +144,9 @@ TEST_CASE("drives, ring, capacity, raft") {
   rig.control.cluster.drives.resize(1);
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
   CHECK(rig.out ==
-        "DRIVE     STATE  CAPACITY   USED      FREE      SHARDS  PLACES  WEIGHT  PATH        ID\n"
-        "n1/disk1  up     100.0 GiB  10.0 GiB  90.0 GiB  5000    1024    100.0   /mnt/disk1  01000000000000000000000000000000\n");
+        "DRIVE     STATE  CAPACITY   USED      FREE      SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        ID\n"
+        "n1/disk1  up     100.0 GiB  10.0 GiB  90.0 GiB  5000    -               -          1024    100.0   /mnt/disk1  "
+        "01000000000000000000000000000000\n");
   CHECK(rig.admin(admin::ring_show) == Exit::ok);
   CHECK(rig.out ==
         "epoch 9   1024 partitions of 6 places   imbalance 1.2%   0 crowded rows\n"
@@ -155,20 +156,21 @@ TEST_CASE("drives, ring, capacity, raft") {
   rig.control.cluster.nodes.resize(1);
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
-        "NODE   RAW        USED      USED%  FREE      FREE AT 4+2\n"
-        "n1     100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB\n"
-        "total  100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB\n");
+        "NODE   RAW        USED      USED%  FREE      FREE AT 4+2  SAVED\n"
+        "n1     100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     -\n"
+        "total  100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     0 B\n");
   // A new leader knows of no figures before the node has reported to it.
   rig.control.cluster.drives[0].capacity = 0;
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
   CHECK(rig.out ==
-        "DRIVE     STATE  CAPACITY  USED  FREE  SHARDS  PLACES  WEIGHT  PATH        ID\n"
-        "n1/disk1  up     -         -     -     -       1024    100.0   /mnt/disk1  01000000000000000000000000000000\n");
+        "DRIVE     STATE  CAPACITY  USED  FREE  SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        ID\n"
+        "n1/disk1  up     -         -     -     -       -               -          1024    100.0   /mnt/disk1  "
+        "01000000000000000000000000000000\n");
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
-        "NODE   RAW  USED  USED%  FREE  FREE AT 4+2\n"
-        "n1     -    -     -      -     -\n"
-        "total  -    -     -      -     -\n");
+        "NODE   RAW  USED  USED%  FREE  FREE AT 4+2  SAVED\n"
+        "n1     -    -     -      -     -            -\n"
+        "total  -    -     -      -     -            0 B\n");
   CHECK(rig.admin(admin::raft_status) == Exit::ok);
   CHECK(rig.out ==
         "GROUP  TERM  COMMITTED  APPLIED  MEMBER  ROLE     MATCHED  BEHIND\n"

@@ -19,6 +19,9 @@ struct DeduplicatingWorld : DataWorld {
         real(world.clock()),
         once({placement, real, keys, memory, world.clock(), world.rng()}, store.core().options),
         collector(once, {.grace = Duration(0)}) {
+    metadata::Command cluster;
+    cluster.mutable_set_cluster_state()->mutable_state();
+    real.apply(std::move(cluster));
     metadata::Command bucket;
     bucket.mutable_create_bucket()->set_name("b");
     bucket.mutable_create_bucket()->set_owner("default");

@@ -97,6 +97,7 @@ TEST_CASE("a user signs in, sees what he may, and signs out") {
 
 TEST_CASE("a cookie shows nothing of another tenant, nor what the policy of a bucket denies, and signs no request") {
   ConsoleWorld world;
+  REQUIRE(world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "acme")).has_value());
   for (const auto& [name, owner] : {std::pair("photos", "default"), std::pair("acme:theirs", "acme")}) {
     metadata::Command create;
     create.mutable_create_bucket()->set_name(name);
@@ -106,7 +107,6 @@ TEST_CASE("a cookie shows nothing of another tenant, nor what the policy of a bu
     policy.set_content(R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:ListBucket","Resource":"*"}})");
     world.metadata.apply(create);
   }
-  REQUIRE(world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "acme")).has_value());
   REQUIRE(world.run(world.here.accounts.create_user(Context(), world.IamWorld::root("acme"), iam::NewEntity("Bob"))).has_value());
   Browser& browser = world.browser;
   CHECK(browser.post("/console/sign-in", "tenant=acme&user=Bob&password=Correct-horse").status == 403);

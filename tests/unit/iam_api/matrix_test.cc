@@ -226,7 +226,7 @@ TEST_CASE("a role is for whom both sides let in") {
       {world.user("Ann"), "....."},
       {world.user("Tom", sts("Allow")), ".A..."},
       {world.user("Tim", sts("Deny")), "....."},
-      {other_root, "....."},
+      {other_root, "..A.."},
       {world.call(other_root, "Action=CreateAccessKey&UserName=Eve").keys(), "..AA."},
       {Keys(), "....."},
   };

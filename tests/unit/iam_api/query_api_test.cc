@@ -1,8 +1,7 @@
 #include "gateway/iam/api/query_api.h"
 
-#include <fstream>
-#include <sstream>
 
+#include "tests/support/generated_page.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {
@@ -68,16 +67,7 @@ TEST_CASE("actions that are not supported are told from those that never were") 
 }
 
 TEST_CASE("the documentation of the IAM API is what the table says") {
-  std::ifstream file(GABION_DOCS "/iam-compatibility.md");
-  std::stringstream text;
-  text << file.rdbuf();
-  const std::string page = text.str();
-  const std::string begin = "<!-- generated: begin -->\n";
-  const auto from = page.find(begin);
-  const auto to = page.find("<!-- generated: end -->");
-  REQUIRE(from != std::string::npos);
-  REQUIRE(to != std::string::npos);
-  CHECK(page.substr(from + begin.size(), to - from - begin.size()) == api::compatibility_markdown());
+  check_generated(GABION_DOCS "/iam-compatibility.md", api::compatibility_markdown());
 }
 
 }  // namespace

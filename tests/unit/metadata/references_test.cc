@@ -106,7 +106,7 @@ static Command keep_pieces(GroupMachine& group, const std::string& key, std::uin
     CHECK(group.apply(keep).SerializeAsString() == kept.SerializeAsString());  // it came twice
     whole.add_slices()->set_manifest(kept.manifest());
     whole.mutable_slices(static_cast<int>(place))->set_length(100);
-    keep.clear_time_us();
+    block.clear_manifest();  // from now on it is there
   }
   return object;
 }

@@ -81,7 +81,7 @@ TEST_CASE("where versions are kept, the old name of an object keeps them behind 
   w.group.apply(keep(put_blocks(1, "old", "x", 100)));
   const std::string version = w.stored("old").version_id();
   CHECK(w.group.apply(keep(w.rename("old", "new"))).outcome() == APPLIED);
-  CHECK(w.stored("old").delete_marker());
+  CHECK(w.group.object(1, "old").error().code == Errc::not_found);
   CHECK(reads::version(w.group.state(), 1, "old", version, Metadata::With::manifest, ReadMode::wait).has_value());
   CHECK(w.stored("new").version_id() != version);
   check_references(w.group.store());

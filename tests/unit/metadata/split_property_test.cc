@@ -52,6 +52,7 @@ class Groups {
       case Command::kConfirmDoomed: return collect(command);
       case Command::kPutObject: return to_key(command, command.put_object().bucket(), command.put_object().key());
       case Command::kDeleteObject: return to_key(command, command.delete_object().bucket(), command.delete_object().key());
+      case Command::kRenameObject: return to_key(command, command.rename_object().bucket(), command.rename_object().key());
       case Command::kCreateUpload:
         return to_key(command, command.create_upload().bucket(), command.create_upload().upload().key());
       case Command::kKeepBlock: return to_key(command, command.keep_block().bucket(), command.keep_block().key());
@@ -200,6 +201,10 @@ class SplitModel {
     if (command.has_delete_bucket()) note_deletion(result);
     if (result.outcome() != APPLIED) return;
     if (command.has_create_bucket()) ids_[command.create_bucket().name()] = result.bucket().id();
+    if (const RenameObject& renamed = command.rename_object(); command.has_rename_object()) {
+      objects_.erase({renamed.bucket(), renamed.source()});
+      objects_[{renamed.bucket(), renamed.key()}] = result.version();
+    }
     // A completion that came twice gives the result of the first.
     if (result.version().sequence() <= sequence_before) return;
     if (command.has_put_object()) objects_[{command.put_object().bucket(), command.put_object().key()}] = result.version();
