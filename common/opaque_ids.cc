@@ -18,16 +18,30 @@ using Block = std::array<unsigned char, kAesBlockBytes>;
 
 enum class Direction { decrypt, encrypt };
 
+// Each thread keeps what it has set up: that takes far longer than a block, and a process has one key.
+EVP_CIPHER_CTX* aes_of_thread(const SecretKey& key, Direction direction) {
+  struct Prepared {
+    std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> context{EVP_CIPHER_CTX_new(), &EVP_CIPHER_CTX_free};
+    std::optional<SecretKey> key;
+  };
+  thread_local std::array<Prepared, 2> both;
+  const int encrypts = direction == Direction::encrypt ? 1 : 0;
+  Prepared& prepared = both[encrypts];
+  if (!prepared.key || as_text(prepared.key->view()) != as_text(key.view())) {
+    const auto* raw = reinterpret_cast<const unsigned char*>(key.view().data());
+    const bool ok = EVP_CipherInit_ex(prepared.context.get(), EVP_aes_256_ecb(), nullptr, raw, nullptr, encrypts) == 1 &&
+                    EVP_CIPHER_CTX_set_padding(prepared.context.get(), 0) == 1;
+    GABION_CHECK(ok, "AES-256 must work");
+    prepared.key = key;
+  }
+  return prepared.context.get();
+}
+
 // One block alone, and no two ids are the same: so it needs no mode of operation, and one id always has one name.
 Block apply_aes(const SecretKey& key, Direction direction, const Block& in) {
-  const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> context(EVP_CIPHER_CTX_new(), &EVP_CIPHER_CTX_free);
-  const auto* raw = reinterpret_cast<const unsigned char*>(key.view().data());
-  const int encrypts = direction == Direction::encrypt ? 1 : 0;
   Block out;
   int done = 0;
-  const bool ok = EVP_CipherInit_ex(context.get(), EVP_aes_256_ecb(), nullptr, raw, nullptr, encrypts) == 1 &&
-                  EVP_CIPHER_CTX_set_padding(context.get(), 0) == 1 &&
-                  EVP_CipherUpdate(context.get(), out.data(), &done, in.data(), kAesBlockBytes) == 1;
+  const bool ok = EVP_CipherUpdate(aes_of_thread(key, direction), out.data(), &done, in.data(), kAesBlockBytes) == 1;
   GABION_CHECK(ok && done == kAesBlockBytes, "AES-256 must work");
   return out;
 }
