@@ -83,7 +83,7 @@ std::string_view class_due(const Rules& rules, const Subject& subject, WallMicro
       const std::size_t wanted = class_rank(transition.storage_class());
       if (wanted <= rank || wanted == kStorageClasses.size() || !is_due(transition, subject, now, day)) continue;
       rank = wanted;
-      out = transition.storage_class();
+      out = kStorageClasses[wanted];
     }
   }
   return out;

@@ -24,6 +24,16 @@ Walk walk_in(const Claims::Claim& claim) {
   return walk;
 }
 
+// A transition to a class that was removed must not keep versions from the one before it.
+void drop_unknown_classes(Rules& rules, const data::DataStore& store) {
+  const auto is_unknown = [&](const Transition& transition) { return !store.has_class(transition.storage_class()); };
+  for (Rule& rule : *rules.mutable_rules()) {
+    for (auto* transitions : {rule.mutable_transitions(), rule.mutable_noncurrent_transitions()}) {
+      transitions->erase(std::remove_if(transitions->begin(), transitions->end(), is_unknown), transitions->end());
+    }
+  }
+}
+
 }  // namespace
 
 Lifecycle::Lifecycle(metadata::Metadata& metadata, Clock& clock, Rng& rng, LifecycleOptions options)
@@ -116,6 +126,7 @@ task<Result<void>> Lifecycle::walk_through(Context ctx, metadata::Bucket bucket)
   CO_TRY(const auto document, co_await metadata_.document(ctx, bucket.id(), metadata::DOCUMENT_LIFECYCLE));
   Rules rules;
   if (!rules.ParseFromString(document.content())) co_return Error(Errc::corrupt, "the lifecycle rules cannot be read");
+  if (options_.data != nullptr) drop_unknown_classes(rules, *options_.data);
   if (document.revision() != rules_revision(bucket)) co_return Error(Errc::conflict, "there are new rules");
   Walk walk = next_walk(bucket);
   CO_CHECK(co_await claims_.write(ctx, name, claims_.find(name).revision, walk.SerializeAsString()));
