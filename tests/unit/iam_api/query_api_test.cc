@@ -1,6 +1,5 @@
 #include "gateway/iam/api/query_api.h"
 
-
 #include "tests/support/generated_page.h"
 #include "tests/unit/iam_api/api_world.h"
 

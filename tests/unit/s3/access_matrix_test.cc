@@ -33,6 +33,7 @@ constexpr Operation kOperations[] = {
     {"HeadObject", "HEAD", "/acme:b/key", "s3:GetObject"},
     {"PutObject", "PUT", "/acme:b/key", "s3:PutObject", "text"},
     {"CopyObject", "PUT", "/acme:b/copy", "s3:PutObject"},
+    {"RenameObject", "PUT", "/acme:b/new?renameObject", "s3:PutObject s3:GetObject s3:DeleteObject"},
     {"DeleteObject", "DELETE", "/acme:b/other", "s3:DeleteObject"},
     {"DeleteObject", "DELETE", "/acme:b/other?versionId=null", "s3:DeleteObjectVersion"},
     {"DeleteObjects", "POST", "/acme:b?delete", "s3:DeleteObject", kOneKey},
@@ -212,12 +213,13 @@ class Matrix {
     const std::string_view name = operation.name;
     if (name.ends_with("Copy") || name == "CopyObject") headers.push_back({"x-amz-copy-source", "acme:open/source"});
     if (name.ends_with("Acl") && name.starts_with("Put")) headers.push_back({"x-amz-acl", "private"});
+    if (name == "RenameObject") headers.push_back({"x-amz-rename-source", "key"});
     if (name == "GetObjectAttributes") headers.push_back({"x-amz-object-attributes", "ETag"});
     if (name == "DeleteObjects") headers.push_back({"content-md5", base64_encode(as_bytes(md5(as_bytes(kOneKey))))});
     const Answer answer = world_.send(operation.method, operation.target, headers,
                                       operation.body ? std::optional<std::string>(operation.body) : std::nullopt);
     world_.sender = test::kAccessKey;
-    if (name == "DeleteObjects") world_.put("/b/key", "text");
+    if (name == "DeleteObjects" || name == "RenameObject") world_.put("/b/key", "text");
     return answer.status != 403 && answer.status != 405 && answer.body.find("AccessDenied") == std::string::npos;
   }
 

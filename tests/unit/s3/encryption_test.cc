@@ -136,7 +136,7 @@ TEST_CASE("a part that is sent again is encrypted anew, so that both together te
   const auto stored = [&] {
     const auto all = test::run(world.metadata.manifests(Context(), metadata::kRootGroup, 0, 100)).value();
     REQUIRE(all.size() == 1);
-    return all[0].manifest.inline_data();
+    return test::run(world.metadata.manifest(Context(), metadata::kRootGroup, all[0].id)).value().inline_data();
   };
   const std::string target = "/bucket/key?partNumber=1&uploadId=" + id;
   world.put(target, "0123456789", kA);
