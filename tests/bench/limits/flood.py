@@ -3,8 +3,8 @@
     GABION=build/release/gabion PYTHONPATH=tests/support:tests/integration python3 tests/bench/limits/flood.py
 
 One client of a quiet tenant puts and gets 1 KiB at a steady rate; first alone, then while `gabion bench` of another tenant does so
-over many connections. Quiet and flooded rounds take turns, as a machine that others use is not the same for long. Server, flood and
-client share its processors.
+over many connections. Quiet and flooded rounds take turns, as a machine that others use is not the same for long. The server has
+half of its processors; the clients have the rest, where the flood's gives way: real clients do not wait for each other.
 """
 
 import argparse
@@ -25,6 +25,7 @@ def parse():
     parser.add_argument("--seconds", type=int, default=10, help="of each round")
     parser.add_argument("--rate", type=int, default=50, help="requests of the quiet tenant a second")
     parser.add_argument("--op", default="put", help="of the flood")
+    parser.add_argument("--limit", help="requests a second that the flood's tenant may make")
     return parser.parse_args()
 
 
@@ -42,8 +43,9 @@ def quiet_client(s3, seconds, rate):
 
 def start_flood(server, credentials, options):
     environment = {**os.environ, "AWS_ACCESS_KEY_ID": credentials.access_key, "AWS_SECRET_ACCESS_KEY": credentials.secret_key}
-    command = [binary(), "bench", "--op", options.op, "--endpoint", server.endpoint, "--bucket", "flood", "--size", "1KiB", "--objects",
-               "1000", "--concurrency", str(options.connections), "--duration", f"{options.seconds + 2}s", "--warmup", "0s"]
+    command = ["chrt", "--idle", "0", binary(), "bench", "--op", options.op, "--endpoint", server.endpoint, "--bucket", "flood",
+               "--size", "1KiB", "--objects", "1000", "--concurrency", str(options.connections),
+               "--duration", f"{options.seconds + 2}s", "--warmup", "0s"]
     return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
@@ -55,9 +57,15 @@ def show(name, latencies):
 
 def body(directory):
     options = parse()
-    with Server(directory / "server", drives=1) as server:
+    cores = sorted(os.sched_getaffinity(0))
+    half = len(cores) // 2
+    os.sched_setaffinity(0, cores[:half])
+    with Server(directory / "server", drives=1, arguments=["--threads", str(half)]) as server:
+        os.sched_setaffinity(0, cores[half:])
         admin = Admin(server)
         flood = admin.key("tenant", "create", "flood")
+        if options.limit:
+            admin.run("limit", "set", "--tenant", "flood", "--requests", options.limit)
         quiet = S3("127.0.0.1", server.port, admin.key("tenant", "create", "quiet"), 60)
         check(quiet.create_bucket("quiet").ok and quiet.put("quiet", "key", b"x").ok, "the quiet tenant has a bucket")
         alone, beside = [], []
