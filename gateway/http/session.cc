@@ -4,6 +4,14 @@
 #include "common/text.h"
 
 namespace gabion::gateway::http {
+namespace {
+
+// Whose a request is, is known only once it is worked on: it counts as the tenant's who last used the connection.
+Rounds::Party party_in_rounds(const Shares::Share* share) {
+  return share != nullptr && share->proved() ? std::hash<std::string>()(share->party()) : Rounds::kUnknown;
+}
+
+}  // namespace
 
 // --- Host ---
 
@@ -115,7 +123,13 @@ task<bool> Session::serve_request() {
   host_.metrics().requests.add();
   exchange_.start(draining_);
   serving_ = true;
+  Rounds& rounds = host_.rounds();
+  const TimePoint now = host_.clock().now();
+  if (rounds.is_shared(now)) co_await rounds.wait(party_in_rounds(share_));
   co_await host_.handler().handle(exchange_);
+  // Who is refused may be flooding as well; a health check is no reason to take turns.
+  const Rounds::Party party = party_in_rounds(share_);
+  if (party != Rounds::kUnknown || exchange_.status() >= 400) rounds.served(party, now);
   const bool another = co_await exchange_.finish();
   serving_ = false;
   co_return another;

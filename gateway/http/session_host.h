@@ -13,6 +13,7 @@
 #include "gateway/http/exchange.h"
 #include "gateway/http/input_buffer.h"
 #include "gateway/http/parser_types.h"
+#include "gateway/http/rounds.h"
 
 namespace gabion::gateway::http {
 
@@ -60,6 +61,7 @@ class SessionHost {
   const std::string& host_id() const { return host_id_; }  // x-amz-id-2
   const std::string& fixed_headers() const { return fixed_headers_; }
   LargeBufferQuota& large_buffers() { return large_buffers_; }
+  Rounds& rounds() { return rounds_; }
   void tell_refusal(std::string_view peer, const Refusal& refusal) const {
     if (on_refusal_) on_refusal_(peer, refusal);
   }
@@ -75,6 +77,7 @@ class SessionHost {
   const std::string fixed_headers_;
   const OnRefusal on_refusal_;
   LargeBufferQuota large_buffers_;
+  Rounds rounds_;
   std::string host_id_;
   std::array<std::uint64_t, 32> traces_{};  // drawn at once, as the system is asked for them
   std::size_t traces_left_ = 0;

@@ -48,6 +48,7 @@ class Shares {
     Share& operator=(const Share&) = delete;
 
     void prove(std::string_view tenant);
+    const std::string& party() const { return party_->first; }
     bool proved() const { return party_->first.front() == kTenant; }
     std::size_t held() const { return party_->second.load(std::memory_order_relaxed); }
 
