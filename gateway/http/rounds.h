@@ -1,4 +1,4 @@
-// Rounds lets the tenants of one thread begin their requests in turn. A small request is over without ever waiting, so no bound on
+// Rounds lets the tenants of one thread begin their requests in turn. A small request is over without waiting, so no bound on
 // what is under way holds a flood of them back: they stand in the queue of the thread itself, with everybody else behind them. So
 // while several tenants are there, each has one request in that queue, and its others wait here.
 // One thread. It outlives those who wait.

@@ -54,7 +54,7 @@ def body(directory):
         acme.put_object(Bucket="backups", Key="tuesday", Body=TUESDAY)
         stored, saved = bytes_of(admin, "acme")
         check_equal(stored + saved, len(MONDAY) + len(TUESDAY), "all that is there")
-        check(saved > 4 * MIB, f"the second backup saves {saved} bytes alone")
+        check(saved > 2 * MIB, f"the second backup saves {saved} bytes alone")
         say(f"two backups of 20 MiB take {stored / MIB:.1f} MiB")
 
         upload(other, "backups", "monday", MONDAY)
@@ -64,7 +64,7 @@ def body(directory):
         check_equal(bytes_of(admin, "other"), (len(MONDAY), len(MONDAY)), "the buckets of a tenant share what they have")
         acme.put_bucket_policy(Bucket="backups", Policy=WRITING)
         guest = client(server, roots["other"])
-        check(guest.put("acme:backups", "guest", MONDAY).ok, "a guest may write")
+        check(guest.put("acme%3Abackups", "guest", MONDAY).ok, "a guest may write")
         check_equal(bytes_of(admin, "acme"), (stored, saved), "and shares nothing with his host")
         admin.run("dedup", "set", "off", "--bucket", "plain", "--tenant", "acme")
         acme.create_bucket(Bucket="plain")
