@@ -34,7 +34,7 @@ Limiter::Limiter(const Options& options)
     : metadata_(*options.metadata),
       clock_(*options.clock),
       subjects_(std::make_shared<const Subjects>()),
-      turns_(*options.clock, options.threads),
+      turns_(*options.clock, options.threads, options.turns),
       readings_(readings_of(options, [this] { return subjects(); })) {}
 
 void Limiter::follow(const std::vector<iam::TenantPtr>& tenants) {

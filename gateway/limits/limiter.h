@@ -37,6 +37,7 @@ class Limiter {
     Clock* clock = nullptr;
     Executor executor;        // one thread, or a strand: where the metadata is asked what is stored
     std::size_t threads = 1;  // that serve requests
+    std::size_t turns = Turns::kTogether;  // of each
   };
   explicit Limiter(const Options& options);
 

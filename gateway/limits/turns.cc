@@ -87,7 +87,8 @@ void Turns::Turn::go_on() {
   state_->begin(tenant_);
 }
 
-Turns::Turns(Clock& clock, std::size_t threads) : state_(std::make_shared<State>(clock, threads * kTogether)) {}
+Turns::Turns(Clock& clock, std::size_t threads, std::size_t together)
+    : state_(std::make_shared<State>(clock, threads * together)) {}
 
 task<Result<Turns::Turn>> Turns::take(Context ctx) {
   const auto state = state_;

@@ -32,7 +32,7 @@ class Turns {
   // For so long after a request of another tenant a gateway counts as shared.
   static constexpr Duration kShared = std::chrono::seconds(10);
 
-  Turns(Clock& clock, std::size_t threads);
+  Turns(Clock& clock, std::size_t threads, std::size_t together = kTogether);
 
   // Ends when it is destroyed.
   class Turn {

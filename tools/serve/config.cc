@@ -27,6 +27,8 @@ const std::array kOptions = {
            &Config::admin_listen},
     Option{"threads", "--threads", "GABION_THREADS", "threads that serve requests; 0: one for each core",
            Number{&Config::threads, Unit::number, 0, 1024}},
+    Option{"turns", "--turns", "GABION_TURNS", "requests that each thread works on at once while several tenants send some",
+           Number{&Config::turns, Unit::number, 4, 4096}},
     Option{"region", "--region", "GABION_REGION", "the region that signatures name", &Config::region},
     Option{"domains", "--domain", "GABION_DOMAINS", "domains for virtual-host requests: bucket.DOMAIN", &Config::domains},
     Option{"s3.object_ownership", "--object-ownership", "GABION_OBJECT_OWNERSHIP",

@@ -22,6 +22,7 @@ struct Config {
   std::string listen = "0.0.0.0:9000";
   std::string admin_listen = "127.0.0.1:9001";
   std::uint64_t threads = 0;  // 0: one for each core
+  std::uint64_t turns = 16;
   std::string region = "us-east-1";
   std::vector<std::string> domains;
   std::string object_ownership = "ObjectWriter";

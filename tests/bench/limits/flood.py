@@ -26,6 +26,7 @@ def parse():
     parser.add_argument("--rate", type=int, default=50, help="requests of the quiet tenant a second")
     parser.add_argument("--op", default="put", help="of the flood")
     parser.add_argument("--limit", help="requests a second that the flood's tenant may make")
+    parser.add_argument("--turns", default="16", help="as the server takes it")
     return parser.parse_args()
 
 
@@ -60,7 +61,7 @@ def body(directory):
     cores = sorted(os.sched_getaffinity(0))
     half = len(cores) // 2
     os.sched_setaffinity(0, cores[:half])
-    with Server(directory / "server", drives=1, arguments=["--threads", str(half)]) as server:
+    with Server(directory / "server", drives=1, arguments=["--threads", str(half), "--turns", options.turns]) as server:
         os.sched_setaffinity(0, cores[half:])
         admin = Admin(server)
         flood = admin.key("tenant", "create", "flood")
