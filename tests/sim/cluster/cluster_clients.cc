@@ -98,6 +98,12 @@ task<std::optional<std::string>> ClusterClients::get_once(ClusterNode& at, std::
   if (content == nullptr || content->empty()) co_return etag;
   auto reader = co_await at.store().read(Context(), object->group, object->version.manifest(), object->manifest, 0,
                                          content->size());
+  if (!reader && reader.error().code == Errc::not_found) {
+    // Its pieces may be gone if it is: then a gateway begins anew, too.
+    const auto now = co_await at.metadata().object(Context(), bucket_, key, Metadata::With::version);
+    const bool replaced = now ? now->version.sequence() != object->version.sequence() : now.error().code == Errc::not_found;
+    if (replaced) co_return co_await get_once(at, std::move(key), slowness, must_succeed);
+  }
   if (!reader) {
     if (must_succeed) violate("a read was refused without a fault: {}", reader.error().message);
     co_return std::nullopt;
