@@ -7,7 +7,8 @@ import json
 import re
 
 from client import client_test
-from outcome import check, check_equal, say, skip, wait_until
+from outcome import check, check_equal, skip, wait_until
+from score import passed
 from server import ROOT
 
 try:
@@ -61,7 +62,7 @@ def access_log(s3, server):
     check_equal((put[1], put[2], put[5], put[10], put[13], put[20]), ("default", "data", "default", "200", "5", "SigV4"), "the line")
     for operation in (("BATCH.DELETE.OBJECT", "x"), ("BATCH.DELETE.OBJECT", "y"), ("REST.POST.MULTI_OBJECT_DELETE", "-")):
         check(operation in found, f"{operation} is logged")
-    say("an access log, over a restart")
+    passed("settings", "an access log, over a restart")
 
 
 def inventory(s3):
@@ -89,7 +90,7 @@ def inventory(s3):
                           "StorageClass": "STANDARD", "EncryptionStatus": "SSE-S3", "ChecksumAlgorithm": rows[0]["ChecksumAlgorithm"]},
                 "a row")
     s3.delete_bucket_inventory_configuration(Bucket="data", Id="daily")
-    say("an inventory")
+    passed("settings", "an inventory")
 
 
 def body(server, _):

@@ -8,8 +8,9 @@ import subprocess
 from pathlib import Path
 
 from client import client_test
-from outcome import check, check_equal, say, skip
+from outcome import check, check_equal, skip
 from s3 import S3, Credentials
+from score import passed
 from server import ROOT, binary
 
 try:
@@ -76,7 +77,7 @@ def names(main, alt, apart, iam):
     check_equal((outcome(alt.get_object, Bucket="photos", Key="key"), outcome(alt.list_objects_v2, Bucket="nowhere"),
                  outcome(apart.list_objects_v2, Bucket="default:nowhere"), outcome(iam.list_buckets)),
                 ("AccessDenied", "NoSuchBucket", "AccessDenied", "AccessDenied"), "what others learn")
-    say("names of buckets")
+    passed("access", "names of buckets")
 
 
 def grants(main, alt):
@@ -88,7 +89,7 @@ def grants(main, alt):
                             "Resource": "arn:aws:s3:::photos"}}
     main.put_bucket_policy(Bucket="photos", Policy=json.dumps(policy))
     check_equal([item["Key"] for item in alt.list_objects_v2(Bucket="photos")["Contents"]], ["key"], "a policy for the account")
-    say("grants to the second account")
+    passed("access", "grants to the second account")
 
 
 def renames_and_appends(server, main):
@@ -109,7 +110,7 @@ def renames_and_appends(server, main):
         check_equal(send("new%20name", {"x-amz-rename-source": "log"}, query=[("renameObject", "")]), (200, ""), "a renaming")
         check_equal(outcome(main.get_object, Bucket="photos", Key="log"), "NoSuchKey", "the old name")
         check(main.get_object(Bucket="photos", Key="new name")["Body"].read() == data * 2, "the new name")
-    say("appends and new names")
+    passed("objects", "appends and new names")
 
 
 def body(server, _):
