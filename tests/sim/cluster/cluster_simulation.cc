@@ -164,7 +164,14 @@ class Simulation {
     for (const auto& drive : before.drives()) {
       if (lost_.contains(drive->identity.drive)) co_return;
     }
-    for (const auto& drive : before.drives()) off_.insert(drive->identity.drive);
+    for (const auto& drive : before.drives()) {
+      off_.insert(drive->identity.drive);
+      // Also what has come since the last look: its other copy may go while nobody can see this one.
+      for (auto& [shard, places] : seen_) {
+        if (has(*drive, shard.first, shard.second)) places.insert(drive->identity.drive);
+        else places.erase(drive->identity.drive);
+      }
+    }
     auto drives = co_await before.lose_power(sim::kCrashes[rng().below(std::size(sim::kCrashes))]);
     co_await pause(seconds(20));
     const auto at = static_cast<std::size_t>(victim) - 1;
@@ -273,11 +280,12 @@ class Simulation {
       for (const BlockRef& block : blocks) {
         for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
           auto& places = now[{block.id, shard}];
+          // Of a drive without power it is not known; what it had it must still have.
+          for (const DriveId& before : seen_[{block.id, shard}]) {
+            if (off_.contains(before)) places.insert(before);
+          }
           for (const auto& [id, drive] : with_lost) {
-            // Of a drive without power it is not known; what it had it must still have.
-            const auto before = seen_.find({block.id, shard});
-            const bool had = before != seen_.end() && before->second.contains(id);
-            if (off_.contains(id) ? had : has(*drive, block, shard)) places.insert(id);
+            if (!off_.contains(id) && has(*drive, block.id, shard)) places.insert(id);
           }
           if (!places.empty()) continue;
           for (const DriveId& before : seen_[{block.id, shard}]) {

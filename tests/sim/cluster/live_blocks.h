@@ -30,8 +30,8 @@ inline task<std::vector<gateway::data::BlockRef>> live_blocks(MemoryMetadata& me
   }
 }
 
-inline bool has(sim::SimDrive& drive, const gateway::data::BlockRef& block, unsigned shard) {
-  const auto found = drive.index.find({block.id, static_cast<std::uint8_t>(shard)}, ReadMode::wait);
+inline bool has(sim::SimDrive& drive, const BlockId& block, unsigned shard) {
+  const auto found = drive.index.find({block, static_cast<std::uint8_t>(shard)}, ReadMode::wait);
   return found && found->has_value();
 }
 
