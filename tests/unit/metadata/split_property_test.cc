@@ -135,7 +135,7 @@ class Groups {
     const auto bucket = reads::bucket(root().state(), command.delete_bucket().name(), ReadMode::wait);
     if (!bucket) return root().apply(std::move(command));
     const std::string from = keys::rows_from(bucket->id(), {});
-    const std::string end = keys::successor(from);
+    const std::string end = keys::rows_from(bucket->id() + 1, {});
     const std::uint64_t generation = root().apply(raise_bucket(bucket->id())).bucket().generation();
     for (GroupMachine& group : groups_) {
       const GroupRange& range = group.range();
