@@ -1,12 +1,18 @@
-// Rounds lets the tenants of one thread begin their requests in turn. A small request is over without waiting, so no bound on
-// what is under way holds a flood of them back: they stand in the queue of the thread itself, with everybody else behind them. So
-// while several tenants are there, each has one request in that queue, and its others wait here.
-// One thread. It outlives those who wait.
+// Rounds shares one thread among tenants. A small request is over without waiting, so no bound on what is under way holds a flood
+// of them back: they stand in the queue of the thread itself, with everybody else behind them. So while several tenants are there,
+// each has one request in that queue, and its others wait here.
+//
+// That alone leaves the processor busy, and a write needs it several times over, on the threads of the log and of the state. So a
+// tenant with few requests has the right of way: while one of them is under way, a tenant with many begins none. It waits so for
+// half of the time at most.
+//
+// One thread. It outlives its visits, and `clock` outlives it.
 #pragma once
 
 #include <deque>
 #include <optional>
 #include <unordered_map>
+#include <vector>
 
 #include "common/async.h"
 #include "common/clock.h"
@@ -18,27 +24,46 @@ class Rounds {
   using Party = std::size_t;  // stands for a tenant
   static constexpr Party kUnknown = 0;
   static constexpr Duration kShared = std::chrono::seconds(10);  // after a request of another one
+  static constexpr std::size_t kFew = 4;                         // requests at once
+  // A request that takes longer waits for a drive or its client, and gains nothing by an idle processor.
+  static constexpr Duration kRightOfWay = std::chrono::milliseconds(4);
 
-  void served(Party party, TimePoint now) {
-    if (std::exchange(last_, party).value_or(party) != party) shared_until_ = now + kShared;
-  }
+  explicit Rounds(Clock& clock) : clock_(clock) {}
+
+  void served(Party party, TimePoint now);
   // Otherwise nobody needs to wait.
   bool is_shared(TimePoint now) const { return now < shared_until_; }
 
-  // Behind the party's earlier requests, and behind whatever else the thread has to do by then.
-  task<void> wait(Party party) {
-    Event turn;
-    std::deque<Event*>& line = lines_[party];
-    line.push_back(&turn);
-    if (line.size() == 1) turn.set();
-    co_await turn.wait();
-    line.pop_front();
-    if (line.empty()) lines_.erase(party);
-    else line.front()->set();
-  }
+  // A request, from its head to its answer.
+  class Visit {
+   public:
+    Visit(Rounds& rounds, Party party);
+    Visit(const Visit&) = delete;
+    Visit& operator=(const Visit&) = delete;
+    ~Visit();
+    // Behind the party's earlier requests, and behind whatever else the thread has to do by then.
+    task<void> wait();
+
+   private:
+    friend class Rounds;
+    Rounds& rounds_;
+    const Party party_;
+    const TimePoint came_;
+  };
 
  private:
-  std::unordered_map<Party, std::deque<Event*>> lines_;
+  struct Line {
+    std::size_t visits = 0;
+    std::deque<Event*> waiting;
+  };
+  // For how long a party with many requests is to begin none, before it asks again; zero: it goes on.
+  Duration next_pause();
+
+  Clock& clock_;
+  std::unordered_map<Party, Line> lines_;
+  std::vector<const Visit*> preferred_;  // may have the right of way
+  TimePoint paused_until_;
+  TimePoint made_up_at_;  // when the pauses so far will have been half of the time
   std::optional<Party> last_;
   TimePoint shared_until_ = TimePoint::min();
 };

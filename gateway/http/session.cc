@@ -23,7 +23,8 @@ SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const Session
       limits_(limits),
       metrics_(metrics),
       fixed_headers_(std::move(fixed_headers)),
-      on_refusal_(std::move(on_refusal)) {
+      on_refusal_(std::move(on_refusal)),
+      rounds_(clock) {
   std::byte random[24];
   rng.fill(random);
   host_id_ = base64_encode(random);
@@ -125,7 +126,10 @@ task<bool> Session::serve_request() {
   serving_ = true;
   Rounds& rounds = host_.rounds();
   const TimePoint now = host_.clock().now();
-  if (rounds.is_shared(now)) co_await rounds.wait(party_in_rounds(share_));
+  if (rounds.is_shared(now)) {
+    exchange_.join_rounds(party_in_rounds(share_));
+    co_await exchange_.wait_for_round();
+  }
   co_await host_.handler().handle(exchange_);
   // Who is refused may be flooding as well; a health check is no reason to take turns.
   const Rounds::Party party = party_in_rounds(share_);

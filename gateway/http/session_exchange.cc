@@ -289,6 +289,7 @@ task<void> SessionExchange::refuse(int status, std::string_view code, std::strin
 }
 
 task<bool> SessionExchange::finish() {
+  visit_.reset();
   if (!responded())
     co_await refuse(500, "InternalError", "We encountered an internal error. Please try again.");
   if (sends_body() && bytes_out_ != body_length_) co_return false;

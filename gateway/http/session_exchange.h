@@ -2,6 +2,7 @@
 // the parser and the stream, writes the response, and knows afterwards whether the connection can go on.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ class SessionExchange final : public Exchange {
   // How long the client of this request was waited for, beyond what its bytes take at a usual pace.
   Duration lost_time() const;
   void set_share(Shares::Share* share) { share_ = share; }
+  // From here to finish() the request takes part in the rounds of its thread.
+  void join_rounds(Rounds::Party party) { visit_.emplace(host_.rounds(), party); }
   // Answers what never reached a handler, and closes.
   task<void> refuse(int status, std::string_view code, std::string_view message);
   // After the handler: throws away what it left of the body. Whether the connection can take another request.
@@ -52,6 +55,7 @@ class SessionExchange final : public Exchange {
   void set_tenant(std::string_view name) override {
     if (share_ != nullptr) share_->prove(name);
   }
+  task<void> wait_for_round() override { return visit_ ? visit_->wait() : Exchange::wait_for_round(); }
   int status() const override { return status_; }
   std::uint64_t bytes_in() const override { return bytes_in_; }
   std::uint64_t bytes_out() const override { return bytes_out_; }
@@ -98,6 +102,7 @@ class SessionExchange final : public Exchange {
   BodyPace pace_;
   ClientTime client_time_;
   Shares::Share* share_ = nullptr;  // of the connection
+  std::optional<Rounds::Visit> visit_;
   TimePoint drain_deadline_ = TimePoint::max();
   int status_ = 0;
   bool await_continue_ = false;  // the client waits for 100 Continue before it sends the body

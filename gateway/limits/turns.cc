@@ -67,6 +67,7 @@ Turns::Turn& Turns::Turn::operator=(Turn&& other) noexcept {
   end();
   state_ = std::exchange(other.state_, nullptr);
   tenant_ = other.tenant_;
+  waited_ = other.waited_;
   resting_ = std::exchange(other.resting_, false);
   return *this;
 }
@@ -99,7 +100,7 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
     state->notice(ctx.tenant, now);
     if (state->may_begin(ctx.tenant, now)) {
       state->begin(ctx.tenant);
-      co_return Turn(state, ctx.tenant);
+      co_return Turn(state, ctx.tenant, false);
     }
     if (state->line.waiting(ctx.tenant) >= kWaitingMax) {
       co_return Error(Errc::exhausted, "too many requests of the tenant wait for their turn");
@@ -109,7 +110,7 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
     state->line.wait(ctx.tenant, waiter);
   }
   co_await waiter->event.wait();
-  co_return Turn(state, ctx.tenant);
+  co_return Turn(state, ctx.tenant, true);
 }
 
 std::size_t Turns::under_way() const {

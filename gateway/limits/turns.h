@@ -43,13 +43,16 @@ class Turns {
     ~Turn() { end(); }
     void rest();
     void go_on();
+    bool was_waited_for() const { return waited_; }
 
    private:
     friend class Turns;
-    Turn(std::shared_ptr<State> state, std::uint32_t tenant) : state_(std::move(state)), tenant_(tenant) {}
+    Turn(std::shared_ptr<State> state, std::uint32_t tenant, bool waited)
+        : state_(std::move(state)), tenant_(tenant), waited_(waited) {}
     void end();
     std::shared_ptr<State> state_;  // nullptr: over
     std::uint32_t tenant_ = 0;
+    bool waited_ = false;
     bool resting_ = false;
   };
 

@@ -27,6 +27,7 @@ class RelayedExchange : public http::Exchange {
   bool responded() const override { return inner_.responded(); }
   int status() const override { return inner_.status(); }
   void set_tenant(std::string_view name) override { inner_.set_tenant(name); }
+  task<void> wait_for_round() override { return inner_.wait_for_round(); }
   std::uint64_t bytes_in() const override { return inner_.bytes_in(); }
   std::uint64_t bytes_out() const override { return inner_.bytes_out(); }
 

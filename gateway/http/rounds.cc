@@ -1,0 +1,56 @@
+#include "gateway/http/rounds.h"
+
+#include <algorithm>
+
+namespace gabion::gateway::http {
+namespace {
+
+constexpr Duration kPauseStep = std::chrono::microseconds(250);
+constexpr Duration kPausesEvenOut = std::chrono::milliseconds(50);  // over so long they are half of the time
+
+}  // namespace
+
+void Rounds::served(Party party, TimePoint now) {
+  if (std::exchange(last_, party).value_or(party) != party) shared_until_ = now + kShared;
+}
+
+Duration Rounds::next_pause() {
+  if (preferred_.empty()) return {};
+  const TimePoint now = clock_.now();
+  std::erase_if(preferred_, [&](const Visit* visit) {
+    return now - visit->came_ >= kRightOfWay || lines_.at(visit->party_).visits > kFew;
+  });
+  if (preferred_.empty()) return {};
+  if (now >= paused_until_) {
+    if (made_up_at_ > now + kPausesEvenOut) return {};
+    paused_until_ = now + kPauseStep;
+    made_up_at_ = std::max(made_up_at_, now) + 2 * kPauseStep;
+  }
+  return paused_until_ - now;
+}
+
+Rounds::Visit::Visit(Rounds& rounds, Party party) : rounds_(rounds), party_(party), came_(rounds.clock_.now()) {
+  if (++rounds_.lines_[party].visits <= kFew) rounds_.preferred_.push_back(this);
+}
+
+Rounds::Visit::~Visit() {
+  std::erase(rounds_.preferred_, this);
+  if (--rounds_.lines_.at(party_).visits == 0) rounds_.lines_.erase(party_);
+}
+
+task<void> Rounds::Visit::wait() {
+  Line& line = rounds_.lines_.at(party_);
+  Event turn;
+  line.waiting.push_back(&turn);
+  if (line.waiting.size() == 1) turn.set();
+  co_await turn.wait();
+  while (line.visits > kFew) {
+    const Duration pause = rounds_.next_pause();
+    if (pause == Duration::zero()) break;
+    co_await rounds_.clock_.sleep(pause);
+  }
+  line.waiting.pop_front();
+  if (!line.waiting.empty()) line.waiting.front()->set();
+}
+
+}  // namespace gabion::gateway::http
