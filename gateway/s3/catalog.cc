@@ -92,13 +92,17 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
 task<S3Result<metadata::Object>> find_object(const Service& service, const Request& request, const KnownBucket& bucket,
                                              std::string key, metadata::Metadata::With with) {
   auto found = co_await service.metadata.object(request.context, bucket.record.id(), key, with);
-  if (!found && found.error().code != Errc::not_found) co_return failure(request, found.error());
-  if (found && !found->version.delete_marker()) {
-    CO_CHECK(authorize_object(service, request, bucket, bucket.undecided, key, found->version));
-    co_return *std::move(found);
-  }
-  CO_CHECK(authorize_absence(service, request, bucket, key));
-  co_return no_such_key(std::move(key));
+  CO_CHECK(admit_to_found(service, request, bucket, key, found));
+  co_return *std::move(found);
+}
+
+S3Result<> admit_to_found(const Service& service, const Request& request, const KnownBucket& bucket, const std::string& key,
+                          const Result<metadata::Object>& found) {
+  if (!found && found.error().code != Errc::not_found) return failure(request, found.error());
+  const bool is_there = found && !found->version.delete_marker();
+  if (is_there) return authorize_object(service, request, bucket, bucket.undecided, key, found->version);
+  TRY_OK(authorize_absence(service, request, bucket, key));
+  return no_such_key(key);
 }
 
 task<S3Result<>> set_document(const Service& service, const Request& request, metadata::DocumentKind kind, std::string content) {

@@ -26,6 +26,9 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
 // NoSuchKey when there is none; AccessDenied for who may not list the keys, and for who may not do what the object decides.
 task<S3Result<metadata::Object>> find_object(const Service& service, const Request& request, const KnownBucket& bucket,
                                              std::string key, metadata::Metadata::With with);
+// The same errors, for who has asked the metadata himself.
+S3Result<> admit_to_found(const Service& service, const Request& request, const KnownBucket& bucket, const std::string& key,
+                          const Result<metadata::Object>& found);
 
 // Sets a document of the request's bucket. Empty `content`: there is to be none of the kind any more.
 task<S3Result<>> set_document(const Service& service, const Request& request, metadata::DocumentKind kind, std::string content);

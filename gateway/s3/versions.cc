@@ -33,22 +33,27 @@ task<std::optional<metadata::Version>> find_delete_marker(const Service& service
   co_return marker;
 }
 
-task<S3Result<metadata::Object>> find_kept(const Service& service, const Request& request, metadata::Metadata::With with) {
+task<S3Result<metadata::Object>> find_named(const Service& service, const Request& request, metadata::Metadata::With with) {
   CO_TRY(const auto id, named_version(request));
-  if (id) {
-    CO_TRY(auto named, co_await find_version(service, request, request.bucket, request.target.key, *id, with));
-    if (named.version.delete_marker()) co_return marker_is_named(request, named.version);
-    set_version_headers(request, named.version);
-    co_return named;
+  CO_TRY(auto named, co_await find_version(service, request, request.bucket, request.target.key, *id, with));
+  if (named.version.delete_marker()) co_return marker_is_named(request, named.version);
+  set_version_headers(request, named.version);
+  co_return named;
+}
+
+task<S3Result<metadata::Object>> find_current(const Service& service, const Request& request, metadata::Metadata::With with) {
+  auto found = co_await service.metadata.object(request.context, request.bucket.record.id(), request.target.key, with);
+  const auto admitted = admit_to_found(service, request, request.bucket, request.target.key, found);
+  if (admitted) {
+    set_version_headers(request, found->version);
+    co_return *std::move(found);
   }
-  auto found = co_await find_object(service, request, request.bucket, request.target.key, with);
-  if (found) set_version_headers(request, found->version);
-  if (found || found.error().code != &kNoSuchKey) co_return found;
+  if (admitted.error().code != &kNoSuchKey || !keeps_versions(request.bucket.record)) co_return admitted.error();
   const auto marker = co_await find_delete_marker(service, request);
   const bool reads = request.head.method == "GET" || request.head.method == "HEAD";
   if (marker && !reads) co_return marker_is_named(request, *marker);
   if (marker) set_version_headers(request, *marker);
-  co_return found;
+  co_return admitted.error();
 }
 
 }  // namespace
@@ -76,9 +81,7 @@ void set_version_headers(const Request& request, const metadata::Version& versio
 }
 
 task<S3Result<metadata::Object>> find_requested(const Service& service, const Request& request, metadata::Metadata::With with) {
-  const bool plain = !keeps_versions(request.bucket.record) && !request.has_parameter("versionId");
-  if (plain) return find_object(service, request, request.bucket, request.target.key, with);
-  return find_kept(service, request, with);
+  return request.has_parameter("versionId") ? find_named(service, request, with) : find_current(service, request, with);
 }
 
 task<S3Result<metadata::Object>> find_version(const Service& service, const Request& request, const KnownBucket& bucket,
