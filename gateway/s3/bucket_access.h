@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/policy/policy.h"
+
 namespace gabion::gateway::s3 {
 
 enum class Ownership : std::uint8_t {
@@ -31,6 +33,17 @@ struct PublicAccessBlock {
 
   void add(const PublicAccessBlock& other);  // what either blocks is blocked
   std::string encode() const;  // as its document has it
+};
+
+struct Acl;
+
+// Everything that says who may use a bucket.
+struct BucketAccess {
+  BucketAccess() = default;
+  std::shared_ptr<const policy::Policy> policy;  // nullptr: it has none
+  std::shared_ptr<const Acl> acl;                // nullptr: private
+  Ownership ownership = Ownership::bucket_owner_enforced;
+  PublicAccessBlock block;
 };
 
 // What the documents say. A text that cannot be read has the strictest meaning.

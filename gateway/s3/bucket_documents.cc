@@ -1,9 +1,19 @@
 #include "gateway/s3/bucket_documents.h"
 
+#include <algorithm>
+
 namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::size_t kRecentMax = 1000;
+
+// Stands for all documents of the record. A document that is set has a higher revision than any before it, so those up to some
+// revision only ever become fewer: the newest one and their number tell them.
+std::uint64_t revision_of_all(const metadata::Bucket& bucket) {
+  std::uint64_t newest = 0;
+  for (const metadata::Document& document : bucket.documents()) newest = std::max(newest, document.revision());
+  return newest * metadata::DocumentKind_ARRAYSIZE + static_cast<std::uint64_t>(bucket.documents_size());
+}
 
 }  // namespace
 
@@ -12,6 +22,16 @@ std::uint64_t document_revision(const metadata::Bucket& bucket, metadata::Docume
     if (document.kind() == kind) return document.revision();
   }
   return 0;
+}
+
+std::shared_ptr<const BucketAccess> BucketDocuments::access(const metadata::Bucket& bucket) {
+  const Key all(bucket.id(), metadata::DOCUMENT_NONE);
+  return std::static_pointer_cast<const BucketAccess>(remembered(all, revision_of_all(bucket)));
+}
+
+void BucketDocuments::keep_access(const metadata::Bucket& bucket, BucketAccess access) {
+  const Key all(bucket.id(), metadata::DOCUMENT_NONE);
+  remember(all, {revision_of_all(bucket), std::make_shared<const BucketAccess>(std::move(access))});
 }
 
 std::shared_ptr<const void> BucketDocuments::remembered(const Key& key, std::uint64_t revision) {
@@ -29,9 +49,8 @@ void BucketDocuments::remember(const Key& key, Entry entry) {
     older_ = std::move(recent_);
     recent_.clear();
   }
-  Entry& known = recent_[key];
-  // A slow reader may come with what was replaced since.
-  if (known.revision < entry.revision) known = std::move(entry);
+  // A slow reader may come with what was replaced since: then the next one reads it once more.
+  recent_[key] = std::move(entry);
 }
 
 }  // namespace gabion::gateway::s3

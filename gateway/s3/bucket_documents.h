@@ -12,6 +12,7 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "common/task.h"
+#include "gateway/s3/bucket_access.h"
 #include "metadata/metadata.h"
 
 namespace gabion::gateway::s3 {
@@ -43,6 +44,11 @@ class BucketDocuments {
     remember(key, {document->revision(), parsed});
     co_return parsed;
   }
+
+  // What every request needs of several documents, kept together so that it takes one look. nullptr: it was not kept for the
+  // documents that this record names.
+  std::shared_ptr<const BucketAccess> access(const metadata::Bucket& bucket);
+  void keep_access(const metadata::Bucket& bucket, BucketAccess access);
 
  private:
   using Key = std::pair<metadata::BucketId, metadata::DocumentKind>;

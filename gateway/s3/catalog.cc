@@ -32,16 +32,12 @@ iam::PolicyPtr read_policy(std::string_view text) {
   return *policy::parse(kDenyAll, policy::Kind::resource);
 }
 
-// Everything that says who may use the bucket.
 task<Result<void>> read_access(const Service& service, Context ctx, KnownBucket& bucket) {
   BucketDocuments& documents = service.documents;
   const metadata::Bucket& record = bucket.record;
   CO_TRY(bucket.policy, co_await documents.find(ctx, record, metadata::DOCUMENT_POLICY, &read_policy));
-  if (document_revision(record, metadata::DOCUMENT_PUBLIC_ACCESS) != 0) {
-    CO_TRY(const auto block, co_await documents.find(ctx, record, metadata::DOCUMENT_PUBLIC_ACCESS, &decode_public_access_block));
-    if (block) bucket.block = *block;
-  }
-  if (document_revision(record, metadata::DOCUMENT_OWNERSHIP) == 0) co_return Result<void>();
+  CO_TRY(const auto block, co_await documents.find(ctx, record, metadata::DOCUMENT_PUBLIC_ACCESS, &decode_public_access_block));
+  if (block) bucket.block = *block;
   CO_TRY(const auto ownership, co_await documents.find(ctx, record, metadata::DOCUMENT_OWNERSHIP, &decode_ownership));
   if (ownership) bucket.ownership = *ownership;
   if (bucket.ownership == Ownership::bucket_owner_enforced) co_return Result<void>();
@@ -81,8 +77,12 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
   KnownBucket out;
   out.record = *std::move(found);
   if (out.record.documents_size() != 0) {
-    const auto read = co_await read_access(service, request.context, out);
-    if (!read) co_return failure(request, read.error());
+    if (const auto access = service.documents.access(out.record)) {
+      static_cast<BucketAccess&>(out) = *access;
+    } else {
+      CO_CHECK(answered(request, co_await read_access(service, request.context, out)));
+      service.documents.keep_access(out.record, out);
+    }
   }
   const std::string of_tenant = service.credentials.traits(out.record.owner()).public_access;
   if (!of_tenant.empty()) out.block.add(*decode_public_access_block(of_tenant));

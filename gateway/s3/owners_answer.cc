@@ -29,10 +29,10 @@ Answer ask_policy(const KnownBucket& bucket, std::string_view owner, const polic
 }
 
 Answer ask_acl(const KnownBucket& bucket, const metadata::Version* object, const policy::Question& question) {
-  if (!has_acls(bucket)) return Answer::none;
-  const auto needed = needed_for(question.action, object ? AclOf::object : AclOf::bucket);
   const bool is_private = object ? object->acl().empty() : !bucket.acl;
-  if (!needed || is_private) return Answer::none;
+  if (!has_acls(bucket) || is_private) return Answer::none;
+  const auto needed = needed_for(question.action, object ? AclOf::object : AclOf::bucket);
+  if (!needed) return Answer::none;
   const auto acl = object ? decode_acl(object->acl()) : bucket.acl;
   return acl->answer(*needed, question.caller, bucket.block.ignore_public_acls);
 }

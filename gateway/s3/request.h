@@ -40,13 +40,9 @@ struct Target {
 S3Result<Target> find_target(std::string_view path, std::string_view host, const std::vector<std::string>& domains);
 
 // A bucket that was looked up.
-struct KnownBucket {
+struct KnownBucket : BucketAccess {
   KnownBucket() = default;
   metadata::Bucket record;
-  iam::PolicyPtr policy;           // nullptr: it has none
-  std::shared_ptr<const Acl> acl;  // nullptr: private
-  Ownership ownership = Ownership::bucket_owner_enforced;
-  PublicAccessBlock block;
   // The actions that the sender wants of a key, where its object decides about them: see admit_to_key() in access.h.
   std::array<std::string_view, 2> undecided;
 };
