@@ -2,12 +2,15 @@
 
     GABION=build/release/gabion PYTHONPATH=tests/support:tests/integration python3 tests/bench/s3/access.py
 
-Buckets of one server are read in turns, as a machine is not the same for long; each is compared with the plain one of its round. That
-is read by the tenant's root and has none of the three, so nothing is evaluated."""
+Buckets of one server are read in short turns and in a random order, as a machine is not the same for long; each is compared with the
+plain one of its round. That is read by the tenant's root and has none of the three, so nothing is evaluated. A second plain one shows
+what the method makes of no difference. Server and client have a core each."""
 
 import argparse
+import contextlib
 import json
 import os
+import random
 import statistics
 import subprocess
 
@@ -16,7 +19,8 @@ from outcome import check, run_test, say
 from server import ROOT, Server, binary
 
 VERSIONS = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
-BUCKETS = {"plain": (), "acls": ("acl",), "versions": ("versions",), "policies": ("policy",), "all": ("acl", "versions", "policy")}
+BUCKETS = {"plain": (), "control": (), "acls": ("acl",), "versions": ("versions",), "policies": ("policy",),
+           "all": ("acl", "versions", "policy")}
 
 
 def policy(bucket):
@@ -42,30 +46,52 @@ def read(server, credentials, bucket, *more):
     """GETs per CPU-second of the server."""
     environment = {**os.environ, "AWS_ACCESS_KEY_ID": credentials.access_key, "AWS_SECRET_ACCESS_KEY": credentials.secret_key}
     done = subprocess.run([binary(), "bench", "--op", "get", "--endpoint", server.endpoint, "--bucket", bucket, "--size", "1KiB",
-                           "--concurrency", "64", "--duration", "1s", "--warmup", "0s", "--json", "--metrics",
+                           "--concurrency", "64", "--duration", "150ms", "--warmup", "30ms", "--json", "--metrics",
                            f"{server.admin_endpoint}/metrics", *more], env=environment, capture_output=True, text=True, check=False)
     check(done.returncode == 0, done.stdout + done.stderr)
     return json.loads(done.stdout)["server"]["operations_per_cpu_second"]
 
 
+def median_with_bounds(values):
+    """And between which two of the values it lies with a confidence of 95%."""
+    ordered = sorted(values)
+    outside = max(0, int(len(ordered) / 2 - 0.98 * len(ordered) ** 0.5))
+    return statistics.median(ordered), ordered[outside], ordered[-1 - outside]
+
+
+def prepare(server):
+    """How to read each bucket."""
+    admin = Admin(server)
+    admin.run("user", "create", "reader")
+    admin.run("policy", "attach", "--user", "reader", "AmazonS3FullAccess")
+    reader = admin.key("key", "create", "reader")
+    for bucket, features in BUCKETS.items():
+        make(server.s3(), bucket, features)
+    return {bucket: (server, reader if "policy" in features else ROOT, bucket) for bucket, features in BUCKETS.items()}
+
+
 def body(directory):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=15)
-    rounds = parser.parse_args().rounds
-    with Server(directory / "server") as server:
-        admin = Admin(server)
-        admin.run("user", "create", "reader")
-        admin.run("policy", "attach", "--user", "reader", "AmazonS3FullAccess")
-        reader = admin.key("key", "create", "reader")
-        for bucket, features in BUCKETS.items():
-            make(server.s3(), bucket, features)
+    parser.add_argument("--rounds", type=int, default=100)
+    parser.add_argument("--other", metavar="BINARY", help="another version, whose plain bucket is read as well")
+    options = parser.parse_args()
+    cores = sorted(os.sched_getaffinity(0))
+    with contextlib.ExitStack() as servers:
+        os.sched_setaffinity(0, cores[:1])
+        cases = prepare(servers.enter_context(Server(directory / "server", arguments=["--threads", "1"])))
+        if options.other:
+            other = servers.enter_context(Server(directory / "other", arguments=["--threads", "1"], command=[options.other]))
+            for bucket in list(BUCKETS)[1:]:  # so that it has as much to look through
+                read(other, ROOT, bucket)
+            cases["other"] = (other, ROOT, "plain")
+        os.sched_setaffinity(0, cores[-1:])
+        for server, _, bucket in cases.values():
             read(server, ROOT, bucket)
-        rates = [{bucket: read(server, reader if "policy" in features else ROOT, bucket, "--no-prefill")
-                  for bucket, features in BUCKETS.items()} for _ in range(rounds)]
-        for bucket in BUCKETS:
-            low, median, high = statistics.quantiles(100 * (1 - rate[bucket] / rate["plain"]) for rate in rates)
-            say(f"{bucket:9} {statistics.median(rate[bucket] for rate in rates):6.0f} /CPU-s, "
-                f"costs {median:4.1f}% (quartiles {low:.1f}, {high:.1f})")
+        rates = [{name: read(*cases[name], "--no-prefill") for name in random.sample(list(cases), len(cases))}
+                 for _ in range(options.rounds)]
+    for name in cases:
+        cost, low, high = median_with_bounds(100 * (1 - rate[name] / rate["plain"]) for rate in rates)
+        say(f"{name:9} {statistics.median(rate[name] for rate in rates):6.0f} /CPU-s, costs {cost:4.1f}% ({low:.1f} to {high:.1f})")
 
 
 if __name__ == "__main__":
