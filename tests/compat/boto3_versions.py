@@ -6,10 +6,10 @@ import time
 
 from boto3_client import boto3, expect_error
 from client import Client, client_test
-from iam_sts import one_time_code
 from outcome import check, check_equal, skip
 from score import passed
 from server import ROOT
+from totp import one_time_code
 
 BUCKET = "kept"
 

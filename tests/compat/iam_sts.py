@@ -2,11 +2,8 @@
 Usage: iam_sts.py BUILD_DIR, where the package is installed."""
 
 import base64
-import hashlib
-import hmac
 import json
 import os
-import struct
 import subprocess
 import sys
 import time
@@ -17,6 +14,7 @@ from client import Client, client_test, install_packages, write_file
 from outcome import check, check_equal, need
 from score import passed
 from server import ROOT, binary
+from totp import one_time_code
 
 ALL = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
 
@@ -79,12 +77,6 @@ def users(aws, server, work):
     for case in ("users", "groups", "policies", "access keys", "passwords"):
         passed("identities", f"aws iam: {case}")
     return keys
-
-
-def one_time_code(seed, step):
-    digest = hmac.new(seed, struct.pack(">Q", step), hashlib.sha1).digest()
-    offset = digest[-1] & 15
-    return f"{(struct.unpack('>I', digest[offset:offset + 4])[0] & 0x7fffffff) % 1_000_000:06}"
 
 
 def second_factor(aws, server, work, keys):

@@ -20,12 +20,12 @@ def sharing(principal):
 
 
 class Admin:
-    def __init__(self, server, credentials=ROOT):
-        self.server, self.credentials = server, credentials
+    def __init__(self, server, credentials=ROOT, token=""):
+        self.server, self.credentials, self.token = server, credentials, token
 
     def run(self, *arguments, code=0):
         environment = {**clean_environment(self.server.directory), "GABION_ROOT_ACCESS_KEY": self.credentials.access_key,
-                       "GABION_ROOT_SECRET_KEY": self.credentials.secret_key}
+                       "GABION_ROOT_SECRET_KEY": self.credentials.secret_key, "AWS_SESSION_TOKEN": self.token}
         done = subprocess.run([binary(), "admin", "--endpoint", self.server.admin_endpoint, *arguments], env=environment,
                               capture_output=True, text=True, timeout=60, check=False, stdin=subprocess.DEVNULL)
         check_equal(done.returncode, code, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")

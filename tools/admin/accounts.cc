@@ -27,19 +27,6 @@ Table table_of(const boost::json::object& body, std::vector<std::string> columns
   return table;
 }
 
-// Name and value of each member, a line each.
-std::string lines_of(const boost::json::object& body) {
-  std::string out;
-  for (const auto& member : body) {
-    if (member.key() == "apiVersion" || member.key() == "kind") continue;
-    std::string value = member.value().is_string()  ? std::string(member.value().get_string())
-                        : member.value().is_array() ? joined(member.value().get_array(), ", ")
-                                                    : boost::json::serialize(member.value());
-    out += fmt::format("{}\t{}\n", std::string_view(member.key()), value);
-  }
-  return out;
-}
-
 int show_lines(Session& session, const Answer& answer) { return session.show(answer, lines_of); }
 
 int show_key(Session& session, const Answer& answer) {

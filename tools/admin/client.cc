@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/digest.h"
 #include "common/encoding.h"
+#include "tools/admin/query_answer.h"
 #include "tools/bench/worker.h"
 
 namespace gabion::admin {
@@ -42,7 +43,7 @@ std::string_view advice(const Error& error) {
 }  // namespace
 
 Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, std::shared_ptr<asio::ssl::context> tls)
-    : endpoint_(std::move(endpoint)), tls_(std::move(tls)), clock_(clock), signer_(std::move(credentials)) {
+    : endpoint_(std::move(endpoint)), tls_(std::move(tls)), clock_(clock), credentials_(std::move(credentials)) {
   GABION_CHECK(!endpoint_.secure || tls_, "https needs to know whom to trust");
 }
 
@@ -143,23 +144,39 @@ std::string Client::signed_head(std::string_view method, std::string_view path, 
   request.query = query;
   std::string head = fmt::format("{} {}{}{} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n", method, target,
                                  query.empty() ? "" : "?", query, endpoint_.authority, body.size());
-  signer_.sign(head, request, hex_encode(as_bytes(sha256(as_bytes(body)))), clock_.wall());
+  bench::Signer(credentials_).sign(head, request, hex_encode(as_bytes(sha256(as_bytes(body)))), clock_.wall());
   return head + "\r\n";
 }
 
+std::optional<Answer> Client::unanswered(const Result<Received>& received) const {
+  if (interrupted_) return Answer{Exit::interrupted, "interrupted", {}};
+  if (received) return std::nullopt;
+  const Error error = received.error();
+  return Answer{Exit::unavailable, fmt::format("no answer from {}: {}; {}", url(), error.message, advice(error)), {}};
+}
+
+Answer Client::query(std::string_view service, std::string_view action, const QueryParameters& parameters) {
+  std::string form = fmt::format("Action={}", action);
+  for (const auto& [name, value] : parameters) {
+    if (!value.empty()) form += fmt::format("&{}={}", name, percent_encode(value, Slash::encode));
+  }
+  const std::string path = endpoint_.path + "/";
+  std::string head = fmt::format("POST {} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n"
+                                 "Content-Type: application/x-www-form-urlencoded\r\n", path, endpoint_.authority, form.size());
+  const std::string hash = hex_encode(as_bytes(sha256(as_bytes(form))));
+  bench::Signer(credentials_, service).sign(head, {"POST", endpoint_.authority, path, ""}, hash, clock_.wall());
+  const auto received = send(head + "\r\n", form);
+  if (auto failure = unanswered(received)) return *std::move(failure);
+  auto body = received->status < 300 ? query_result(action, received->body) : query_error(received->body);
+  if (!body) return {Exit::unavailable, fmt::format("{} does not serve IAM (it answered {})", url(), received->status), {}};
+  if (received->status < 300) return {Exit::ok, {}, *std::move(body)};
+  return {received->status == 409 ? Exit::conflict : exit_of(received->status, {}), text_at(*body, "error", "message"), *body};
+}
+
 Answer Client::ask(std::string_view method, std::string_view path, const std::string& body) {
-  Answer answer;
   const auto received = send(signed_head(method, path, body), body);
-  if (interrupted_) {
-    answer.exit = Exit::interrupted;
-    answer.message = "interrupted";
-    return answer;
-  }
-  if (!received) {
-    answer.exit = Exit::unavailable;
-    answer.message = fmt::format("no answer from {}: {}; {}", url(), received.error().message, advice(received.error()));
-    return answer;
-  }
+  if (auto failure = unanswered(received)) return *std::move(failure);
+  Answer answer;
   boost::system::error_code code;
   const auto parsed = boost::json::parse(received->body, code);
   if (code || !parsed.is_object() || !parsed.get_object().contains("apiVersion")) {

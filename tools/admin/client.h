@@ -5,7 +5,9 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/json.hpp>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/async.h"
@@ -28,6 +30,8 @@ struct Answer {
   boost::json::object body;
 };
 
+using QueryParameters = std::map<std::string, std::string>;  // empty values are not sent
+
 class Client {
  public:
   // `tls` is for an endpoint with https.
@@ -37,6 +41,8 @@ class Client {
   bool is_private() const;  // nobody on the way can read what is sent
   Answer get(std::string_view path);  // "nodes": below /admin/v1/
   Answer post(std::string_view path, const boost::json::object& body);
+  // An action of AWS's query APIs; `service` is "iam" or "sts". Its result is told as query_answer.h says.
+  Answer query(std::string_view service, std::string_view action, const QueryParameters& parameters);
   // Lets time pass; false when Ctrl-C came instead. From the first call on Ctrl-C no longer ends the program.
   bool pause(Duration duration);
 
@@ -47,6 +53,7 @@ class Client {
     std::string body;
   };
   Answer ask(std::string_view method, std::string_view path, const std::string& body);
+  std::optional<Answer> unanswered(const Result<Received>& received) const;
   std::string signed_head(std::string_view method, std::string_view path, const std::string& body);
   Result<Received> send(std::string head, const std::string& body);
   static task<Result<Received>> exchange(bench::Connection& connection, std::string head, std::string body);
@@ -62,7 +69,7 @@ class Client {
   const bench::Endpoint endpoint_;
   const std::shared_ptr<asio::ssl::context> tls_;
   Clock& clock_;
-  bench::Signer signer_;
+  const bench::Credentials credentials_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_};
   bool watching_ = false;

@@ -61,6 +61,7 @@ int run_command(Given& given, const Command& command) {
   bench::Credentials credentials;
   credentials.access_key = from_environment({"GABION_ROOT_ACCESS_KEY", "AWS_ACCESS_KEY_ID"});
   credentials.secret_key = from_environment({"GABION_ROOT_SECRET_KEY", "AWS_SECRET_ACCESS_KEY"});
+  if (credentials.access_key.starts_with("ASIA")) credentials.session_token = from_environment({"AWS_SESSION_TOKEN"});
   credentials.region = "us-east-1";
   if (credentials.access_key.empty() || credentials.secret_key.empty()) {
     return refuse(Exit::denied, "no credentials; set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or AWS_ACCESS_KEY_ID and "
@@ -453,6 +454,7 @@ void Builder::build() {
     return verb(parent, name, help, std::move(command));
   };
   add_account_commands(app_, given_->options, add_verb);
+  add_query_commands(app_, given_->options, add_verb);
   limits("quota", "What tenants, their users and buckets may store", LimitNoun::quota);
   limits("limit", "How many requests and bytes a second tenants, their users and buckets have", LimitNoun::rate);
   deduplication();

@@ -13,6 +13,8 @@ using AddVerb = std::function<CLI::App*(CLI::App* noun, const char* name, const 
 
 // user, group, role, key, policy.
 void add_account_commands(CLI::App& app, Options& options, const AddVerb& verb);
+// mfa, oidc, session.
+void add_query_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // kms, destroy, receipt.
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb);
 

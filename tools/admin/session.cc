@@ -102,6 +102,18 @@ std::string joined(const boost::json::array& texts, std::string_view separator) 
   return out;
 }
 
+std::string lines_of(const boost::json::object& body) {
+  std::string out;
+  for (const auto& member : body) {
+    if (member.key() == "apiVersion" || member.key() == "kind") continue;
+    std::string value = member.value().is_string()  ? std::string(member.value().get_string())
+                        : member.value().is_array() ? joined(member.value().get_array(), ", ")
+                                                    : boost::json::serialize(member.value());
+    out += fmt::format("{}\t{}\n", std::string_view(member.key()), value);
+  }
+  return out;
+}
+
 std::string percent(double part) { return fmt::format("{:.1f}%", part * 100); }
 
 std::string ago(std::string_view date, WallMicros now) {

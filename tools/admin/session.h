@@ -55,6 +55,7 @@ bool flag_of(const boost::json::object& object, std::string_view name);
 const boost::json::object& object_of(const boost::json::object& object, std::string_view name);
 const boost::json::array& list_of(const boost::json::object& object, std::string_view name);
 std::string joined(const boost::json::array& texts, std::string_view separator);
+std::string lines_of(const boost::json::object& body);  // name and value of each member, a line each
 
 std::string percent(double part);                // "57.3%"
 std::string used_percent(const boost::json::object& space);  // of rawBytes; "-": nobody has told it yet

@@ -1,4 +1,4 @@
-// AWS Signature Version 4 for S3, the client's side: in headers and as a presigned query. Keeps the key of
+// AWS Signature Version 4, the client's side: in headers and as a presigned query. Keeps the key of
 // the day, so a signature costs a few hashes of short texts. Not thread-safe; one a worker.
 #pragma once
 
@@ -14,6 +14,7 @@ struct Credentials {
   std::string access_key;
   std::string secret_key;
   std::string region;
+  std::string session_token = {};  // of temporary ones; for sign() alone
 };
 
 struct ToSign {
@@ -27,7 +28,8 @@ inline constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";
 
 class Signer {
  public:
-  explicit Signer(Credentials credentials) : credentials_(std::move(credentials)) {}
+  explicit Signer(Credentials credentials, std::string_view service = "s3")
+      : credentials_(std::move(credentials)), service_(service) {}
 
   // Appends the header lines X-Amz-Date, X-Amz-Content-Sha256 and Authorization to a request head.
   // `payload_hash` is the hex SHA-256 of the body, or kUnsignedPayload.
@@ -41,6 +43,7 @@ class Signer {
   std::string signature(std::string_view canonical_request) const;
 
   Credentials credentials_;
+  std::string service_;
   std::uint64_t second_ = ~std::uint64_t{0};
   std::string time_;   // 20130524T000000Z
   std::string scope_;  // 20130524/us-east-1/s3/aws4_request

@@ -75,7 +75,7 @@ class Front {
   gateway::console::Console console_;
   std::unique_ptr<NodeReports> reports_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
-  std::unique_ptr<gateway::iam::api::QueryApi> iam_;
+  std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
   AdminHandler admin_;
   std::unique_ptr<RedirectHandler> redirect_;
   std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, redirect_server_;
@@ -119,6 +119,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;
+  admin_iam_ = std::make_unique<gateway::iam::api::QueryApi>(auth, backend_, admin_, storage.audit(),
+                                                             gateway::iam::api::QueryApi::Port::admin);
   iam_ = std::make_unique<gateway::iam::api::QueryApi>(std::move(auth), backend_, *s3_, storage.audit());
   s3_metrics_.register_in(registry);
   http_metrics_.register_with(registry, "port=\"s3\"");
@@ -149,7 +151,7 @@ Result<void> Front::start(const Certificates& certificates) {
   TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
   if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of("s3", s3_address, tls)));
   const gateway::http::ServerOptions admin_options = options_of("admin", admin_address, tls);
-  admin_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, admin_, admin_options,
+  admin_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *admin_iam_, admin_options,
                                                               admin_metrics_);
   auto started = admin_server_->start();
   if (started) admin_port_ = *started;

@@ -84,6 +84,17 @@ task<ApiResult<s3::Authentication>> QueryApi::identify(http::Exchange& exchange,
   co_return *std::move(caller);
 }
 
+// As for the admin API, neither a session nor a presigned URL is enough: they are passed around.
+task<ApiResult<IdentityPtr>> QueryApi::root_for(Context ctx, const Action& action, s3::Authentication caller,
+                                                std::string tenant) {
+  const bool is_lent = caller.presigned || caller.access_key.starts_with(kTemporaryKeyPrefix);
+  if (port_ != Port::admin || action.service != Service::iam || !caller.identity || !caller.identity->operates || is_lent) {
+    co_return ApiError(kAccessDenied, "Only who operates the cluster may name a tenant, for IAM on the admin port.");
+  }
+  CO_TRY(const TenantPtr found, for_api(co_await backend_.accounts.tenant(ctx, std::move(tenant))));
+  co_return root_of(found->name(), found->data().tenant.id());
+}
+
 task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Action& action, const Parameters& parameters,
                                            s3::Authentication caller) {
   const bool temporary = caller.access_key.starts_with(kTemporaryKeyPrefix);
@@ -120,6 +131,9 @@ task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCa
   audited.caller = caller;
   CO_CHECK(audited.check(audit_));
   if (action->run == nullptr) co_return ApiError(kNotImplemented, fmt::format("{} is not supported.", action->name));
+  if (const std::string* tenant = parameters->find("Tenant")) {
+    CO_TRY(caller.identity, co_await root_for(exchange.context(), *action, caller, *tenant));
+  }
   co_return co_await run(exchange, *action, *parameters, std::move(caller));
 }
 

@@ -1,4 +1,4 @@
-// QueryApi answers AWS's query protocol for IAM and STS on the S3 port: a form that is posted to "/", or a query with Action and
+// QueryApi answers AWS's query protocol for IAM and STS: a form that is posted to "/", or a query with Action and
 // Version. Everything else goes on to the next handler. Each request is authenticated once, for the service that its action
 // belongs to; then the caller's policies decide, then the action runs (actions.h).
 // Thread-safe; everything handed in outlives it.
@@ -16,10 +16,13 @@ namespace gabion::gateway::iam::api {
 
 class QueryApi final : public http::Handler {
  public:
+  // On the admin port, who operates the cluster may add the parameter Tenant to an action of IAM, and acts as its root then.
+  enum class Port { s3, admin };
+
   // `auth`: as for S3, since clients sign for the same region and clock.
   // `audit`: nullptr when there is no audit log.
-  QueryApi(s3::AuthConfig auth, Backend backend, http::Handler& next, audit::Trail* audit = nullptr)
-      : auth_(std::move(auth)), backend_(backend), next_(next), audit_(audit) {}
+  QueryApi(s3::AuthConfig auth, Backend backend, http::Handler& next, audit::Trail* audit = nullptr, Port port = Port::s3)
+      : auth_(std::move(auth)), backend_(backend), next_(next), audit_(audit), port_(port) {}
 
   // Not a coroutine, so that requests for S3 pay nothing for passing through.
   task<void> handle(http::Exchange& exchange) override {
@@ -32,6 +35,7 @@ class QueryApi final : public http::Handler {
   task<void> answer(http::Exchange& exchange);
   task<ApiResult<std::string>> serve(http::Exchange& exchange, AuditedCall& audited);
   task<ApiResult<s3::Authentication>> identify(http::Exchange& exchange, const Action& action, std::string body);
+  task<ApiResult<IdentityPtr>> root_for(Context ctx, const Action& action, s3::Authentication caller, std::string tenant);
   task<ApiResult<std::string>> run(http::Exchange& exchange, const Action& action, const Parameters& parameters,
                                    s3::Authentication caller);
 
@@ -39,6 +43,7 @@ class QueryApi final : public http::Handler {
   const Backend backend_;
   http::Handler& next_;
   audit::Trail* const audit_;
+  const Port port_;
 };
 
 }  // namespace gabion::gateway::iam::api

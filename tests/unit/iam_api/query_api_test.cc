@@ -6,6 +6,11 @@
 namespace gabion::test {
 namespace {
 
+TEST_CASE("on the S3 port not even an operator names a tenant") {
+  ApiWorld world;
+  CHECK(world.call(world.root, "Action=ListUsers&Tenant=default").status == 403);
+}
+
 TEST_CASE("what is no question to IAM or STS goes on to S3") {
   ApiWorld world;
   const auto passes_on = [&](std::string method, std::string target, std::vector<gateway::http::Header> headers = {}) {
