@@ -38,6 +38,15 @@ std::string unique_name(const std::vector<std::string>& pages, std::size_t count
   return out;
 }
 
+// corrupt, or else unavailable: no other failure to read is a reason to give a page up.
+task<Result<LogPage>> read_log_page(usage::Books& books, Context ctx, std::string name) {
+  const auto content = co_await books.read(ctx, std::move(name));
+  if (!content && content.error().code != Errc::corrupt) co_return Error(Errc::unavailable, content.error().message);
+  LogPage page;
+  if (!content || !page.ParseFromString(*content)) co_return Error(Errc::corrupt, "a page of an access log cannot be read");
+  co_return page;
+}
+
 }  // namespace
 
 std::string log_key(const LogObject& object) {
@@ -73,7 +82,7 @@ task<void> LogCarrier::stop() {
 
 void LogCarrier::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_access_logs_delivered_total", "Objects with access logs that buckets have got.", "", delivered_);
-  registry.add("gabion_access_logs_dropped_total", "Pages of access logs that no bucket took for a day.", "", dropped_);
+  registry.add("gabion_access_logs_dropped_total", "Pages of access logs that were undeliverable for a day.", "", dropped_);
 }
 
 task<void> LogCarrier::cycle() {
@@ -108,17 +117,16 @@ task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
     const auto taken = co_await carry_some(ctx, names);
     if (taken) {
       names.resize(*taken);
-    } else if (taken.error().code == Errc::exhausted) {
-      after = names.back();  // a tenant that is over its rate holds up nobody else
-      continue;
-    } else if (taken.error().code != Errc::denied && taken.error().code != Errc::corrupt) {
-      co_return taken.error();
-    } else if (period_of(names.front()) + kRefusalPatience > clock_.wall()) {
-      LOG(debug, "reports", "an access log waits", field("pages", folder), field("error", taken.error().message));
-      after = names.back();
-      continue;
     } else {
-      LOG(warn, "reports", "an access log is lost, as its bucket does not take it", field("error", taken.error().message));
+      const Error error = taken.error();
+      if (error.code != Errc::denied && error.code != Errc::exhausted && error.code != Errc::corrupt) co_return error;
+      if (error.code == Errc::corrupt) names.resize(1);
+      if (period_of(names.front()) + kRefusalPatience > clock_.wall()) {
+        LOG(debug, "reports", "an access log waits", field("pages", folder), field("error", error.message));
+        after = names.back();  // it holds up no other
+        continue;
+      }
+      LOG(warn, "reports", "an access log is lost, as it could not be delivered for a day", field("error", error.message));
       dropped_.add(names.size());
     }
     CO_CHECK(co_await books_.erase(ctx, std::move(names)));
@@ -126,21 +134,18 @@ task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
   co_return Result<void>();
 }
 
-// Gives how many of the pages, which are of one bucket and period, were delivered.
+// Gives how many of the pages, which are of one bucket and period, were delivered. corrupt: the first one cannot be read.
 task<Result<std::size_t>> LogCarrier::carry_some(Context ctx, std::vector<std::string> names) {
   LogPage first;
   std::string lines;
   std::size_t taken = 0;
   for (; taken < names.size() && lines.size() < kLogObjectBytes; ++taken) {
-    CO_TRY(const std::string content, co_await books_.read(ctx, names[taken]));
-    LogPage page;
-    if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, "a page of an access log cannot be read");
-    lines.append(page.lines());
-    if (taken == 0) first = std::move(page);
-    else if (page.to().SerializeAsString() != first.to().SerializeAsString()) {
-      lines.resize(lines.size() - page.lines().size());
-      break;
-    }
+    auto page = co_await read_log_page(books_, ctx, names[taken]);
+    if (!page && taken != 0 && page.error().code == Errc::corrupt) break;
+    if (!page) co_return page.error();
+    if (taken != 0 && page->to().SerializeAsString() != first.to().SerializeAsString()) break;
+    lines.append(page->lines());
+    if (taken == 0) first = *std::move(page);
   }
   const WallMicros period = period_of(names.front());
   const std::string unique = unique_name(names, taken);

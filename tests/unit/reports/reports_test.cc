@@ -59,6 +59,7 @@ struct ReportsWorld {
     s3.clock.advance(seconds(320));
     CHECK(run(carrier.carry({})));
   }
+  std::vector<std::string> pages() { return *sim::SimWorld(1).run(books.list({}, "log/", "log0")); }
   std::vector<std::string> keys(const std::string& prefix) {
     return s3.get("/target?list-type=2&prefix=" + prefix).elements("Key");
   }
@@ -259,6 +260,39 @@ TEST_CASE("a log that is told to slow down waits, and those behind it do not") {
   CHECK(world.keys("log/").size() == 1);
   world.pass_period();
   CHECK(world.keys("log/").size() == 2);
+}
+
+TEST_CASE("a log that is still told to slow down after a day is given up") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  world.s3.get("/box/x");
+  CHECK(world.run(world.keeper.write({})));
+  world.s3.clock.advance(std::chrono::hours(25));
+  world.refusal = &s3::kSlowDown;
+  world.refuse_deliveries = 1;
+  CHECK(world.run(world.carrier.carry({})));
+  CHECK(world.pages().empty());
+  CHECK(world.delivered == 0);
+}
+
+TEST_CASE("a page that cannot be read takes no other with it") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  for (const char* path : {"/box/before", "/box/behind"}) {
+    world.s3.get(path);
+    CHECK(world.run(world.keeper.write({})));
+  }
+  REQUIRE(world.pages().size() == 2);
+  const std::string between = world.pages().front() + "x";
+  REQUIRE(sim::SimWorld(1).run(world.books.write({}, between, "\xff", 0)).has_value());
+  world.pass_period();
+  CHECK(world.keys("log/").size() == 2);
+  CHECK(world.pages() == std::vector{between});
+  world.s3.clock.advance(std::chrono::hours(25));
+  CHECK(world.run(world.carrier.carry({})));
+  CHECK(world.pages().empty());
 }
 
 TEST_CASE("the group LogDelivery can be let in by an ACL, and what a grant was needed for is told") {
