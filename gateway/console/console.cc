@@ -152,8 +152,17 @@ task<Answer> Console::answer_form(Visit& visit) {
   visit.form = *std::move(form);
   if (visit.path == "/console/sign-in") co_return co_await enter(visit);
   if (visit.path == "/console/password" && visit.visitor) co_return co_await change_password(visit);
+  if (visit.path == "/console/sign-out") co_return co_await leave(visit);
+  co_return go_to("/console");
+}
+
+task<Answer> Console::leave(const Visit& visit) {
   Answer out = go_to("/console");
-  if (visit.path == "/console/sign-out") out.cookie = "";
+  if (visit.visitor && !co_await sign_in_.leave(visit.exchange.context(), visit.visitor->identity)) {
+    out = Answer(503, message_page("Signed out here alone", "To end your sessions elsewhere, please sign in and out again."),
+                 "ServiceUnavailable");
+  }
+  out.cookie = "";
   co_return out;
 }
 

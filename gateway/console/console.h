@@ -46,6 +46,7 @@ class Console final : public http::Handler {
   task<Answer> answer(Visit& visit);
   task<Answer> answer_form(Visit& visit);
   task<Answer> enter(Visit& visit);
+  task<Answer> leave(const Visit& visit);
   task<Answer> change_password(Visit& visit);
   task<Answer> overview(const Visit& visit);
   task<void> add_buckets(const Visit& visit, Overview& page);

@@ -58,6 +58,7 @@ Result<std::string> SignIn::issue(const iam::TenantPtr& tenant, const iam::Ident
   claims.set_account(who.account);
   claims.set_principal(who.id);
   claims.set_parent_key(std::to_string(user->password().changed_us()));
+  claims.set_sign_outs(user->password().sign_outs());
   claims.set_issued_us(backend_.clock.wall());
   claims.set_expires_us(backend_.clock.wall() + kSessionTime);
   claims.set_mfa_us(mfa_us);
@@ -67,6 +68,18 @@ Result<std::string> SignIn::issue(const iam::TenantPtr& tenant, const iam::Ident
 
 Result<std::string> SignIn::renew(const Visitor& visitor) const {
   return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.identity->mfa_us.value_or(0));
+}
+
+task<Result<void>> SignIn::leave(Context ctx, iam::IdentityPtr who) const {
+  const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
+    const iam::User* const user = data.users.find(who->name);
+    if (user == nullptr || user->id() != who->id || !user->has_password()) return wrong();
+    iam::Password& password = *data.users.edit(who->name)->mutable_password();
+    password.set_sign_outs(password.sign_outs() + 1);
+    return {};
+  };
+  // It is the tenant that keeps the count, whatever he may change.
+  co_return co_await backend_.accounts.change(ctx, iam::Actor(iam::root_of(who->tenant, who->account)), edit);
 }
 
 Result<Visitor> SignIn::find(std::string_view kept) const {

@@ -1,6 +1,6 @@
 // How people get into the console: by tenant, name, password and, who has enabled one, a code of his second factor. What they
-// get is a session as STS gives them (Sessions), which their browser keeps, and no server. It ends with the user, and when his
-// password changes. Thread-safe; what it is made from outlives it.
+// get is a session as STS gives them (Sessions), which their browser keeps, and no server. It ends with the user, when his
+// password changes, and when he signs out. Thread-safe; what it is made from outlives it.
 #pragma once
 
 #include <string>
@@ -34,6 +34,8 @@ class SignIn {
   Result<Visitor> find(std::string_view kept) const;
   // A new one for him, after his password has changed.
   Result<std::string> renew(const Visitor& visitor) const;
+  // Ends all that he has, in whichever browser.
+  task<Result<void>> leave(Context ctx, iam::IdentityPtr who) const;
 
  private:
   task<Result<bool>> take_code(Context ctx, iam::IdentityPtr who, const iam::TenantView& tenant, std::string code) const;

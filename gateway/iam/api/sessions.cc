@@ -49,13 +49,13 @@ void become_federated(Identity& identity, const SessionClaims& claims, const Pol
 
 }  // namespace
 
-// Of a role, the role; of who has signed in, the user, until his password changes; else whoever signed the request for the
-// session, with all that narrows his key.
+// Of a role, the role; of who has signed in, the user, until he signs out or his password changes; else whoever signed the
+// request for the session, with all that narrows his key.
 IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
   if (claims.kind() == SessionClaims::SIGNED_IN) {
     const User* const user = tenant.user(claims.principal());
-    const bool holds =
-        user != nullptr && user->has_password() && claims.parent_key() == std::to_string(user->password().changed_us());
+    const bool holds = user != nullptr && user->has_password() && claims.sign_outs() == user->password().sign_outs() &&
+                       claims.parent_key() == std::to_string(user->password().changed_us());
     return holds ? tenant.identity(user->id()) : nullptr;
   }
   if (claims.kind() != SessionClaims::ROLE) {

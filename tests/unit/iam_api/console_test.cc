@@ -214,6 +214,19 @@ TEST_CASE("a session ends with its time, and with its user") {
   CHECK_FALSE(is_in());
 }
 
+TEST_CASE("a stolen cookie ends when its user signs out, and stays so when he comes back") {
+  ConsoleWorld world;
+  const auto is_in = [](Browser& browser) { return browser.get("/console").body.find("Sign out") != std::string::npos; };
+  REQUIRE(world.browser.sign_in("Bob", "Correct-horse").status == 303);
+  Browser thief = world.browser;
+  CHECK(is_in(thief));
+  CHECK(world.browser.submit("/console/sign-out", "").status == 303);
+  CHECK_FALSE(is_in(thief));
+  REQUIRE(world.browser.sign_in("Bob", "Correct-horse").status == 303);
+  CHECK(is_in(world.browser));
+  CHECK_FALSE(is_in(thief));
+}
+
 TEST_CASE("other sites can neither send forms nor frame pages, and nobody signs in over plain http") {
   ConsoleWorld world;
   Browser& browser = world.browser;
