@@ -24,7 +24,7 @@ target_compile_definitions(serve PRIVATE GABION_VERSION="${PROJECT_VERSION}")
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
 gabion_component(serve_admin
   SOURCES accounts_api.cc accounts_json.cc admin_api.cc admin_front.cc admin_json.cc admin_rpc.cc administration.cc
-  class_views.cc
+  class_views.cc cluster_api.cc
   cluster_control.cc cluster_health.cc cluster_ranges.cc group_views.cc json_texts.cc layout_change.cc limits_json.cc node_report.cc
   range_json.cc usage_api.cc view_of_state.cc lifecycle_json.cc keys_api.cc receipts.cc
   LINK common gateway_data gateway_upkeep pki rpc ring metadata_cluster metadata_records gateway_audit gateway_http
