@@ -71,6 +71,37 @@ function(gabion_component name)
   gabion_use_pch(${name})
 endfunction()
 
+# A static library of what protoc makes of .proto files in this folder; "folder/x.pb.h" includes it. IMPORTS: those of other
+# folders that they import, from the root; LINK: the libraries of these, which bring protobuf along.
+function(gabion_protobuf name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;IMPORTS;LINK" ${ARGN})
+  set(generated ${CMAKE_BINARY_DIR}/generated)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  set(protos "")
+  set(outputs "")
+  foreach(source ${ARG_SOURCES})
+    get_filename_component(stem ${source} NAME_WE)
+    list(APPEND protos ${folder}/${source})
+    list(APPEND outputs ${generated}/${folder}/${stem}.pb.cc ${generated}/${folder}/${stem}.pb.h)
+  endforeach()
+  set(inputs ${protos} ${ARG_IMPORTS})
+  list(TRANSFORM inputs PREPEND ${PROJECT_SOURCE_DIR}/)
+  add_custom_command(
+    OUTPUT ${outputs}
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
+    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} ${protos}
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    DEPENDS ${inputs} VERBATIM)
+  add_library(${name} STATIC ${outputs})
+  if(ARG_LINK)
+    target_link_libraries(${name} PUBLIC ${ARG_LINK})
+  else()
+    target_include_directories(${name} SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
+    target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
+  endif()
+  target_compile_options(${name} PRIVATE -w)
+endfunction()
+
 # The one precompiled header is built by common and reused everywhere.
 function(gabion_use_pch name)
   if(GABION_PCH AND NOT name STREQUAL "common")

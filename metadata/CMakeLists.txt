@@ -1,17 +1,5 @@
 # metadata: the replicated state machine over RocksDB and its log. The gateway includes metadata.h and records.pb.h only.
-set(generated ${CMAKE_BINARY_DIR}/generated)
-add_custom_command(
-  OUTPUT ${generated}/metadata/records.pb.cc ${generated}/metadata/records.pb.h ${generated}/metadata/rpc.pb.cc
-    ${generated}/metadata/rpc.pb.h
-  COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
-  COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} metadata/records.proto metadata/rpc.proto
-  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-  DEPENDS records.proto rpc.proto VERBATIM)
-add_library(metadata_records STATIC ${generated}/metadata/records.pb.cc ${generated}/metadata/records.pb.h
-  ${generated}/metadata/rpc.pb.cc ${generated}/metadata/rpc.pb.h)
-target_include_directories(metadata_records SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
-target_link_libraries(metadata_records PUBLIC protobuf::libprotobuf-lite)
-target_compile_options(metadata_records PRIVATE -w)
+gabion_protobuf(metadata_records SOURCES records.proto rpc.proto)
 
 set(metadata_sources
   apply_adoption.cc apply_append.cc apply_buckets.cc apply_complete.cc apply_deduplication.cc apply_deletions.cc apply_documents.cc apply_loans.cc apply_maintenance.cc

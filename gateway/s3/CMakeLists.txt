@@ -1,20 +1,6 @@
 # s3: the S3 dialect, one operation a file.
 add_subdirectory(auth)
-set(generated ${CMAKE_BINARY_DIR}/generated)
-foreach(records encryption reports)
-  add_custom_command(
-    OUTPUT ${generated}/gateway/s3/${records}.pb.cc ${generated}/gateway/s3/${records}.pb.h
-    COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
-    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} gateway/s3/${records}.proto
-    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-    DEPENDS ${records}.proto VERBATIM)
-endforeach()
-add_library(gateway_s3_records STATIC
-  ${generated}/gateway/s3/encryption.pb.cc ${generated}/gateway/s3/encryption.pb.h
-  ${generated}/gateway/s3/reports.pb.cc ${generated}/gateway/s3/reports.pb.h)
-target_include_directories(gateway_s3_records SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
-target_link_libraries(gateway_s3_records PUBLIC protobuf::libprotobuf-lite)
-target_compile_options(gateway_s3_records PRIVATE -w)
+gabion_protobuf(gateway_s3_records SOURCES encryption.proto reports.proto)
 
 gabion_component(gateway_s3
   SOURCES

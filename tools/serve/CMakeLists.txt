@@ -1,13 +1,5 @@
 # serve: the composition root of a node.
-set(generated ${CMAKE_BINARY_DIR}/generated)
-add_custom_command(
-  OUTPUT ${generated}/tools/serve/serve.pb.cc ${generated}/tools/serve/serve.pb.h
-  COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} tools/serve/serve.proto
-  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-  DEPENDS serve.proto ${PROJECT_SOURCE_DIR}/metadata/records.proto VERBATIM)
-add_library(serve_records STATIC ${generated}/tools/serve/serve.pb.cc ${generated}/tools/serve/serve.pb.h)
-target_link_libraries(serve_records PUBLIC metadata_records)
-target_compile_options(serve_records PRIVATE -w)
+gabion_protobuf(serve_records SOURCES serve.proto IMPORTS metadata/records.proto LINK metadata_records)
 
 gabion_component(serve
   SOURCES acme/client.cc acme/renewal.cc acme/signature.cc acme/transport.cc addresses.cc admin_handler.cc

@@ -1,14 +1,5 @@
 # api: AWS's query APIs of IAM and STS, sessions, and the identity providers that vouch for people.
-set(generated ${CMAKE_BINARY_DIR}/generated)
-add_custom_command(
-  OUTPUT ${generated}/gateway/iam/api/session.pb.cc ${generated}/gateway/iam/api/session.pb.h
-  COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} gateway/iam/api/session.proto
-  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-  DEPENDS session.proto VERBATIM)
-add_library(iam_session_records STATIC ${generated}/gateway/iam/api/session.pb.cc ${generated}/gateway/iam/api/session.pb.h)
-target_include_directories(iam_session_records SYSTEM PUBLIC ${generated} ${Protobuf_INCLUDE_DIRS})
-target_link_libraries(iam_session_records PUBLIC protobuf::libprotobuf-lite)
-target_compile_options(iam_session_records PRIVATE -w)
+gabion_protobuf(iam_session_records SOURCES session.proto)
 
 gabion_component(gateway_iam_api
   SOURCES
