@@ -69,6 +69,8 @@ class CredentialSource {
   virtual std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const = 0;
   // Whether there is a tenant of this name, whom others may grant something.
   virtual bool has_tenant(std::string_view) const { return false; }
+  // Of exactly this ARN, let in or not. Other tenants must not learn the answer.
+  virtual bool has_user_or_role(std::string_view /*tenant*/, std::string_view /*arn*/) const { return false; }
   // Whether the bucket stores once what is the same in the tenant's objects; its name is the tenant's own for it.
   virtual bool deduplicates(std::string_view /*tenant*/, std::string_view /*bucket*/) const { return false; }
   // Also of a tenant that there is not.

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "common/text.h"
+#include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
 
 namespace gabion::gateway::iam {
@@ -83,6 +84,15 @@ TenantPtr Directory::tenant(std::string_view name) const {
   const auto now = snapshot_.load();
   const auto it = now->tenants.find(name);
   return it == now->tenants.end() ? nullptr : it->second;
+}
+
+bool Directory::has_user_or_role(std::string_view tenant_name, std::string_view arn) const {
+  const TenantPtr known = tenant(tenant_name);
+  const auto is_among = [&](const auto& entities, std::string_view kind) {
+    const auto* const entity = entities.find(arn.substr(arn.rfind('/') + 1));
+    return entity != nullptr && make_arn(tenant_name, kind, entity->path(), entity->name()) == arn;
+  };
+  return known && (is_among(known->data().users, "user") || is_among(known->data().roles, "role"));
 }
 
 bool Directory::deduplicates(std::string_view tenant_name, std::string_view bucket) const {

@@ -43,6 +43,7 @@ class Directory final : public CredentialSource {
 
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return tenant(name) != nullptr; }
+  bool has_user_or_role(std::string_view tenant_name, std::string_view arn) const override;
   bool deduplicates(std::string_view tenant_name, std::string_view bucket) const override;
   TenantTraits traits(std::string_view tenant_name) const override;
   std::string tenant_of_email(std::string_view email) const override;

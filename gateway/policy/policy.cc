@@ -135,4 +135,10 @@ bool Policy::is_public() const {
 std::vector<std::string> Policy::actions() const { return collect(statements_, &Statement::actions); }
 std::vector<std::string> Policy::resources() const { return collect(statements_, &Statement::resources); }
 
+std::vector<Principal> Policy::principals() const {
+  std::vector<Principal> out;
+  for (const Statement& statement : statements_) out.insert(out.end(), statement.principals.begin(), statement.principals.end());
+  return out;
+}
+
 }  // namespace gabion::gateway::policy

@@ -36,6 +36,7 @@ inline constexpr std::size_t kIdentityPolicyBytesMax = 10 * 1024;
 inline constexpr std::size_t kResourcePolicyBytesMax = 20 * 1024;
 inline constexpr std::size_t kTrustPolicyBytesMax = 8 * 1024;
 
+struct Principal;
 struct Statement;
 
 class Policy {
@@ -55,6 +56,7 @@ class Policy {
   // As written, of all statements: for services that take only their own actions and resources.
   std::vector<std::string> actions() const;
   std::vector<std::string> resources() const;
+  std::vector<Principal> principals() const;
 
   // What any of them allows, unless one denies it.
   static std::shared_ptr<const Policy> unite(std::span<const std::shared_ptr<const Policy>> policies);

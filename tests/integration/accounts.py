@@ -69,6 +69,26 @@ def tenants(server, admin):
     return root
 
 
+def principals(server, admin):
+    s3 = client(server, ROOT)
+    check(s3.create_bucket("photos").ok, "a bucket of the default tenant")
+
+    def share(name):
+        text = sharing({"AWS": ["*", f"arn:aws:iam::default:{name}"]})
+        return s3.request("PUT", "/photos", query=[("policy", "")], body=text).status
+
+    admin.run("user", "create", "guest")
+    check_equal([share(name) for name in ("user/ghost", "role/guest", "user/team/guest", "user/guest")], [400, 400, 400, 204],
+                "policies name users that there are")
+    admin.run("user", "delete", "guest", "--yes")
+    server.restart()
+    s3 = client(server, ROOT)
+    check(s3.put("photos", "dog", b"woof").ok, "an object")
+    check(s3.send("GET", "/photos/dog", {"host": f"127.0.0.1:{server.port}"}).ok, "a policy holds though it names who is gone")
+    check(s3.request("DELETE", "/photos/dog").ok and s3.request("DELETE", "/photos").ok, "the bucket goes")
+    say("principals")
+
+
 def shared_bucket(server, root):
     acme, others = client(server, root), client(server, ROOT)
 
@@ -146,6 +166,7 @@ def body(directory):
     with Server(directory / "server", drives=1) as server:
         admin = Admin(server)
         root = tenants(server, admin)
+        principals(server, admin)
         shared_bucket(server, root)
         groups_and_roles(server, admin)
         bob = users(server, admin)

@@ -24,6 +24,9 @@ class Sessions final : public CredentialSource {
 
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return directory_.has_tenant(name); }
+  bool has_user_or_role(std::string_view tenant, std::string_view arn) const override {
+    return directory_.has_user_or_role(tenant, arn);
+  }
   bool deduplicates(std::string_view tenant, std::string_view bucket) const override {
     return directory_.deduplicates(tenant, bucket);
   }

@@ -44,6 +44,7 @@ TEST_CASE("a bucket has the policy that it was given, as it was written, until i
   CHECK(read.header("Content-Type") == "application/json");
   CHECK(world.get("/box?policyStatus").element("IsPublic") == "true");
 
+  world.credentials.add("OTHER", test::user("other", "olga"));
   const std::string narrow = about_all("Allow", R"({"AWS":"other"})");
   CHECK(world.put("/box?policy", narrow).status == 204);
   CHECK(world.get("/box?policy").body == narrow);
@@ -229,4 +230,34 @@ TEST_CASE("who may list a prefix learns which keys are missing there, and nowher
   CHECK(world.send_unsigned("GET", "/acme:box/open/none").status == 404);
   CHECK(world.send_unsigned("GET", "/acme:box/closed/none").status == 403);
   CHECK(world.send_unsigned("GET", "/acme:box/closed/none?prefix=open%2F").status == 403);
+}
+
+TEST_CASE("a policy names actions that S3 has") {
+  S3World world;
+  world.put("/box");
+  for (const char* action : {"*", "S3:getobject", "s3:*Version", "s3:Get?bject", "s3:PutObjectTagging", "s3:ReplicateObject"}) {
+    INFO(action);
+    CHECK(world.put("/box?policy", conditional("Allow", action, "")).status == 204);
+  }
+  for (const char* action : {"s3:GetObjects", "s3:HeadObject", "s3:Fetch*"}) {
+    INFO(action);
+    CHECK(world.put("/box?policy", conditional("Deny", action, "")).element("Message").starts_with("Policy has invalid action"));
+  }
+}
+
+TEST_CASE("a policy names principals that there are, but tells nothing of another tenant's users") {
+  S3World world;
+  world.put("/box");
+  world.credentials.add("OTHER", test::user("other", "olga"));
+  for (const char* principal : {R"({"AWS":"arn:aws:iam::other:user/olga"})", R"({"AWS":"arn:aws:iam::other:user/nobody"})",
+                                R"({"CanonicalUser":"other"})", R"({"AWS":"arn:aws:sts::acme:assumed-role/backup/night"})"}) {
+    INFO(principal);
+    CHECK(world.put("/box?policy", about_all("Allow", principal)).status == 204);
+  }
+  for (const char* principal : {R"({"AWS":["other","nobody"]})", R"({"AWS":"arn:aws:iam::nobody:user/olga"})",
+                                R"({"AWS":"arn:aws:iam::acme:user/nobody"})", R"({"AWS":"arn:was:iam::other:user/olga"})",
+                                R"({"CanonicalUser":"nobody"})", R"({"Service":"logging"})"}) {
+    INFO(principal);
+    CHECK(world.put("/box?policy", about_all("Allow", principal)).element("Message") == "Invalid principal in policy");
+  }
 }

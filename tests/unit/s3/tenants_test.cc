@@ -17,6 +17,7 @@ namespace {
 struct TwoTenants : S3World {
   TwoTenants() {
     credentials.add("OTHER", gateway::iam::root_of("other", "default"));
+    credentials.add("THIRD", gateway::iam::root_of("third", "default"));
     for (const char* who : {"OTHER", test::kAccessKey.data()}) {
       sender = who;
       put("/photos");
