@@ -75,6 +75,12 @@ void add_access(metadata::CreateBucket& create, const NewBucketAccess& access) {
   if (!access.acl.is_private_to(create.owner())) add_document(create, metadata::DOCUMENT_ACL, access.acl.encode());
 }
 
+// Whether a private bucket is all that is asked for, and this is one by its ACL: success then promises nothing that is not so.
+bool is_as_asked(const Request& request, const metadata::Bucket& bucket, const NewBucketAccess& access) {
+  return !request.has_header("x-amz-object-ownership") && access.acl.is_private_to(bucket.owner()) &&
+         document_revision(bucket, metadata::DOCUMENT_ACL) == 0;
+}
+
 }  // namespace
 
 task<S3Result<>> create_bucket(const Service& service, Request& request) {
@@ -107,7 +113,9 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
   auto result = co_await service.metadata.commit(request.context, std::move(command));
   if (!result) co_return failure(request, result.error());
   if (result->outcome() == metadata::BUCKET_EXISTS && result->bucket().owner() == tenant) {
-    co_return S3Error(kBucketAlreadyOwnedByYou).with("BucketName", name);
+    const bool will_do = !locks && wanted.tags.empty() && is_as_asked(request, result->bucket(), access);
+    if (!service.options.create_again || !will_do) co_return S3Error(kBucketAlreadyOwnedByYou).with("BucketName", name);
+    result->set_outcome(metadata::APPLIED);
   }
   if (result->outcome() == metadata::STALE) co_return S3Error(kAccessDenied);  // the tenant was deleted meanwhile
   if (result->outcome() != metadata::APPLIED) co_return refusal(request, *result);

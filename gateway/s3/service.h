@@ -34,6 +34,7 @@ struct Options {
   Duration list_patience = std::chrono::seconds(10);  // in which a listing finds a key among deleted ones, or answers without any
   bool customer_keys_in_clear = false;  // keys of clients (SSE-C) may come over plain HTTP
   bool signature_v2 = true;             // is accepted
+  bool create_again = false;            // making one's own bucket once more is no error
   OpaqueIds version_ids;                // how clients see the ids of versions
 };
 

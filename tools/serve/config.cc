@@ -34,6 +34,8 @@ const std::array kOptions = {
     Option{"s3.object_ownership", "--object-ownership", "GABION_OBJECT_OWNERSHIP",
            "of new buckets that are made without one: BucketOwnerEnforced (no ACLs), BucketOwnerPreferred or ObjectWriter",
            &Config::object_ownership},
+    Option{"s3.create_again", "--create-again", "GABION_CREATE_AGAIN",
+           "whether making one's own bucket again succeeds, as in AWS's us-east-1 alone: yes or no", &Config::create_again},
     Option{"s3.website_domains", "--website-domain", "GABION_WEBSITE_DOMAINS",
            "domains below which buckets are served as websites: bucket.DOMAIN; of a tenant's buckets as TENANT:DOMAIN",
            &Config::website_domains},
@@ -347,6 +349,9 @@ Result<void> check(const Config& config) {
   }
   if (!gateway::s3::parse_ownership(config.object_ownership)) {
     return Error(Errc::invalid, "s3.object_ownership must be BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
+  }
+  if (config.create_again != "yes" && config.create_again != "no") {
+    return Error(Errc::invalid, "s3.create_again must be yes or no");
   }
   TRY_OK(check_audit(config));
   TRY_OK(event_targets(config));

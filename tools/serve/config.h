@@ -26,6 +26,7 @@ struct Config {
   std::string region = "us-east-1";
   std::vector<std::string> domains;
   std::string object_ownership = "ObjectWriter";
+  std::string create_again = "no";
   std::vector<std::string> website_domains;  // "DOMAIN" or "TENANT:DOMAIN"
   std::vector<std::string> tls_certificates;  // and their keys, as many
   std::vector<std::string> tls_keys;

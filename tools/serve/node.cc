@@ -92,6 +92,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.region = config.region;
   s3_options_.version_ids = storage.version_ids();
   s3_options_.object_ownership = *gateway::s3::parse_ownership(config.object_ownership);
+  s3_options_.create_again = config.create_again == "yes";
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
   for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name);

@@ -117,3 +117,20 @@ TEST_CASE("the expected owner is compared and never ignored") {
   CHECK(world.put("/bucket/key", "x", {{"x-amz-expected-bucket-owner", "111122223333"}}).code() == "AccessDenied");
   CHECK(world.get("/bucket/key").status == 404);
 }
+
+TEST_CASE("where operators want it, one's own bucket can be created again if that changes nothing") {
+  gateway::s3::Options options;
+  options.create_again = true;
+  options.object_ownership = gateway::s3::Ownership::object_writer;
+  S3World world(options);
+  world.put("/bucket");
+  world.put("/bucket/key", "text");
+  const Answer again = world.put("/bucket", "", {{"x-amz-acl", "private"}});
+  CHECK(again.status == 200);
+  CHECK(again.header("Location") == "/bucket");
+  CHECK(world.get("/bucket/key").body == "text");
+  CHECK(world.put("/bucket", "", {{"x-amz-bucket-object-lock-enabled", "true"}}).status == 409);
+  CHECK(world.put("/bucket", "", {{"x-amz-acl", "public-read"}}).status == 409);
+  REQUIRE(world.put("/bucket?acl", "", {{"x-amz-acl", "public-read"}}).status == 200);
+  CHECK(world.put("/bucket").status == 409);
+}
