@@ -1,7 +1,7 @@
 // CreateMultipartUpload: https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateMultipartUpload.html
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
-#include "gateway/s3/encryption.h"
+#include "gateway/s3/encrypted_data.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/new_access.h"
@@ -58,6 +58,7 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   CO_CHECK(set_owner_and_acl(service, request, *upload.mutable_attributes()));
   CO_CHECK(read_tags(service, request, *upload.mutable_attributes()));
   CO_TRY(const Encryption encryption, co_await choose_encryption(service, request));
+  CO_CHECK(co_await check_named_key(service, request, encryption));
   keep_encryption(encryption, *upload.mutable_attributes());
   const metadata::Bucket& bucket = request.bucket.record;
   const std::string id = new_upload_id(service.clock, service.rng);

@@ -97,6 +97,11 @@ task<S3Result<std::unique_ptr<data::Writer>>> open_writer(const Service& service
       std::make_unique<CustomersWriter>(*std::move(writer), cipher_of(encryption, std::move(spans), 0)));
 }
 
+task<S3Result<>> check_named_key(const Service& service, const Request& request, const Encryption& encryption) {
+  if (!encryption.stored.key().empty()) CO_CHECK(co_await open_writer(service, request, encryption, 0));
+  co_return S3Result<>();
+}
+
 task<S3Result<std::unique_ptr<data::Reader>>> open_reader(const Service& service, const Request& request,
                                                           const Encryption& encryption, metadata::Object& object,
                                                           std::uint64_t offset, std::uint64_t length) {

@@ -14,6 +14,9 @@ task<S3Result<std::unique_ptr<data::Writer>>> open_writer(const Service& service
                                                           const Encryption& encryption, std::optional<std::uint64_t> size_hint,
                                                           std::vector<Span> spans = {});
 
+// For who has no bytes to write, or none yet: refuses a named key as open_writer() would.
+task<S3Result<>> check_named_key(const Service& service, const Request& request, const Encryption& encryption);
+
 // The pieces of an object went between its look-up and theirs.
 inline constexpr ErrorCode kReplacedMeanwhile{"ServiceUnavailable", 503, "The object has just been replaced. Please try again."};
 

@@ -35,6 +35,8 @@ task<S3Result<StoredBody>> store_body(const Service& service, const Request& req
   CO_CHECK(co_await make_room(request, payload->length().value_or(0), objects));
   if (payload->length() != 0u) {
     CO_TRY(out.writer, co_await open_writer(service, request, encryption, payload->length()));
+  } else {
+    CO_CHECK(co_await check_named_key(service, request, encryption));
   }
   while (true) {
     CO_TRY(const ByteView piece, co_await payload->next());
@@ -71,7 +73,10 @@ task<S3Result<StoredBody>> store_copy(const Service& service, const Request& req
                                       const Recoding& recoding) {
   StoredBody out;
   out.size = range.length;
-  if (range.length == 0) co_return out;
+  if (range.length == 0) {
+    CO_CHECK(co_await check_named_key(service, request, recoding.to));
+    co_return out;
+  }
   CO_TRY(out.writer, co_await open_writer(service, request, recoding.to, range.length, recoding.spans));
   CO_TRY(const auto reader, co_await open_reader(service, request, recoding.from, source, range.offset, range.length));
   while (true) {

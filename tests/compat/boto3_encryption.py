@@ -63,6 +63,8 @@ def kms(s3, server, work):
     check(head["SSEKMSKeyId"].startswith("arn:aws:kms:us-east-1:default:"), f"the key is {head['SSEKMSKeyId']}")
     expect_error("KMS.NotFoundException", s3.put_object, Bucket=BUCKET, Key="absent", Body=b"x", ServerSideEncryption="aws:kms",
                  SSEKMSKeyId="no-such-key")
+    for call in (s3.put_object, s3.create_multipart_upload):
+        expect_error("KMS.NotFoundException", call, Bucket=BUCKET, Key="empty", ServerSideEncryption="aws:kms", SSEKMSKeyId="no")
 
     def operate(*arguments):
         Client(server, work).run(binary(), "admin", "--endpoint", server.admin_endpoint, *arguments)

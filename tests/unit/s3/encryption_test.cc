@@ -237,3 +237,14 @@ TEST_CASE("a bucket key is used as the request says, or else the bucket") {
   CHECK(world.put("/bucket/key", "text", named).header(enabled) == "true");
   CHECK_FALSE(world.put("/bucket/key", "text", {{enabled, "false"}}).has(enabled));
 }
+
+TEST_CASE("a key that does not exist is refused where there are no bytes, too") {
+  EncryptionWorld world;
+  world.put("/bucket/empty", "");
+  const Headers named{{"x-amz-server-side-encryption", "aws:kms"}, {"x-amz-server-side-encryption-aws-kms-key-id", "invoices"}};
+  CHECK(world.put("/bucket/key", "", named).status == 200);
+  world.data.fail_writes(Error(Errc::not_found, "there is none"));
+  CHECK(world.put("/bucket/key", "", named).code() == "KMS.NotFoundException");
+  CHECK(world.put("/bucket/key", "", joined(named, {{"x-amz-copy-source", "bucket/empty"}})).code() == "KMS.NotFoundException");
+  CHECK(world.send("POST", "/bucket/key?uploads", named).code() == "KMS.NotFoundException");
+}
