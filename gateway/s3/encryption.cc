@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 
 #include "common/digest.h"
 #include "common/encoding.h"
@@ -16,8 +17,10 @@ namespace {
 constexpr std::string_view kMethod = "x-amz-server-side-encryption";
 constexpr std::string_view kKeyId = "x-amz-server-side-encryption-aws-kms-key-id";
 constexpr std::string_view kBucketKey = "x-amz-server-side-encryption-bucket-key-enabled";
+constexpr std::string_view kKeyContext = "x-amz-server-side-encryption-context";
 constexpr std::string_view kOwnKey = "alias/aws/s3";
 constexpr std::size_t kKeyNameMax = 255;
+constexpr std::size_t kKeyContextMax = 4 * KiB;
 
 S3Error unsupported(std::string_view header, std::string why) {
   return S3Error(kNotImplemented).with("Header", std::string(header)).with("additionalMessage", std::move(why));
@@ -56,6 +59,17 @@ S3Result<std::optional<ObjectEncryption>> read_method(const Request& request, st
     TRY(*out.mutable_key(), parse_key_id(request.header(kKeyId), owner));
   }
   return std::optional(std::move(out));
+}
+
+S3Result<> read_key_context(const Request& request, ObjectEncryption& out) {
+  const std::string_view text = request.header(kKeyContext);
+  if (text.empty()) return {};
+  if (!out.named_key()) return invalid_argument("An encryption context requires the method aws:kms", kKeyContext, text);
+  if (!is_key_context(text)) {
+    return invalid_argument("An encryption context is a JSON object of strings in base64, of 4 KiB at most", kKeyContext, text);
+  }
+  out.set_context(std::string(text));
+  return {};
 }
 
 // What cannot be read any more is encrypted as always.
@@ -115,6 +129,7 @@ task<S3Result<Encryption>> choose_encryption(const Service& service, const Reque
   }
   if (customer) {
     Encryption out;
+    CO_CHECK(read_key_context(request, out.stored));
     out.stored.mutable_nonce()->resize(kKeyBytes);
     service.rng.fill(std::as_writable_bytes(std::span(*out.stored.mutable_nonce())));
     out.stored.set_key_check(check_of(*customer, out.stored.nonce()));
@@ -128,6 +143,7 @@ task<S3Result<Encryption>> choose_encryption(const Service& service, const Reque
     const std::string* const bucket_key = request.find_header(kBucketKey);
     method->set_bucket_key(bucket_key ? equals_ignoring_case(*bucket_key, "true") : usual.bucket_key());
   }
+  CO_CHECK(read_key_context(request, *method));
   co_return described(service, owner, *std::move(method));
 }
 
@@ -191,6 +207,9 @@ void set_encryption_headers(Request& request, const Encryption& encryption) {
   if (!encryption.stored.named_key()) return;
   exchange.set_header(kKeyId, encryption.key_arn);
   if (encryption.stored.bucket_key()) exchange.set_header(kBucketKey, "true");
+  // It is confirmed to who sends it, and told to nobody else.
+  const std::string& context = encryption.stored.context();
+  if (!context.empty() && request.header(kKeyContext) == context) exchange.set_header(kKeyContext, context);
 }
 
 S3Result<std::string> parse_key_id(std::string_view id, std::string_view owner) {
@@ -211,6 +230,14 @@ S3Result<std::string> parse_key_id(std::string_view id, std::string_view owner) 
     return S3Error(kNoSuchEncryptionKey, fmt::format("There is no key '{}'.", is_valid_utf8(id) ? id : "?"));
   }
   return std::string(name);
+}
+
+bool is_key_context(std::string_view text) {
+  if (text.size() > kKeyContextMax) return false;
+  boost::json::error_code error;
+  const boost::json::value parsed = boost::json::parse(base64_decode(text).value_or(""), error);
+  const auto is_text = [](const auto& member) { return member.value().is_string(); };
+  return !error && parsed.is_object() && std::ranges::all_of(parsed.get_object(), is_text);
 }
 
 std::string arn_of_key(std::string_view region, std::string_view owner, std::string_view name) {

@@ -52,6 +52,8 @@ void set_encryption_headers(Request& request, const Encryption& encryption);
 // The name of a key of the tenant's in any form that AWS knows: NAME, alias/NAME, or an ARN. Empty, the tenant's own one, for
 // alias/aws/s3.
 S3Result<std::string> parse_key_id(std::string_view id, std::string_view owner);
+// Whether it is an encryption context of SSE-KMS as its header has it.
+bool is_key_context(std::string_view text);
 // The body of PutBucketEncryption. MalformedXML for what is none; NotImplemented for what cannot be had here.
 S3Result<ObjectEncryption> parse_bucket_encryption(std::string body, std::string_view owner);
 // What the ETag is made of where it must not tell anything of the bytes: 16 random ones.

@@ -24,7 +24,6 @@ struct Rule {
 };
 
 constexpr Rule kRules[] = {
-    {"x-amz-server-side-encryption-context", Match::exact, "e30=", false, "keys are used without a context"},  // {}
     {"x-amz-bucket-namespace", Match::exact, "global", false, "one namespace"},
     {"x-amz-write-offset-bytes", Match::exact, "", false, "others do not append", "PutObject"},
     {"x-amz-if-match-initiated-time", Match::exact, "", false, "of directory buckets"},

@@ -1,4 +1,4 @@
-// Any bytes as the default encryption of a bucket, or as the id of a key: refused, or a key's name that is one.
+// Any bytes as the default encryption of a bucket, the id of a key or a context: refused, or a key's name that is one.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -10,6 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace gabion;
   if (size == 0) return 0;
   const std::string text(reinterpret_cast<const char*>(data + 1), size - 1);
+  GABION_CHECK(!gateway::s3::is_key_context(text) || text.find('\n') == text.npos, "a context can be sent as a header");
   std::string name;
   if (data[0] % 2 == 0) {
     if (const auto parsed = gateway::s3::parse_bucket_encryption(text, "acme")) name = parsed->key();

@@ -248,3 +248,23 @@ TEST_CASE("a key that does not exist is refused where there are no bytes, too") 
   CHECK(world.put("/bucket/key", "", joined(named, {{"x-amz-copy-source", "bucket/empty"}})).code() == "KMS.NotFoundException");
   CHECK(world.send("POST", "/bucket/key?uploads", named).code() == "KMS.NotFoundException");
 }
+
+TEST_CASE("an encryption context is kept with its object, and readers need not know it") {
+  EncryptionWorld world;
+  const std::string name = "x-amz-server-side-encryption-context";
+  const auto with = [&](const std::string& json) {
+    return Headers{{"x-amz-server-side-encryption", "aws:kms"}, {name, base64_encode(as_bytes(json))}};
+  };
+  const Headers sent = with(R"({"team":"a"})");
+  const std::string context = sent.back().value;
+  CHECK(world.put("/bucket/key", "text", sent).header(name) == context);
+  CHECK(world.send("POST", "/bucket/parts?uploads", sent).header(name) == context);
+  CHECK(stored_in(world, "key").version.encryption().find(context) != std::string::npos);
+  CHECK(world.get("/bucket/key").body == "text");
+  CHECK_FALSE(world.get("/bucket/key").has(name));
+  for (const char* json : {"{", "[]", R"({"team":1})"}) {
+    CHECK(world.put("/bucket/key", "text", with(json)).code() == "InvalidArgument");
+  }
+  CHECK(world.put("/bucket/key", "text", {{name, context}}).code() == "InvalidArgument");
+  CHECK(world.put("/bucket/key", "text", joined(kA, {{name, context}})).code() == "InvalidArgument");
+}

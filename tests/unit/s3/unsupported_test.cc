@@ -73,7 +73,7 @@ TEST_CASE("unknown parameters mean nothing") {
 TEST_CASE("headers that cannot be honoured are refused by name") {
   S3World world;
   world.put("/bucket");
-  for (const auto& header : S3World::Headers{{"x-amz-server-side-encryption-context", "eyJhIjoiYiJ9"},
+  for (const auto& header : S3World::Headers{{"x-amz-bucket-namespace", "account-regional"},
                                              {"x-amz-rename-source", "key"}}) {
     INFO(header.name);
     const Answer answer = world.put("/bucket/key", "text", {header});
