@@ -32,10 +32,10 @@ constexpr std::string_view kActionsWithoutRoute[] = {
     "s3:DeleteObjectVersion", "s3:DeleteObjectVersionTagging", "s3:GetBucketAbac", "s3:GetBucketMetadataTableConfiguration",
     "s3:GetObjectTorrent", "s3:GetObjectVersion", "s3:GetObjectVersionAcl", "s3:GetObjectVersionAttributes",
     "s3:GetObjectVersionForReplication", "s3:GetObjectVersionTagging", "s3:GetObjectVersionTorrent", "s3:InitiateReplication",
-    "s3:ListTagsForResource", "s3:ObjectOwnerOverrideToBucketOwner", "s3:PauseReplication", "s3:PutAccelerateConfiguration",
-    "s3:PutAnalyticsConfiguration", "s3:PutBucketAbac", "s3:PutIntelligentTieringConfiguration", "s3:PutMetricsConfiguration",
-    "s3:PutObjectTagging", "s3:PutObjectVersionAcl", "s3:PutObjectVersionTagging", "s3:PutReplicationConfiguration",
-    "s3:ReplicateDelete", "s3:ReplicateObject", "s3:ReplicateTags", "s3:RestoreObject", "s3:TagResource", "s3:UntagResource",
+    "s3:ListTagsForResource", "s3:ObjectOwnerOverrideToBucketOwner", "s3:PauseReplication", "s3:PutAnalyticsConfiguration",
+    "s3:PutBucketAbac", "s3:PutIntelligentTieringConfiguration", "s3:PutMetricsConfiguration", "s3:PutObjectTagging",
+    "s3:PutObjectVersionAcl", "s3:PutObjectVersionTagging", "s3:PutReplicationConfiguration", "s3:ReplicateDelete",
+    "s3:ReplicateObject", "s3:ReplicateTags", "s3:RestoreObject", "s3:TagResource", "s3:UntagResource",
     "s3:UpdateBucketMetadataInventoryTableConfiguration", "s3:UpdateBucketMetadataJournalTableConfiguration",
     "s3:UpdateObjectEncryption"};
 

@@ -55,6 +55,7 @@ task<S3Result<>> get_bucket_versioning(const Service& service, Request& request)
 task<S3Result<>> get_bucket_encryption(const Service& service, Request& request);
 task<S3Result<>> get_bucket_request_payment(const Service& service, Request& request);
 task<S3Result<>> get_empty_configuration(const Service& service, Request& request);
+task<S3Result<>> put_bucket_acceleration(const Service& service, Request& request);
 task<S3Result<>> get_bucket_replication(const Service& service, Request& request);
 task<S3Result<>> get_object_tagging(const Service& service, Request& request);
 

@@ -118,7 +118,8 @@ constexpr Route kRoutes[] = {
     {"PutBucketLogging", bucket, "PUT", "logging", "", full, &put_bucket_logging, "", "s3:PutBucketLogging"},
     {"GetBucketAccelerateConfiguration", bucket, "GET", "accelerate", "", fixed, &get_empty_configuration, kAbsentNote,
      "s3:GetAccelerateConfiguration"},
-    {"PutBucketAccelerateConfiguration", bucket, "PUT", "accelerate", "", none, nullptr, ""},
+    {"PutBucketAccelerateConfiguration", bucket, "PUT", "accelerate", "", partial, &put_bucket_acceleration,
+     "`Suspended`, which changes nothing; `Enabled` is 501", "s3:PutAccelerateConfiguration"},
 
     {"GetBucketAnalyticsConfiguration", bucket, "GET", "analytics", "", fixed, &get_listed_configuration, kNoneListed,
      "s3:GetAnalyticsConfiguration"},

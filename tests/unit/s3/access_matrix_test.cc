@@ -106,6 +106,7 @@ constexpr Operation kOperations[] = {
     {"PutBucketLogging", "PUT", "/acme:b?logging", "s3:PutBucketLogging", "{}"},
     {"PutBucketInventoryConfiguration", "PUT", "/acme:b?inventory&id=x", "s3:PutInventoryConfiguration", "{}"},
     {"DeleteBucketInventoryConfiguration", "DELETE", "/acme:b?inventory&id=x", "s3:PutInventoryConfiguration"},
+    {"PutBucketAccelerateConfiguration", "PUT", "/acme:b?accelerate", "s3:PutAccelerateConfiguration", "{}"},
     {"GetBucketAccelerateConfiguration", "GET", "/acme:b?accelerate", "s3:GetAccelerateConfiguration"},
 };
 

@@ -162,3 +162,15 @@ TEST_CASE("the headers in a URL of Signature Version 2 count as far as they are 
   CHECK(put("&x-amz-meta-a=1&x-amz-meta-b=2&x-amz-meta-c=3").status == 403);
   CHECK(put("&x-amz-meta-a=1%0Ax-amz-meta-b%3A2").status == 400);
 }
+
+TEST_CASE("acceleration can be turned off, as it is, but not on") {
+  S3World world;
+  const auto set = [&](const std::string& to) {
+    return world.put("/bucket?accelerate", "<AccelerateConfiguration><Status>" + to + "</Status></AccelerateConfiguration>");
+  };
+  CHECK(set("Suspended").code() == "NoSuchBucket");
+  world.put("/bucket");
+  CHECK(set("Suspended").status == 200);
+  CHECK(set("Enabled").status == 501);
+  CHECK(set("enabled").code() == "MalformedXML");
+}
