@@ -143,7 +143,7 @@ task<S3Result<Copied>> copy_once(const Service& service, const Request& request,
   CO_CHECK(read_lock(service, request, version));
   if (request.bucket.record.object_lock()) CO_CHECK(co_await retain_by_default(service, request, version));
   CO_CHECK(set_owner_and_acl(service, request, version));
-  CO_CHECK(read_copied_tags(service, request, plan.from, plan.source.key, object.version, version));
+  CO_CHECK(co_await read_copied_tags(service, request, plan.from, plan.source.key, object.version, version));
   keep_encryption(plan.encryption, version);
   if (plan.encryption.customer) version.set_etag(opaque_digest(service.rng));
   if (plan.checksum && version.checksum().algorithm() != plan.checksum->algorithm) {

@@ -19,6 +19,21 @@ S3Result<> authorize_tagged(const Service& service, const Request& request, cons
   return allowed;
 }
 
+// A copy was admitted by what x-amz-tagging says, before it was known that it gets these tags instead.
+task<S3Result<>> authorize_taking_over(const Service& service, const Request& request, const TagSet& tags) {
+  if (tags.empty() && !request.has_header(kTagging)) co_return S3Result<>();
+  request.sent_tags = tags;
+  request.existing_tags = ExistingTags();
+  const std::string& key = request.target.key;
+  auto allowed = authorize(service, request, request.bucket, "s3:PutObject", key);
+  if (request.existing_tags.asked) {
+    allowed = co_await authorize_with_tags(service, request, request.bucket, {"s3:PutObject"}, key, std::nullopt);
+  }
+  if (allowed && !tags.empty()) allowed = authorize(service, request, request.bucket, "s3:PutObjectTagging", key);
+  request.sent_tags.reset();
+  co_return allowed;
+}
+
 }  // namespace
 
 S3Result<> read_tags(const Service& service, const Request& request, metadata::Version& version) {
@@ -29,19 +44,20 @@ S3Result<> read_tags(const Service& service, const Request& request, metadata::V
   return authorize(service, request, request.bucket, "s3:PutObjectTagging", request.target.key);
 }
 
-S3Result<> read_copied_tags(const Service& service, const Request& request, const KnownBucket& from, std::string_view source_key,
-                            const metadata::Version& source, metadata::Version& version) {
+task<S3Result<>> read_copied_tags(const Service& service, const Request& request, const KnownBucket& from, std::string source_key,
+                                  const metadata::Version& source, metadata::Version& version) {
   const std::string_view directive = request.header(kDirective);
-  if (directive == "REPLACE") return read_tags(service, request, version);
+  if (directive == "REPLACE") co_return read_tags(service, request, version);
   if (!directive.empty() && directive != "COPY") {
-    return S3Error(kInvalidArgument, "Unknown tagging directive.")
+    co_return S3Error(kInvalidArgument, "Unknown tagging directive.")
         .with("ArgumentName", std::string(kDirective))
         .with("ArgumentValue", std::string(directive));
   }
   *version.mutable_tags() = source.tags();
-  if (source.tags().empty()) return {};
-  TRY_OK(authorize_tagged(service, request, from, "s3:GetObjectTagging", source_key, source.tags()));
-  return authorize(service, request, request.bucket, "s3:PutObjectTagging", request.target.key);
+  if (!source.tags().empty()) {
+    CO_CHECK(authorize_tagged(service, request, from, "s3:GetObjectTagging", source_key, source.tags()));
+  }
+  co_return co_await authorize_taking_over(service, request, source.tags());
 }
 
 void set_tagging_count(const Service& service, Request& request, const metadata::Version& version) {

@@ -16,8 +16,8 @@ namespace gabion::gateway::s3 {
 S3Result<> read_tags(const Service& service, const Request& request, metadata::Version& version);
 // Those of a copy, in place of what `version` has: its source's, or with x-amz-tagging-directive: REPLACE those of the request.
 // The sender must be allowed to read the first and to set either.
-S3Result<> read_copied_tags(const Service& service, const Request& request, const KnownBucket& from, std::string_view source_key,
-                            const metadata::Version& source, metadata::Version& version);
+task<S3Result<>> read_copied_tags(const Service& service, const Request& request, const KnownBucket& from, std::string source_key,
+                                  const metadata::Version& source, metadata::Version& version);
 
 // How many there are, in x-amz-tagging-count, for who may read them.
 void set_tagging_count(const Service& service, Request& request, const metadata::Version& version);

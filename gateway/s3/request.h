@@ -105,7 +105,7 @@ struct Request {
   const Route* route = nullptr;
   KnownBucket bucket;  // the target's, once the request is admitted (access.h)
   mutable ExistingTags existing_tags;
-  std::optional<TagSet> sent_tags;  // in the body; others are in x-amz-tagging
+  mutable std::optional<TagSet> sent_tags;  // in the body, or of the source of a copy; others are in x-amz-tagging
   std::optional<S3Result<metadata::Lock>> sent_lock;  // in the body: see read_sent_lock() in locks.h
   mutable const StatedFact* stated = nullptr;         // see facts.h
 

@@ -159,4 +159,18 @@ TEST_CASE("policies decide by the tags that an object has, and by those that it 
   world.sender = "BOB";
   CHECK(world.put("/box/new?tagging", tagging({{"team", "a"}, {"stage", "b"}})).status == 200);
   CHECK(world.put("/box/new?tagging", tagging({{"team", "a"}, {"other", "b"}})).status == 403);
+
+  // A copy is given those of its source, whatever a header says that it takes no notice of.
+  const auto copy = [&](const std::string& source) {
+    return world.put("/box/copy", "", {{"x-amz-copy-source", "/box/" + source}, {"x-amz-tagging", "access=staff"}}).status;
+  };
+  world.sender = test::kAccessKey;
+  for (const char* action : {"s3:PutObjectTagging", "s3:PutObject"}) {
+    policy("Deny", action, R"({"StringEquals":{"s3:RequestObjectTag/access":"public"}})");
+    CHECK(world.put("/box/copy", "", {{"x-amz-copy-source", "/box/open"}}).status == 403);
+    CHECK(copy("open") == 403);
+    CHECK(copy("closed") == 200);
+  }
+  policy("Deny", "s3:PutObject", R"({"StringNotEquals":{"s3:RequestObjectTag/access":"staff"}})");
+  CHECK(copy("plain") == 403);
 }
