@@ -50,6 +50,16 @@ S3Result<> check_header(const Request& request, std::string_view name, std::stri
   return {};
 }
 
+// A piece of an object would take the place of all of it (RFC 9110, 14.5).
+S3Result<> check_content_range(const Request& request) {
+  const std::string* const range = request.head.find("content-range");
+  if (!range) return {};
+  const std::string* const decoded = request.head.find("x-amz-decoded-content-length");
+  const auto size = parse_u64(decoded ? std::string_view(*decoded) : request.header("content-length"));
+  if (size && *range == fmt::format("bytes 0-{}/{}", *size - 1, *size)) return {};
+  return S3Error(kNotImplemented).with("Header", "Content-Range").with("additionalMessage", "Objects are written as a whole.");
+}
+
 }  // namespace
 
 S3Result<> check_headers(const Request& request) {
@@ -57,6 +67,7 @@ S3Result<> check_headers(const Request& request) {
     if (header.name.starts_with("x-amz-")) TRY_OK(check_header(request, header.name, header.value));
   }
   for (const auto& header : request.hoisted) TRY_OK(check_header(request, header.name, header.value));
+  if (request.route->name == "PutObject") TRY_OK(check_content_range(request));
   // A link that says what a browser takes a public object for has to be signed.
   const auto is_override = [](const QueryParameter& parameter) { return parameter.name.starts_with("response-"); };
   if (request.authentication.anonymous && std::any_of(request.uri.query.begin(), request.uri.query.end(), is_override)) {

@@ -174,3 +174,14 @@ TEST_CASE("acceleration can be turned off, as it is, but not on") {
   CHECK(set("Enabled").status == 501);
   CHECK(set("enabled").code() == "MalformedXML");
 }
+
+TEST_CASE("a range of an object does not replace the whole") {
+  S3World world;
+  world.put("/bucket");
+  CHECK(world.put("/bucket/key", "text", {{"content-range", "bytes 0-3/4"}}).status == 200);
+  for (const char* range : {"bytes 4-7/8", "bytes 0-3/8", "bytes 0-3/*", "bytes 0-7/8"}) {
+    INFO(range);
+    CHECK(world.put("/bucket/key", "more", {{"content-range", range}}).status == 501);
+  }
+  CHECK(world.get("/bucket/key").body == "text");
+}
