@@ -11,6 +11,8 @@
 namespace gabion::gateway::upkeep {
 namespace {
 
+constexpr std::string_view kEventPrefix = "s3:";
+
 // A delete marker is put, too, and has no ETag.
 bool is_marker(const metadata::JournalEntry& entry) {
   return entry.kind() == metadata::JOURNAL_PUT && entry.etag().empty();
@@ -46,9 +48,14 @@ std::string_view version_of(std::string_view name) {
 // "s3:ObjectCreated:*" or a name.
 bool matches(std::string_view wanted, std::string_view name) {
   if (name.empty()) return false;
-  wanted.remove_prefix(std::string_view("s3:").size());
+  wanted.remove_prefix(kEventPrefix.size());
   if (!wanted.ends_with('*')) return wanted == name;
   return name.starts_with(wanted.substr(0, wanted.size() - 1));
+}
+
+bool wants_event(const Notification& notification, std::string_view name) {
+  const auto& wanted = notification.events();
+  return std::any_of(wanted.begin(), wanted.end(), [&](std::string_view event) { return matches(event, name); });
 }
 
 // As in the query of a URL, but for slashes.
@@ -110,10 +117,16 @@ boost::json::object record(const EventSource& source, const Notification& notifi
 
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry) {
   const std::string_view key = entry.key();
-  const auto matches_entry = [&](std::string_view event) { return matches(event, name_of(entry)); };
   return entry.time_us() >= notification.since_us() && key.starts_with(notification.prefix()) &&
-         key.ends_with(notification.suffix()) &&
-         std::any_of(notification.events().begin(), notification.events().end(), matches_entry);
+         key.ends_with(notification.suffix()) && wants_event(notification, name_of(entry));
+}
+
+bool overlap(const Notification& one, const Notification& other) {
+  if (!one.prefix().starts_with(other.prefix()) && !other.prefix().starts_with(one.prefix())) return false;
+  if (!one.suffix().ends_with(other.suffix()) && !other.suffix().ends_with(one.suffix())) return false;
+  return std::ranges::any_of(kEvents, [&](std::string_view event) {
+    return wants_event(one, event.substr(kEventPrefix.size())) && wants_event(other, event.substr(kEventPrefix.size()));
+  });
 }
 
 std::string event_message(const EventSource& source, const std::vector<Notification>& notifications,

@@ -22,6 +22,8 @@ inline constexpr std::string_view kEvents[] = {
     "s3:LifecycleTransition", "s3:ObjectTagging:*", "s3:ObjectTagging:Put", "s3:ObjectTagging:Delete", "s3:ObjectAcl:Put"};
 
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry);
+// Whether there can be an event that both want.
+bool overlap(const Notification& one, const Notification& other);
 
 struct EventSource {
   std::string region;

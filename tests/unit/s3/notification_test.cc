@@ -25,6 +25,11 @@ std::string notification_document(const std::string& content) {
 std::string queue(const std::string& content) {
   return notification_document("<QueueConfiguration><Id>n</Id>" + content + "</QueueConfiguration>");
 }
+std::string topic(const std::string& id, const std::string& event, const std::string& prefix, const std::string& suffix) {
+  return "<TopicConfiguration><Id>" + id + "</Id><Topic>arn:gabion:sns::hook:webhook</Topic><Event>s3:" + event +
+         "</Event><Filter><S3Key><FilterRule><Name>Prefix</Name><Value>" + prefix + "</Value></FilterRule><FilterRule>"
+         "<Name>Suffix</Name><Value>" + suffix + "</Value></FilterRule></S3Key></Filter></TopicConfiguration>";
+}
 
 const std::string kHook = "<Queue>arn:gabion:sqs::hook:webhook</Queue>";
 const std::string kCreated = "<Event>s3:ObjectCreated:*</Event>";
@@ -64,13 +69,39 @@ TEST_CASE("notifications that cannot be told are refused") {
       {queue(kHook + "<Event>s3:ObjectRestore:Post</Event>"), "InvalidArgument"},
       {queue(filter("<FilterRule><Name>prefix</Name><Value>a</Value></FilterRule>")), "InvalidArgument"},
       {queue(filter("<FilterRule><Name>infix</Name><Value>a</Value></FilterRule>")), "InvalidArgument"},
-      {notification_document("<TopicConfiguration></TopicConfiguration>"), "NotImplemented"},
+      {notification_document("<TopicConfiguration>" + kHook + kCreated + "</TopicConfiguration>"), "MalformedXML"},
+      {notification_document(topic("n", "ObjectCreated:*", "100%", "")), "InvalidArgument"},
+      {notification_document("<EventBridgeConfiguration/>"), "NotImplemented"},
   };
   for (const Case& c : cases) {
     INFO(c.body);
     CHECK(world.put("/box?notification", c.body).code() == c.code);
   }
   CHECK(world.get("/box?notification").body.ends_with(notification_document("")));
+}
+
+TEST_CASE("filters are URL-encoded, and read back as they were written") {
+  SeededRng rng(1);
+  const std::string wanted = notification_document(topic("n", "ObjectCreated:*", "my+files/day%3D", "%2b.jpg"));
+  const auto all = gateway::s3::parse_notifications(wanted, {"hook"}, rng);
+  REQUIRE(all.has_value());
+  CHECK(all->notifications(0).prefix() == "my files/day=");
+  CHECK(all->notifications(0).suffix() == "+.jpg");
+  CHECK(gateway::s3::notifications_xml(*all).ends_with(wanted));
+}
+
+TEST_CASE("no event is wanted by two notifications") {
+  S3World world(with_hook());
+  world.put("/box");
+  const auto beside = [&](const std::string& event, const std::string& prefix, const std::string& suffix) {
+    const std::string both = topic("a", "ObjectCreated:*", "in/", ".jpg") + topic("b", event, prefix, suffix);
+    return world.put("/box?notification", notification_document(both)).status;
+  };
+  CHECK(beside("ObjectCreated:*", "", "") == 400);
+  CHECK(beside("ObjectCreated:Put", "in%2Fnew/", "jpg") == 400);
+  CHECK(beside("ObjectCreated:Put", "in/", ".png") == 200);
+  CHECK(beside("ObjectCreated:Put", "out/", ".jpg") == 200);
+  CHECK(beside("ObjectRemoved:*", "in/", ".jpg") == 200);
 }
 
 TEST_CASE("what is wanted still goes on from where it is") {
