@@ -1,5 +1,6 @@
 // Get and PutBucketNotificationConfiguration, and their older forms GetBucketNotification and PutBucketNotification:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
+#include "common/text.h"
 #include "gateway/s3/bucket_documents.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/notification_body.h"
@@ -25,16 +26,23 @@ task<S3Result<upkeep::Notifications>> read_notifications(const Service& service,
   co_return out;
 }
 
-// What was wanted before goes on to be told from where it is; for the rest it begins now.
-void set_beginnings(upkeep::Notifications& next, upkeep::Notifications before, WallMicros now) {
+std::string without_beginning(upkeep::Notification notification) {
+  notification.clear_since_us();
+  notification.clear_test();
+  return notification.SerializeAsString();
+}
+
+// What was wanted before goes on to be told from where it is; for the rest it begins now, with a test.
+void set_beginnings(const Request& request, upkeep::Notifications& next, const upkeep::Notifications& before, WallMicros now) {
   for (upkeep::Notification& notification : *next.mutable_notifications()) {
+    const std::string wanted = without_beginning(notification);
     notification.set_since_us(now);
-    const std::string wanted = notification.SerializeAsString();
-    for (upkeep::Notification& old : *before.mutable_notifications()) {
-      const WallMicros since = old.since_us();
-      old.set_since_us(now);
-      if (old.SerializeAsString() == wanted) notification.set_since_us(since);
-      old.set_since_us(since);
+    if (!equals_ignoring_case(request.header("x-amz-skip-destination-validation"), "true")) {
+      notification.mutable_test()->set_request_id(request.exchange.request_id());
+      notification.mutable_test()->set_host_id(request.exchange.host_id());
+    }
+    for (const upkeep::Notification& old : before.notifications()) {
+      if (old.id() == notification.id() && without_beginning(old) == wanted) notification = old;
     }
   }
 }
@@ -50,8 +58,8 @@ task<S3Result<>> put_bucket_notification(const Service& service, Request& reques
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kNotificationBytesMax));
   CO_TRY(auto notifications, parse_notifications(std::move(body), service.options.event_targets, service.rng));
-  CO_TRY(auto before, co_await read_notifications(service, request));
-  set_beginnings(notifications, std::move(before), service.clock.wall());
+  CO_TRY(const auto before, co_await read_notifications(service, request));
+  set_beginnings(request, notifications, before, service.clock.wall());
   // An empty text: there is to be none.
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));
   co_await request.exchange.respond(200, {});

@@ -143,4 +143,15 @@ std::string event_message(const EventSource& source, const std::vector<Notificat
   return boost::json::serialize(message);
 }
 
+std::string test_message(const EventSource& source, const Notification& notification) {
+  boost::json::object message;
+  message["Service"] = "Amazon S3";
+  message["Event"] = "s3:TestEvent";
+  message["Time"] = iso_date(notification.since_us());
+  message["Bucket"] = source.bucket;
+  message["RequestId"] = notification.test().request_id();
+  message["HostId"] = notification.test().host_id();
+  return boost::json::serialize(message);
+}
+
 }  // namespace gabion::gateway::upkeep

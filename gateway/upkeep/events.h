@@ -34,5 +34,7 @@ struct EventSource {
 // {"Records":[...]} with what the notifications want of the entries, in their order; empty: nothing.
 std::string event_message(const EventSource& source, const std::vector<Notification>& notifications,
                           const std::vector<metadata::JournalEntry>& entries);
+// The s3:TestEvent with which a notification begins.
+std::string test_message(const EventSource& source, const Notification& notification);
 
 }  // namespace gabion::gateway::upkeep

@@ -158,6 +158,7 @@ task<Result<void>> Notifier::forget_others(Context ctx) {
 
 task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, const Follower& follower, const Groups& groups) {
   CO_TRY(Told told, co_await how_far(ctx, bucket, follower, groups));
+  CO_CHECK(co_await send_tests(ctx, bucket, follower, told));
   for (const metadata::GroupId group : groups.all) {
     std::uint64_t sequence = find_journal(told, group)->sequence();
     for (int page = 0; page < kPagesAtOnce && !background_.stopping(); ++page) {
@@ -177,6 +178,19 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, const 
       }
       if (last) break;
     }
+  }
+  co_return Result<void>();
+}
+
+// Each is tried once: a target that does not understand it must not hold up the events of all buckets.
+task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, const Follower& follower, Told& told) {
+  for (const Notification& notification : follower.wanted) {
+    if (!notification.has_test() || notification.since_us() <= told.tested_us()) continue;
+    const auto sent = co_await options_.send(test_message(follower.source, notification));
+    if (sent) messages_.add();
+    else LOG(warn, "events", "a test event is lost", field("target", options_.target), field("error", sent.error().message));
+    told.set_tested_us(notification.since_us());
+    CO_CHECK(co_await keep(ctx, cursor_name(bucket), told));
   }
   co_return Result<void>();
 }

@@ -57,6 +57,7 @@ class Notifier {
   task<Result<Follower>> read_follower(Context ctx, metadata::Bucket bucket);
   task<Result<void>> forget_others(Context ctx);
   task<Result<void>> tell(Context ctx, metadata::BucketId bucket, const Follower& follower, const Groups& groups);
+  task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Follower& follower, Told& told);
   task<Result<Told>> how_far(Context ctx, metadata::BucketId bucket, const Follower& follower, const Groups& groups);
   task<Result<std::uint64_t>> find_beginning(Context ctx, metadata::BucketId bucket, const Follower& follower,
                                              metadata::GroupId group);

@@ -24,7 +24,7 @@ class Webhook(HTTPServer):
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Take)
-        self.away, self.told = False, {}
+        self.away, self.told, self.tests = False, {}, []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def events(self):
@@ -33,9 +33,11 @@ class Webhook(HTTPServer):
 
 class Take(BaseHTTPRequestHandler):
     def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        if not self.server.away:
-            for record in json.loads(body)["Records"]:
+        message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if "Event" in message:
+            self.server.tests.append((message["Event"], message["Bucket"]))
+        elif not self.server.away:
+            for record in message["Records"]:
                 entry = record["s3"]["object"]
                 self.server.told[entry["sequencer"]] = (record["eventName"], entry["key"])
         self.send_response(503 if self.server.away else 204)
@@ -80,6 +82,7 @@ def body(directory):
                     ("ObjectCreated:Copy", "copy.jpg")]
         wait_until(lambda: len(hook.told) >= 4, PATIENCE, "the webhook is told")
         check_equal(hook.events(), expected, "what it is told")
+        check_equal(hook.tests, [("s3:TestEvent", BUCKET)], "what it is told first")
         say("told")
 
         hook.away = True

@@ -47,6 +47,7 @@ class NotifierWorld {
     notification.set_target(target);
     notification.set_prefix(prefix);
     notification.set_since_us(world.clock().wall());
+    if (tests) notification.mutable_test()->set_request_id("R");
     for (std::string& event : events) notification.add_events(std::move(event));
     metadata::Command command;
     command.mutable_set_document()->set_bucket(bucket);
@@ -71,6 +72,7 @@ class NotifierWorld {
   sim::SimWorld world{3};
   MemoryMetadata metadata{world.clock()};
   metadata::BucketId bucket = 0;
+  bool tests = false;  // notifications begin with one, which is heard as "? " and refused
   bool away = false;
   int refused = 0;
   std::string heard;  // "+a -a ": a was put and removed
@@ -83,6 +85,10 @@ class NotifierWorld {
       co_return Error(Errc::unavailable, "away");
     }
     const auto parsed = boost::json::parse(message);
+    if (parsed.as_object().contains("Event")) {
+      heard += "? ";
+      co_return Error(Errc::unavailable, "there are no records");
+    }
     for (const auto& record : parsed.at("Records").as_array()) {
       heard += record.at("eventName") == "ObjectCreated:Put" ? "+" : "-";
       heard += std::string(record.at("s3").at("object").at("key").as_string()) + " ";
@@ -160,6 +166,22 @@ TEST_CASE("one node tells, and another goes on when it stops") {
   world.start(3);
   world.world.run_for(seconds(10));
   CHECK(world.heard == "+a +b +c ");
+}
+
+TEST_CASE("a notification begins with one test, which holds nothing up when it is refused") {
+  NotifierWorld world;
+  world.tests = true;
+  world.notify({"s3:ObjectCreated:*"});
+  world.put("a");
+  world.start(1);
+  world.world.run_for(seconds(10));
+  world.stop(1);
+  world.start(2);
+  world.put("b");
+  world.world.run_for(seconds(10));
+  world.notify({"s3:ObjectRemoved:*"});
+  world.world.run_for(seconds(10));
+  CHECK(world.heard == "? +a +b ? ");
 }
 
 TEST_CASE("what lifecycle rules do is not what clients do") {
