@@ -4,13 +4,12 @@ killed, and the clocks of two nodes are an hour off, one fast and one slow: thei
 clocks are wrong, and nothing expires before its time. GABION_LINEAR_SECONDS and GABION_LINEAR_SEED ask for more."""
 
 import random
-import threading
 import time
 from pathlib import Path
 
 from cluster import Cluster
-from cluster_linear import BUCKET, Worker
-from histories import Histories, selftest
+from cluster_linear import BUCKET, check_linearizable, clients_at_work
+from histories import selftest
 from lossy import tool
 from outcome import check, check_equal, run_test, say, wait_until
 from rounds import how_many
@@ -98,28 +97,13 @@ def body(directory):
         wait_until(lambda: wrong_clocks(cluster) == len(WRONG), 10, "the cluster says whose clocks are wrong", step=0.3)
         keep_some(cluster)
         check(cluster.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
-        histories, errors, end = Histories(), [], time.monotonic() + seconds
+        end = time.monotonic() + seconds
         rng = random.Random(how_many("GABION_LINEAR_SEED", 7))
         changes = Changes(cluster, random.Random(rng.random()))
-
-        def work(run, *arguments):
-            try:
-                run(*arguments)
-            except BaseException as error:
-                errors.append(error)
-        threads = [threading.Thread(target=work, args=(Worker(cluster, histories, n, SIZES).run, end)) for n in range(8)]
-        threads.append(threading.Thread(target=work, args=(changes.run, end)))
-        for thread in threads:
-            thread.start()
-        kills = kill_leaders(cluster, rng, end)
-        for thread in threads:
-            thread.join()
-        if errors:
-            raise errors[0]
-        total = sum(histories.operations.values())
-        wrong = histories.check(directory)
-        check(wrong == "", wrong)
-        check(total > 200 and len(changes.done) > 2, f"{total} operations and the changes {changes.done} prove little")
+        with clients_at_work(cluster, end, changes.run, sizes=SIZES) as histories:
+            kills = kill_leaders(cluster, rng, end)
+        total = check_linearizable(histories, directory)
+        check(len(changes.done) > 2, f"the changes {changes.done} prove little")
         cluster.wait_up()
         for number in range(KEEPING):
             check_equal(cluster.s3().get(f"kept{number}", "object").status, 200, "an object that does not expire yet")

@@ -3,8 +3,9 @@ still, lead in turn and, where there are network namespaces, are cut off from th
 and GABION_LINEAR_SEED ask for more."""
 
 import random
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 import payload
 from cluster import Cluster
@@ -110,30 +111,36 @@ class Worker:
                 self.histories.add(key, "get", began, value, ended=ended)
 
 
+@contextmanager
+def clients_at_work(cluster, end, *others, sizes=SIZES):
+    """Gives the histories of eight workers. They and `others`, which are called with `end`, run beside the block."""
+    histories = Histories()
+    runs = [*(Worker(cluster, histories, number, sizes).run for number in range(8)), *others]
+    with ThreadPoolExecutor(len(runs)) as threads:
+        running = [threads.submit(run, end) for run in runs]
+        yield histories
+    for one in running:
+        one.result()
+
+
+def check_linearizable(histories, directory):
+    """Gives the number of operations."""
+    total = sum(histories.operations.values())
+    wrong = histories.check(directory)
+    check(wrong == "", wrong)
+    check(total > 200, f"only {total} operations prove little")
+    return total
+
+
 def body(directory):
     selftest()
     seconds = how_many("GABION_LINEAR_SECONDS", 25)
     with Cluster(directory / "cluster", nodes=5, partitions=can_partition()) as cluster:
         check(cluster.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
-        histories, errors, end = Histories(), [], time.monotonic() + seconds
-
-        def work(number):
-            try:
-                Worker(cluster, histories, number).run(end)
-            except BaseException as error:
-                errors.append(error)
-        threads = [threading.Thread(target=work, args=(n,)) for n in range(8)]
-        for thread in threads:
-            thread.start()
-        count = strike(cluster, random.Random(how_many("GABION_LINEAR_SEED", 3)), end)
-        for thread in threads:
-            thread.join()
-        if errors:
-            raise errors[0]
-        total = sum(histories.operations.values())
-        wrong = histories.check(directory)
-        check(wrong == "", wrong)
-        check(total > 200, f"only {total} operations prove little")
+        end = time.monotonic() + seconds
+        with clients_at_work(cluster, end) as histories:
+            count = strike(cluster, random.Random(how_many("GABION_LINEAR_SEED", 3)), end)
+        total = check_linearizable(histories, directory)
         say(f"{total} operations ({histories.operations}) over {count} faults are linearizable")
 
 

@@ -3,13 +3,12 @@ groups of their own one after the other, and nodes are killed, stand still, lead
 and GABION_LINEAR_SEED ask for more."""
 
 import random
-import threading
 import time
 
 from cluster import Cluster
-from cluster_linear import BUCKET, KEYS, Worker
+from cluster_linear import BUCKET, KEYS, check_linearizable, clients_at_work
 from faults import can_partition, strike
-from histories import Histories, selftest
+from histories import selftest
 from outcome import check, run_test, say
 from ranges import wait_settled
 from rounds import how_many
@@ -31,32 +30,16 @@ def body(directory):
     seconds = how_many("GABION_LINEAR_SECONDS", 40)
     with Cluster(directory / "cluster", nodes=5, partitions=can_partition()) as cluster:
         check(cluster.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
-        histories, errors, end = Histories(), [], time.monotonic() + seconds
+        end = time.monotonic() + seconds
         rng = random.Random(how_many("GABION_LINEAR_SEED", 5))
-
-        def work(run, *arguments):
-            try:
-                run(*arguments)
-            except BaseException as error:
-                errors.append(error)
         order = rng.sample(KEYS, len(KEYS))
-        threads = [threading.Thread(target=work, args=(Worker(cluster, histories, n).run, end)) for n in range(8)]
-        threads.append(threading.Thread(target=work, args=(split_all, cluster, order, end)))
-        for thread in threads:
-            thread.start()
-        count = strike(cluster, rng, end)
-        for thread in threads:
-            thread.join()
-        if errors:
-            raise errors[0]
+        with clients_at_work(cluster, end, lambda until: split_all(cluster, order, until)) as histories:
+            count = strike(cluster, rng, end)
         cluster.wait_up()
         made = len(cluster.admin_json("range", "ls")["items"]) + len(cluster.admin_json("range", "ls")["splits"])
         wait_settled(cluster, made)
         check(made > 3, f"only {made - 1} splits prove little")
-        total = sum(histories.operations.values())
-        wrong = histories.check(directory)
-        check(wrong == "", wrong)
-        check(total > 200, f"only {total} operations prove little")
+        total = check_linearizable(histories, directory)
         say(f"{total} operations ({histories.operations}) over {count} faults and {made - 1} splits are linearizable")
 
 
