@@ -204,6 +204,10 @@ S3Result<> authorize_absence(const Service& service, const Request& request, con
   return authorize(service, request, bucket, "s3:ListBucket", {});
 }
 
+task<void> hold_refusal(const Service& service, const Request& request) {
+  co_await service.clock.sleep(kRefusalTime - (service.clock.now() - request.received) % kRefusalTime);
+}
+
 task<S3Result<>> screen_stranger(const Service& service, const Request& request, const KnownBucket& bucket, KeyActions actions,
                                  std::string key, std::optional<std::string> version, S3Result<> so_far) {
   if (!needed_for(actions.front(), AclOf::object)) co_return so_far;
@@ -237,7 +241,10 @@ task<S3Result<>> admit(const Service& service, Request& request) {
   if (route.level == Level::service || route.run == &create_bucket) co_return authorize_in_own_tenant(service, request);
   // Before the bucket is looked for, so that waiting for the body tells nobody that it exists.
   const bool sends_lock = route.run == &put_object_retention || route.run == &put_object_legal_hold;
-  if (sends_lock) request.sent_lock.emplace(co_await read_sent_lock(request));
+  if (sends_lock) {
+    request.sent_lock.emplace(co_await read_sent_lock(request));
+    request.received = service.clock.now();
+  }
   auto bucket = co_await find_bucket(service, request, request.target.bucket, kExpectedOwner);
   S3Result<> allowed;
   if (bucket) request.bucket = *std::move(bucket);

@@ -35,9 +35,14 @@ S3Result<> authorize_object(const Service& service, const Request& request, cons
 // Whether the sender may learn that a key is not there: he could list what begins with it.
 S3Result<> authorize_absence(const Service& service, const Request& request, const KnownBucket& bucket, std::string_view key);
 
+// Before a refusal is sent that a missing bucket or key would get as well. It takes some microseconds more to find one and to ask
+// its policy, which a few hundred requests would show: so all leave at a multiple of kRefusalTime after Request::received.
+inline constexpr Duration kRefusalTime = std::chrono::milliseconds(5);
+task<void> hold_refusal(const Service& service, const Request& request);
+
 // After admit_to_key(), which said `so_far`, for a bucket that is not the sender's or was not found (then an empty one). What was
 // left undecided is decided now: else any other error would tell him that the bucket exists, and he would use up its owner's
-// limits. Who is refused anyway waits for the same reading, so that time does not tell either.
+// limits. Who is refused anyway waits for the same reading, which may be longer than hold_refusal() hides.
 task<S3Result<>> screen_stranger(const Service& service, const Request& request, const KnownBucket& bucket, KeyActions actions,
                                  std::string key, std::optional<std::string> version, S3Result<> so_far);
 

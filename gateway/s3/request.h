@@ -23,7 +23,6 @@ class Permit;
 
 namespace gabion::gateway::s3 {
 
-struct Acl;
 struct Route;
 struct StatedFact;
 class SlowExchange;
@@ -125,6 +124,7 @@ struct Request {
   std::optional<ServiceCaller> service;  // absent: a client has sent it
   bool appends = false;                  // the bytes it brings go behind those of an object, and make none
   limits::Permit* permit = nullptr;  // what it may do by its limits (limits.h); nullptr: everything
+  TimePoint received;  // what is needed to admit it: its head, and of some a part of the body
   SlowExchange* slow = nullptr;      // below `exchange`, for operations that may take long
   OpaqueIds version_ids;             // how its sender sees the ids of versions
   std::string storage_class;         // that the bytes it brings are written in, once that is known; empty: STANDARD

@@ -98,7 +98,10 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
   if (!service_.credentials.current() && !co_await service_.credentials.catch_up(request.context)) {
     co_return S3Error(kServiceUnavailable, "It is not known who may use this service just now. Please try again.");
   }
-  if (form) CO_CHECK(co_await form->open(options_.domains));
+  if (form) {
+    CO_CHECK(co_await form->open(options_.domains));
+    request.received = service_.clock.now();
+  }
   CO_CHECK(locate(request));
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service_, request);
   auto admitted = identify(request, form);
@@ -129,13 +132,18 @@ task<S3Result<>> S3Handler::answer(http::Exchange& exchange, std::optional<Servi
   AuditedExchange audited(slow, audit_);
   const auto form = FormUpload::is_one(exchange.head()) ? std::make_unique<FormUpload>(audited) : nullptr;
   Request request(form ? static_cast<http::Exchange&>(*form) : audited);
+  request.received = start;
   request.permit = &permit;
   request.slow = &slow;
   request.service = std::move(service);
   audited.follow(request);
   auto result = co_await serve(request, form.get());
   if (!result && form && form->failure()) result = *form->failure();
-  if (!result && !slow.responded()) co_await respond_error(request, result.error());
+  if (!result && !slow.responded()) {
+    permit.rest();
+    if (result.error().code->status == 403) co_await hold_refusal(service_, request);
+    co_await respond_error(request, result.error());
+  }
   audited.finish(result);
   const Duration latency = service_.clock.now() - start;
   account(request, latency);

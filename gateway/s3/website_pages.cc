@@ -181,7 +181,9 @@ task<S3Result<>> answer_from_website(const Service& service, Request& request, s
   request.target.virtual_host = true;
   request.website = true;
   auto result = co_await answer(service, request);
-  if (!result && !request.exchange.responded()) co_await respond_html(request, result.error());
+  if (result || request.exchange.responded()) co_return result;
+  co_await hold_refusal(service, request);
+  co_await respond_html(request, result.error());
   co_return result;
 }
 

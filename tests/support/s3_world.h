@@ -28,8 +28,13 @@ class HandClock final : public Clock {
  public:
   TimePoint now() const override { return TimePoint(std::chrono::microseconds(wall_)); }
   WallMicros wall() const override { return wall_; }
-  task<void> sleep(Duration) override { co_return; }
+  task<void> sleep(Duration duration) override {
+    slept += duration;
+    co_return;
+  }
   void advance(std::chrono::microseconds by) { wall_ += static_cast<WallMicros>(by.count()); }
+
+  Duration slept{};  // would have been, in all
 
  private:
   WallMicros wall_ = kNow;

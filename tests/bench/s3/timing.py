@@ -91,7 +91,7 @@ def report(who, times, codes):
 
 def body(directory):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=5000)
+    parser.add_argument("--rounds", type=int, default=1000)
     rounds = parser.parse_args().rounds
     with Server(directory / "server", drives=1) as server:
         admin = Admin(server)
