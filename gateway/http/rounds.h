@@ -1,6 +1,6 @@
 // Rounds shares one thread among tenants. A small request is over without waiting, so no bound on what is under way holds a flood
-// of them back: they stand in the queue of the thread itself, with everybody else behind them. So while several tenants are there,
-// each has one request in that queue, and its others wait here.
+// of them back: they stand in the queue of the thread itself, with everybody else behind them. So while several tenants are
+// there, each has one request in that queue, and its others wait here.
 //
 // That alone leaves the processor busy, and a write needs it several times over, on the threads of the log and of the state. So a
 // tenant with few requests has the right of way: while one of them is under way, a tenant with many begins none. It waits so for
