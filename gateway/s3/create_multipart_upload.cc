@@ -63,6 +63,7 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   const metadata::Bucket& bucket = request.bucket.record;
   const std::string id = new_upload_id(service.clock, service.rng);
   create.set_bucket(bucket.id());
+  keep_demanded_headers(request, upload);
   upload.set_id(id);
   upload.set_key(request.target.key);
   upload.set_initiated_us(service.clock.wall());

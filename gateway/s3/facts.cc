@@ -37,6 +37,9 @@ Values signature_age(const RequestFacts& facts) {
 
 // The source of a copy is "bucket/key", however it was written.
 Values header_value(const Request& request, std::string_view name) {
+  for (const http::Header& header : request.begun_with) {
+    if (header.name == name) return one(header.value);
+  }
   const std::string* value = request.find_header(name);
   if (!value || name != "x-amz-copy-source") return unless_null(value);
   const auto source = parse_copy_source(*value, request.version_ids);

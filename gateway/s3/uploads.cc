@@ -6,9 +6,11 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/s3/access.h"
 #include "gateway/s3/auth/checksum.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/numbers.h"
+#include "gateway/s3/routes.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -16,6 +18,9 @@ namespace {
 constexpr std::size_t kPartsAPage = 1000;
 constexpr std::size_t kSecretBytes = 16;
 constexpr std::size_t kIdDigits = 2 * (sizeof(std::uint64_t) + kSecretBytes);
+constexpr std::string_view kDemandedHeaders[] = {
+    "x-amz-acl", "x-amz-grant-full-control", "x-amz-storage-class", "x-amz-server-side-encryption",
+    "x-amz-server-side-encryption-aws-kms-key-id", "x-amz-server-side-encryption-customer-algorithm"};
 
 std::string lower_name(metadata::ChecksumAlgorithm algorithm) {
   const ChecksumKind* kind = checksum_kind(algorithm);
@@ -65,6 +70,26 @@ task<S3Result<UploadParts>> find_parts(const Service& service, const Request& re
     if (!page.truncated || page.parts.empty()) co_return out;
     after = out.parts.back().number();
   }
+}
+
+void keep_demanded_headers(const Request& request, metadata::Upload& upload) {
+  for (const std::string_view name : kDemandedHeaders) {
+    const std::string* const value = request.find_header(name);
+    if (!value) continue;
+    metadata::Pair& kept = *upload.mutable_attributes()->add_headers();
+    kept.set_name(std::string(name));
+    kept.set_value(*value);
+  }
+}
+
+task<S3Result<>> admit_as_begun(const Service& service, Request& request, S3Error refused) {
+  const bool goes_on = request.route->query == "uploadId" && request.route->action == "s3:PutObject";
+  if (!goes_on || refused.code != &kAccessDenied) co_return refused;
+  // Also where there is no such bucket, so that the time it takes tells nobody.
+  const auto upload = co_await find_upload(service, request, request.bucket.record.id());
+  if (!upload) co_return upload.error().code->status >= 500 ? upload.error() : refused;
+  for (const metadata::Pair& kept : upload->attributes().headers()) request.begun_with.push_back({kept.name(), kept.value()});
+  co_return co_await admit(service, request);
 }
 
 const std::string& owner_of(const Request& request, const metadata::Upload& upload) {
