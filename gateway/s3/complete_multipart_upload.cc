@@ -123,6 +123,19 @@ S3Result<> check_object_checksum(const Request& request, const metadata::Version
                                  .append(" you specified did not match the calculated checksum."));
 }
 
+// A completion needs neither a checksum nor the client's key, but those that it has must be of the kind that the upload has.
+S3Result<> check_as_begun(const Service& service, const Request& request, const metadata::Upload& upload) {
+  for (const http::Header& header : request.head.headers) {
+    const ChecksumKind* const kind = checksum_of_header(header.name);
+    if (!kind) continue;
+    metadata::Checksum sent;
+    sent.set_algorithm(kind->algorithm);
+    TRY_OK(check_part_checksum(upload, sent));
+  }
+  if (request.has_header("x-amz-server-side-encryption-customer-key")) TRY_OK(encryption_of_part(service, request, upload, 0));
+  return {};
+}
+
 // The MD5 of the parts' MD5s, from the ETags that the request names: known even when the upload is finished and gone.
 S3Result<std::string> object_md5(const Request& request, const std::vector<PartToComplete>& wanted) {
   std::string all;
@@ -186,6 +199,7 @@ task<S3Result<metadata::Version>> plan_object(const Service& service, const Requ
     version.set_etag(*known);
     co_return version;
   }
+  CO_CHECK(check_as_begun(service, request, uploaded->upload));
   CO_TRY(const auto parts, choose_parts(request, *uploaded, wanted));
   CO_TRY(const auto etag, object_md5(request, wanted));
   version.MergeFrom(uploaded->upload.attributes());

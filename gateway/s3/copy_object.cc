@@ -146,7 +146,7 @@ task<S3Result<Copied>> copy_once(const Service& service, const Request& request,
   CO_CHECK(co_await read_copied_tags(service, request, plan.from, plan.source.key, object.version, version));
   keep_encryption(plan.encryption, version);
   if (plan.encryption.customer) version.set_etag(opaque_digest(service.rng));
-  if (plan.checksum && version.checksum().algorithm() != plan.checksum->algorithm) {
+  if (plan.checksum && (version.checksum().algorithm() != plan.checksum->algorithm || version.checksum().composite())) {
     CO_TRY(*version.mutable_checksum(), co_await compute_checksum(service, request, object, from, plan.checksum));
   }
   StoredBody rewritten;
@@ -186,6 +186,9 @@ std::string to_xml(const metadata::Version& version) {
 
 task<S3Result<>> copy_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
+  if (const std::string* range = request.find_header("x-amz-copy-source-range")) {
+    co_return invalid_argument("A range can be copied into a part of an upload alone.", "x-amz-copy-source-range", *range);
+  }
   CO_TRY(const CopySource source, parse_copy_source(request.header("x-amz-copy-source"), request.version_ids));
   CO_CHECK(choose_storage_class(service, request));
   CopyPlan plan;

@@ -20,7 +20,7 @@ constexpr ErrorCode kMalformedUploadForm{"MalformedPOSTRequest", 400,
 constexpr std::string_view kKeptHeaders[] = {"host", "user-agent", "referer", "origin", "access-control-request-method"};
 // Fields that a PutObject has as headers, besides all that begin with x-amz-.
 constexpr std::string_view kHeaderFields[] = {"content-type",        "content-encoding", "content-language",
-                                              "content-disposition", "cache-control",    "expires"};
+                                              "content-disposition", "cache-control",    "expires", "content-md5"};
 
 template <class Names>
 bool contains(const Names& names, std::string_view name) {

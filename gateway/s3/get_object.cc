@@ -67,7 +67,7 @@ S3Result<Selection> select_bytes(const Request& request, const metadata::Object&
     if (asked) {
       out.range = *asked;
       out.status = 206;
-      return out;
+      if (asked->length < object.version.size()) return out;
     }
   }
   out.range = ByteRange(0, object.version.size());
