@@ -135,8 +135,6 @@ task<S3Result<>> send_body(Request& request, data::Reader* reader, const metadat
 task<S3Result<bool>> answer_not_modified(const Service& service, Request& request, const metadata::Version& version) {
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, version, service.clock.wall()));
   if (outcome == ReadOutcome::proceed) co_return false;
-  request.exchange.set_header("ETag", quoted(etag_text(version)));
-  request.exchange.set_header("Last-Modified", http_date(version.modified_us()));
   set_cache_headers(request, version);
   co_await request.exchange.respond(304, {});
   co_return true;

@@ -1,4 +1,5 @@
 // ListObjects and ListObjectsV2: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html
+#include "common/text.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/listing.h"
 #include "gateway/s3/names.h"
@@ -90,7 +91,7 @@ S3Result<V2Query> read_v2_query(const Request& request) {
   }
   TRY(out.start_after, read_position(request, "start-after"));
   out.after = out.start_after;
-  out.fetch_owner = request.parameter("fetch-owner") == "true";
+  out.fetch_owner = equals_ignoring_case(request.parameter("fetch-owner"), "true");
   if (const std::string* token = request.find_parameter("continuation-token")) {
     out.token = *token;
     if (!token->empty()) {

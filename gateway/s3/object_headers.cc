@@ -30,6 +30,15 @@ constexpr StoredHeader kStoredHeaders[] = {
     {"expires", "Expires", "response-expires"},
 };
 
+// A header that is sent several times is the list of its values (RFC 9110, 5.3).
+std::string joined_lines(const http::RequestHead& head, std::string_view name) {
+  std::string out;
+  for (const http::Header& header : head.headers) {
+    if (header.name == name) out.append(out.empty() ? "" : ",").append(header.value);
+  }
+  return out;
+}
+
 // The codings of Content-Encoding without aws-chunked, which describes the transfer and not the object.
 std::string without_aws_chunked(std::string_view value) {
   std::string out;
@@ -67,7 +76,7 @@ S3Result<> read_user_metadata(const Request& request, metadata::Version& version
       .with("MaxSizeAllowed", std::to_string(kUserMetadataMax));
 }
 
-bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }
+bool is_control(char c) { return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == 0x7f; }
 bool is_ascii(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
 }
@@ -160,7 +169,7 @@ std::string encode_metadata_value(std::string_view value) {
     const auto v = static_cast<unsigned char>(c);
     if (c == ' ') {
       out.push_back('_');
-    } else if (v >= 0x80 || c == '=' || c == '?' || c == '_') {
+    } else if (v >= 0x80 || c == '\t' || c == '=' || c == '?' || c == '_') {
       out.push_back('=');
       out.push_back(kHex[v >> 4]);
       out.push_back(kHex[v & 15]);
@@ -206,9 +215,8 @@ S3Result<> read_object_headers(const Request& request, metadata::Version& versio
   version.set_storage_class(request.storage_class);
   version.set_content_type(std::string(request.head.get("content-type")));
   for (const StoredHeader& header : kStoredHeaders) {
-    const std::string* sent = request.head.find(header.name);
-    if (!sent) continue;
-    std::string value = header.name == "content-encoding" ? without_aws_chunked(*sent) : *sent;
+    std::string value = joined_lines(request.head, header.name);
+    if (header.name == "content-encoding" && !value.empty()) value = without_aws_chunked(value);
     if (value.empty()) continue;
     auto* pair = version.add_headers();
     pair->set_name(std::string(header.canonical));
@@ -231,6 +239,8 @@ void set_object_headers(Request& request, const metadata::Version& version) {
 }
 
 void set_cache_headers(Request& request, const metadata::Version& version) {
+  request.exchange.set_header("ETag", quoted(etag_text(version)));
+  request.exchange.set_header("Last-Modified", http_date(version.modified_us()));
   for (const StoredHeader& header : kStoredHeaders) {
     if (header.name == "cache-control" || header.name == "expires") set_stored_header(request, version, header);
   }
