@@ -155,11 +155,13 @@ task<Result<void>> FormUpload::respond_stored() {
   location.append(head_.get("host")).append(head_.target);
   std::string next(fields_.get(fields_.find("success_action_redirect") ? "success_action_redirect" : "redirect"));
   if (is_web_address(next)) {
+    const std::string fragment = next.substr(std::min(next.find('#'), next.size()));
+    next.resize(next.size() - fragment.size());
     next.append(next.find('?') == std::string::npos ? "?" : "&").append("bucket=");
     percent_append(next, bucket_, Slash::encode);
     percent_append(next.append("&key="), key_, Slash::encode);
     percent_append(next.append("&etag="), etag_, Slash::encode);
-    inner_.set_header("Location", http::sanitize_header_value(next));
+    inner_.set_header("Location", http::sanitize_header_value(next + fragment));
     co_return co_await inner_.respond(303, {});
   }
   inner_.set_header("Location", http::sanitize_header_value(location));

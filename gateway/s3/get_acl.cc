@@ -11,6 +11,12 @@
 namespace gabion::gateway::s3 {
 namespace {
 
+// See https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
+Acl in_effect(const KnownBucket& bucket, Acl acl) {
+  if (bucket.block.ignore_public_acls) std::erase_if(acl.grants, [](const Grant& grant) { return Acl({grant}).is_public(); });
+  return acl;
+}
+
 std::string to_xml(std::string_view owner, Acl acl) {
   XmlWriter xml("AccessControlPolicy");
   write_owner(xml, owner);
@@ -24,7 +30,8 @@ std::string to_xml(std::string_view owner, Acl acl) {
 
 task<S3Result<>> get_bucket_acl(const Service&, Request& request) {
   const std::string& owner = request.bucket.record.owner();
-  co_return co_await respond_xml(request, to_xml(owner, request.bucket.acl ? *request.bucket.acl : Acl::private_to(owner)));
+  const Acl acl = request.bucket.acl ? in_effect(request.bucket, *request.bucket.acl) : Acl::private_to(owner);
+  co_return co_await respond_xml(request, to_xml(owner, acl));
 }
 
 task<S3Result<>> get_object_acl(const Service& service, Request& request) {
@@ -35,7 +42,7 @@ task<S3Result<>> get_object_acl(const Service& service, Request& request) {
     co_return co_await respond_xml(request, to_xml(bucket_owner, Acl::private_to(bucket_owner)));
   }
   const std::string& owner = object.version.owner();
-  co_return co_await respond_xml(request, to_xml(owner, acl_of_object(object.version.acl(), owner)));
+  co_return co_await respond_xml(request, to_xml(owner, in_effect(request.bucket, acl_of_object(object.version.acl(), owner))));
 }
 
 }  // namespace gabion::gateway::s3

@@ -52,10 +52,10 @@ S3Result<> add_tag(const XmlElement& element, upkeep::Filter& filter) {
   TRY(const XmlFields fields, fields_of(element, {"Key", "Value"}));
   const XmlElement* const key = find_field(fields, "Key");
   const XmlElement* const value = find_field(fields, "Value");
-  if (!key || !value) return S3Error(kMalformedXML);
+  if (!key) return S3Error(kMalformedXML);
   upkeep::Tag& tag = *filter.add_tags();
   tag.set_key(key->text());
-  tag.set_value(value->text());
+  if (value) tag.set_value(value->text());
   if (tag.key().empty() || characters(tag.key()) > kTagKeyMax) {
     return S3Error(kInvalidRequest, "A Tag's Key must be a length between 1 and 128.");
   }
@@ -148,7 +148,9 @@ S3Result<> add_expiration(const XmlElement& element, upkeep::Rule& rule) {
 
 // How many noncurrent versions of each key an action leaves alone.
 S3Result<std::uint32_t> kept_versions(const XmlElement& element, std::string_view action, const upkeep::Filter& filter) {
-  if (filter.form() == upkeep::Filter::PREFIX_ALONE) return S3Error(kMalformedXML);  // it came later than filters
+  if (filter.form() == upkeep::Filter::PREFIX_ALONE) {
+    return S3Error(kInvalidRequest, "NewerNoncurrentVersions can only be used in a rule that has a Filter.");
+  }
   TRY(const std::uint32_t kept, positive_days(element, action));
   if (kept <= kKeptVersionsMax) return kept;
   return invalid_argument(fmt::format("'NewerNoncurrentVersions' for {} action must be at most 100", action),

@@ -5,6 +5,7 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "common/text.h"
+#include "gateway/http/response_head.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/auth/uri.h"
 #include "gateway/s3/catalog.h"
@@ -93,7 +94,7 @@ class ErrorPage final : public RelayedExchange {
 };
 
 task<void> respond_html(Request& request, const S3Error& error) {
-  const std::string title = fmt::format("{} {}", error.code->status, error.code->name);
+  const std::string title = fmt::format("{} {}", error.code->status, http::reason_phrase(error.code->status));
   std::string body = fmt::format("<html>\n<head><title>{0}</title></head>\n<body>\n<h1>{0}</h1>\n<ul>\n<li>Code: {1}</li>\n"
                                  "<li>Message: ", title, error.code->name);
   append_xml_text(body, error.message);

@@ -67,7 +67,7 @@ TEST_CASE("errors of a website are pages for people") {
   CHECK(plain.status == 403);  // whoever may not list learns of no keys
   CHECK(plain.header("Content-Type") == "text/html; charset=utf-8");
   CHECK(plain.header("x-amz-error-code") == "AccessDenied");
-  CHECK(plain.body.find("<h1>403 AccessDenied</h1>") != std::string::npos);
+  CHECK(plain.body.find("<h1>403 Forbidden</h1>") != std::string::npos);
   CHECK(plain.body.find("<b>") == std::string::npos);
 
   world.put("/site?website", website_document("<ErrorDocument><Key>oops.html</Key></ErrorDocument>"));
