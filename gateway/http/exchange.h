@@ -92,4 +92,6 @@ class Handler {
 // Replaces control characters so that a header cannot be split.
 std::string sanitize_header_value(std::string_view value);
 
+std::string_view reason_phrase(int status);
+
 }  // namespace gabion::gateway::http

@@ -9,8 +9,6 @@
 
 namespace gabion::gateway::http {
 
-std::string_view reason_phrase(int status);
-
 struct ResponseHead {
   int status = 200;
   std::string_view date, request_id, host_id;

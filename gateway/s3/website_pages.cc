@@ -5,7 +5,6 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "common/text.h"
-#include "gateway/http/response_head.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/auth/uri.h"
 #include "gateway/s3/catalog.h"
