@@ -6,6 +6,7 @@
 #include "gateway/s3/acl.h"
 #include "gateway/s3/names.h"
 #include "gateway/s3/request_payment.h"
+#include "gateway/s3/versions.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -14,6 +15,13 @@ namespace {
 constexpr ErrorCode kKmsDisabled{"KMS.DisabledException", 400, "The key is disabled."};
 
 S3Error no_such_bucket(std::string name) { return S3Error(kNoSuchBucket).with("BucketName", std::move(name)); }
+
+// A listing shows neither old versions nor markers.
+S3Error not_empty(const Request& request) {
+  S3Error out = S3Error(kBucketNotEmpty).with("BucketName", request.target.bucket);
+  if (keeps_versions(request.bucket.record)) out.message += ". You must delete all versions in the bucket.";
+  return out;
+}
 
 // A delete marker has nothing that could be changed.
 S3Error is_deleted(const Request& request) {
@@ -148,7 +156,7 @@ S3Error refusal(const Request& request, const metadata::CommandResult& result) {
     case metadata::LOCKED: return S3Error(kAccessDenied, "Access Denied because object protected by object lock.");
     case metadata::NO_SUCH_UPLOAD: return no_such_upload(request);
     case metadata::BUCKET_EXISTS: return S3Error(kBucketAlreadyExists).with("BucketName", request.target.bucket);
-    case metadata::BUCKET_NOT_EMPTY: return S3Error(kBucketNotEmpty).with("BucketName", request.target.bucket);
+    case metadata::BUCKET_NOT_EMPTY: return not_empty(request);
     case metadata::PRECONDITION_FAILED: return S3Error(kPreconditionFailed).with("Condition", result.detail());
     case metadata::INVALID_PART:
       return S3Error(kInvalidPart)

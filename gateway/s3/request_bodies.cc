@@ -4,6 +4,7 @@
 #include "common/text.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/numbers.h"
 #include "gateway/s3/tags.h"
 #include "gateway/s3/xml.h"
 #include "gateway/s3/xml_fields.h"
@@ -37,10 +38,10 @@ S3Result<KeyToDelete> parse_key_to_delete(const XmlElement& element) {
 
 S3Result<PartToComplete> parse_part(const XmlElement& element) {
   PartToComplete out;
-  const auto number = parse_u64(trimmed_text(element.child("PartNumber")));
+  const auto number = trimmed_text(element.child("PartNumber"));
   const XmlElement etag = element.child("ETag");
-  if (!number || *number > kPartsMax || *number == 0 || !etag.exists()) return S3Error(kMalformedXML);
-  out.number = static_cast<std::uint32_t>(*number);
+  if (!parse_u64(number) || !etag.exists()) return S3Error(kMalformedXML);
+  TRY(out.number, parse_part_number(number));
   out.etag = unquoted(trimmed_text(etag));
   TRY(out.checksum, read_checksum(element));
   return out;

@@ -110,7 +110,9 @@ TEST_CASE("a deletion hides the object behind a marker, and the marker's removal
 TEST_CASE("a bucket with old versions or markers alone is not empty") {
   VersionedWorld world;
   world.remove("never-was");
-  CHECK(world.send("DELETE", "/bucket").code() == "BucketNotEmpty");
+  const auto refused = world.send("DELETE", "/bucket");
+  CHECK(refused.code() == "BucketNotEmpty");
+  CHECK(refused.element("Message").ends_with("is not empty. You must delete all versions in the bucket."));
 }
 
 TEST_CASE("a suspended bucket has one null version, and keeps the others") {

@@ -112,11 +112,17 @@ TEST_CASE("a completion without parts is an invalid request, an empty body is ma
   CHECK(parse_complete("<CompleteMultipartUpload/>").error().code == &kInvalidRequest);
   CHECK(parse_complete("").error().code == &kMalformedXML);
   for (const char* part :
-       {"<Part><PartNumber>0</PartNumber><ETag>x</ETag></Part>", "<Part><PartNumber>10001</PartNumber><ETag>x</ETag></Part>",
-        "<Part><PartNumber>-1</PartNumber><ETag>x</ETag></Part>", "<Part><PartNumber>1</PartNumber></Part>",
+       {"<Part><PartNumber>-1</PartNumber><ETag>x</ETag></Part>", "<Part><PartNumber>1</PartNumber></Part>",
         "<Part><ETag>x</ETag></Part>", "<Other/>"}) {
     INFO(part);
     CHECK(parse_complete("<CompleteMultipartUpload>" + std::string(part) + "</CompleteMultipartUpload>").error().code ==
           &kMalformedXML);
+  }
+}
+
+TEST_CASE("a completion's part numbers are those that parts can have") {
+  for (const std::string number : {"0", "10001"}) {
+    const std::string part = "<Part><PartNumber>" + number + "</PartNumber><ETag>x</ETag></Part>";
+    CHECK(parse_complete("<CompleteMultipartUpload>" + part + "</CompleteMultipartUpload>").error().code == &kInvalidArgument);
   }
 }
