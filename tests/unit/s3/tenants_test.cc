@@ -3,6 +3,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "common/digest.h"
+#include "gateway/s3/access.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_world.h"
 #include "tests/unit/s3/identities.h"
@@ -315,6 +316,16 @@ TEST_CASE("a policy of one's own about a bucket is not about another tenant's of
     CHECK(world.get("/other:photos/key").status == c.own);
     CHECK(world.get("/acme:photos/key").status == c.others);
   }
+}
+
+TEST_CASE("refusals leave at the same time, whatever there is") {
+  TwoTenants world;
+  REQUIRE(world.get("/photos/key").status == 200);
+  REQUIRE(world.clock.slept == Duration::zero());
+  const std::string path = GENERATE("/acme:photos/key", "/acme:photos/none", "/acme:none/key", "/nobody:none/key");
+  const bool copies = GENERATE(false, true);
+  CHECK((copies ? world.put("/photos/copy", "", {{"x-amz-copy-source", path}}) : world.get(path)).status == 403);
+  CHECK(world.clock.slept == gateway::s3::kRefusalTime);
 }
 
 TEST_CASE("the expected owner of a bucket is a tenant") {
