@@ -1,5 +1,5 @@
 // Small texts that are kept on several drives, mode 0600, so that losing drives does not lose them: a line, and its checksum on
-// another, so that a damaged copy is not believed. Blocks.
+// another, so that a damaged copy is not believed. One that has replaced another has its generation between them. Blocks.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace gabion::serve {
 
-// The first sound copy. Nothing when no drive has one.
+// The newest sound copy. Nothing when no drive has one.
 std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const char* file);
 // On each of the drives, in place of what it had there.
 Result<void> keep_text(const std::vector<Disk*>& drives, const char* file, const std::string& text);

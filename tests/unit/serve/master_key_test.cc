@@ -51,6 +51,18 @@ TEST_CASE("a key that takes the place of another is found at the next start, on 
   CHECK(text_of(node.load(false)->master_key.all()) == text_of({last}));
 }
 
+TEST_CASE("a drive that was away while the key was replaced does not bring the old one back") {
+  Node away, there;
+  const std::vector<Disk*> both{away.disk.get(), there.disk.get()};
+  const auto nothing = [](const char*) -> const char* { return nullptr; };
+  const auto made = load_secrets(both, true, there.rng, nothing);
+  REQUIRE(made.has_value());
+  const SecretKey next = SecretKey::random(there.rng);
+  REQUIRE(made->place->keep({there.disk.get()}, {next}).has_value());
+  CHECK(text_of(load_secrets(both, false, there.rng, nothing)->master_key.all()) == text_of({next}));
+  CHECK(text_of(away.load(false)->master_key.all()) == text_of({next}));
+}
+
 TEST_CASE("a key in the environment is for its operator to replace") {
   Node node;
   const SecretKey key = SecretKey::random(node.rng);
