@@ -21,6 +21,21 @@ void note(google::protobuf::RepeatedPtrField<KeyUpTo>& keys, const KeyId& met) {
   if (!known) keys.Add()->set_id(std::string(met.raw()));
 }
 
+// Those of buckets go a moment after the one above them.
+bool has_material(const KnownKeys& known, const KeyUpTo& up_to) {
+  const auto id = KeyId::from_raw(up_to.id());
+  const KnownKeyPtr key = id ? known.find(*id) : nullptr;
+  if (!key) return false;
+  if (key->record.state() == KEY_DESTROYED) {
+    return std::any_of(known.keys.begin(), known.keys.end(), [&](const auto& entry) {
+      return entry.second->record.above() == up_to.id() && entry.second->record.state() != KEY_DESTROYED;
+    });
+  }
+  return std::any_of(key->record.versions().begin(), key->record.versions().end(), [&](const KeyVersion& version) {
+    return version.number() <= up_to.version() && !version.material().empty();
+  });
+}
+
 }  // namespace
 
 task<Result<Destroyer::DataKeys>> Destroyer::find_data_keys(Context ctx, const metadata::DeleteObject& object) {
@@ -100,6 +115,16 @@ task<Result<void>> Destroyer::rotate_keys(Context ctx, Destruction& what) {
     if (due) CO_CHECK(co_await keys_.rotate(ctx, *id, KeyStore::Rotation::alone));
   }
   co_return Result<void>();
+}
+
+// No node wraps by a master key before all have it. So this one knows the last that can have wrapped them, whatever clocks say.
+bool Destroyer::note_master_keys(Destruction& what) const {
+  const auto known = keys_.known();
+  const auto is_left = [&known](const KeyUpTo& up_to) { return has_material(*known, up_to); };
+  if (std::any_of(what.keys().begin(), what.keys().end(), is_left)) return false;
+  if (std::any_of(what.own().begin(), what.own().end(), is_left)) return false;
+  for (const std::string& name : keys_.master_key_names()) what.add_master_keys(name);
+  return true;
 }
 
 task<Result<bool>> Destroyer::has_doomed(Context ctx, WallMicros until) {

@@ -157,6 +157,12 @@ task<Result<bool>> Destroyer::run_once(Context ctx) {
   bool all = true;
   for (const auto& [id, order] : known->destructions) {
     if (order->removed_us() != 0) {
+      if (order->master_keys().empty()) {
+        if (Destruction what = *order; note_master_keys(what)) {
+          CO_CHECK(co_await save(ctx, what));
+          continue;
+        }
+      }
       if (follows && order->erased_us() == 0 && !order->tenant().empty()) CO_CHECK(co_await follow_blocks(ctx, *order));
       continue;
     }
@@ -169,6 +175,7 @@ task<Result<bool>> Destroyer::run_once(Context ctx) {
     } else {
       what.clear_problem();
       what.set_removed_us(clock_.wall());
+      note_master_keys(what);
     }
     CO_CHECK(co_await save(ctx, what));
   }

@@ -6,7 +6,7 @@
 // Then the buckets are emptied and deleted, which lets the collector erase the blocks. An object is deleted, and then no node is
 // to have any trace of its data keys (TraceEraser). The key that it was under is rotated, alone, and so are those that a bucket
 // had things under beside its own, as copies are. When the Rewrapper has destroyed their older versions, nobody can open what
-// old logs, tables and backups have of the deleted data keys.
+// old logs, tables and backups have of the deleted data keys, but by the master key of then: the order notes which that is.
 //
 // What an object lock may keep is not destroyed. Thread-safe. What it is made with outlives it; call stop() before destruction.
 #pragma once
@@ -73,6 +73,8 @@ class Destroyer {
   task<Result<DataKeys>> find_data_keys(Context ctx, const metadata::DeleteObject& object);
   task<Result<void>> find_erased_manifests(Context ctx, Destruction& what);
   task<Result<void>> rotate_keys(Context ctx, Destruction& what);
+  // Once all was removed and its keys are gone. Gives whether they were noted just now.
+  bool note_master_keys(Destruction& what) const;
   // How far the blocks are, once all was removed.
   task<Result<void>> follow_blocks(Context ctx, Destruction what);
   task<Result<bool>> has_doomed(Context ctx, WallMicros until);

@@ -73,6 +73,12 @@ task<Result<void>> KeyStore::wrap_keys_anew(Context ctx) {
   co_return co_await wrap_ids_anew(ctx);
 }
 
+std::vector<std::string> KeyStore::master_key_names() const {
+  std::vector<std::string> names;
+  for (const SecretKey& key : master_.all()) names.push_back(fingerprint(key));
+  return names;
+}
+
 task<Result<void>> KeyStore::wrap_ids_anew(Context ctx) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     const metadata::Record ids = known_.load()->ids;

@@ -103,6 +103,7 @@ class KeyStore {
   task<Result<void>> catch_up(Context ctx);
   // Wraps by the master key of now what another one has wrapped.
   task<Result<void>> wrap_keys_anew(Context ctx);
+  std::vector<std::string> master_key_names() const;
 
  private:
   struct DataKeyRef;

@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
+#include "gateway/data/key_edits.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
 #include "tests/unit/metadata/commands.h"
@@ -139,6 +140,21 @@ TEST_CASE("a destroyed object leaves no manifest that it had for itself, and its
   CHECK(w.state(second).manifests_size() == 0);
   CHECK(w.state(second).shared_bytes() == 1000);
   CHECK(w.has(two, "copy"));
+}
+
+TEST_CASE("an order names the master key only when nothing is left of the keys that the object was under") {
+  DestroyerWorld w;
+  const auto bucket = w.make("one");
+  w.put(bucket, "object");
+  const KeyId id = w.order("one", "object");
+  w.carry_out();
+  w.carry_out();
+  CHECK(w.state(id).master_keys().empty());
+  const KeyId key = w.keys.known()->named("acme#" + std::to_string(bucket))->id;
+  REQUIRE(w.world.run(w.keys.change(Context(), key, [](KeyRecord& old) { return destroy_version(old, 1, 1); })).has_value());
+  w.carry_out();
+  REQUIRE(w.state(id).master_keys_size() == 1);
+  CHECK(w.state(id).master_keys(0) == w.keys.master_key_names().front());
 }
 
 TEST_CASE("an order tells when its blocks were released, and when they were on no drive any more") {
