@@ -7,7 +7,8 @@ gabion_component(serve
   cluster_setup.cc config.cc drives.cc enrolment.cc event_targets.cc joining.cc leader_spread.cc local_drives.cc
   membership.cc metadata_members.cc node.cc node_audit.cc node_events.cc node_metadata.cc node_reports.cc process_metrics.cc
   redirect.cc secrets.cc storage.cc storage_operations.cc threads.cc trace_eraser.cc audit_key.cc environment.cc
-  guarded_key.cc http_options.cc kept_text.cc master_key.cc master_key_rotation.cc sealed.cc storage_keys.cc vault.cc
+  guarded_key.cc http_options.cc kept_text.cc master_key.cc master_key_history.cc master_key_rotation.cc sealed.cc
+  storage_keys.cc vault.cc
   LINK common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http
     gateway_data gateway_iam_api gateway_reports gateway_s3 gateway_upkeep serve_admin serve_records Boost::json
     tomlplusplus::tomlplusplus)

@@ -1,6 +1,7 @@
 #include "tools/serve/guarded_key.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "common/async.h"
 #include "common/log.h"
@@ -11,12 +12,6 @@ namespace gabion::serve {
 namespace {
 
 using Keys = std::vector<SecretKey>;
-
-std::string names_of(const Keys& keys) {
-  std::string names;
-  for (const SecretKey& key : keys) names += (names.empty() ? "" : " ") + fingerprint(key);
-  return names;
-}
 
 // Nothing of the key is kept but its name, by which a wrong one is known.
 class OperatorsPlace final : public MasterKeyPlace {
@@ -50,6 +45,12 @@ class OperatorsPlace final : public MasterKeyPlace {
     if (!kept) LOG(warn, "serve", "the drives do not know where the master key is", field("error", kept.error().message));
   }
 
+  Custody custody(const std::string&) const override {
+    Custody out;
+    out.by_hand = true;
+    return out;
+  }
+
  private:
   Seal& seal_;
   Keys known_;
@@ -64,7 +65,11 @@ class VaultPlace final : public MasterKeyPlace {
   Result<Keys> load(const std::vector<Disk*>& drives, const RootCredentials& root) override {
     if (!known_.empty()) return known_;
     auto wrapped = read_kept(drives, kWrappedKeyFile);
-    if (!wrapped) return plain_->load(drives, root);
+    if (!wrapped) {
+      TRY(Keys plain, plain_->load(drives, root));
+      taken_over_ = names_of(plain);
+      return plain;
+    }
     auto keys = block_on(executor_, unwrap(*wrapped));
     if (!keys && keys.error().code != Errc::unavailable) return keys.error();
     if (!keys) {
@@ -82,9 +87,22 @@ class VaultPlace final : public MasterKeyPlace {
       TRY(wrapped_, block_on(executor_, vault_->wrap(text_of(keys))));
       known_ = keys;
     }
+    version_ = VaultTransit::version_of(wrapped_);
     TRY_OK(keep_text(drives, kWrappedKeyFile, wrapped_));
     return forget_text(drives, kMasterKeyFile);
   }
+
+  Custody custody(const std::string& name) const override {
+    const Custody before = taken_over_.find(name) == std::string::npos ? Custody() : plain_->custody(name);
+    Custody out;
+    out.on_drives = before.on_drives;
+    out.left_behind = before.in_file || before.by_hand;
+    out.vault_key = vault_->key_url();
+    out.vault_version = version_;
+    return out;
+  }
+
+  VaultTransit* vault() const override { return vault_.get(); }
 
  private:
   task<Result<Keys>> unwrap(std::string wrapped) {
@@ -98,6 +116,8 @@ class VaultPlace final : public MasterKeyPlace {
   const Executor executor_;
   Keys known_;
   std::string wrapped_;  // of `known_`
+  std::atomic<std::uint32_t> version_{0};  // of Vault's key, in `wrapped_`
+  std::string taken_over_;                 // names of the keys that `plain_` had
 };
 
 }  // namespace

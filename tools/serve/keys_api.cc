@@ -227,8 +227,9 @@ task<Result<object>> show_destruction(KeysCall& call) {
 task<Result<object>> show_receipt(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
   CO_TRY(const auto current, co_await call.options.metadata->cluster_state(call.ctx));
+  CO_TRY(object backups, co_await call.options.backups(call.ctx, *what));
   const auto known = call.options.keys->known();
-  ReceiptFacts facts{*known, {}, call.options.grace, call.options.erase_within, call.options.clock->wall()};
+  ReceiptFacts facts{*known, {}, call.options.grace, call.options.erase_within, call.options.clock->wall(), std::move(backups)};
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     if (node.metadata() && !node.out()) facts.metadata_nodes.push_back(NodeId{node.id()});
   }

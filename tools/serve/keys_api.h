@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/json.hpp>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,7 @@ struct KeysApiOptions {
   Duration grace{};         // of the collector
   Duration erase_within{};  // of the drives
   const gateway::iam::CredentialSource* tenants = nullptr;
+  std::function<task<Result<boost::json::object>>(Context, gateway::data::Destruction)> backups = {};  // as a receipt has them
 };
 
 class KeysApi {

@@ -21,7 +21,9 @@ class PlainPlace final : public MasterKeyPlace {
 
   Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials&) override {
     TRY(auto text, from_environment(kVariable, getenv_));
-    if (!text) text = read_kept(drives, kMasterKeyFile);
+    const auto kept = read_kept(drives, kMasterKeyFile);
+    if (const auto keys = parse_master_keys(kept.value_or(""))) found_on_drives_ = names_of(*keys);
+    if (!text) text = kept;
     if (!text) return std::vector<SecretKey>();
     return parse_master_keys(*text);
   }
@@ -43,8 +45,17 @@ class PlainPlace final : public MasterKeyPlace {
     return given ? Where::environment : Where::drives;
   }
 
+  Custody custody(const std::string& name) const override {
+    Custody out;
+    out.on_drives = where() == Where::drives || found_on_drives_.find(name) != std::string::npos;
+    out.in_file = getenv_(kFileVariable) != nullptr;
+    out.by_hand = getenv_(kVariable) != nullptr;
+    return out;
+  }
+
  private:
   const std::function<const char*(const char*)> getenv_;
+  std::string found_on_drives_;  // names of keys
 };
 
 }  // namespace
@@ -70,6 +81,12 @@ std::string text_of(const std::vector<SecretKey>& keys) {
   std::string text;
   for (const SecretKey& key : keys) text += (text.empty() ? "" : " ") + hex_encode(key.view());
   return text;
+}
+
+std::string names_of(const std::vector<SecretKey>& keys) {
+  std::string names;
+  for (const SecretKey& key : keys) names += (names.empty() ? "" : " ") + fingerprint(key);
+  return names;
 }
 
 std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv) {

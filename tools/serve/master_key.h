@@ -20,6 +20,7 @@ inline constexpr const char* kKeyNameFile = "master.key.name";  // by which a wr
 // As people and files have them: 64 hexadecimal digits a key, the one that wraps first, between white space.
 Result<std::vector<SecretKey>> parse_master_keys(std::string_view text);
 std::string text_of(const std::vector<SecretKey>& keys);
+std::string names_of(const std::vector<SecretKey>& keys);
 
 // Of the default tenant's root user, who operates the cluster.
 struct RootCredentials {
@@ -28,6 +29,18 @@ struct RootCredentials {
   std::string access_key;
   std::string secret_key;
 };
+
+// Where a node keeps a master key.
+struct Custody {
+  bool on_drives = false;    // as it is
+  bool in_file = false;      // which the node writes anew with the next key
+  bool by_hand = false;      // operators give it at each start
+  bool left_behind = false;  // where the node had it from, before Vault wrapped it
+  std::string vault_key;     // that wraps it; empty: none
+  std::uint32_t vault_version = 0;
+};
+
+class VaultTransit;
 
 class MasterKeyPlace {
  public:
@@ -40,6 +53,9 @@ class MasterKeyPlace {
   virtual void proven(const std::vector<Disk*>&, const std::vector<SecretKey>&) {}
   enum class Where { environment, drives, guarded };  // on the drives as it is, for whoever finds them
   virtual Where where() const { return Where::guarded; }
+  // Of the key with this name. After load() any thread may ask, also for the next; they do not block.
+  virtual Custody custody(const std::string& name) const = 0;
+  virtual VaultTransit* vault() const { return nullptr; }
 };
 
 // GABION_MASTER_KEY, the file that GABION_MASTER_KEY_FILE names, or else the drives.

@@ -9,6 +9,7 @@
 #include "tools/serve/admin_json.h"
 #include "tools/serve/json_texts.h"
 #include "tools/serve/master_key.h"
+#include "tools/serve/vault.h"
 
 namespace gabion::serve {
 namespace {
@@ -16,6 +17,7 @@ namespace {
 constexpr std::string_view kRecord = "cluster/master-key";
 constexpr Duration kRotationInterval = std::chrono::milliseconds(500);
 constexpr Duration kRotationStepTime = std::chrono::seconds(30);  // what it does not suffice for goes on with the next try
+constexpr Duration kCustodyTime = std::chrono::seconds(3);  // short, as stop() waits for it too
 constexpr Duration kPauseMax = std::chrono::milliseconds(100);  // that stop() waits for
 // What a node has wrapped just before it took the step may still be on its way to be committed.
 constexpr Duration kOnTheWay = std::chrono::seconds(10);
@@ -64,17 +66,23 @@ MasterKeyRotation::Heard MasterKeyRotation::heard() const {
 
 task<void> MasterKeyRotation::follow() {
   for (std::string said; !stopping_; co_await pause(kRotationInterval)) {
-    Heard now = heard();
-    if (now.change.step() == MasterKeyChange::DONE) continue;
-    const auto done = co_await go_on(soon(), std::move(now));
+    const auto done = co_await go_on(soon());
     const std::string problem = done ? "" : done.error().message;
     if (std::exchange(said, problem) == problem || problem.empty()) continue;
     LOG(warn, "serve", "the change of the master key waits", field("reason", problem));
   }
 }
 
-task<Result<void>> MasterKeyRotation::go_on(Context ctx, Heard now) {
-  MasterKeyChange change = now.change;
+task<Result<void>> MasterKeyRotation::go_on(Context ctx) {
+  if (heard().revision == 0) CO_CHECK(co_await options_.catch_up(ctx));
+  const Heard now = heard();
+  MasterKeyChange change = with_custody(now.change);
+  if (change.SerializeAsString() != now.change.SerializeAsString()) {
+    ctx.deadline = options_.clock->now() + kCustodyTime;
+    CO_CHECK(co_await commit(ctx, std::move(change), now.revision));
+    co_return Result<void>();
+  }
+  if (change.step() == MasterKeyChange::DONE) co_return Result<void>();
   if (change.step() == MasterKeyChange::REWRAP) {
     if (options_.leader() != options_.self()) co_return Result<void>();
     CO_CHECK(co_await wrap_everything_anew());
@@ -86,13 +94,20 @@ task<Result<void>> MasterKeyRotation::go_on(Context ctx, Heard now) {
   if (!known) {
     CO_CHECK(co_await take_keys(ctx, change));
     change.add_nodes(self);
+    change = with_custody(std::move(change));
   }
   CO_TRY(const auto all, co_await nodes(ctx));
   const bool over = std::all_of(all.begin(), all.end(), [&](std::uint32_t node) { return has_taken(change, node); });
   if (known && !over) co_return Result<void>();
   LOG(info, "serve", "a step of the change of the master key", field("step", name_of(change.step())), field("over", over));
+  if (over && change.step() == MasterKeyChange::FORGET) note_end(change, options_.clock->wall());
   CO_CHECK(co_await commit(ctx, over ? next_step(std::move(change)) : std::move(change), now.revision));
   co_return Result<void>();
+}
+
+MasterKeyChange MasterKeyRotation::with_custody(MasterKeyChange change) const {
+  note_custody(change, fingerprint(options_.keys.current()), static_cast<std::uint32_t>(options_.self()), *options_.place);
+  return change;
 }
 
 task<void> MasterKeyRotation::pause(Duration duration) {
@@ -185,44 +200,74 @@ task<Result<bool>> MasterKeyRotation::commit(Context ctx, MasterKeyChange change
 
 task<Result<boost::json::object>> MasterKeyRotation::answer(Context ctx, boost::json::object question) {
   const std::string what = text_or_none(question, "do");
-  if (what == "begin") co_return co_await begin(ctx, std::move(question));
   if (what == "tell") co_return tell(question);
-  co_return co_await status(ctx);
+  CO_CHECK(co_await options_.catch_up(ctx));
+  if (what != "begin") co_return co_await status(ctx);
+  if (beginning_.exchange(true)) co_return Error(Errc::conflict, "the master key is being replaced already");
+  auto begun = co_await begin(ctx, std::move(question));
+  beginning_ = false;
+  co_return begun;
+}
+
+task<Result<boost::json::object>> MasterKeyRotation::backups(Context ctx, gateway::data::Destruction what) {
+  CO_CHECK(co_await options_.catch_up(ctx));
+  VaultTransit* const vault = options_.place->vault();
+  if (vault != nullptr && backups_json(heard().change, what).contains("vaultVersionsUpTo")) {
+    const auto seen = co_await look_at_vault(ctx, *vault);
+    if (!seen) LOG(warn, "serve", "it is not known which versions Vault has of its key", field("error", seen.error().message));
+  }
+  co_return backups_json(heard().change, what);
+}
+
+task<Result<void>> MasterKeyRotation::look_at_vault(Context ctx, VaultTransit& vault) {
+  CO_TRY(const std::uint32_t oldest, co_await vault.oldest_version());
+  const Heard now = heard();
+  MasterKeyChange change = now.change;
+  note_trimmed(change, vault.key_url(), oldest, options_.clock->wall());
+  if (change.SerializeAsString() == now.change.SerializeAsString()) co_return Result<void>();
+  CO_CHECK(co_await commit(ctx, std::move(change), now.revision));
+  co_return Result<void>();
 }
 
 task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::json::object question) {
   const Heard now = heard();
   if (now.change.step() != MasterKeyChange::DONE) co_return Error(Errc::conflict, "the master key is being replaced already");
-  MasterKeyChange change;
+  MasterKeyChange change = with_custody(now.change);
+  change.set_given(question.contains("masterKey"));
   SecretKey next = SecretKey::random(*options_.rng);
-  if (question.contains("masterKey")) {
+  if (change.given()) {
     CO_TRY(const auto given, parse_master_keys(text_or_none(question, "masterKey")));
     next = given.front();
-    change.set_given(true);
   }
   const SecretKey current = options_.keys.current();
   if (fingerprint(next) == fingerprint(current)) co_return Error(Errc::invalid, "this is the master key that the cluster has");
+  for (const MasterKeyLife& life : change.lives()) {
+    if (life.name() == fingerprint(next)) co_return Error(Errc::invalid, "the cluster has had this master key before");
+  }
   change.set_step(MasterKeyChange::LEARN);
   change.set_next(fingerprint(next));
   // Before anybody hears of it: it must not be lost with this process.
   std::vector<SecretKey> both{current, next};
   CO_CHECK(co_await take(std::move(both), change.given()));
-  CO_TRY(const bool begun, co_await commit(ctx, change, now.revision));
+  CO_TRY(const bool begun, co_await commit(ctx, with_custody(change), now.revision));
   if (!begun) {
     std::vector<SecretKey> one{current};
     CO_CHECK(co_await take(std::move(one), change.given()));
-    co_return Error(Errc::conflict, "the master key is being replaced already");
+    co_return Error(Errc::conflict, "the record of the master key has just changed; try again");
   }
   LOG(info, "serve", "the master key is being replaced", field("next", change.next()));
   co_return co_await status(ctx);
 }
 
 task<Result<boost::json::object>> MasterKeyRotation::status(Context ctx) {
-  const MasterKeyChange change = heard().change;
+  const MasterKeyChange change = with_custody(heard().change);
   boost::json::object out = document("MasterKey");
   out["name"] = fingerprint(options_.keys.current());
   out["step"] = name_of(change.step());
   out["changing"] = change.step() != MasterKeyChange::DONE;
+  out["onDrives"] = std::any_of(change.lives().begin(), change.lives().end(),
+                                [](const MasterKeyLife& life) { return life.on_drives() && life.ended_us() == 0; });
+  out["byHand"] = change.lives().rbegin()->by_hand();
   auto& waits_for = out["waitsFor"].emplace_array();
   if (change.step() == MasterKeyChange::DONE || change.step() == MasterKeyChange::REWRAP) co_return out;
   CO_TRY(const auto all, co_await nodes(ctx));

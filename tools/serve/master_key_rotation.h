@@ -5,7 +5,7 @@
 //   rewrap   the node that leads wraps anew what the old one had wrapped, until nothing is left of that
 //   forget   every node drops the old one
 // A step is over when all nodes have taken it: so it waits for those that are away. Thread-safe, but for start() and stop().
-// Everything in the options outlives it.
+// Every node also notes in the record where it keeps the keys: master_key_history.h. Everything in the options outlives it.
 #pragma once
 
 #include <atomic>
@@ -20,7 +20,7 @@
 #include "common/master_keys.h"
 #include "metadata/metadata.h"
 #include "tools/serve/admin_api.h"
-#include "tools/serve/serve.pb.h"
+#include "tools/serve/master_key_history.h"
 
 namespace gabion::serve {
 
@@ -29,10 +29,12 @@ class MasterKeyRotation {
   struct Options {
     Options() = default;
     MasterKeys keys;
+    const MasterKeyPlace* place = nullptr;
     std::function<task<Result<void>>(std::vector<SecretKey>)> keep;  // on this node, for its next start
     // Each wraps anew by the current key some of what is stored, and does nothing to what is wrapped by it already.
     std::vector<std::function<task<Result<void>>(Context)>> wrap_anew;
     std::function<NodeId()> self, leader;
+    std::function<task<Result<void>>(Context)> catch_up;  // until hear() was told all that is committed
     AskNode ask;
     metadata::Metadata* metadata = nullptr;
     Clock* clock = nullptr;
@@ -48,6 +50,8 @@ class MasterKeyRotation {
   // {"do": "begin"}, with "masterKey" or a new one is made; {"do": "status"}; and {"do": "tell", "name": ...}, which only nodes
   // may ask, for a key that this node has.
   task<Result<boost::json::object>> answer(Context ctx, boost::json::object question);
+  // For a receipt. Asks Vault, where it depends on that.
+  task<Result<boost::json::object>> backups(Context ctx, gateway::data::Destruction what);
 
  private:
   struct Heard {
@@ -57,7 +61,9 @@ class MasterKeyRotation {
   };
   Heard heard() const;
   task<void> follow();
-  task<Result<void>> go_on(Context ctx, Heard now);
+  task<Result<void>> go_on(Context ctx);
+  MasterKeyChange with_custody(MasterKeyChange change) const;
+  task<Result<void>> look_at_vault(Context ctx, VaultTransit& vault);
   task<Result<void>> wrap_everything_anew();
   Context soon() const;
   // Has the keys that the step wants this node to have.
@@ -77,6 +83,7 @@ class MasterKeyRotation {
   mutable std::mutex mutex_;
   Heard heard_;  // guarded by mutex_
   std::atomic<bool> stopping_{false};
+  std::atomic<bool> beginning_{false};  // one at a time: a second would drop the key that the first has made
   Gate gate_;
 };
 

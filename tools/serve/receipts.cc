@@ -84,6 +84,7 @@ std::string make_receipt(const Destruction& what, const ReceiptFacts& facts, con
     if (what.shared_bytes() != 0) out["bytesThatOthersShare"] = what.shared_bytes();
     if (what.removed_us() != 0) add_blocks(what, facts, out);
   }
+  out["backups"] = facts.backups;
   out["issued"] = iso_date(facts.now);
   out["publicKey"] = key.public_key();
   std::string text = boost::json::serialize(out);

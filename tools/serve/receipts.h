@@ -2,6 +2,7 @@
 // the public key can verify it without asking anybody: gateway/audit/chain.h, is_signed(). Pure.
 #pragma once
 
+#include <boost/json/object.hpp>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct ReceiptFacts {
   Duration grace;                      // before the collector has drives remove what is not referred to
   Duration erase_within;               // after that
   WallMicros now = 0;
+  boost::json::object backups;  // see master_key_history.h
 };
 
 std::string make_receipt(const gateway::data::Destruction& what, const ReceiptFacts& facts,

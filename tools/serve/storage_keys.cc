@@ -8,6 +8,7 @@ namespace gabion::serve {
 void Storage::open_rotation() {
   MasterKeyRotation::Options options;
   options.keys = secrets_.master_key;
+  options.place = secrets_.place.get();
   options.keep = [this](std::vector<SecretKey> keys) {
     return run_on(background_.executor(), keep_master_keys(std::move(keys)));
   };
@@ -16,6 +17,7 @@ void Storage::open_rotation() {
                        [this](Context ctx) { return wrap_authority_anew(ctx); }};
   options.self = [this] { return self(); };
   options.leader = [this] { return metadata_->leader(); };
+  options.catch_up = [this](Context ctx) { return directory_->catch_up(ctx); };
   options.ask = [this](Context ctx, NodeId node, AdminRequest request) {
     return ask_node(*port_, ctx, node, std::move(request));
   };

@@ -113,6 +113,9 @@ void Storage::open_administration() {
   administration.keys = {keys_.get(), destroyer_.get(), accounts_.get(), &metadata(), &*receipts_, &clock_,
                          std::chrono::seconds(config_.gc_grace_seconds), std::chrono::seconds(config_.erase_within_seconds),
                          directory_.get()};
+  administration.keys.backups = [this](Context ctx, gateway::data::Destruction what) {
+    return rotation_->backups(ctx, std::move(what));
+  };
   administration.region = config_.region;
   administration.audit = audit();
   administration.books = [this] { return started_ ? &bookkeeper_->books() : nullptr; };

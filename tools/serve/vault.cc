@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <charconv>
 #include <fstream>
 #include <iterator>
+#include <limits>
 
 #include "common/encoding.h"
 #include "common/net/tls.h"
@@ -52,7 +54,7 @@ task<Result<std::string>> VaultTransit::ask(std::string path, std::string body, 
   gateway::http::Address to = address_;
   to.target = "/v1/" + path;
   gateway::http::Request request;
-  request.method = "POST";
+  request.method = body.empty() ? "GET" : "POST";
   request.headers.push_back({"Content-Type", "application/json"});
   request.headers.push_back({"X-Vault-Request", "true"});
   if (!options_.vault_namespace.empty()) request.headers.push_back({"X-Vault-Namespace", options_.vault_namespace});
@@ -65,6 +67,7 @@ task<Result<std::string>> VaultTransit::ask(std::string path, std::string body, 
   if (answer->status != 200 || code) co_return away(fmt::format("{} answered {}: {}", path, answer->status, reason_of(parsed)));
   const auto* found = parsed.is_object() ? parsed.get_object().if_contains(section) : nullptr;
   found = found != nullptr && found->is_object() ? found->get_object().if_contains(member) : nullptr;
+  if (found != nullptr && found->is_int64()) co_return std::to_string(found->get_int64());
   if (found == nullptr || !found->is_string()) co_return away(fmt::format("the answer of {} has no {}", path, member));
   co_return std::string(found->get_string());
 }
@@ -97,6 +100,27 @@ task<Result<std::string>> VaultTransit::unwrap(std::string wrapped) {
   auto secret = base64_decode(text);
   if (!secret) co_return away("what it decrypted is not in base64");
   co_return *std::move(secret);
+}
+
+std::string VaultTransit::key_url() const {
+  const std::string space = options_.vault_namespace.empty() ? "" : options_.vault_namespace + "/";
+  return fmt::format("{}/v1/{}{}/keys/{}", options_.address, space, options_.mount, options_.key);
+}
+
+std::uint32_t VaultTransit::version_of(std::string_view wrapped) {
+  constexpr std::string_view kBefore = "vault:v";
+  std::uint32_t version = std::numeric_limits<std::uint32_t>::max();
+  if (wrapped.starts_with(kBefore)) std::from_chars(wrapped.data() + kBefore.size(), wrapped.data() + wrapped.size(), version);
+  return version;
+}
+
+task<Result<std::uint32_t>> VaultTransit::oldest_version() {
+  CO_TRY(std::string who, co_await token());
+  std::string path = fmt::format("{}/keys/{}", options_.mount, options_.key);
+  CO_TRY(const std::string digits, co_await ask(std::move(path), "", std::move(who), "data", "min_available_version"));
+  std::uint32_t version = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), version);
+  co_return version;
 }
 
 }  // namespace gabion::serve

@@ -33,10 +33,16 @@ class VaultTransit {
   // unavailable: Vault is away, sealed itself, or does not let this node in now; later it may.
   task<Result<std::string>> unwrap(std::string wrapped);
 
+  std::string key_url() const;
+  // That has wrapped it; where the text does not tell, one that no key ever gets beyond.
+  static std::uint32_t version_of(std::string_view wrapped);
+  // Those before it were trimmed, which cannot be taken back, as min_decryption_version can.
+  task<Result<std::uint32_t>> oldest_version();
+
  private:
   VaultTransit(VaultOptions options, gateway::http::Address address, Clock& clock);
   task<Result<std::string>> token();
-  // A member of the answer's `section`, both as Vault names them.
+  // A member of the answer's `section`, both as Vault names them: a text, or the digits of a number. GET without a body.
   task<Result<std::string>> ask(std::string path, std::string body, std::string token, std::string section, std::string member);
 
   const VaultOptions options_;
