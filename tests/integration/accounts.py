@@ -23,11 +23,11 @@ class Admin:
     def __init__(self, server, credentials=ROOT, token=""):
         self.server, self.credentials, self.token = server, credentials, token
 
-    def run(self, *arguments, code=0):
+    def run(self, *arguments, code=0, seconds=60):
         environment = {**clean_environment(self.server.directory), "GABION_ROOT_ACCESS_KEY": self.credentials.access_key,
                        "GABION_ROOT_SECRET_KEY": self.credentials.secret_key, "AWS_SESSION_TOKEN": self.token}
         done = subprocess.run([binary(), "admin", "--endpoint", self.server.admin_endpoint, *arguments], env=environment,
-                              capture_output=True, text=True, timeout=60, check=False, stdin=subprocess.DEVNULL)
+                              capture_output=True, text=True, timeout=seconds, check=False, stdin=subprocess.DEVNULL)
         check_equal(done.returncode, code, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")
         return done.stdout
 

@@ -1,5 +1,6 @@
 """The real HashiCorp Vault as the holder of the master key: a node is sealed as long as Vault is, or refuses it; Vault rotates its key, the
-cluster its own, and the old version in Vault is then not needed any more. Usage: hashicorp_vault.py BUILD_DIR, where Vault is
+cluster its own, and the old version in Vault is then not needed any more: without it, older copies of the drives do not open,
+and only then a receipt says so. Usage: hashicorp_vault.py BUILD_DIR, where Vault is
 installed from conda-forge unless the machine has it."""
 
 import json
@@ -12,8 +13,9 @@ from pathlib import Path
 
 from master_key import admin, check_data, fill, kept, wait_sealed
 from outcome import at_end, check, need, run_test, say, skip, wait_until
+from revoked_backups import backup_of, backups_now, check_serves, destroy, store
 from s3 import unverified_tls
-from server import Server, clean_environment, free_port
+from server import ROOT, Server, clean_environment, free_port
 from vault import self_signed
 
 VERSION = "2.0.1"
@@ -29,6 +31,7 @@ listener "tcp" {{
 POLICY = """
 path "transit/encrypt/gabion" { capabilities = ["update"] }
 path "transit/decrypt/gabion" { capabilities = ["update"] }
+path "transit/keys/gabion" { capabilities = ["read"] }
 """
 
 
@@ -142,12 +145,24 @@ def body(directory):
         check_data(server, "after Vault was down, and sealed")
         say("a node is sealed as long as Vault is")
 
+        store(server.s3(), "plans")
+        backup = backup_of(server)
+        receipt = destroy(server, "bucket", "--backups", "plans", code=10)
+        check(list(receipt["backups"]["vaultVersionsUpTo"].values()) == [1], f"the receipt {receipt}")
+        check_serves(backup, ROOT)
+
         vault("write", "-f", "transit/keys/gabion/rotate")
         server.restart()
         check_data(server, "after Vault rotated its key")
         replace_master_key(server)
         check(all(path.read_text().startswith("vault:v2:") for path in kept(server, "master.key.vault")), "the new version wraps")
-        vault("write", "transit/keys/gabion/config", "min_decryption_version=2")
+        vault("write", "transit/keys/gabion/config", "min_decryption_version=2", "min_encryption_version=2")
+        check(backups_now(server, receipt)["state"] == "keyInVault", "a version that is merely barred counts as gone")
+        vault("write", "transit/keys/gabion/trim", "min_available_version=2")
+        check(backups_now(server, receipt)["state"] == "unreadable", "the receipt does not know that the version is gone")
+        backup.start(wait=False)
+        wait_sealed(backup, "too old")
+        backup.kill()
         server.restart()
         check_data(server, "without the old version of Vault's key")
         say("both rotated")

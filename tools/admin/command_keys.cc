@@ -1,6 +1,7 @@
 // The command line of the key store and of what is destroyed for good.
 #include <memory>
 
+#include "tools/admin/backups.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/key_commands.h"
 
@@ -57,6 +58,7 @@ void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<KeysGive
   const auto command = [&](const char* name, const char* help) {
     CLI::App* added = verb(parent, name, help, [given](Session& session) { return destroy(session, given->wish); });
     added->add_option("--confirm", given->wish.confirm, "its name once more, where nobody can be asked");
+    added->add_flag("--backups", given->wish.backups, "also in backups: " + std::string(kBackupsWarning));
     added->add_flag("--dry-run", options.dry_run, "show what would go and change nothing");
     return added;
   };

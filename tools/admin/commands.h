@@ -17,6 +17,7 @@ int cluster_init(Session& session, const std::string& listen);
 int cluster_rotate_authority(Session& session);
 // `key_file`: "-" asks for the key; "", where that may be, has a new one made.
 int cluster_rotate_master_key(Session& session, const std::string& key_file);
+std::string master_key_line(const boost::json::object& body);  // which one it is, or how far its change is
 int cluster_master_key(Session& session);
 int unseal(Session& session, const std::string& key_file);
 int cluster_token(Session& session, std::uint64_t valid_seconds);

@@ -18,6 +18,7 @@ struct DestructionWish {
   std::string tenant;
   std::string bucket, object;  // empty: all of the tenant, or of the bucket
   std::string confirm;         // the name once more; empty: it is asked for
+  bool backups = false;        // older copies of the drives are made useless, too
 };
 int destroy(Session& session, const DestructionWish& wish);
 int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm);

@@ -7,6 +7,7 @@
 
 #include "common/encoding.h"
 #include "gateway/audit/chain.h"
+#include "tools/admin/backups.h"
 #include "tools/admin/key_commands.h"
 
 namespace gabion::admin {
@@ -42,8 +43,10 @@ int not_meant(Session& session, const std::string& name) {
   return session.fail(Exit::no_change, fmt::format("nothing was destroyed; give --confirm {} where nobody can be asked", name));
 }
 
+enum class Backups { stay, go };
+
 // Waits until all is removed and no node has traces of the keys, and prints the receipt.
-int follow_order(Session& session, Answer order) {
+int follow_order(Session& session, Answer order, Backups backups) {
   if (order.exit != Exit::ok) return session.fail(order);
   const std::string id = text_of(order.body, "id");
   while (!flag_of(order.body, "done")) {
@@ -57,16 +60,16 @@ int follow_order(Session& session, Answer order) {
     order = session.client.get("kms/destructions/" + id);
     if (order.exit != Exit::ok) return session.fail(order);
   }
+  const int revoked = backups == Backups::go ? revoke_backups(session, id) : static_cast<int>(Exit::ok);
+  if (revoked == static_cast<int>(Exit::interrupted)) return revoked;
   for (int i = 0;; ++i) {
     const Answer answer = session.client.get("kms/receipts/" + id);
     if (answer.exit != Exit::ok) return session.fail(answer);
-    const std::string receipt = text_of(answer.body, "receipt");
-    boost::system::error_code code;
-    const auto parsed = boost::json::parse(receipt, code);
-    const bool traces = !code && parsed.is_object() && !list_of(parsed.get_object(), "tracesLeftOn").empty();
-    if (traces && i < kTracePolls && session.client.pause(kPoll)) continue;
-    session.terminal.out(receipt + "\n");
-    return static_cast<int>(Exit::ok);
+    const boost::json::object receipt = receipt_in(answer.body);
+    if (!list_of(receipt, "tracesLeftOn").empty() && i < kTracePolls && session.client.pause(kPoll)) continue;
+    session.terminal.out(text_of(answer.body, "receipt") + "\n");
+    session.note(backups_text(receipt));
+    return revoked;
   }
 }
 
@@ -125,7 +128,7 @@ int kms_destroy(Session& session, const std::string& key, const std::string& con
   if (found.exit != Exit::ok) return session.fail(found);
   const std::string name = text_of(found.body, "name");
   if (!is_meant(name, confirm)) return not_meant(session, name);
-  return follow_order(session, session.client.post(key_path(text_of(found.body, "id"), "destroy"), {}));
+  return follow_order(session, session.client.post(key_path(text_of(found.body, "id"), "destroy"), {}), Backups::stay);
 }
 
 int destroy(Session& session, const DestructionWish& wish) {
@@ -134,10 +137,14 @@ int destroy(Session& session, const DestructionWish& wish) {
   if (!wish.bucket.empty()) body["bucket"] = wish.bucket;
   if (!wish.object.empty()) body["object"] = wish.object;
   body["dryRun"] = session.options.dry_run;
+  if (wish.backups) {
+    if (const int checked = check_backups(session); checked != static_cast<int>(Exit::ok)) return checked;
+    session.terminal.err(fmt::format("with --backups {}\n", kBackupsWarning));
+  }
   if (session.options.dry_run) return session.show(session.client.post("kms/destructions", body), destruction_text);
   const std::string& name = !wish.object.empty() ? wish.object : !wish.bucket.empty() ? wish.bucket : wish.tenant;
   if (!is_meant(name, wish.confirm)) return not_meant(session, name);
-  return follow_order(session, session.client.post("kms/destructions", body));
+  return follow_order(session, session.client.post("kms/destructions", body), wish.backups ? Backups::go : Backups::stay);
 }
 
 // Nobody of the tenant is let in while its data goes, so that it comes to an end.
@@ -156,8 +163,10 @@ int receipt_key(Session& session) {
 }
 
 int receipt_show(Session& session, const std::string& id) {
-  return session.show(session.client.get("kms/receipts/" + percent_encode(id, Slash::encode)),
-                      [](const auto& body) { return text_of(body, "receipt") + "\n"; });
+  const Answer answer = session.client.get("kms/receipts/" + percent_encode(id, Slash::encode));
+  const int shown = session.show(answer, [](const auto& body) { return text_of(body, "receipt") + "\n"; });
+  if (answer.exit == Exit::ok) session.note(backups_text(receipt_in(answer.body)));
+  return shown;
 }
 
 int receipt_verify(Session& session, const std::string& file, const std::string& key) {

@@ -50,18 +50,18 @@ Result<std::string> read_key(Session& session, const std::string& file) {
   return text;
 }
 
-std::string change_line(const boost::json::object& body) {
+int show_change(Session& session, const Answer& answer) {
+  return session.show(answer, [](const boost::json::object& body) { return master_key_line(body) + "\n"; });
+}
+
+}  // namespace
+
+std::string master_key_line(const boost::json::object& body) {
   if (!flag_of(body, "changing")) return "the cluster has the master key " + text_of(body, "name");
   const std::string waits = joined(list_of(body, "waitsFor"), ", ");
   const std::string who = waits.empty() ? "" : ", waits for " + waits;
   return fmt::format("the master key is being replaced: {}{}", text_of(body, "step"), who);
 }
-
-int show_change(Session& session, const Answer& answer) {
-  return session.show(answer, [](const boost::json::object& body) { return change_line(body) + "\n"; });
-}
-
-}  // namespace
 
 int unseal(Session& session, const std::string& key_file) {
   if (!session.client.is_private()) {
@@ -94,11 +94,11 @@ int cluster_rotate_master_key(Session& session, const std::string& key_file) {
   followed.path = "cluster/master-key";
   followed.what = "the change of the master key";
   followed.command = "gabion admin cluster master-key";
-  followed.line = change_line;
+  followed.line = master_key_line;
   followed.end = [&session](const boost::json::object& body) -> std::optional<int> {
     if (flag_of(body, "changing")) return std::nullopt;
     if (session.options.json) session.terminal.out(boost::json::serialize(body) + "\n");
-    session.note(change_line(body) + "\n");
+    session.note(master_key_line(body) + "\n");
     return static_cast<int>(Exit::ok);
   };
   return follow(session, followed);

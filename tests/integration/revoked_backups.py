@@ -1,0 +1,138 @@
+"""`destroy --backups`: a copy of all drives, which served the data before, opens no more with the key file of now, and the
+receipt says so; the cluster keeps its other data. Where a copy does still open, the receipt claims nothing. An object's keys take
+five minutes to go: GABION_SLOW_KEYS=1 waits for that, otherwise its bucket follows it."""
+
+import json
+import os
+import secrets
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+from accounts import Admin, client
+from keys import genuine
+from outcome import check, check_equal, run_test, say, wait_until
+from payload import stream
+from server import ROOT, Server
+
+DATA = stream(1, 300_000)
+
+
+def key_in_file(directory, key):
+    directory.mkdir(exist_ok=True)
+    (directory / "master").write_text(key)
+    return {"GABION_MASTER_KEY_FILE": str(directory / "master")}
+
+
+def store(s3, bucket):
+    check(s3.create_bucket(bucket).ok and all(s3.put(bucket, name, DATA).ok for name in ("one", "two")), f"the bucket {bucket}")
+
+
+def backup_of(server):
+    """A server on a copy of the drives, which has its master key from where the original has it."""
+    server.stop()
+    drives = [shutil.copytree(drive, server.directory / "backup" / drive.name) for drive in server.drives]
+    server.start()
+    return Server(server.directory / "backup", drives=drives, environment=server.environment, arguments=server.arguments)
+
+
+def check_serves(backup, credentials):
+    with backup:
+        check(client(backup, credentials).get("plans", "one").body == DATA, "the copy of the drives does not serve the data")
+
+
+def destroy(server, *what, code=0):
+    admin = Admin(server)
+    return genuine(server, admin, admin.run("destroy", *what, "--confirm", what[-1], code=code, seconds=400))
+
+
+def backups_now(server, receipt):
+    return json.loads(Admin(server).run("receipt", "show", receipt["id"]))["backups"]
+
+
+def a_tenant(server, _):
+    return destroy(server, "tenant", "--backups", "acme")
+
+
+def a_bucket(server, _):
+    return destroy(server, "bucket", "--backups", "--tenant", "acme", "plans")
+
+
+def an_object(server, acme):
+    admin = Admin(server)
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(destroy, server, "object", "--backups", "--tenant", "acme", "plans", "one")
+        wait_until(lambda: client(server, acme).get("plans", "one").status == 404, 20, "the object is deleted", step=0.2)
+        if os.environ.get("GABION_SLOW_KEYS"):
+            command.result()
+        check(client(server, acme).get("plans", "two").body == DATA, "the other object of the bucket")
+        if not os.environ.get("GABION_SLOW_KEYS"):
+            check(not command.done(), "the command does not wait for the key of the bucket")
+            admin.run("destroy", "bucket", "--backups", "--tenant", "acme", "plans", "--confirm", "plans")
+        return command.result()
+
+
+def revoked(directory, destruction):
+    with Server(directory, drives=3, environment=key_in_file(directory, secrets.token_hex(32))) as server:
+        acme = Admin(server).key("tenant", "create", "acme")
+        store(client(server, acme), "plans")
+        store(server.s3(), "earlier")
+        store(server.s3(), "photos")
+        backup = backup_of(server)
+        earlier = destroy(server, "bucket", "earlier")
+        check_equal(earlier["backups"]["state"], "keyInUse", "without --backups")
+        check_serves(backup, acme)
+        receipt = destruction(server, acme)
+        check(receipt["backups"]["unreadableSince"] > receipt["unreadableSince"], f"the receipt {receipt}")
+        backup.start(wait=False)
+        check(backup.wait_exit() != 0 and "the master key is not the one" in backup.log_tail(), "the copy is opened")
+        check(server.s3().get("photos", "one").body == DATA, "other data")
+        server.restart()
+        check(server.s3().get("photos", "one").body == DATA, "other data after a restart")
+        check_equal(backups_now(server, receipt), receipt["backups"], "the receipt after a restart")
+        check_equal(backups_now(server, earlier)["state"], "unreadable", "the earlier receipt")
+    say(destruction.__name__)
+
+
+def key_on_drives(directory):
+    with Server(directory, drives=3) as server:
+        admin = Admin(server)
+        store(server.s3(), "plans")
+        admin.run("destroy", "bucket", "plans", "--backups", "--confirm", "plans", code=5)
+        check(server.s3().get("plans", "one").body == DATA, "what was refused is destroyed")
+        receipt = destroy(server, "bucket", "plans")
+        server.stop()
+        for path in list(directory.glob("drive*/master.key")):
+            server.environment = key_in_file(directory, path.read_text().split()[0])
+            path.unlink()
+        server.start()
+        admin.run("destroy", "tenant", "default", "--backups", "--dry-run", code=5)
+        admin.run("cluster", "rotate-master-key", "--wait")
+        check_equal(backups_now(server, receipt), {"state": "keyOnDrives"}, "copies that have the key in them")
+        admin.run("destroy", "tenant", "default", "--backups", "--dry-run")
+    say("a key on the drives")
+
+
+def key_with_operators(directory):
+    with Server(directory, drives=3, environment={"GABION_MASTER_KEY": secrets.token_hex(32)}) as server:
+        store(server.s3(), "plans")
+        backup = backup_of(server)
+        receipt = destroy(server, "bucket", "--backups", "plans", code=10)
+        (directory / "next").write_text(secrets.token_hex(32))
+        Admin(server).run("cluster", "rotate-master-key", "--wait", "--key-file", str(directory / "next"))
+        check_serves(backup, ROOT)
+        backups = backups_now(server, receipt)
+        check_equal(backups["masterKeysToDiscard"], [receipt["backups"]["masterKey"]], "what operators still have")
+        check("unreadableSince" not in backups, f"the receipt claims too much: {backups}")
+    say("a key that operators have")
+
+
+def body(directory):
+    with ThreadPoolExecutor(5) as pool:  # each of them mostly waits
+        cases = [pool.submit(revoked, directory / each.__name__, each) for each in (a_tenant, a_bucket, an_object)]
+        cases += [pool.submit(each, directory / each.__name__) for each in (key_on_drives, key_with_operators)]
+        for case in cases:
+            case.result()
+
+
+if __name__ == "__main__":
+    run_test(body)

@@ -1,0 +1,82 @@
+#include "tools/admin/backups.h"
+
+#include <fmt/format.h>
+
+#include "tools/admin/change.h"
+#include "tools/admin/commands.h"
+
+namespace gabion::admin {
+namespace {
+
+constexpr const char* kMasterKeyPath = "cluster/master-key";
+
+// nullopt: it is under way. A change that began too early to count is waited for, and then another one is begun.
+std::optional<int> have_master_key_replaced(Session& session, const std::string& name, std::string& progress) {
+  Answer key = session.client.get(kMasterKeyPath);
+  if (key.exit == Exit::ok && !flag_of(key.body, "changing") && text_of(key.body, "name") == name) {
+    if (flag_of(key.body, "byHand")) return session.fail(Exit::job_failed, "operators have to bring the next master key");
+    key = session.client.post(kMasterKeyPath, {});
+  }
+  if (key.exit == Exit::conflict || key.exit == Exit::unavailable) return std::nullopt;
+  if (key.exit != Exit::ok) return session.fail(key);
+  progress = master_key_line(key.body);
+  return std::nullopt;
+}
+
+std::string remains_text(const boost::json::object& backups) {
+  const std::string state = text_of(backups, "state");
+  if (state == "unreadable") return "cannot be opened since " + text_of(backups, "unreadableSince");
+  if (state == "keyOnDrives") return "have the master key in them: they stay readable until they are destroyed themselves";
+  if (state == "keyWithOperators") {
+    return "open with these master keys, which you have to discard: " + joined(list_of(backups, "masterKeysToDiscard"), ", ");
+  }
+  if (state == "keyInVault") {
+    return "open as long as Vault has the older versions of its key. In this order, or the master key is lost: rotate Vault's "
+           "key; gabion admin cluster rotate-master-key --wait; trim Vault's key (docs/operations.md, \"Backups of the drives\")";
+  }
+  return fmt::format("still open with the master key. To end that{}: gabion admin cluster rotate-master-key",
+                     state == "keyInUse" ? "" : ", once the receipt says keyInUse");
+}
+
+}  // namespace
+
+boost::json::object receipt_in(const boost::json::object& body) {
+  boost::system::error_code code;
+  const auto parsed = boost::json::parse(text_of(body, "receipt"), code);
+  return !code && parsed.is_object() ? parsed.get_object() : boost::json::object();
+}
+
+int check_backups(Session& session) {
+  const Answer key = session.client.get(kMasterKeyPath);
+  if (key.exit != Exit::ok) return session.fail(key);
+  if (!flag_of(key.body, "onDrives")) return static_cast<int>(Exit::ok);
+  return session.fail(Exit::refused, "nothing was destroyed: a node has kept this master key on its drives, so their copies have "
+                                     "it. For copies to come, keep it elsewhere on all nodes (GABION_MASTER_KEY_FILE, Vault), "
+                                     "and then: gabion admin cluster rotate-master-key");
+}
+
+int revoke_backups(Session& session, const std::string& order) {
+  std::string progress = "what else was under its keys is wrapped anew, before they are destroyed: five minutes at least";
+  Followed followed;
+  followed.path = "kms/receipts/" + order;
+  followed.what = "the destruction";
+  followed.command = "gabion admin receipt show " + order;
+  followed.line = [&progress](const boost::json::object&) { return progress; };
+  followed.end = [&](const boost::json::object& body) -> std::optional<int> {
+    const boost::json::object backups = object_of(receipt_in(body), "backups");
+    const std::string state = text_of(backups, "state");
+    if (state == "destroying") return std::nullopt;
+    if (state == "keyInUse") return have_master_key_replaced(session, text_of(backups, "masterKey"), progress);
+    return static_cast<int>(state == "unreadable" ? Exit::ok : Exit::job_failed);
+  };
+  return follow(session, followed);
+}
+
+std::string backups_text(const boost::json::object& receipt) {
+  const auto& backups = object_of(receipt, "backups");
+  const std::string text = "older copies of the drives " + remains_text(backups) + "\n";
+  const std::string plain = text_of(backups, "exceptWithCopiesFromBefore");
+  return plain.empty() ? text : fmt::format("{}but those from before {} have their master key in them\n", text, plain);
+}
+
+}  // namespace gabion::admin

@@ -1,0 +1,23 @@
+// What `destroy` does about copies of the drives from before, and says of them: see tools/serve/master_key_history.h.
+#pragma once
+
+#include <string>
+
+#include "tools/admin/session.h"
+
+namespace gabion::admin {
+
+inline constexpr std::string_view kBackupsWarning =
+    "the master key is replaced: ALL older copies of the drives become useless, and temporary credentials (STS) end";
+
+// The receipt in an answer of the API; empty: there is none.
+boost::json::object receipt_in(const boost::json::object& body);
+
+// Before anything is destroyed: refuses where another master key would not help.
+int check_backups(Session& session);
+// Waits until the keys of an order are gone, and has the master key replaced. Fails while anything is left to be done.
+int revoke_backups(Session& session, const std::string& order);
+// What is left, and what to do about it: lines for people.
+std::string backups_text(const boost::json::object& receipt);
+
+}  // namespace gabion::admin
