@@ -52,6 +52,11 @@ std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const cha
   return newest ? std::optional(newest->text) : std::nullopt;
 }
 
+Result<void> copy_kept(const std::vector<Disk*>& drives, const char* file, Disk& to) {
+  const auto newest = newest_copy(drives, file);
+  return newest ? replace_file(to, file, with_checksum(*newest)) : Result<void>();
+}
+
 Result<void> keep_text(const std::vector<Disk*>& drives, const char* file, const std::string& text) {
   KeptCopy wanted = newest_copy(drives, file).value_or(KeptCopy{text});
   if (wanted.text != text) wanted = {text, wanted.generation + 1};

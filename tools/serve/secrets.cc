@@ -68,7 +68,10 @@ Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng&
   return secrets;
 }
 
-Result<void> copy_secrets(Disk& drive, const Secrets& secrets) {
+Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector<Disk*>& others) {
+  // So that its key counts as newer than that of a drive which was away.
+  if (secrets.place->where() == MasterKeyPlace::Where::drives) TRY_OK(copy_kept(others, kMasterKeyFile, drive));
+  if (secrets.place->vault() != nullptr) TRY_OK(copy_kept(others, kWrappedKeyFile, drive));
   if (secrets.credentials_on_drives) TRY_OK(keep_text({&drive}, kCredentialsFile, secrets.access_key + ":" + secrets.secret_key));
   return secrets.place->keep({&drive}, secrets.master_key.all());
 }

@@ -34,8 +34,8 @@ Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng&
                              const std::function<const char*(const char*)>& getenv,
                              std::shared_ptr<MasterKeyPlace> place = nullptr);
 
-// Gives a new drive its copy of what is kept on drives.
-Result<void> copy_secrets(Disk& drive, const Secrets& secrets);
+// Gives a new drive its copy of what is kept on the `others`, which are only read.
+Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector<Disk*>& others);
 
 // Keeps what another node of the cluster gave and the environment does not, where load_secrets() will find it.
 Result<void> store_secrets(const std::vector<Disk*>& drives, const RootCredentials& root, const SecretKey& master_key,

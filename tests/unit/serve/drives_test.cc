@@ -167,7 +167,7 @@ TEST_CASE("secrets are generated once, kept private on the drives, and never mad
   }
   const test::TempDir other;
   const auto replaced = *PosixDisk::open_root(other.path());
-  REQUIRE(copy_secrets(*replaced, *made).has_value());
+  REQUIRE(copy_secrets(*replaced, *made, drives).has_value());
   drives = {replaced.get()};
   const auto again = load_secrets(drives, false, rng, none);
   REQUIRE(again.has_value());

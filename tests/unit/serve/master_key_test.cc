@@ -63,6 +63,17 @@ TEST_CASE("a drive that was away while the key was replaced does not bring the o
   CHECK(text_of(away.load(false)->master_key.all()) == text_of({next}));
 }
 
+TEST_CASE("the key on a drive that was added is newer than that of one which was away") {
+  Node away, there, added;
+  const auto nothing = [](const char*) -> const char* { return nullptr; };
+  const auto made = load_secrets({away.disk.get(), there.disk.get()}, true, there.rng, nothing);
+  const SecretKey next = SecretKey::random(there.rng);
+  REQUIRE(made.value().place->keep({there.disk.get()}, {next}).has_value());
+  REQUIRE(copy_secrets(*added.disk, there.load(false).value(), {there.disk.get()}).has_value());
+  const auto found = load_secrets({away.disk.get(), added.disk.get()}, false, there.rng, nothing);
+  CHECK(text_of(found.value().master_key.all()) == text_of({next}));
+}
+
 TEST_CASE("a key in the environment is for its operator to replace") {
   Node node;
   const SecretKey key = SecretKey::random(node.rng);
