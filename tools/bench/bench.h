@@ -34,8 +34,8 @@ struct BenchOptions {
   unsigned concurrency = 16;
   unsigned threads = 1;
   unsigned put_percent = 30;  // of mixed
-  std::chrono::seconds duration{10};
-  std::chrono::seconds warmup{2};
+  std::chrono::milliseconds duration{10'000};
+  std::chrono::milliseconds warmup{2'000};
   bool verify = false;  // compare what GET returns with what was put
   bool prefill = true;
   bool json = false;

@@ -23,20 +23,23 @@ Operation operation_named(const std::string& name) {
   throw CLI::ValidationError("--op", "'" + name + "' is none of put, get, mixed, list and multipart");
 }
 
-// A number of seconds, or one with its unit: 90, 90s, 2m, 1h.
-std::chrono::seconds seconds_of(const char* option, const std::string& text) {
+// A number of seconds, or one with its unit: 90, 200ms, 90s, 2m, 1h.
+std::chrono::milliseconds duration_of(const char* option, const std::string& text) {
   std::string_view number = text;
-  std::uint64_t unit = 1;
-  if (!number.empty() && std::string_view("smh").find(number.back()) != std::string_view::npos) {
-    unit = number.back() == 'h' ? 3600 : number.back() == 'm' ? 60 : 1;
+  std::uint64_t unit = 1000;
+  if (number.ends_with("ms")) {
+    unit = 1;
+    number.remove_suffix(2);
+  } else if (!number.empty() && std::string_view("smh").find(number.back()) != std::string_view::npos) {
+    unit *= number.back() == 'h' ? 3600 : number.back() == 'm' ? 60 : 1;
     number.remove_suffix(1);
   }
   const auto count = parse_u64(number);
-  constexpr std::uint64_t kMost = 365 * 24 * 3600;
+  constexpr std::uint64_t kMost = std::uint64_t{365} * 24 * 3600 * 1000;
   if (!count || *count > kMost / unit) {
     throw CLI::ValidationError(option, "'" + text + "' is not a duration; write one, as 30s, 5m or 1h");
   }
-  return std::chrono::seconds(*count * unit);
+  return std::chrono::milliseconds(*count * unit);
 }
 
 void add_target_options(CLI::App& command, BenchOptions& options) {
@@ -82,12 +85,12 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
 }
 
 void add_run_options(CLI::App& command, BenchOptions& options) {
-  auto seconds = [&command](const char* name, std::chrono::seconds& value, const char* text) {
+  auto duration = [&command](const char* name, std::chrono::milliseconds& value, const char* text) {
     command.add_option_function<std::string>(
-        name, [name, &value](const std::string& given) { value = seconds_of(name, given); }, text);
+        name, [name, &value](const std::string& given) { value = duration_of(name, given); }, text);
   };
-  seconds("--duration", options.duration, "time to measure, as 30s or 5m [10s]");
-  seconds("--warmup", options.warmup, "time before measuring [2s]");
+  duration("--duration", options.duration, "time to measure, as 30s or 5m [10s]");
+  duration("--warmup", options.warmup, "time before measuring [2s]");
   command.add_flag("--verify", options.verify, "compare what GET returns with what was put");
   command.add_flag("!--no-prefill", options.prefill,
                    "get, mixed, list: the objects are there from an earlier run");

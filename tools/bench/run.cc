@@ -283,7 +283,7 @@ int run_bench(const BenchOptions& options) {
     return usage("no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to those of the server");
   }
   if (options.concurrency < 1 || options.threads < 1 || options.duration.count() < 1) {
-    return usage("--concurrency, --threads and --duration must be at least 1");
+    return usage("--concurrency, --threads and --duration must be more than 0");
   }
   if (options.part_size < 5 * MiB) return usage("--part-size must be at least 5MiB, as S3 demands");
   RealClock clock;
