@@ -25,6 +25,7 @@ def parse():
     parser.add_argument("--seconds", type=int, default=10, help="of each round")
     parser.add_argument("--rate", type=int, default=50, help="requests of the quiet tenant a second")
     parser.add_argument("--op", default="put", help="of the flood")
+    parser.add_argument("--size", default="1KiB", help="of the flood's objects")
     parser.add_argument("--limit", help="requests a second that the flood's tenant may make")
     parser.add_argument("--turns", default="16", help="as the server takes it")
     return parser.parse_args()
@@ -45,7 +46,7 @@ def quiet_client(s3, seconds, rate):
 def start_flood(server, credentials, options):
     environment = {**os.environ, "AWS_ACCESS_KEY_ID": credentials.access_key, "AWS_SECRET_ACCESS_KEY": credentials.secret_key}
     command = ["chrt", "--idle", "0", binary(), "bench", "--op", options.op, "--endpoint", server.endpoint, "--bucket", "flood",
-               "--size", "1KiB", "--objects", "1000", "--concurrency", str(options.connections),
+               "--size", options.size, "--objects", "1000", "--concurrency", str(options.connections),
                "--duration", f"{options.seconds + 2}s", "--warmup", "0s"]
     return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 

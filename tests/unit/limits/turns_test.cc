@@ -98,6 +98,32 @@ TEST_CASE("a tenant that is alone has all its requests worked on at once") {
   CHECK(turns.waiting() == 0);
 }
 
+task<void> take_again_and_again(Turns& turns, Clock& clock, Context ctx, Duration each) {
+  for (int i = 0; i < 100; ++i) {
+    const auto turn = co_await turns.take(ctx);
+    co_await clock.sleep(each);
+  }
+}
+
+TEST_CASE("quick requests get fewer turns than those that wait for drives") {
+  const auto turns_for = [](Duration each) {
+    sim::SimWorld world(1);
+    Turns turns(world.clock(), 1);
+    Gate gate;
+    Context ctx;
+    ctx.tenant = kQuiet;
+    (void)world.run(turns.take(ctx));
+    ctx.tenant = kFlood;
+    for (int i = 0; i < 50; ++i) spawn(world.executor(), gate, "flood", take_again_and_again(turns, world.clock(), ctx, each));
+    world.run_for(100 * each);
+    const std::size_t under_way = turns.under_way();
+    world.run(gate.close());
+    return under_way;
+  };
+  CHECK(turns_for(500us) == Turns::kTogether / 4);
+  CHECK(turns_for(20ms) == Turns::kTogether);
+}
+
 task<void> take_one(Turns& turns, Context ctx, bool& served) {
   const auto turn = co_await turns.take(ctx);
   served = turn.has_value();
