@@ -4,6 +4,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
+#include <rocksdb/perf_level.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_buffer_manager.h>
@@ -20,6 +21,8 @@ namespace {
 constexpr std::uint64_t kTableBytes = 16 * MiB;
 
 rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
+
+bool is_bucket_row(Table table, std::string_view key) { return table == Table::other && key.starts_with(keys::all_buckets()); }
 
 Error error_of(const rocksdb::Status& status, std::string_view what) {
   Errc code = Errc::unavailable;
@@ -147,6 +150,12 @@ RocksKv::~RocksKv() {
 }
 
 Result<bool> RocksKv::get(Table table, std::string_view key, std::string& value, ReadMode mode) const {
+  if (!is_bucket_row(table, key)) return read(table, key, value, mode);
+  return buckets_.get(key, value, [&] { return read(table, key, value, mode); });
+}
+
+Result<bool> RocksKv::read(Table table, std::string_view key, std::string& value, ReadMode mode) const {
+  rocksdb::SetPerfLevel(rocksdb::kDisable);  // or this thread counts every comparison of keys
   rocksdb::ReadOptions options;
   if (mode == ReadMode::cached_only) options.read_tier = rocksdb::kBlockCacheTier;
   const auto status = db_->Get(options, families_[static_cast<std::size_t>(table)], slice(key), &value);
@@ -164,8 +173,10 @@ std::unique_ptr<KvIterator> RocksKv::iterate(Table table, std::string upper_boun
 Result<void> RocksKv::write(const Changes& changes) {
   rocksdb::WriteBatch batch;
   const std::string records = keys::all_records();
+  bool has_buckets = false;
   for (std::size_t i = 0; i < kTables; ++i) {
     for (const auto& [key, value] : changes[i]) {
+      has_buckets |= is_bucket_row(static_cast<Table>(i), key);
       if (!value && key.starts_with(records)) records_replaced_ = true;
       const auto status = value ? batch.Put(families_[i], key, *value) : batch.Delete(families_[i], key);
       if (!status.ok()) return error_of(status, "batch");
@@ -173,7 +184,9 @@ Result<void> RocksKv::write(const Changes& changes) {
   }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
+  if (has_buckets) buckets_.begin_write();
   const auto status = db_->Write(options, &batch);
+  if (has_buckets) buckets_.end_write();
   if (!status.ok()) return error_of(status, "write");
   return {};
 }

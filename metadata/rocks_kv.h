@@ -11,6 +11,7 @@
 
 #include "metadata/ballast.h"
 #include "metadata/kv_store.h"
+#include "metadata/row_cache.h"
 
 namespace rocksdb {
 class DB;
@@ -62,10 +63,12 @@ class RocksKv final : public KvStore {
 
  private:
   RocksKv() = default;
+  Result<bool> read(Table table, std::string_view key, std::string& value, ReadMode mode) const;
   Result<void> purge_rows();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTables> families_{};
+  mutable RowCache buckets_;
   std::atomic<bool> records_replaced_{true};  // since the last purge; before this process, perhaps
   std::mutex purged_mutex_;
   std::array<std::set<std::string>, kTables> purged_;  // with the next flush; guarded by purged_mutex_

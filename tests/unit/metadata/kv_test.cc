@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include "metadata/keys.h"
 #include "metadata/memory_kv.h"
 #include "metadata/rocks_kv.h"
 #include "tests/support/temp_dir.h"
@@ -57,6 +58,43 @@ TEST_CASE("a store gives back what a batch put, in each table by itself") {
   REQUIRE(store->write(next).has_value());
   CHECK(get(*store, Table::objects, "a") == std::nullopt);
   CHECK(get(*store, Table::other, "a") == "3");
+}
+
+TEST_CASE("the row of a bucket is what was written last, however often it was read") {
+  Stores stores;
+  const auto store = stores.open(true);
+  const std::string row = keys::bucket_by_name("photos");
+  for (const auto& value : std::vector<std::optional<std::string>>{"1", "2", std::nullopt, "3"}) {
+    Changes changes;
+    changes[static_cast<std::size_t>(Table::other)][row] = value;
+    REQUIRE(store->write(changes).has_value());
+    for (int i = 0; i < 2; ++i) CHECK(get(*store, Table::other, row) == value);
+    CHECK(get(*store, Table::objects, row) == std::nullopt);
+  }
+}
+
+TEST_CASE("a row is kept unless a write overlapped its reading") {
+  RowCache cache;
+  const auto read = [&](std::string stored, std::function<void()> meanwhile = [] {}) {
+    std::string value;
+    const auto found = cache.get("key", value, [&]() -> Result<bool> {
+      value = stored;
+      meanwhile();
+      return true;
+    });
+    REQUIRE(found.value());
+    return value;
+  };
+  SECTION("its beginning") {
+    read("old", [&] { cache.begin_write(); });
+    cache.end_write();
+  }
+  SECTION("its end") {
+    cache.begin_write();
+    read("old", [&] { cache.end_write(); });
+  }
+  CHECK(read("new") == "new");
+  CHECK(read("not asked") == "new");
 }
 
 TEST_CASE("a scan goes in byte order from its start to its bound and sees the moment it began") {

@@ -1,0 +1,53 @@
+// RowCache keeps rows of a store that are read far more often than any of them is written: those of buckets, of which every
+// request reads one. It never gives what the store would not give at that moment. Thread-safe.
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <unordered_map>
+
+#include "metadata/kv_store.h"
+
+namespace gabion::metadata {
+
+class RowCache {
+ public:
+  static constexpr std::size_t kRowsMax = 10'000;
+
+  // As KvStore::get(). `read` asks the store for the row, into `value`.
+  template <class Read>
+  Result<bool> get(std::string_view key, std::string& value, Read read) {
+    std::unique_lock lock(mutex_);
+    if (const auto row = rows_.find(key); row != rows_.end()) {
+      value = row->second;
+      return true;
+    }
+    const std::uint64_t written_before = written_;
+    lock.unlock();
+    TRY(const bool found, read());
+    lock.lock();
+    if (!found || writing_ != 0 || written_ != written_before) return found;
+    if (rows_.size() >= kRowsMax) rows_.clear();
+    rows_.emplace(key, value);
+    return true;
+  }
+
+  // Around each write to the store that has such rows. Nothing is kept meanwhile, so no reader waits for it.
+  void begin_write() {
+    const std::lock_guard lock(mutex_);
+    ++writing_;
+    rows_.clear();
+  }
+  void end_write() {
+    const std::lock_guard lock(mutex_);
+    --writing_;
+    ++written_;
+  }
+
+ private:
+  std::mutex mutex_;  // guards all
+  std::unordered_map<std::string, std::string, TextHash, std::equal_to<>> rows_;
+  std::uint64_t writing_ = 0, written_ = 0;
+};
+
+}  // namespace gabion::metadata
