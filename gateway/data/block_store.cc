@@ -25,6 +25,23 @@ std::optional<ReadSource> clip(const metadata::Slice& slice, std::uint64_t begin
   return source;
 }
 
+// Of a manifest that has its bytes in itself: nothing is to be pinned, fetched or read ahead.
+class InlineReader final : public Reader {
+ public:
+  explicit InlineReader(Result<Bytes> bytes) : bytes_(std::move(bytes)) {}
+  task<Result<Bytes>> next() override { co_return bytes_ ? std::exchange(bytes_, Bytes()) : bytes_; }
+
+ private:
+  Result<Bytes> bytes_;
+};
+
+Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& key, std::uint64_t offset, std::uint64_t length) {
+  TRY_OK(check_manifest(manifest));
+  Aead aead(key);
+  TRY(const Bytes plain, open_inline(aead, manifest.inline_data()));
+  return plain.slice(offset, length);
+}
+
 }  // namespace
 
 BlockStore::BlockStore(const Dependencies& dependencies, Options options) : core_(dependencies, std::move(options)) {
@@ -75,6 +92,10 @@ task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::Gr
                                                        std::uint64_t length) {
   if (offset > manifest.size() || length > manifest.size() - offset) {
     co_return Error(Errc::invalid, "the range to read lies outside the object");
+  }
+  if (length != 0 && manifest.slices().empty() && !manifest.inline_data().empty()) {
+    CO_TRY(const SecretKey key, co_await core_.deps.keys.open_data_key(ctx, manifest.wrapped_key(), KeyStore::Use::clients));
+    co_return std::unique_ptr<Reader>(std::make_unique<InlineReader>(read_inline(manifest, key, offset, length)));
   }
   std::deque<ReadSource> sources;
   std::vector<Pins::Pin> pins;
