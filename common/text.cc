@@ -217,8 +217,16 @@ std::string format_size(std::uint64_t bytes) {
 
 std::string http_date(WallMicros at) {
   const Civil c = civil(at);
-  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", kDays[static_cast<std::size_t>(c.weekday)], c.day,
-                     kMonths[static_cast<std::size_t>(c.month - 1)], c.year, c.hour, c.minute, c.second);
+  std::string out;
+  out.reserve(sizeof "Sun, 06 Nov 1994 08:49:37 GMT");
+  append_two(out.append(kDays[static_cast<std::size_t>(c.weekday)]).append(", "), c.day);
+  append_two(out.append(" ").append(kMonths[static_cast<std::size_t>(c.month - 1)]).append(" "), c.year / 100);
+  append_two(out, c.year % 100);
+  append_two(out += ' ', c.hour);
+  append_two(out += ':', c.minute);
+  append_two(out += ':', c.second);
+  out += " GMT";
+  return out;
 }
 
 void append_iso_date(std::string& out, WallMicros at) {

@@ -131,15 +131,6 @@ task<S3Result<>> send_body(Request& request, data::Reader* reader, const metadat
   co_return S3Result<>();
 }
 
-// Whether the answer is complete: nothing was modified, so only headers go out.
-task<S3Result<bool>> answer_not_modified(const Service& service, Request& request, const metadata::Version& version) {
-  CO_TRY(const ReadOutcome outcome, check_read_conditions(request, version, service.clock.wall()));
-  if (outcome == ReadOutcome::proceed) co_return false;
-  set_cache_headers(request, version);
-  co_await request.exchange.respond(304, {});
-  co_return true;
-}
-
 task<S3Result<>> answer(const Service& service, Request& request, bool with_body) {
   const bool needs_manifest = with_body || request.has_parameter("partNumber");
   CO_TRY(metadata::Object object,
@@ -147,8 +138,8 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
                                  needs_manifest ? metadata::Metadata::With::manifest : metadata::Metadata::With::version));
   request.object_size = object.version.size();
   CO_TRY(Encryption encryption, encryption_to_read(service, request, object.version));
-  CO_TRY(const bool done, co_await answer_not_modified(service, request, object.version));
-  if (done) co_return S3Result<>();
+  CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));
+  if (outcome == ReadOutcome::not_modified) co_return co_await respond_not_modified(request, object.version);
   CO_TRY(Selection selection, select_bytes(request, object));
   selection.encryption = std::move(encryption);
   std::unique_ptr<data::Reader> reader;

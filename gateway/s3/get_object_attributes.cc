@@ -89,11 +89,7 @@ task<S3Result<>> get_object_attributes(const Service& service, Request& request)
   CO_TRY(const auto object, co_await find_requested(service, request, metadata::Metadata::With::manifest));
   CO_CHECK(encryption_to_read(service, request, object.version));
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));
-  if (outcome == ReadOutcome::not_modified) {
-    set_cache_headers(request, object.version);
-    co_await request.exchange.respond(304, {});
-    co_return S3Result<>();
-  }
+  if (outcome == ReadOutcome::not_modified) co_return co_await respond_not_modified(request, object.version);
   const auto wants = [&](std::string_view name) {
     return std::find(attributes.begin(), attributes.end(), name) != attributes.end();
   };

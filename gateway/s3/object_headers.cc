@@ -238,12 +238,14 @@ void set_object_headers(Request& request, const metadata::Version& version) {
   if (!version.storage_class().empty()) request.exchange.set_header("x-amz-storage-class", version.storage_class());
 }
 
-void set_cache_headers(Request& request, const metadata::Version& version) {
+task<S3Result<>> respond_not_modified(Request& request, const metadata::Version& version) {
   request.exchange.set_header("ETag", quoted(etag_text(version)));
   request.exchange.set_header("Last-Modified", http_date(version.modified_us()));
   for (const StoredHeader& header : kStoredHeaders) {
     if (header.name == "cache-control" || header.name == "expires") set_stored_header(request, version, header);
   }
+  co_await request.exchange.respond(304, {});
+  co_return S3Result<>();
 }
 
 }  // namespace gabion::gateway::s3

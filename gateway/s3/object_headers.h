@@ -29,8 +29,8 @@ const std::string* redirect_location(const metadata::Version& version);  // null
 // Sets what GET and HEAD say about a version: ETag, Last-Modified, content headers, metadata, class. The
 // response-* parameters replace content headers.
 void set_object_headers(Request& request, const metadata::Version& version);
-// Those that tell which it is and how long it may be cached, which a 304 repeats (RFC 9110, 15.4.5).
-void set_cache_headers(Request& request, const metadata::Version& version);
+// A 304, with those that tell which it is and how long it may be cached (RFC 9110, 15.4.5).
+task<S3Result<>> respond_not_modified(Request& request, const metadata::Version& version);
 
 // User metadata travels as ASCII: other text comes and goes as an encoded word (RFC 2047).
 std::string decode_metadata_value(std::string_view value);
