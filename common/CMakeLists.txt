@@ -5,6 +5,10 @@ add_library(third STATIC third/asio.cc third/beast.cc)
 target_link_libraries(third PUBLIC Boost::headers OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 target_compile_definitions(third PUBLIC
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
+if(GABION_JEMALLOC)
+  # Asio keeps two frames of coroutines, which seldom fit the next one; jemalloc keeps many.
+  target_compile_definitions(third PUBLIC BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)
+endif()
 target_compile_options(third PRIVATE -w)
 
 gabion_component(common

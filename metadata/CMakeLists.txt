@@ -11,7 +11,7 @@ set(metadata_sources
   stored_usage.cc stored_versions.cc transaction.cc validate.cc
   raft/group.cc raft/group_commit.cc raft/group_members.cc raft/group_read.cc raft/journal.cc raft/journal_loading.cc
   raft/library.cc raft/library_io.cc raft/message.cc raft/node.cc raft/record.cc)
-gabion_component(metadata SOURCES ${metadata_sources} LINK common ring metadata_records RocksDB::rocksdb-shared PkgConfig::raft)
+gabion_component(metadata SOURCES ${metadata_sources} LINK common ring metadata_records ${gabion_rocksdb} PkgConfig::raft)
 
 # Metadata by RPC: the members of other nodes, the way to the one that leads, and the answers of this one.
 gabion_component(metadata_remote
@@ -21,7 +21,7 @@ gabion_component(metadata_remote
 
 # The same sources with deliberate mistakes to switch on: the simulation shows that its checks find each.
 if(GABION_TESTS)
-  gabion_component(metadata_mutants SOURCES ${metadata_sources} LINK common ring metadata_records RocksDB::rocksdb-shared PkgConfig::raft)
+  gabion_component(metadata_mutants SOURCES ${metadata_sources} LINK common ring metadata_records ${gabion_rocksdb} PkgConfig::raft)
   target_compile_definitions(metadata_mutants PUBLIC GABION_MUTANTS)
 endif()
 
