@@ -75,7 +75,7 @@ class Exchange {
   // Whose request it is, told as soon as it is proved: connections are shared among tenants, and of who is not known
   // among addresses.
   virtual void set_tenant(std::string_view) {}
-  // For a handler that has held the request back: it goes on among those of other tenants as a new one would (rounds.h).
+  // Before more work on the request: lets those of other tenants pass, where there are any (rounds.h).
   virtual task<void> wait_for_round() { co_return; }
   virtual std::uint64_t bytes_in() const = 0;   // of body
   virtual std::uint64_t bytes_out() const = 0;  // of body

@@ -40,17 +40,18 @@ Rounds::Visit::~Visit() {
 
 task<void> Rounds::Visit::wait() {
   Line& line = rounds_.lines_.at(party_);
+  std::list<Event*>& waiting = std::exchange(begun_, true) ? line.going_on : line.beginning;
   Event turn;
-  line.waiting.push_back(&turn);
-  if (line.waiting.size() == 1) turn.set();
+  waiting.push_back(&turn);
+  if (waiting.size() == 1) turn.set();
   co_await turn.wait();
   while (line.visits > kFew) {
     const Duration pause = rounds_.next_pause();
     if (pause == Duration::zero()) break;
     co_await rounds_.clock_.sleep(pause);
   }
-  line.waiting.pop_front();
-  if (!line.waiting.empty()) line.waiting.front()->set();
+  waiting.pop_front();
+  if (!waiting.empty()) waiting.front()->set();
 }
 
 }  // namespace gabion::gateway::http

@@ -9,7 +9,7 @@
 // One thread. It outlives its visits, and `clock` outlives it.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <optional>
 #include <unordered_map>
 #include <vector>
@@ -41,7 +41,8 @@ class Rounds {
     Visit(const Visit&) = delete;
     Visit& operator=(const Visit&) = delete;
     ~Visit();
-    // Behind the party's earlier requests, and behind whatever else the thread has to do by then.
+    // Behind the party's earlier requests, and behind whatever else the thread has to do by then. Before it begins, and
+    // before each further piece of its work.
     task<void> wait();
 
    private:
@@ -49,12 +50,13 @@ class Rounds {
     Rounds& rounds_;
     const Party party_;
     const TimePoint came_;
+    bool begun_ = false;
   };
 
  private:
   struct Line {
     std::size_t visits = 0;
-    std::deque<Event*> waiting;
+    std::list<Event*> beginning, going_on;  // apart, as those that go on hold turns and memory
   };
   // For how long a party with many requests is to begin none, before it asks again; zero: it goes on.
   Duration next_pause();

@@ -7,6 +7,8 @@
 namespace gabion::gateway::limits {
 namespace {
 
+constexpr Duration kAdjustEvery = std::chrono::milliseconds(100);
+
 Readings::Options readings_of(const Limiter::Options& options, std::function<std::shared_ptr<const Subjects>()> subjects) {
   Readings::Options out;
   out.metadata = options.metadata;
@@ -33,9 +35,30 @@ std::uint32_t tenant_number(std::string_view tenant) {
 Limiter::Limiter(const Options& options)
     : metadata_(*options.metadata),
       clock_(*options.clock),
+      executor_(options.executor),
+      worked_(options.worked),
       subjects_(std::make_shared<const Subjects>()),
       turns_(*options.clock, options.threads, options.turns),
       readings_(readings_of(options, [this] { return subjects(); })) {}
+
+void Limiter::start() {
+  readings_.start();
+  if (worked_) spawn(executor_, gate_, "adjust the turns", adjust_turns());
+}
+
+task<void> Limiter::stop() {
+  co_await gate_.close();
+  co_await readings_.stop();
+}
+
+task<void> Limiter::adjust_turns() {
+  while (!gate_.closing()) {
+    const TimePoint began = clock_.now();
+    const Duration before = worked_();
+    co_await clock_.sleep(kAdjustEvery);
+    turns_.adjust(std::chrono::duration<double>(worked_() - before) / (clock_.now() - began));
+  }
+}
 
 void Limiter::follow(const std::vector<iam::TenantPtr>& tenants) {
   subjects_.store(std::make_shared<const Subjects>(tenants, *subjects()));

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,11 +39,12 @@ class Limiter {
     Executor executor;        // one thread, or a strand: where the metadata is asked what is stored
     std::size_t threads = 1;  // that serve requests
     std::size_t turns = Turns::kTogether;  // of each
+    std::function<Duration()> worked = {};  // processor time of this process so far, over its processors; empty: not known
   };
   explicit Limiter(const Options& options);
 
-  void start() { readings_.start(); }
-  task<void> stop() { return readings_.stop(); }
+  void start();
+  task<void> stop();
   // The tenants as they are now, with all limits. Whoever calls it calls it from one task.
   void follow(const std::vector<iam::TenantPtr>& tenants);
   // How many gateways share the limits; at least one.
@@ -55,14 +57,18 @@ class Limiter {
 
  private:
   friend class Permit;
+  task<void> adjust_turns();
 
   metadata::Metadata& metadata_;
   Clock& clock_;
+  const Executor executor_;
+  const std::function<Duration()> worked_;
   std::atomic<std::shared_ptr<const Subjects>> subjects_;
   std::atomic<unsigned> gateways_{1};
   Turns turns_;
   Readings readings_;
   Counter over_quota_, over_rate_;
+  Gate gate_;
 };
 
 // Whom a request concerns.

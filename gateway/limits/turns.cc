@@ -1,7 +1,6 @@
 #include "gateway/limits/turns.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -10,7 +9,7 @@ namespace {
 
 // A tenant has this part of the turns at any time, also when others hold all of them for long.
 constexpr std::size_t kOwnPart = 4;
-constexpr int kAveraged = 64;  // requests, about
+constexpr double kTooBusy = 0.85, kIdleEnough = 0.7;
 
 struct Waiter {
   std::uint32_t tenant = 0;
@@ -20,54 +19,51 @@ struct Waiter {
 }  // namespace
 
 struct Turns::State {
-  State(Clock& c, std::size_t most) : clock(c), together(most) {}
-
-  bool has_own(std::uint32_t tenant) const { return line.held(tenant) < together / kOwnPart; }
+  State(Clock& c, std::size_t t, std::size_t each) : clock(c), threads(t), most(t * each) {}
 
   // The lock is held in all of these.
+  bool has_own(std::uint32_t tenant) const { return line.held(tenant) * kOwnPart < together; }
   bool is_shared(TimePoint now) const { return now < shared_until; }
   void notice(std::uint32_t tenant, TimePoint now) {
     const std::uint32_t before = std::exchange(last, tenant);
     if (before != tenant && before != 0) shared_until = now + kShared;
   }
-  bool has_room() const {
-    return under_way * kSlow < together * std::clamp<Duration>(usual, kSlow / kOwnPart, kSlow);
-  }
   bool may_begin(std::uint32_t tenant, TimePoint now) const {
     if (!is_shared(now) && line.empty()) return true;
     if (has_own(tenant) && line.waiting(tenant) == 0) return true;
-    return has_room() && !line.is_behind(tenant);
+    return under_way < together && !line.is_behind(tenant);
   }
   void begin(std::uint32_t tenant) {
     line.take(tenant, 1);
     ++under_way;
   }
 
-  // `began`: of a turn that is over, and does not just rest.
-  void end(std::uint32_t tenant, std::optional<TimePoint> began = std::nullopt) {
+  // Gives the lock up.
+  void let_in(std::unique_lock<std::mutex> lock) {
+    if (line.empty()) return;
     std::vector<std::shared_ptr<Waiter>> next;
-    {
-      const std::lock_guard lock(mutex);
-      line.give_back(tenant, 1);
-      --under_way;
-      if (line.empty()) return;
-      const TimePoint now = clock.now();
-      if (began) usual += (std::min(now - *began, 2 * kSlow) - usual) / kAveraged;
-      const bool shared = is_shared(now);
-      while (!line.empty() && (has_room() || !shared || has_own(line.first().tenant))) {
-        next.push_back(line.pop());
-        begin(next.back()->tenant);
-      }
+    const bool shared = is_shared(clock.now());
+    while (!line.empty() && (under_way < together || !shared || has_own(line.first().tenant))) {
+      next.push_back(line.pop());
+      begin(next.back()->tenant);
     }
+    lock.unlock();
     for (const auto& waiter : next) waiter->event.set();
   }
 
+  void end(std::uint32_t tenant) {
+    std::unique_lock lock(mutex);
+    line.give_back(tenant, 1);
+    --under_way;
+    let_in(std::move(lock));
+  }
+
   Clock& clock;
-  const std::size_t together;
+  const std::size_t threads, most;
   std::mutex mutex;
+  std::size_t together = most;
   FairLine<Waiter> line;
   std::size_t under_way = 0;
-  Duration usual = kSlow;  // that turns take while others wait
   std::uint32_t last = 0;  // whose the last request was; 0: there was none
   TimePoint shared_until = TimePoint::min();
 };
@@ -77,14 +73,13 @@ Turns::Turn& Turns::Turn::operator=(Turn&& other) noexcept {
   end();
   state_ = std::exchange(other.state_, nullptr);
   tenant_ = other.tenant_;
-  began_ = other.began_;
   waited_ = other.waited_;
   resting_ = std::exchange(other.resting_, false);
   return *this;
 }
 
 void Turns::Turn::end() {
-  if (state_ && !resting_) state_->end(tenant_, began_);
+  if (state_ && !resting_) state_->end(tenant_);
   state_.reset();
 }
 
@@ -100,7 +95,7 @@ void Turns::Turn::go_on() {
 }
 
 Turns::Turns(Clock& clock, std::size_t threads, std::size_t together)
-    : state_(std::make_shared<State>(clock, threads * together)) {}
+    : state_(std::make_shared<State>(clock, threads, together)) {}
 
 task<Result<Turns::Turn>> Turns::take(Context ctx) {
   const auto state = state_;
@@ -111,7 +106,7 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
     state->notice(ctx.tenant, now);
     if (state->may_begin(ctx.tenant, now)) {
       state->begin(ctx.tenant);
-      co_return Turn(state, ctx.tenant, now, false);
+      co_return Turn(state, ctx.tenant, false);
     }
     if (state->line.waiting(ctx.tenant) >= kWaitingMax) {
       co_return Error(Errc::exhausted, "too many requests of the tenant wait for their turn");
@@ -121,7 +116,15 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
     state->line.wait(ctx.tenant, waiter);
   }
   co_await waiter->event.wait();
-  co_return Turn(state, ctx.tenant, state->clock.now(), true);
+  co_return Turn(state, ctx.tenant, true);
+}
+
+void Turns::adjust(double busy) {
+  State& state = *state_;
+  std::unique_lock lock(state.mutex);
+  if (busy > kTooBusy) state.together = std::max(state.threads, state.together * 2 / 3);
+  if (busy < kIdleEnough) state.together = std::min(state.most, state.together + state.threads);
+  state.let_in(std::move(lock));
 }
 
 std::size_t Turns::under_way() const {

@@ -24,12 +24,8 @@ class Turns {
   struct State;
 
  public:
-  // Of each thread. A request that waits for drives most of its time leaves the processor to so many others; were it more, each
-  // would find so many more before it whenever it goes on.
+  // Of each thread, at most. A request that waits for drives most of its time leaves the processor to so many others.
   static constexpr std::size_t kTogether = 16;
-  // All of them are given where requests take so long or longer, as they wait for drives. Quicker ones get fewer in proportion, a
-  // quarter at least: they would only stand in line for the processor, where nobody can pass them.
-  static constexpr Duration kSlow = std::chrono::milliseconds(8);
   // Of one tenant; more are refused (exhausted).
   static constexpr std::size_t kWaitingMax = 4096;
   // For so long after a request of another tenant a gateway counts as shared.
@@ -50,18 +46,21 @@ class Turns {
 
    private:
     friend class Turns;
-    Turn(std::shared_ptr<State> state, std::uint32_t tenant, TimePoint began, bool waited)
-        : state_(std::move(state)), tenant_(tenant), began_(began), waited_(waited) {}
+    Turn(std::shared_ptr<State> state, std::uint32_t tenant, bool waited)
+        : state_(std::move(state)), tenant_(tenant), waited_(waited) {}
     void end();
     std::shared_ptr<State> state_;  // nullptr: over
     std::uint32_t tenant_ = 0;
-    TimePoint began_;
     bool waited_ = false;
     bool resting_ = false;
   };
 
   // For a request of ctx.tenant.
   task<Result<Turn>> take(Context ctx);
+
+  // Ten times a second: which part of their time the processors have worked for this process. When that is most of it, more
+  // turns get no more done, and only stand in line where nobody can pass them: so they become fewer, down to one a thread.
+  void adjust(double busy);
 
   std::size_t under_way() const;
   std::size_t waiting() const;

@@ -284,7 +284,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
 
   Certificates certificates(config, clock, rng);
   if (auto opened = certificates.open(registry); !opened) return refuse(opened.error());
-  IoThreads threads("io", config.threads != 0 ? config.threads : std::max(1u, std::thread::hardware_concurrency()));
+  IoThreads threads("io", config.threads != 0 ? config.threads : usable_processors());
   const GetEnv getenv = [](const char* name) { return std::getenv(name); };
   Seal seal({config, certificates.tls(), threads.executors(), clock, rng, registry});
   auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock);

@@ -7,15 +7,12 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "tools/serve/threads.h"
+
 namespace gabion::serve {
 namespace {
 
-double cpu_seconds() {
-  rusage usage{};
-  ::getrusage(RUSAGE_SELF, &usage);
-  const auto seconds = [](const timeval& t) { return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) / 1e6; };
-  return seconds(usage.ru_utime) + seconds(usage.ru_stime);
-}
+double cpu_seconds() { return std::chrono::duration<double>(processor_time()).count(); }
 
 // The n-th number of /proc/self/statm, in pages.
 double memory_pages(int which) {

@@ -26,6 +26,7 @@ void Storage::open_accounts() {
   limits.executor = accounts_thread_.executor();
   limits.threads = io_threads_;
   limits.turns = config_.turns;
+  limits.worked = [processors = usable_processors()] { return processor_time() / processors; };
   limiter_ = std::make_unique<gateway::limits::Limiter>(limits);
   gateway::iam::Directory::Options directory;
   directory.tell = [this](const auto& tenants) { limiter_->follow(tenants); };

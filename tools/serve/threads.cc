@@ -1,9 +1,25 @@
 #include "tools/serve/threads.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <sys/resource.h>
 
+#include <algorithm>
+#include <ctime>
+
 namespace gabion::serve {
+
+unsigned usable_processors() {
+  cpu_set_t usable;
+  if (::sched_getaffinity(0, sizeof usable, &usable) == 0) return static_cast<unsigned>(CPU_COUNT(&usable));
+  return std::max(1u, std::thread::hardware_concurrency());
+}
+
+std::chrono::nanoseconds processor_time() {
+  timespec used{};
+  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
 
 IoThread::IoThread(std::string name, int niceness)
     : work_(asio::make_work_guard(context_)), thread_([this, name = std::move(name), niceness] {

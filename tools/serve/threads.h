@@ -6,6 +6,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/thread_pool.hpp>
+#include <chrono>
 #include <memory>
 #include <string>
 #include <thread>
@@ -17,6 +18,9 @@ namespace gabion::serve {
 
 // Of what moves data: a tenth of the processor time of what serves clients, when both want it.
 inline constexpr int kMovingNiceness = 10;
+
+unsigned usable_processors();  // that this process may run on
+std::chrono::nanoseconds processor_time();  // of all its threads so far
 
 class IoThread {
  public:

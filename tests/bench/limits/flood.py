@@ -33,7 +33,7 @@ def parse():
 
 def quiet_client(s3, seconds, rate):
     latencies, due, end = [], time.monotonic(), time.monotonic() + seconds
-    while time.monotonic() < end:
+    while time.monotonic() < end or len(latencies) % 2:
         began = time.monotonic()
         answer = s3.put("quiet", "key", b"x" * 1024) if len(latencies) % 2 else s3.get("quiet", "key")
         check(answer.status == 200, f"the quiet tenant got {answer.status}")
@@ -43,11 +43,11 @@ def quiet_client(s3, seconds, rate):
     return latencies
 
 
-def start_flood(server, credentials, options):
+def start_flood(server, credentials, options, *more):
     environment = {**os.environ, "AWS_ACCESS_KEY_ID": credentials.access_key, "AWS_SECRET_ACCESS_KEY": credentials.secret_key}
     command = ["chrt", "--idle", "0", binary(), "bench", "--op", options.op, "--endpoint", server.endpoint, "--bucket", "flood",
                "--size", options.size, "--objects", "1000", "--concurrency", str(options.connections),
-               "--duration", f"{options.seconds + 2}s", "--warmup", "0s"]
+               "--warmup", "0s", *more]
     return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
@@ -66,6 +66,7 @@ def body(directory):
         os.sched_setaffinity(0, cores[half:])
         admin = Admin(server)
         flood = admin.key("tenant", "create", "flood")
+        start_flood(server, flood, options, "--duration", "1ms").communicate()  # writes what is to be read
         if options.limit:
             admin.run("limit", "set", "--tenant", "flood", "--requests", options.limit)
         quiet = S3("127.0.0.1", server.port, admin.key("tenant", "create", "quiet"), 60)
@@ -73,13 +74,14 @@ def body(directory):
         alone, beside = [], []
         for _ in range(options.rounds):
             alone += quiet_client(quiet, options.seconds, options.rate)
-            process = start_flood(server, flood, options)
+            process = start_flood(server, flood, options, "--duration", f"{options.seconds + 2}s", "--no-prefill")
             time.sleep(1)
             beside += quiet_client(quiet, options.seconds, options.rate)
             output = process.communicate()[0]
         say(f"load of the machine: {os.getloadavg()[0]:.1f}")
-        show("alone", alone)
-        show("beside the flood", beside)
+        for name, which in (("all", slice(None)), ("GET", slice(0, None, 2)), ("PUT", slice(1, None, 2))):
+            show(f"{name} alone", alone[which])
+            show(f"{name} beside the flood", beside[which])
         say(output)
 
 

@@ -105,23 +105,21 @@ task<void> take_again_and_again(Turns& turns, Clock& clock, Context ctx, Duratio
   }
 }
 
-TEST_CASE("quick requests get fewer turns than those that wait for drives") {
-  const auto turns_for = [](Duration each) {
-    sim::SimWorld world(1);
-    Turns turns(world.clock(), 1);
-    Gate gate;
-    Context ctx;
-    ctx.tenant = kQuiet;
-    (void)world.run(turns.take(ctx));
-    ctx.tenant = kFlood;
-    for (int i = 0; i < 50; ++i) spawn(world.executor(), gate, "flood", take_again_and_again(turns, world.clock(), ctx, each));
-    world.run_for(100 * each);
-    const std::size_t under_way = turns.under_way();
-    world.run(gate.close());
-    return under_way;
-  };
-  CHECK(turns_for(500us) == Turns::kTogether / 4);
-  CHECK(turns_for(20ms) == Turns::kTogether);
+TEST_CASE("turns become fewer while the processors are busy, and more when they are not") {
+  sim::SimWorld world(1);
+  Turns turns(world.clock(), 2);
+  Gate gate;
+  Context ctx;
+  ctx.tenant = kQuiet;
+  (void)world.run(turns.take(ctx));
+  ctx.tenant = kFlood;
+  for (int i = 0; i < 50; ++i) spawn(world.executor(), gate, "flood", take_again_and_again(turns, world.clock(), ctx, 10ms));
+  for (int i = 0; i < 20; ++i) turns.adjust(1);
+  world.run_for(25ms);
+  CHECK(turns.under_way() == 2);
+  for (int i = 0; i < 20; ++i) turns.adjust(0.1);
+  CHECK(turns.under_way() == 2 * Turns::kTogether);  // though none has ended meanwhile
+  world.run(gate.close());
 }
 
 task<void> take_one(Turns& turns, Context ctx, bool& served) {
