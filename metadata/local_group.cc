@@ -121,8 +121,7 @@ task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
     if (view == nullptr) view = co_await run_on(options_.commit, settled());
     if (view == nullptr) co_return Error(Errc::unavailable, "the metadata state of this node is being replaced");
     const reads::State state{*view->store, *view->range};
-    Result<Value> result = Error(Errc::would_block, "");
-    if (where == Where::cached_first) result = read(state, ReadMode::cached_only);
+    Result<Value> result = where == Where::cached_first ? read(state, ReadMode::cached_only) : Error(Errc::would_block, "");
     if (!result && result.error().code == Errc::would_block) {
       result = co_await state_->run_for(view->drive, options_.state.readers, [view, read] {
         return read(reads::State{*view->store, *view->range}, ReadMode::wait);

@@ -247,7 +247,7 @@ task<S3Result<>> admit(const Service& service, Request& request) {
   }
   auto bucket = co_await find_bucket(service, request, request.target.bucket, kExpectedOwner);
   S3Result<> allowed;
-  if (bucket) request.bucket = *std::move(bucket);
+  if (bucket) request.bucket = std::move(*bucket);
   else allowed = bucket.error();
   const bool own = is_own(request, request.bucket.record);
   if (route.action.empty()) {

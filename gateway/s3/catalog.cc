@@ -83,7 +83,7 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
   if (expected && *expected != found->owner()) co_return S3Error(kAccessDenied);
   CO_CHECK(check_payer(request, *found));
   KnownBucket out;
-  out.record = *std::move(found);
+  out.record = std::move(*found);
   if (out.record.documents_size() != 0) {
     if (const auto access = service.documents.access(out.record)) {
       static_cast<BucketAccess&>(out) = *access;

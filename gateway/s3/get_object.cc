@@ -133,9 +133,10 @@ task<S3Result<>> send_body(Request& request, data::Reader* reader, const metadat
 
 task<S3Result<>> answer(const Service& service, Request& request, bool with_body) {
   const bool needs_manifest = with_body || request.has_parameter("partNumber");
-  CO_TRY(metadata::Object object,
-         co_await find_requested(service, request,
-                                 needs_manifest ? metadata::Metadata::With::manifest : metadata::Metadata::With::version));
+  const auto with = needs_manifest ? metadata::Metadata::With::manifest : metadata::Metadata::With::version;
+  auto found = co_await find_requested(service, request, with);
+  if (!found) co_return found.error();
+  metadata::Object& object = *found;
   request.object_size = object.version.size();
   CO_TRY(Encryption encryption, encryption_to_read(service, request, object.version));
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));

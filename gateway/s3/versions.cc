@@ -46,7 +46,7 @@ task<S3Result<metadata::Object>> find_current(const Service& service, const Requ
   const auto admitted = admit_to_found(service, request, request.bucket, request.target.key, found);
   if (admitted) {
     set_version_headers(request, found->version);
-    co_return *std::move(found);
+    co_return std::move(*found);
   }
   if (admitted.error().code != &kNoSuchKey || !keeps_versions(request.bucket.record)) co_return admitted.error();
   const auto marker = co_await find_delete_marker(service, request);
