@@ -79,8 +79,9 @@ Answer Statement::match_principals(const Caller& caller) const {
   return spared ? Answer::none : Answer::allow;
 }
 
-Answer Statement::evaluate(std::string_view action, const Question& question) const {
-  if (!actions.match(action, question.facts, denies)) return Answer::none;
+bool Statement::is_about(std::string_view action) const { return actions.match(action, ListedFacts(), denies); }
+
+Answer Statement::evaluate(const Question& question) const {
   if (!resources.patterns.empty() && !resources.match(question.resource, question.facts, denies)) return Answer::none;
   const Answer named = match_principals(question.caller);
   if (named == Answer::none) return named;
@@ -91,7 +92,7 @@ Answer Statement::evaluate(std::string_view action, const Question& question) co
 }
 
 bool Statement::may_allow(std::string_view action, const Caller& caller) const {
-  return !denies && actions.match(action, ListedFacts(), denies) && match_principals(caller) != Answer::none;
+  return !denies && is_about(action) && match_principals(caller) != Answer::none;
 }
 
 bool Statement::is_public() const {
@@ -101,7 +102,12 @@ bool Statement::is_public() const {
          std::none_of(conditions.begin(), conditions.end(), [](const Condition& condition) { return condition.narrows(); });
 }
 
-Policy::Policy(std::vector<Statement> statements) : statements_(denials_first(std::move(statements))) {}
+Policy::Policy(std::vector<Statement> statements) : statements_(denials_first(std::move(statements))) {
+  for (const Statement& statement : statements_) {
+    if (statement.is_about("s3:getobject")) of_reading_.push_back(&statement);
+  }
+}
+
 Policy::~Policy() = default;
 
 std::shared_ptr<const Policy> Policy::unite(std::span<const std::shared_ptr<const Policy>> policies) {
@@ -112,12 +118,21 @@ std::shared_ptr<const Policy> Policy::unite(std::span<const std::shared_ptr<cons
 
 Answer Policy::evaluate(const Question& question) const {
   if (question.resource.size() > kComparedBytesMax) return Answer::deny;  // there is no such resource
-  const LowerAction action(question.action);
   Answer best = Answer::none;
+  // Whether nothing that comes after it can be stronger: denials come first.
+  const auto decides = [&](const Statement& statement) {
+    best = std::max(best, statement.evaluate(question));
+    return best >= Answer::allow;
+  };
+  if (question.action == "s3:GetObject") {
+    for (const Statement* statement : of_reading_) {
+      if (decides(*statement)) break;
+    }
+    return best;
+  }
+  const LowerAction action(question.action);
   for (const Statement& statement : statements_) {
-    best = std::max(best, statement.evaluate(action.text(), question));
-    // Nothing that comes after it can be stronger: denials come first.
-    if (best >= Answer::allow) return best;
+    if (statement.is_about(action.text()) && decides(statement)) break;
   }
   return best;
 }

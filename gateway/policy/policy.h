@@ -63,6 +63,7 @@ class Policy {
 
  private:
   const std::vector<Statement> statements_;  // those that deny come first
+  std::vector<const Statement*> of_reading_;  // those about s3:GetObject, which is asked for most
 };
 
 // Errc::invalid with a text that names the place: "Statement[2].Condition.IpAddress.aws:SourceIp: '10.0.0.0/33' is not a range of

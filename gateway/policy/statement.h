@@ -44,8 +44,10 @@ struct Statement {
   bool principals_inverted = false;   // NotPrincipal
   std::vector<Condition> conditions;  // all must hold
 
-  // What it says; `action` in lower case.
-  Answer evaluate(std::string_view action, const Question& question) const;
+  // `action` in lower case. Actions have no variables.
+  bool is_about(std::string_view action) const;
+  // What it says to a question whose action it is about.
+  Answer evaluate(const Question& question) const;
   bool may_allow(std::string_view action, const Caller& caller) const;
   bool is_public() const;
 
