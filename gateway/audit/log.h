@@ -30,7 +30,8 @@ struct LogOptions {
   bool strict = false;  // see Trail
   Keeping keeping;
   std::size_t queue_bytes = 16 * MiB;
-  std::size_t batch_bytes = 1 * MiB;  // written before the second is over
+  // Written before the second is over. Small, as the commits of clients wait behind it at its drive.
+  std::size_t batch_bytes = 128 * KiB;
   Duration flush_interval = std::chrono::seconds(1);
   Duration checkpoint_interval = std::chrono::seconds(10);
   std::uint64_t checkpoint_records = 10'000;
