@@ -18,7 +18,7 @@ Duration Rounds::next_pause() {
   if (preferred_.empty()) return {};
   const TimePoint now = clock_.now();
   std::erase_if(preferred_, [&](const Visit* visit) {
-    return now - visit->came_ >= kRightOfWay || lines_.at(visit->party_).visits > kFew;
+    return now - visit->came_ >= kRightOfWay || visit->is_one_of_many();
   });
   if (preferred_.empty()) return {};
   if (now >= paused_until_) {
@@ -45,7 +45,7 @@ task<void> Rounds::Visit::wait() {
   waiting.push_back(&turn);
   if (waiting.size() == 1) turn.set();
   co_await turn.wait();
-  while (line.visits > kFew) {
+  while (is_one_of_many()) {
     const Duration pause = rounds_.next_pause();
     if (pause == Duration::zero()) break;
     co_await rounds_.clock_.sleep(pause);

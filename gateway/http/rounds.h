@@ -44,6 +44,7 @@ class Rounds {
     // Behind the party's earlier requests, and behind whatever else the thread has to do by then. Before it begins, and
     // before each further piece of its work.
     task<void> wait();
+    bool is_one_of_many() const { return rounds_.lines_.at(party_).visits > kFew; }
 
    private:
     friend class Rounds;
