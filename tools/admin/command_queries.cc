@@ -4,6 +4,7 @@
 
 #include "common/encoding.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/query_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -28,6 +29,7 @@ int delete_by_query(Session& session, Query query) {
 // The members of `list` on all pages. `fields`: of each, for the columns of the table.
 int tell_pages(Session& session, Query query, std::string_view list, Table table, const std::vector<std::string>& fields) {
   Answer all;
+  all.body = query_document(query.action);
   auto& items = all.body["items"].emplace_array();
   do {
     const Answer page = query.ask(session);

@@ -29,16 +29,21 @@ boost::json::object flattened(const gateway::s3::XmlElement& element) {
 
 }  // namespace
 
+boost::json::object query_document(std::string_view kind) { return {{"apiVersion", "gabion.admin/v1"}, {"kind", kind}}; }
+
 std::optional<boost::json::object> query_result(std::string_view action, std::string xml) {
   const auto document = gateway::s3::XmlDocument::parse(std::move(xml), std::string(action) + "Response");
   if (!document) return std::nullopt;
-  return flattened(document->root().child(std::string(action) + "Result"));
+  boost::json::object out = query_document(action);
+  const boost::json::object result = flattened(document->root().child(std::string(action) + "Result"));
+  out.insert(result.begin(), result.end());
+  return out;
 }
 
 std::optional<boost::json::object> query_error(std::string xml) {
   const auto document = gateway::s3::XmlDocument::parse(std::move(xml), "ErrorResponse");
   if (!document) return std::nullopt;
-  boost::json::object out;
+  boost::json::object out = query_document("Error");
   out["error"] = flattened(document->root().child("Error"));
   return out;
 }

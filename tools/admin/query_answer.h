@@ -9,6 +9,9 @@
 
 namespace gabion::admin {
 
+// As every document of --json begins.
+boost::json::object query_document(std::string_view kind);
+
 std::optional<boost::json::object> query_result(std::string_view action, std::string xml);
 // {"error": {"code": ..., "message": ...}}, as the admin API has it.
 std::optional<boost::json::object> query_error(std::string xml);
