@@ -27,7 +27,7 @@ const std::array kOptions = {
            &Config::admin_listen},
     Option{"threads", "--threads", "GABION_THREADS", "threads that serve requests; 0: one for each core",
            Number{&Config::threads, Unit::number, 0, 1024}},
-    Option{"turns", "--turns", "GABION_TURNS", "requests that each thread works on at once while several tenants send some",
+    Option{"turns", "--turns", "GABION_TURNS", "requests that each thread works on at most while several tenants send some",
            Number{&Config::turns, Unit::number, 4, 4096}},
     Option{"region", "--region", "GABION_REGION", "the region that signatures name", &Config::region},
     Option{"domains", "--domain", "GABION_DOMAINS", "domains for virtual-host requests: bucket.DOMAIN", &Config::domains},
