@@ -30,7 +30,7 @@ Duration Rounds::next_pause() {
 }
 
 Rounds::Visit::Visit(Rounds& rounds, Party party) : rounds_(rounds), party_(party), came_(rounds.clock_.now()) {
-  if (++rounds_.lines_[party].visits <= kFew) rounds_.preferred_.push_back(this);
+  if (++rounds_.lines_[party].visits <= kFew && party != kUnknown) rounds_.preferred_.push_back(this);
 }
 
 Rounds::Visit::~Visit() {

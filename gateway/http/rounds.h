@@ -4,7 +4,7 @@
 //
 // That alone leaves the processor busy, and a write needs it several times over, on the threads of the log and of the state. So a
 // tenant with few requests has the right of way: while one of them is under way, a tenant with many begins none. It waits so for
-// half of the time at most.
+// half of the time at most, and never for somebody who is not known.
 //
 // One thread. It outlives its visits, and `clock` outlives it.
 #pragma once

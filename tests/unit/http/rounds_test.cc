@@ -62,6 +62,10 @@ TEST_CASE("a tenant with many requests begins none while a young one of a tenant
     CHECK((waited >= 1ms && waited < 2ms));
   }
   SECTION("who has few does not wait") { CHECK(time_to_begin(world, rounds, 2) < 1ms); }
+  SECTION("nobody waits for who is not known") {
+    other.emplace(rounds, Rounds::kUnknown, 1);
+    CHECK(time_to_begin(world, rounds, 1) < 1ms);
+  }
   SECTION("nobody waits for himself, or for another who has many") {
     other.emplace(rounds, 2, Rounds::kFew + 1);
     CHECK(time_to_begin(world, rounds, 1) < 1ms);
