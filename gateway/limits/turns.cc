@@ -22,7 +22,7 @@ struct Turns::State {
   State(Clock& c, std::size_t t, std::size_t each) : clock(c), threads(t), most(t * each) {}
 
   // The lock is held in all of these.
-  bool has_own(std::uint32_t tenant) const { return line.held(tenant) * kOwnPart < together; }
+  bool has_own(std::uint32_t tenant) const { return line.held(tenant) * kOwnPart < std::clamp(under_way, together, most); }
   bool is_shared(TimePoint now) const { return now < shared_until; }
   void notice(std::uint32_t tenant, TimePoint now) {
     const std::uint32_t before = std::exchange(last, tenant);
@@ -30,7 +30,7 @@ struct Turns::State {
   }
   bool may_begin(std::uint32_t tenant, TimePoint now) const {
     if (!is_shared(now) && line.empty()) return true;
-    if (has_own(tenant) && line.waiting(tenant) == 0) return true;
+    if (line.held(tenant) * kOwnPart < most && line.waiting(tenant) == 0) return true;
     return under_way < together && !line.is_behind(tenant);
   }
   void begin(std::uint32_t tenant) {

@@ -117,6 +117,13 @@ TEST_CASE("turns become fewer while the processors are busy, and more when they 
   for (int i = 0; i < 20; ++i) turns.adjust(1);
   world.run_for(25ms);
   CHECK(turns.under_way() == 2);
+  {
+    ctx.tenant = kQuiet;
+    std::vector<Turns::Turn> own;
+    const TimePoint asked = world.clock().now();
+    while (own.size() < 2 * Turns::kTogether / 4) own.push_back(*world.run(turns.take(ctx)));
+    CHECK(world.clock().now() - asked < 1ms);  // the first few of another tenant are as many as ever
+  }
   for (int i = 0; i < 20; ++i) turns.adjust(0.1);
   CHECK(turns.under_way() == 2 * Turns::kTogether);  // though none has ended meanwhile
   world.run(gate.close());
