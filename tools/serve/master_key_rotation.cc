@@ -246,14 +246,19 @@ task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::j
   }
   change.set_step(MasterKeyChange::LEARN);
   change.set_next(fingerprint(next));
+  // An earlier beginning whose outcome is not known must not land once its key is dropped here.
+  const Error changed(Errc::conflict, "the record of the master key has just changed; try again");
+  CO_TRY(const bool fenced, co_await commit(ctx, with_custody(now.change), now.revision));
+  const Heard fence = heard();
+  if (!fenced || fence.change.SerializeAsString() != with_custody(now.change).SerializeAsString()) co_return changed;
   // Before anybody hears of it: it must not be lost with this process.
   std::vector<SecretKey> both{current, next};
   CO_CHECK(co_await take(std::move(both), change.given()));
-  CO_TRY(const bool begun, co_await commit(ctx, with_custody(change), now.revision));
+  CO_TRY(const bool begun, co_await commit(ctx, with_custody(change), fence.revision));
   if (!begun) {
     std::vector<SecretKey> one{current};
     CO_CHECK(co_await take(std::move(one), change.given()));
-    co_return Error(Errc::conflict, "the record of the master key has just changed; try again");
+    co_return changed;
   }
   LOG(info, "serve", "the master key is being replaced", field("next", change.next()));
   co_return co_await status(ctx);
