@@ -52,6 +52,15 @@ std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const cha
   return newest ? std::optional(newest->text) : std::nullopt;
 }
 
+std::vector<Disk*> agreeing(std::vector<Disk*> drives, const char* file) {
+  const auto newest = read_kept(drives, file);
+  std::erase_if(drives, [&](Disk* drive) {
+    const auto copy = read_copy(*drive, file);
+    return copy && copy->text != newest;
+  });
+  return drives;
+}
+
 Result<void> copy_kept(const std::vector<Disk*>& drives, const char* file, Disk& to) {
   const auto newest = newest_copy(drives, file);
   return newest ? replace_file(to, file, with_checksum(*newest)) : Result<void>();

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "common/encoding.h"
+#include "common/log.h"
 #include "tools/serve/environment.h"
 #include "tools/serve/kept_text.h"
 
@@ -87,6 +88,11 @@ std::string names_of(const std::vector<SecretKey>& keys) {
   std::string names;
   for (const SecretKey& key : keys) names += (names.empty() ? "" : " ") + fingerprint(key);
   return names;
+}
+
+void MasterKeyPlace::proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) {
+  const auto kept = keep(drives, keys);
+  if (!kept) LOG(warn, "serve", "not all drives have the master key", field("error", kept.error().message));
 }
 
 std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv) {

@@ -49,8 +49,8 @@ class MasterKeyPlace {
   virtual Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials& root) = 0;
   // So that load() finds them, also on a drive that is new. denied: only an operator can see to that.
   virtual Result<void> keep(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) = 0;
-  // They have opened what the cluster has.
-  virtual void proven(const std::vector<Disk*>&, const std::vector<SecretKey>&) {}
+  // They have opened what the cluster has: drives that have others get these.
+  virtual void proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys);
   enum class Where { environment, drives, guarded };  // on the drives as it is, for whoever finds them
   virtual Where where() const { return Where::guarded; }
   // Of the key with this name. After load() any thread may ask, also for the next; they do not block.

@@ -54,7 +54,8 @@ Result<void> load_master_key(Secrets& secrets, const std::vector<Disk*>& drives,
   }
   if (keys.empty()) keys.push_back(SecretKey::random(rng));
   secrets.master_key = MasterKeys(keys);
-  return secrets.place->keep(drives, keys);
+  // Another key on a drive may be the only right one. It stays until this one is proven.
+  return secrets.place->keep(agreeing(agreeing(drives, kMasterKeyFile), kWrappedKeyFile), keys);
 }
 
 }  // namespace

@@ -60,6 +60,8 @@ TEST_CASE("a drive that was away while the key was replaced does not bring the o
   const SecretKey next = SecretKey::random(there.rng);
   REQUIRE(made->place->keep({there.disk.get()}, {next}).has_value());
   CHECK(text_of(load_secrets(both, false, there.rng, nothing)->master_key.all()) == text_of({next}));
+  CHECK(text_of(away.load(false)->master_key.all()) == text_of(made->master_key.all()));  // until the other is proven
+  made->place->proven(both, {next});
   CHECK(text_of(away.load(false)->master_key.all()) == text_of({next}));
 }
 
