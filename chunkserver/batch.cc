@@ -80,10 +80,9 @@ Result<void> Batch::move(SegmentNumber from, const MovedRecord& record) {
                                          .length = record.head.length});
 }
 
-const IndexBatch& Batch::index_batch() {
-  const std::uint64_t end = rounded_up(offset_, alignment_);
-  update_.set_segment_bytes(name_.number, end);
-  return update_.finish({name_.number, end, next_sequence_, now_});
+const IndexBatch& Batch::index_batch(const LogPosition& known, std::uint64_t segment_bytes) {
+  update_.set_segment_bytes(name_.number, segment_bytes);
+  return update_.finish(known);
 }
 
 }  // namespace gabion::chunkserver

@@ -33,6 +33,7 @@ class Batch {
   // `from`: the sequence that comes next, and the time.
   Batch(ShardIndex& index, const SegmentTable& table, const DriveId& drive, const LogPlace& place, const LogPosition& from,
         std::size_t heads_max);
+  Batch(Batch&&) = default;  // no copy, whose pieces would point into the original
 
   Result<void> put(const NewShard& shard);
   Result<void> remove(const ShardKey& key);
@@ -41,8 +42,9 @@ class Batch {
 
   bool empty() const { return pieces_.empty(); }
   const std::vector<ByteView>& pieces() const { return pieces_; }
-  std::uint64_t next_sequence() const { return next_sequence_; }
-  const IndexBatch& index_batch();
+  LogPosition end() const { return {name_.number, rounded_up(offset_, alignment_), next_sequence_, now_}; }
+  // With it the index knows every record before `known`, and the segment has `segment_bytes`.
+  const IndexBatch& index_batch(const LogPosition& known, std::uint64_t segment_bytes);
 
  private:
   std::uint64_t append_head(const RecordHead& head, ByteView table);

@@ -12,6 +12,8 @@ void DriveMetrics::register_in(MetricsRegistry& registry, const std::string& lab
   add("read_bytes_total", "Bytes of shards returned.", read_bytes);
   add("written_bytes_total", "Bytes appended to segments.", written_bytes);
   add("batches_total", "Group commits.", batches);
+  add("sliced_batches_total", "Group commits written in slices, as tenants share the drive.", sliced_batches);
+  add("passing_batches_total", "Group commits written between two slices of another.", passing_batches);
   add("syncs_total", "Syncs of segments.", syncs);
   add("sync_seconds", "Latency of syncs.", sync_latency);
   add("corrupt_reads_total", "Reads that met a bad checksum or an unreadable sector.", corrupt_reads);

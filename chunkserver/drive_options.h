@@ -29,6 +29,7 @@ enum class Mutation {
   skip_dir_sync,            // leaves the name of a new segment unsynced
   index_ahead,              // lets the index know of data before the data is durable
   retry_sync,               // tries a failed sync again and believes the second answer
+  position_passes_too,      // lets the index believe that it knows all before a put that has passed a batch
 };
 
 struct DriveOptions {
@@ -37,6 +38,8 @@ struct DriveOptions {
   // One write and one sync carry at most so much.
   std::size_t batch_bytes = 16 * MiB;
   std::size_t batch_operations = 1024;
+  // While tenants share the drive they carry less (slice_size.h), but never less than this.
+  std::size_t slice_bytes = 256 * KiB;
   // Appends of at least so much go past the page cache, and so do reads of as much that are not in it.
   std::size_t direct_bytes = 128 * KiB;
   // Operations that may wait for the writer; more are turned away with `exhausted`.
@@ -59,7 +62,7 @@ struct DriveOptions {
 };
 
 struct DriveMetrics {
-  Counter puts, removes, reads, read_bytes, written_bytes, batches, syncs;
+  Counter puts, removes, reads, read_bytes, written_bytes, batches, sliced_batches, passing_batches, syncs;
   Counter corrupt_reads, refused_full, index_rebuilds;
   Counter compacted_segments, compacted_bytes, freed_bytes;
   Gauge compacting_segment, compaction_paused;

@@ -30,7 +30,8 @@ Result<std::unique_ptr<DriveStore>> DriveStore::open(const DriveOptions& options
                                                      DriveMetrics& metrics) {
   TRY(const DiskSpace space, disk.space());
   const std::uint64_t segment_bytes = segment_bytes_for(options, space);
-  if (segment_bytes + options.batch_bytes + kShardBytesMax > kOffsetsEnd) {
+  // A segment ends with one batch and with what passes it.
+  if (segment_bytes + 4 * (options.batch_bytes + kShardBytesMax) > kOffsetsEnd) {
     return Error(Errc::invalid, "segments and batches together must stay below 2 GiB");
   }
   std::unique_ptr<DriveStore> drive(new DriveStore(options, identity, segment_bytes, disk, index, std::move(writer),
@@ -75,7 +76,7 @@ task<Result<void>> DriveStore::put(Context ctx, ShardKey key, std::vector<Bytes>
   shard.table = cell_table(pieces);
   shard.pieces = std::move(pieces);
   metrics_.puts.add();
-  co_return co_await writer_.put(std::move(shard));
+  co_return co_await writer_.put(ctx, std::move(shard));
 }
 
 task<Result<void>> DriveStore::remove(Context ctx, std::vector<ShardKey> keys) {

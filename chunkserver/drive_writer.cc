@@ -30,18 +30,13 @@ void DriveWriter::open_at(const Recovered& recovered) {
 
 // --- Callers ---
 
-void DriveWriter::add_record(Work& work, std::uint32_t length) {
-  work.bytes_max += record_bytes(length);
-  work.heads_max += aligned(head_bytes(length));
-}
-
 task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work) {
   if (!calls_.enter(work)) co_return calls_.error();
   bool start = false, full = false;
   {
     const std::lock_guard lock(mutex_);
     full = queue_.size() >= options_.queue_operations;
-    if (!full) queue_.push_back(work);
+    if (!full) queue_.push(work);
     start = !full && !std::exchange(draining_, true);
   }
   if (full) {
@@ -54,10 +49,17 @@ task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work) {
   co_return std::move(work->result);
 }
 
-task<Result<void>> DriveWriter::put(NewShard shard) {
+task<Result<void>> DriveWriter::put(Context ctx, NewShard shard) {
+  if (ctx.tenant != 0) {
+    const TimePoint now = clock_.now();
+    const std::lock_guard lock(mutex_);
+    sharing_.notice(ctx.tenant, now);
+    if (ctx.shared) sharing_.notice_others(now);
+  }
   auto work = std::make_shared<Work>();
   work->kind = Kind::put;
-  add_record(*work, shard.length);
+  work->tenant = ctx.tenant;
+  work->add_record(shard.length);
   work->shard = std::move(shard);
   co_return co_await submit(std::move(work));
 }
@@ -69,7 +71,7 @@ task<Result<void>> DriveWriter::remove(std::vector<ShardKey> keys) {
     work->kind = Kind::remove;
     const std::size_t to = std::min(keys.size(), from + options_.batch_operations);
     work->keys.assign(keys.begin() + static_cast<std::ptrdiff_t>(from), keys.begin() + static_cast<std::ptrdiff_t>(to));
-    for (std::size_t i = from; i < to; ++i) add_record(*work, 0);
+    for (std::size_t i = from; i < to; ++i) work->add_record(0);
     CO_CHECK(co_await submit(std::move(work)));
   }
   co_return Result<void>();
@@ -79,7 +81,7 @@ task<Result<void>> DriveWriter::move(SegmentNumber from, std::vector<MovedRecord
   auto work = std::make_shared<Work>();
   work->kind = Kind::move;
   work->segment = from;
-  for (const MovedRecord& record : records) add_record(*work, record.head.length);
+  for (const MovedRecord& record : records) work->add_record(record.head.length);
   work->records = std::move(records);
   co_return co_await submit(std::move(work));
 }
@@ -116,19 +118,21 @@ std::uint64_t DriveWriter::reserve_bytes(const DiskSpace& space) const {
 
 // --- The writer's executor ---
 
-// One batch a call. When nothing waits any more, whoever is answered last may destroy this: hence nothing of it is touched
-// after that.
+// One batch or slice a call. When nothing waits any more, whoever is answered last may destroy this: hence nothing of it is
+// touched after that.
 void DriveWriter::drain() {
-  const Works works = take_batch();
+  Works works = take_batch();
   for (const auto& work : works) calls_.begin(*work);
   process(works);
+  if (is_sliced(works)) works.clear();
   for (const auto& work : works) {
     if (calls_.end(*work)) work->answered = true;
   }
   bool more = false;
   {
     const std::lock_guard lock(mutex_);
-    more = draining_ = !queue_.empty();
+    if (!sliced_) queue_.written();
+    more = draining_ = sliced_ || !queue_.empty();
   }
   if (more) asio::post(executor_, [this] { drain(); });
   for (const auto& work : works) {
@@ -136,22 +140,15 @@ void DriveWriter::drain() {
   }
 }
 
-// Operations in the order they came. Moves are alone in a batch, so that whether a record is still live can be decided by
-// the index as it is; so is whatever is no operation of a caller.
-DriveWriter::Works DriveWriter::take_batch() {
-  Works works;
-  std::size_t bytes = 0;
+Works DriveWriter::take_batch() {
+  const TimePoint now = clock_.now();
   const std::lock_guard lock(mutex_);
-  while (!queue_.empty() && works.size() < options_.batch_operations) {
-    const Work& next = *queue_.front();
-    const bool alone = next.kind != Kind::put && next.kind != Kind::remove;
-    if (!works.empty() && (alone || bytes + next.bytes_max > options_.batch_bytes)) break;
-    bytes += next.bytes_max;
-    works.push_back(std::move(queue_.front()));
-    queue_.pop_front();
-    if (alone) break;
-  }
-  return works;
+  shared_ = sharing_.is_shared(now);
+  const WriteQueue::Most most{options_.batch_operations, shared_ ? log_.slice_bytes() : options_.batch_bytes};
+  if (!sliced_) return queue_.take(most);
+  if (!condition_.usable()) return sliced_->works;
+  const Works passing = queue_.take_passing(most, sliced_->works, log_.sliced_left());
+  return passing.empty() ? sliced_->works : passing;
 }
 
 void DriveWriter::process(const Works& works) {
@@ -160,11 +157,14 @@ void DriveWriter::process(const Works& works) {
       if (work->result) work->result = result;
     }
   };
-  if (calls_.given_up()) return;
-  if (condition_.failed()) return answer(condition_.error());
+  if (calls_.given_up() || condition_.failed()) {
+    if (is_sliced(works)) sliced_.reset();
+    return answer(condition_.error());
+  }
   Result<void> result = attempt(works);
   if (!result && result.error().code == Errc::corrupt) {  // only the index says so
     condition_.set_index_damaged(true);
+    if (sliced_) return answer(condition_.error());  // whose end has the index made anew
     for (const auto& work : works) calls_.take_time(*work);
     result = rebuild_now();
     if (result) result = attempt(works);
@@ -175,10 +175,17 @@ void DriveWriter::process(const Works& works) {
 }
 
 Result<void> DriveWriter::attempt(const Works& works) {
+  if (is_sliced(works)) return write_slice();
   const Kind kind = works.front()->kind;
   if (kind == Kind::rebuild) calls_.take_time(*works.front());
   const bool writes = kind == Kind::put || kind == Kind::remove || kind == Kind::move;
   return writes ? write_batch(works) : control(*works.front());
+}
+
+// A slice that finds no space fails the drive, and not every file system can set space aside.
+bool DriveWriter::has_room_to_spare() {
+  const auto space = disk_.space();
+  return space && space->available_bytes > reserve_bytes(*space);
 }
 
 void DriveWriter::refuse_puts_without_space(Works& works) {
@@ -204,38 +211,67 @@ Result<void> DriveWriter::write_batch(const Works& works) {
   Works accepted = works;
   refuse_puts_without_space(accepted);
   if (accepted.empty()) return {};
-  std::uint64_t bytes = 0;
-  std::size_t heads = 0;
-  for (const auto& work : accepted) {
-    bytes += work->bytes_max;
-    heads += work->heads_max;
-  }
-  TRY(const LogPlace place, log_.reserve(bytes, position_.next_sequence));
+  TRY(const LogPlace place, log_.reserve(bytes_of(accepted), position_.next_sequence));
   if (place.started_segment) {
     newest_ = place.segment;
     TRY_OK(index_.flush());
     unflushed_bytes_ = 0;
   }
   position_.time = clock_.wall();
-  Batch batch(index_, table_, drive_, place, position_, heads);
-  TRY_OK(fill(batch, accepted));
-  return batch.empty() ? Result<void>() : commit(batch);
+  const LogPosition from = position_;
+  TRY(Batch batch, make_batch(accepted, place, from));
+  if (batch.empty()) return {};
+  position_.next_sequence = batch.end().next_sequence;  // numbers of a failed write are not used again
+  if (sliced_ || !shared_ || !has_room_to_spare() || !log_.begin_sliced(batch.pieces())) return commit(batch);
+  sliced_.emplace(Sliced{works, std::move(accepted), place, from, std::move(batch)});
+  return write_slice();
 }
 
-Result<void> DriveWriter::fill(Batch& batch, const Works& works) {
+Result<void> DriveWriter::write_slice() {
+  const auto written = log_.write_slice();
+  if (written && log_.sliced_left() != 0) return {};
+  const Sliced over = std::move(*sliced_);
+  sliced_.reset();
+  return written ? publish_sliced(over) : written;
+}
+
+// What has passed it has changed the counts of the index, so its own changes are worked out anew. Its records come out the same,
+// as nothing passes that is about the same shards.
+Result<void> DriveWriter::publish_sliced(const Sliced& sliced) {
+  if (condition_.index_damaged()) return Error(Errc::corrupt, "the index is damaged");
+  TRY(Batch batch, make_batch(sliced.accepted, sliced.place, sliced.from));
+  LogPosition end = batch.end();
+  GABION_CHECK(end == sliced.batch.end(), "the index is told of the records that were written");
+  end.offset = std::max(end.offset, table_.get(end.segment).bytes);
+  end.next_sequence = position_.next_sequence;
+  metrics_.batches.add();
+  metrics_.sliced_batches.add();
+  return publish(batch.index_batch(end, end.offset));
+}
+
+Result<Batch> DriveWriter::make_batch(const Works& works, const LogPlace& place, const LogPosition& from) {
+  std::size_t heads = 0;
+  for (const auto& work : works) heads += work->heads_max;
+  Batch batch(index_, table_, drive_, place, from, heads);
   for (const auto& work : works) {
     if (work->kind == Kind::put) TRY_OK(batch.put(work->shard));
     for (const ShardKey& key : work->keys) TRY_OK(batch.remove(key));
     for (const MovedRecord& record : work->records) TRY_OK(batch.move(work->segment, record));
   }
-  return {};
+  return batch;
 }
 
 // The index learns of a record only once the record is durable. A crash in between loses nothing: the record is found
-// again when the log behind the index is read.
+// again when the log behind the index is read. So the index stays before a sliced batch until it has learnt of that too; the
+// puts that have passed it are then read twice, which changes nothing.
 Result<void> DriveWriter::commit(Batch& batch) {
-  position_.next_sequence = batch.next_sequence();  // numbers of a failed write are not used again
-  const IndexBatch& changes = batch.index_batch();
+  LogPosition known = batch.end();
+  if (sliced_ && options_.mutation != Mutation::position_passes_too) {
+    known.offset = sliced_->place.offset;
+    known.time = sliced_->from.time;
+    metrics_.passing_batches.add();
+  }
+  const IndexBatch& changes = batch.index_batch(known, batch.end().offset);
   if (options_.mutation == Mutation::index_ahead) {
     TRY_OK(publish(changes));
     TRY_OK(index_.flush());
@@ -251,8 +287,10 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
   TRY_OK(index_.apply(changes));
   table_.update(changes.segments);
   position_ = changes.position;
+  const std::uint64_t after = table_.get(position_.segment).bytes;
+  unflushed_bytes_ += after - std::min(before, after);
+  if (sliced_) return {};
   next_sequence_ = position_.next_sequence;
-  unflushed_bytes_ += position_.offset - std::min(before, position_.offset);
   if (unflushed_bytes_ < options_.index_flush_bytes) return {};
   unflushed_bytes_ = 0;
   return index_.flush();

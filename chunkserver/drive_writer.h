@@ -2,20 +2,24 @@
 // must run one function at a time and may block, it takes as many as fit a batch, appends them with one write and one
 // sync, brings the index up to date, and only then answers. Thread-safe but for open_at().
 //
+// While tenants share the drive, batches are small, and a large shard is written in slices, between which smaller ones pass it.
+//
 // What fails past repair fails the drive: a write, a sync or an index that cannot be trusted is never tried again. Only a
 // full drive is an answer (`exhausted`) that leaves the drive in use, and a damaged index is made anew from the segments.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "chunkserver/batch.h"
 #include "chunkserver/drive_options.h"
 #include "chunkserver/recovery.h"
 #include "chunkserver/segment_log.h"
+#include "chunkserver/write_queue.h"
 #include "common/drive_calls.h"
+#include "common/sharing.h"
 
 namespace gabion::chunkserver {
 
@@ -29,7 +33,7 @@ class DriveWriter {
   // Goes on where recovery ended; call before anything else.
   void open_at(const Recovered& recovered);
 
-  task<Result<void>> put(NewShard shard);
+  task<Result<void>> put(Context ctx, NewShard shard);
   task<Result<void>> remove(std::vector<ShardKey> keys);
   // Appends what compaction found worth keeping in segment `from`. Not held to the reserve.
   task<Result<void>> move(SegmentNumber from, std::vector<MovedRecord> records);
@@ -42,7 +46,7 @@ class DriveWriter {
   // Seals the newest segment and flushes the index, so that the next start reads nothing.
   task<Result<void>> close();
 
-  // Every record of the drive has a smaller sequence, and whatever is appended from now on has none.
+  // Records with a smaller sequence are durable and in the index, and whatever is appended from now on has none.
   std::uint64_t next_sequence() const { return next_sequence_.load(); }
   // Segments from this number on may still grow.
   SegmentNumber newest() const { return newest_.load(); }
@@ -50,19 +54,14 @@ class DriveWriter {
   std::uint64_t reserve_bytes(const DiskSpace& space) const;
 
  private:
-  enum class Kind { put, remove, move, retire, end_segment, rebuild, close };
-  struct Work : DriveCalls::Call {
-    Kind kind = Kind::put;
-    NewShard shard;
-    std::vector<ShardKey> keys;
-    std::vector<MovedRecord> records;
-    SegmentNumber segment = 0;
-    std::size_t heads_max = 0;  // bytes of heads, tables and padding
-    std::size_t bytes_max = 0;  // bytes of records
-    Result<void> result;
-    bool answered = false;  // by the writer: the result counts
+  using Kind = Work::Kind;
+  // The batch that is being written in slices.
+  struct Sliced {
+    Works works, accepted;
+    LogPlace place;
+    LogPosition from;
+    Batch batch;
   };
-  using Works = std::vector<std::shared_ptr<Work>>;
 
   task<Result<void>> submit(std::shared_ptr<Work> work);
   void drain();
@@ -70,16 +69,19 @@ class DriveWriter {
   void process(const Works& works);
   Result<void> attempt(const Works& works);
   Result<void> write_batch(const Works& works);
-  Result<void> fill(Batch& batch, const Works& works);
+  bool is_sliced(const Works& works) const { return sliced_ && sliced_->works.front() == works.front(); }
+  Result<void> write_slice();
+  Result<void> publish_sliced(const Sliced& sliced);
+  Result<Batch> make_batch(const Works& works, const LogPlace& place, const LogPosition& from);
   Result<void> commit(Batch& batch);
   Result<void> publish(const IndexBatch& changes);
+  bool has_room_to_spare();
   void refuse_puts_without_space(Works& works);
   Result<void> control(const Work& work);
   Result<void> retire_now(SegmentNumber segment);
   Result<void> end_segment_now();
   Result<void> rebuild_now();
   Result<void> close_now();
-  static void add_record(Work& work, std::uint32_t length);
 
   // Fixed after construction.
   const DriveOptions& options_;
@@ -97,12 +99,15 @@ class DriveWriter {
   // Of the writer's executor.
   SegmentLog log_;
   LogPosition position_;
+  bool shared_ = false;  // when the batch was taken
+  std::optional<Sliced> sliced_;
   std::uint64_t unflushed_bytes_ = 0;
   std::atomic<SegmentNumber> newest_{0};
   std::atomic<std::uint64_t> next_sequence_{1};  // behind what is durable and in the index
   // Guarded by mutex_.
   std::mutex mutex_;
-  std::deque<std::shared_ptr<Work>> queue_;
+  WriteQueue queue_;
+  Sharing sharing_;
   bool draining_ = false;
 };
 

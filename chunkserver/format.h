@@ -9,7 +9,7 @@
 // A segment is a header and then records, each at an offset that is a multiple of 8. A segment is appended to by the one
 // run of the program that created it, and never again after that run. A segment that ends with a seal record was
 // completed in order: everything before the seal was synced. One without a seal may end in bytes of a write that a power
-// cut tore; there, a record counts only when its payload verifies too.
+// cut tore, and whole records may follow them (segment_log.h); there, a record counts only when its payload verifies too.
 //
 //   segment header (64 bytes)          record head (80 bytes, then 4 bytes for each cell)
 //    0  8  "GABIONSG"                   0  4  "GREC"

@@ -25,6 +25,8 @@ ShardRequest RemoteShardStore::request(const Context& ctx, const ShardKey* key) 
   ShardRequest request;
   request.set_drive(drive_.bytes.data(), drive_.bytes.size());
   request.set_ring_epoch(ctx.ring_epoch != 0 ? ctx.ring_epoch : epochs_.acting());
+  request.set_tenant(ctx.tenant);
+  request.set_shared(ctx.shared);
   if (key != nullptr) wire::append_key(*request.mutable_keys(), *key);
   return request;
 }

@@ -11,6 +11,18 @@ std::uint64_t total_of(std::span<const ByteView> pieces) {
   return total;
 }
 
+std::vector<ByteView> take_front(std::deque<ByteView>& pieces, std::size_t bytes) {
+  std::vector<ByteView> taken;
+  while (bytes != 0) {
+    ByteView& piece = pieces.front();
+    taken.push_back(piece.first(std::min(bytes, piece.size())));
+    bytes -= taken.back().size();
+    piece = piece.subspan(taken.back().size());
+    if (piece.empty()) pieces.pop_front();
+  }
+  return taken;
+}
+
 // Only a write may report a full drive. Anything else that fails means the drive cannot be trusted any more.
 Error fatal(Error error) {
   if (error.code == Errc::exhausted) error.code = Errc::unavailable;
@@ -20,7 +32,7 @@ Error fatal(Error error) {
 }  // namespace
 
 Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_sequence) {
-  if (file_ && offset_ != 0 && offset_ + bytes > segment_bytes_) TRY_OK(seal(next_sequence));
+  if (file_ && offset_ != 0 && gap_.bytes == 0 && offset_ + bytes > segment_bytes_) TRY_OK(seal(next_sequence));
   if (!file_) TRY_OK(start_segment());
   direct_ = bytes >= options_.direct_bytes;
   if (direct_) offset_ = rounded_up(offset_, kAppendAlignment);
@@ -34,6 +46,7 @@ Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_seq
 Result<void> SegmentLog::start_segment() {
   TRY(auto created, disk_.open(segment_path(next_number_), OpenMode::create));
   name_ = SegmentName{drive_, next_number_++};
+  header_ = encode_segment_header(name_);
   offset_ = 0;
   if (options_.mutation != Mutation::skip_dir_sync) {
     if (auto synced = disk_.sync_dir(kSegmentsDir); !synced) return fatal(std::move(synced).error());
@@ -71,13 +84,40 @@ Result<void> SegmentLog::sync() {
 
 Result<void> SegmentLog::append(std::vector<ByteView> pieces) {
   GABION_CHECK(file_ != nullptr, "an append without a reserved place");
-  const std::string header = offset_ == 0 ? encode_segment_header(name_) : std::string();
-  if (!header.empty()) pieces.insert(pieces.begin(), as_bytes(header));
+  if (offset_ == 0) pieces.insert(pieces.begin(), as_bytes(header_));
+  const TimePoint began = clock_.now();
   TRY_OK(write(pieces, direct_));
-  return sync();
+  TRY_OK(sync());
+  if (const std::size_t bytes = total_of(pieces); bytes < 2 * slice_.bytes()) slice_.took(bytes, clock_.now() - began);
+  return {};
+}
+
+// Its space is taken at once, as it cannot be cut off again when others stand behind it.
+bool SegmentLog::begin_sliced(const std::vector<ByteView>& pieces) {
+  GABION_CHECK(file_ != nullptr && gap_.bytes == 0, "one append at a time is sliced, at a reserved place");
+  const std::size_t bytes = total_of(pieces) + (offset_ == 0 ? header_.size() : 0);
+  const std::uint64_t end = rounded_up(offset_ + bytes, kAppendAlignment);
+  if (!direct_ || slice_.next(bytes) == bytes || !file_->reserve(end)) return false;
+  gap_ = {offset_, bytes, {pieces.begin(), pieces.end()}};
+  if (offset_ == 0) gap_.pieces.push_front(as_bytes(header_));
+  offset_ = end;
+  return true;
+}
+
+Result<void> SegmentLog::write_slice() {
+  const std::size_t bytes = slice_.next(gap_.bytes);
+  const TimePoint began = clock_.now();
+  if (auto written = file_->write_direct(gap_.offset, take_front(gap_.pieces, bytes)); !written) return fatal(written.error());
+  TRY_OK(sync());
+  slice_.took(bytes, clock_.now() - began);
+  metrics_.written_bytes.add(bytes);
+  gap_.offset += bytes;
+  gap_.bytes -= bytes;
+  return {};
 }
 
 Result<std::uint64_t> SegmentLog::seal(std::uint64_t sequence) {
+  GABION_CHECK(gap_.bytes == 0, "a segment with a gap is not sealed");
   if (!file_) return 0;
   if (offset_ == 0) {
     file_.reset();

@@ -1,16 +1,21 @@
 // SegmentLog appends to the newest segment of a drive and starts a new one when it is full. It blocks and belongs to the
 // writer of the drive. Segments of earlier runs are never appended to.
 //
+// A long append may be written in slices. Its place is set aside, and other appends may be made behind that meanwhile. The segment
+// does not end before it is whole: one with a gap has no seal, so nothing in it is believed unverified.
+//
 // Errors: `exhausted` leaves the log as it was. Any other means that the drive can no longer be trusted; after one the
 // log must not be used.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <span>
 
 #include "chunkserver/drive_options.h"
 #include "chunkserver/format.h"
 #include "chunkserver/segments.h"
+#include "chunkserver/slice_size.h"
 #include "common/clock.h"
 #include "common/disk.h"
 
@@ -28,7 +33,7 @@ class SegmentLog {
   SegmentLog(const DriveOptions& options, std::uint64_t segment_bytes, const DriveId& drive, Disk& disk, SegmentFiles& files,
              Clock& clock, DriveMetrics& metrics)
       : options_(options), segment_bytes_(segment_bytes), drive_(drive), disk_(disk), files_(files), clock_(clock),
-        metrics_(metrics) {}
+        metrics_(metrics), slice_(options.slice_bytes, options.batch_bytes) {}
 
   // The number of the next segment to be created; call before anything else.
   void continue_at(SegmentNumber next) { next_number_ = next; }
@@ -37,10 +42,24 @@ class SegmentLog {
   Result<LogPlace> reserve(std::uint64_t bytes, std::uint64_t next_sequence);
   // Appends at the reserved place. Durable on success.
   Result<void> append(std::vector<ByteView> pieces);
+  // In place of append(): sets the place aside. False, and nothing is done, when it is one slice anyway or there is no space.
+  // The memory of the pieces stays until none is left.
+  bool begin_sliced(const std::vector<ByteView>& pieces);
+  // The next slice; durable on success. Never `exhausted`.
+  Result<void> write_slice();
+  std::size_t sliced_left() const { return gap_.bytes; }
+  std::size_t slice_bytes() const { return slice_.bytes(); }
   // Ends the newest segment, if one is open. Returns the length of the segment then, 0 when nothing was done.
   Result<std::uint64_t> seal(std::uint64_t sequence);
 
  private:
+  // What is not yet written of a sliced append.
+  struct Gap {
+    std::uint64_t offset = 0;
+    std::size_t bytes = 0;
+    std::deque<ByteView> pieces;
+  };
+
   Result<void> start_segment();
   Result<void> write(std::span<const ByteView> pieces, bool direct);
   Result<void> sync();
@@ -53,7 +72,10 @@ class SegmentLog {
   Clock& clock_;
   DriveMetrics& metrics_;
   SegmentNumber next_number_ = 1;
+  SliceSize slice_;
+  Gap gap_;
   SegmentName name_;
+  std::string header_;
   std::shared_ptr<File> file_;  // null until there is something to append
   std::uint64_t offset_ = 0;    // its end; 0 while not even the header is written
   bool direct_ = false;         // how the reserved append goes out

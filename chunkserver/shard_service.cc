@@ -48,6 +48,8 @@ task<Result<rpc::Reply>> ShardService::handle(Context ctx, rpc::Peer peer, rpc::
   ShardRequest request;
   if (!request.ParseFromString(header)) co_return Error(Errc::invalid, "a request for shards cannot be decoded");
   epochs_.hear(request.ring_epoch());
+  ctx.tenant = request.tenant();
+  ctx.shared = request.shared();
   auto answered = co_await answer(ctx, method, std::move(request), std::move(payload));
   if (answered) co_return answered;
   // Errors travel in the answer, because every answer tells this node's ring.

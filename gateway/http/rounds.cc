@@ -10,10 +10,6 @@ constexpr Duration kPausesEvenOut = std::chrono::milliseconds(50);  // over so l
 
 }  // namespace
 
-void Rounds::served(Party party, TimePoint now) {
-  if (std::exchange(last_, party).value_or(party) != party) shared_until_ = now + kShared;
-}
-
 Duration Rounds::next_pause() {
   if (preferred_.empty()) return {};
   const TimePoint now = clock_.now();

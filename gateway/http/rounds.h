@@ -10,12 +10,12 @@
 #pragma once
 
 #include <list>
-#include <optional>
 #include <unordered_map>
 #include <vector>
 
 #include "common/async.h"
 #include "common/clock.h"
+#include "common/sharing.h"
 
 namespace gabion::gateway::http {
 
@@ -23,16 +23,15 @@ class Rounds {
  public:
   using Party = std::size_t;  // stands for a tenant
   static constexpr Party kUnknown = 0;
-  static constexpr Duration kShared = std::chrono::seconds(10);  // after a request of another one
-  static constexpr std::size_t kFew = 4;                         // requests at once
+  static constexpr std::size_t kFew = 4;  // requests at once
   // A request that takes longer waits for a drive or its client, and gains nothing by an idle processor.
   static constexpr Duration kRightOfWay = std::chrono::milliseconds(4);
 
   explicit Rounds(Clock& clock) : clock_(clock) {}
 
-  void served(Party party, TimePoint now);
+  void served(Party party, TimePoint now) { sharing_.notice(party, now); }
   // Otherwise nobody needs to wait.
-  bool is_shared(TimePoint now) const { return now < shared_until_; }
+  bool is_shared(TimePoint now) const { return sharing_.is_shared(now); }
 
   // A request, from its head to its answer.
   class Visit {
@@ -67,8 +66,7 @@ class Rounds {
   std::vector<const Visit*> preferred_;  // may have the right of way
   TimePoint paused_until_;
   TimePoint made_up_at_;  // when the pauses so far will have been half of the time
-  std::optional<Party> last_;
-  TimePoint shared_until_ = TimePoint::min();
+  Sharing sharing_;
 };
 
 }  // namespace gabion::gateway::http

@@ -98,7 +98,8 @@ class Permit {
 
   // Waits for the turn of the request. exhausted: it is over a rate, or too many wait.
   task<Result<void>> begin(Context ctx, Claim claim);
-  bool has_waited() const { return turn_.was_waited_for(); }
+  bool has_waited() const { return turn_.began() == Turns::Began::after_waiting; }
+  bool is_shared() const { return turn_.began() != Turns::Began::alone; }  // for Context::shared
   // Whether grow() and confirm() have anything to look at.
   bool has_quota() const;
   // Before something is stored, as often as more comes. too_large: it is over a quota. unavailable: nobody knows what is stored.

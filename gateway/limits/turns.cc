@@ -23,13 +23,8 @@ struct Turns::State {
 
   // The lock is held in all of these.
   bool has_own(std::uint32_t tenant) const { return line.held(tenant) * kOwnPart < std::clamp(under_way, together, most); }
-  bool is_shared(TimePoint now) const { return now < shared_until; }
-  void notice(std::uint32_t tenant, TimePoint now) {
-    const std::uint32_t before = std::exchange(last, tenant);
-    if (before != tenant && before != 0) shared_until = now + kShared;
-  }
   bool may_begin(std::uint32_t tenant, TimePoint now) const {
-    if (!is_shared(now) && line.empty()) return true;
+    if (!sharing.is_shared(now) && line.empty()) return true;
     if (line.held(tenant) * kOwnPart < most && line.waiting(tenant) == 0) return true;
     return under_way < together && !line.is_behind(tenant);
   }
@@ -42,7 +37,7 @@ struct Turns::State {
   void let_in(std::unique_lock<std::mutex> lock) {
     if (line.empty()) return;
     std::vector<std::shared_ptr<Waiter>> next;
-    const bool shared = is_shared(clock.now());
+    const bool shared = sharing.is_shared(clock.now());
     while (!line.empty() && (under_way < together || !shared || has_own(line.first().tenant))) {
       next.push_back(line.pop());
       begin(next.back()->tenant);
@@ -64,8 +59,7 @@ struct Turns::State {
   std::size_t together = most;
   FairLine<Waiter> line;
   std::size_t under_way = 0;
-  std::uint32_t last = 0;  // whose the last request was; 0: there was none
-  TimePoint shared_until = TimePoint::min();
+  Sharing sharing;
 };
 
 Turns::Turn& Turns::Turn::operator=(Turn&& other) noexcept {
@@ -73,7 +67,7 @@ Turns::Turn& Turns::Turn::operator=(Turn&& other) noexcept {
   end();
   state_ = std::exchange(other.state_, nullptr);
   tenant_ = other.tenant_;
-  waited_ = other.waited_;
+  began_ = other.began_;
   resting_ = std::exchange(other.resting_, false);
   return *this;
 }
@@ -103,10 +97,10 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
   std::shared_ptr<Waiter> waiter;
   {
     const std::lock_guard lock(state->mutex);
-    state->notice(ctx.tenant, now);
+    state->sharing.notice(ctx.tenant, now);
     if (state->may_begin(ctx.tenant, now)) {
       state->begin(ctx.tenant);
-      co_return Turn(state, ctx.tenant, false);
+      co_return Turn(state, ctx.tenant, state->sharing.is_shared(now) ? Began::beside_others : Began::alone);
     }
     if (state->line.waiting(ctx.tenant) >= kWaitingMax) {
       co_return Error(Errc::exhausted, "too many requests of the tenant wait for their turn");
@@ -116,7 +110,7 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
     state->line.wait(ctx.tenant, waiter);
   }
   co_await waiter->event.wait();
-  co_return Turn(state, ctx.tenant, true);
+  co_return Turn(state, ctx.tenant, Began::after_waiting);
 }
 
 void Turns::adjust(double busy) {

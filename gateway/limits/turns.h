@@ -16,6 +16,7 @@
 #include "common/context.h"
 #include "common/fair_line.h"
 #include "common/result.h"
+#include "common/sharing.h"
 
 namespace gabion::gateway::limits {
 
@@ -28,10 +29,10 @@ class Turns {
   static constexpr std::size_t kTogether = 16;
   // Of one tenant; more are refused (exhausted).
   static constexpr std::size_t kWaitingMax = 4096;
-  // For so long after a request of another tenant a gateway counts as shared.
-  static constexpr Duration kShared = std::chrono::seconds(10);
 
   Turns(Clock& clock, std::size_t threads, std::size_t together = kTogether);
+
+  enum class Began { alone, beside_others, after_waiting };
 
   // Ends when it is destroyed.
   class Turn {
@@ -42,16 +43,16 @@ class Turns {
     ~Turn() { end(); }
     void rest();
     void go_on();
-    bool was_waited_for() const { return waited_; }
+    Began began() const { return began_; }
 
    private:
     friend class Turns;
-    Turn(std::shared_ptr<State> state, std::uint32_t tenant, bool waited)
-        : state_(std::move(state)), tenant_(tenant), waited_(waited) {}
+    Turn(std::shared_ptr<State> state, std::uint32_t tenant, Began began)
+        : state_(std::move(state)), tenant_(tenant), began_(began) {}
     void end();
     std::shared_ptr<State> state_;  // nullptr: over
     std::uint32_t tenant_ = 0;
-    bool waited_ = false;
+    Began began_ = Began::alone;
     bool resting_ = false;
   };
 

@@ -30,6 +30,7 @@ task<S3Result<>> begin_within_limits(Request& request) {
   request.context.tenant = limits::tenant_number(claim.sender);
   request.exchange.set_tenant(claim.sender);  // also of those whom a bucket's owner lets in unnamed
   CO_CHECK(kept(request, co_await request.permit->begin(request.context, claim)));
+  request.context.shared = request.permit->is_shared();
   // Turns become free many at once, when a commit is over.
   if (request.permit->has_waited()) co_await request.exchange.wait_for_round();
   if (request.route == nullptr) co_return S3Result<>();  // a page of a website

@@ -2,8 +2,8 @@
 
     GABION=build/release/gabion PYTHONPATH=tests/support:tests/integration python3 tests/bench/limits/flood.py
 
-One client of a quiet tenant puts and gets 1 KiB at a steady rate; first alone, then while `gabion bench` of another tenant does so
-over many connections. Quiet and flooded rounds take turns, as a machine that others use is not the same for long. The server has
+One client of a quiet tenant puts and gets an object at a steady rate; first alone, then while `gabion bench` of another tenant does
+so over many connections. Quiet and flooded rounds take turns, as a machine that others use is not the same for long. The server has
 half of its processors; the clients have the rest, where the flood's gives way: real clients do not wait for each other.
 """
 
@@ -26,19 +26,23 @@ def parse():
     parser.add_argument("--rate", type=int, default=50, help="requests of the quiet tenant a second")
     parser.add_argument("--op", default="put", help="of the flood")
     parser.add_argument("--size", default="1KiB", help="of the flood's objects")
+    parser.add_argument("--quiet-size", type=int, default=1, help="of the quiet tenant's object, in KiB")
+    parser.add_argument("--drives", type=int, default=1)
+    parser.add_argument("--threads", type=int, help="of the server; one for each of its processors unless given")
     parser.add_argument("--limit", help="requests a second that the flood's tenant may make")
     parser.add_argument("--turns", default="16", help="as the server takes it")
     return parser.parse_args()
 
 
-def quiet_client(s3, seconds, rate):
-    latencies, due, end = [], time.monotonic(), time.monotonic() + seconds
+def quiet_client(s3, options):
+    content = b"x" * 1024 * options.quiet_size
+    latencies, due, end = [], time.monotonic(), time.monotonic() + options.seconds
     while time.monotonic() < end or len(latencies) % 2:
         began = time.monotonic()
-        answer = s3.put("quiet", "key", b"x" * 1024) if len(latencies) % 2 else s3.get("quiet", "key")
+        answer = s3.put("quiet", "key", content) if len(latencies) % 2 else s3.get("quiet", "key")
         check(answer.status == 200, f"the quiet tenant got {answer.status}")
         latencies.append(time.monotonic() - began)
-        due += 1 / rate
+        due += 1 / options.rate
         time.sleep(max(0, due - time.monotonic()))
     return latencies
 
@@ -62,7 +66,8 @@ def body(directory):
     cores = sorted(os.sched_getaffinity(0))
     half = len(cores) // 2
     os.sched_setaffinity(0, cores[:half])
-    with Server(directory / "server", drives=1, arguments=["--threads", str(half), "--turns", options.turns]) as server:
+    arguments = ["--threads", str(options.threads or half), "--turns", options.turns]
+    with Server(directory / "server", drives=options.drives, arguments=arguments) as server:
         os.sched_setaffinity(0, cores[half:])
         admin = Admin(server)
         flood = admin.key("tenant", "create", "flood")
@@ -73,10 +78,10 @@ def body(directory):
         check(quiet.create_bucket("quiet").ok and quiet.put("quiet", "key", b"x").ok, "the quiet tenant has a bucket")
         alone, beside = [], []
         for _ in range(options.rounds):
-            alone += quiet_client(quiet, options.seconds, options.rate)
+            alone += quiet_client(quiet, options)
             process = start_flood(server, flood, options, "--duration", f"{options.seconds + 2}s", "--no-prefill")
             time.sleep(1)
-            beside += quiet_client(quiet, options.seconds, options.rate)
+            beside += quiet_client(quiet, options)
             output = process.communicate()[0]
         say(f"load of the machine: {os.getloadavg()[0]:.1f}")
         for name, which in (("all", slice(None)), ("GET", slice(0, None, 2)), ("PUT", slice(1, None, 2))):

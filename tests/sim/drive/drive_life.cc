@@ -19,6 +19,7 @@ DriveOptions random_options(SeededRng& rng, Mutation mutation) {
   DriveOptions options;
   options.segment_bytes = 2 * KiB << rng.below(4);
   options.batch_bytes = 1 * KiB << rng.below(4);
+  options.slice_bytes = 4 * KiB;
   options.direct_bytes = rng.below(2) == 0 ? 1 * MiB : 512 << rng.below(4);
   options.batch_operations = 1 + rng.below(6);
   options.index_flush_bytes = 1 * KiB << rng.below(8);
@@ -33,6 +34,11 @@ DriveOptions random_options(SeededRng& rng, Mutation mutation) {
 
 std::string describe(const std::shared_ptr<const std::string>& value) {
   return value ? fmt::format("{} bytes, version {}", value->size(), value->substr(0, 8)) : std::string("nothing");
+}
+
+task<Result<void>> compact_meanwhile(chunkserver::DriveStore& engine) {
+  CO_CHECK(co_await engine.compact_once());
+  co_return Result<void>();
 }
 
 }  // namespace
@@ -64,6 +70,7 @@ ShardKey DriveLife::random_key() {
 DriveLife::Value DriveLife::random_value() {
   std::size_t size = rng_.below(1200);
   if (rng_.below(8) == 0) size = rng_.below(8);
+  if (is_shared() && rng_.below(5) == 0) size = rng_.below(24 * KiB);
   if (rng_.below(100) == 0) size = kCellBytes - 2 + rng_.below(2000);
   std::string text(size, '\0');
   std::uint64_t state = ++values_made_ * 0x9e3779b97f4a7c15u + seed_;
@@ -81,15 +88,22 @@ DriveLife::Change DriveLife::random_change() {
 }
 
 task<Result<void>> DriveLife::change(Change change) {
+  Context ctx;
+  if (is_shared()) {
+    ctx.tenant = static_cast<std::uint32_t>(rng_.below(4));
+    // So that it may come between two slices of another.
+    for (auto i = rng_.below(8); i > 0; --i) co_await asio::post(world_.executor(), asio::use_awaitable);
+    if (rng_.below(100) == 0) drive_.index.damage();
+  }
   if (!change.value) {
     std::vector<ShardKey> keys = {change.key};
-    return drive_.engine->remove({}, std::move(keys));
+    co_return co_await drive_.engine->remove(ctx, std::move(keys));
   }
   // In two pieces, as gathered writes come.
   const Bytes all = Bytes::copy_of(*change.value);
   const std::size_t cut = all.size() / 3;
   std::vector<Bytes> pieces = {all.slice(0, cut), all.slice(cut, all.size() - cut)};
-  return drive_.engine->put({}, change.key, std::move(pieces));
+  co_return co_await drive_.engine->put(ctx, change.key, std::move(pieces));
 }
 
 // Some changes at once, so that they share a group commit. Those of one key may take effect in any order.
@@ -100,6 +114,7 @@ void DriveLife::change_group() {
     changes.push_back(random_change());
     tasks.push_back(change(changes.back()));
   }
+  if (is_shared() && rng_.below(4) == 0) tasks.push_back(compact_meanwhile(*drive_.engine));
   const auto results = world_.run(gather(std::move(tasks)));
   std::map<ShardKey, std::vector<Value>> possible;
   std::map<ShardKey, bool> acknowledged;
@@ -231,6 +246,8 @@ bool DriveLife::run_script(int steps, std::uint64_t cut, Crash how, std::optiona
 void DriveLife::add_to(Coverage& coverage) const {
   const chunkserver::DriveMetrics& metrics = drive_.metrics;
   coverage["batches"] += metrics.batches.value();
+  coverage["batches in slices"] += metrics.sliced_batches.value();
+  coverage["batches that passed them"] += metrics.passing_batches.value();
   coverage["segments compacted"] += metrics.compacted_segments.value();
   coverage["bytes moved by compaction"] += metrics.compacted_bytes.value();
   coverage["puts refused by a full drive"] += metrics.refused_full.value();

@@ -62,6 +62,7 @@ class DriveLife {
   chunkserver::ShardKey random_key();
   Value random_value();
   void fail(const std::string& what);
+  bool is_shared() const { return seed_ % 2 == 0; }  // by tenants
   bool up() const { return drive_.disk.powered() && !failure_; }
 
   const std::uint64_t seed_;

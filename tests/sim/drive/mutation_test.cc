@@ -42,6 +42,7 @@ TEST_CASE("the newest of two records dropped by compaction is caught") { check_c
 TEST_CASE("a tombstone dropped too early is caught") { check_caught(Mutation::tombstone_dropped_early); }
 TEST_CASE("a new segment whose directory was not synced is caught") { check_caught(Mutation::skip_dir_sync); }
 TEST_CASE("an index that knows of data before it is durable is caught") { check_caught(Mutation::index_ahead); }
+TEST_CASE("an index that goes past a batch before it knows it is caught") { check_caught(Mutation::position_passes_too); }
 TEST_CASE("a failed sync that is tried again is caught") { check_caught(Mutation::retry_sync); }
 
 }  // namespace

@@ -23,6 +23,7 @@ class RemoteStore final : public StoreUnderTest {
  public:
   RemoteStore() : drive_(world_, DriveOptions{}) { open(); }
   ShardStore& store() override { return remote_; }
+  const DriveMetrics& metrics() const { return drive_.metrics; }
   void restart() override {
     service_.remove(drive_.identity.drive);
     drive_.close();
@@ -74,6 +75,13 @@ class Liar final : public rpc::Handler {
 };
 
 }  // namespace
+
+TEST_CASE("the drive of another node learns that the gateway is shared") {
+  RemoteStore remote;
+  const Bytes shard = Bytes::copy_of(std::string(MiB, 'x'));
+  REQUIRE(remote.run(remote.store().put({.shared = true, .tenant = 1}, key_of(1), {shard})).has_value());
+  CHECK(remote.metrics().sliced_batches.value() == 1);
+}
 
 TEST_CASE("a drive on another node keeps the contract of ShardStore") {
   check_shard_store([] { return std::make_unique<RemoteStore>(); });

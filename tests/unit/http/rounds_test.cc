@@ -109,7 +109,7 @@ TEST_CASE("a thread counts as shared for a while after it has served another ten
   CHECK(!rounds.is_shared(now));
   rounds.served(2, now);
   CHECK(rounds.is_shared(now));
-  CHECK(!rounds.is_shared(now + Rounds::kShared));
+  CHECK(!rounds.is_shared(now + Sharing::kLasts));
 }
 
 }  // namespace gabion::test

@@ -1,0 +1,67 @@
+// WriteQueue is what waits for the writer of a drive, in an order that gives each tenant the same number of bytes: self-clocked
+// fair queueing (Golestani, INFOCOM 1994). Only puts go before what came earlier, and never before anything that is about the
+// same shard. Its owner locks.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "chunkserver/batch.h"
+#include "common/drive_calls.h"
+
+namespace gabion::chunkserver {
+
+struct Work : DriveCalls::Call {
+  enum class Kind { put, remove, move, retire, end_segment, rebuild, close };
+  void add_record(std::uint32_t length);
+
+  Kind kind = Kind::put;
+  std::uint32_t tenant = 0;  // as Context has it
+  NewShard shard;
+  std::vector<ShardKey> keys;
+  std::vector<MovedRecord> records;
+  SegmentNumber segment = 0;
+  std::size_t heads_max = 0;  // bytes of heads, tables and padding
+  std::size_t bytes_max = 0;  // bytes of records
+  std::uint64_t due = 0;      // by the queue's clock, which counts the bytes that each tenant has had
+  Result<void> result;
+  bool answered = false;  // by the writer: the result counts
+};
+using Works = std::vector<std::shared_ptr<Work>>;
+
+class WriteQueue {
+ public:
+  struct Most {
+    std::size_t operations = 0;
+    std::size_t bytes = 0;  // the first operation may have more
+  };
+
+  void push(std::shared_ptr<Work> work);
+  // The next batch, of a queue that is not empty. Moves are alone in theirs, so that whether a record is still live can be decided
+  // by the index as it is; so is whatever is no operation of a caller.
+  Works take(Most most);
+  // The puts, if any, that are due before the batch that was taken last, of which `left` bytes are still to be written. Once as
+  // many bytes have passed it as it has itself, none are.
+  Works take_passing(Most most, const Works& batch, std::size_t left);
+  // That batch is over.
+  void written() { now_ = std::max(now_, batch_due_); }
+
+  std::size_t size() const { return waiting_.size(); }
+  bool empty() const { return waiting_.empty(); }
+
+ private:
+  template <class Predicate>
+  Works take_while(Most most, Predicate admits);
+
+  std::deque<std::shared_ptr<Work>> waiting_;  // by when they are due
+  std::uint64_t now_ = 0;
+  std::uint64_t batch_due_ = 0;
+  std::size_t passed_ = 0;  // bytes, since the last batch was taken
+};
+
+// Bytes of their records, at most.
+std::size_t bytes_of(const Works& works);
+
+}  // namespace gabion::chunkserver
