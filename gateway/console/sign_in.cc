@@ -1,7 +1,6 @@
 #include "gateway/console/sign_in.h"
 
 #include "gateway/iam/api/second_factor.h"
-#include "gateway/iam/api/totp.h"
 
 namespace gabion::gateway::console {
 namespace {
@@ -20,18 +19,14 @@ bool must_change(const iam::Tenant& tenant, const iam::Password& password, WallM
 
 }  // namespace
 
-// Wrong codes count against a device, so only the one that shows this code is asked, or else the first.
 task<Result<bool>> SignIn::take_code(Context ctx, iam::IdentityPtr who, const iam::TenantView& tenant, std::string code) const {
-  const iam::MfaDevice* asked = nullptr;
-  for (const auto& [name, device] : tenant.data().devices.all()) {
-    if (device->user() != who->id || device->enabled_us() == 0) continue;
-    if (asked == nullptr) asked = device.get();
-    const auto seed = backend_.directory.secrets().open(device->seed(), device->id());
-    if (seed && iam::api::check_totp(*seed, code, backend_.clock.wall(), device->last_step())) asked = device.get();
+  if (!code.empty()) {
+    co_return co_await iam::api::take_second_factor(backend_, ctx, std::move(who), std::nullopt, std::move(code));
   }
-  if (asked == nullptr || code.empty()) co_return asked == nullptr && code.empty();
-  std::string serial = iam::api::device_arn(tenant.name(), *asked);
-  co_return co_await iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial), std::move(code));
+  for (const auto& [name, device] : tenant.data().devices.all()) {
+    if (device->user() == who->id && device->enabled_us() != 0) co_return false;
+  }
+  co_return true;
 }
 
 task<Result<std::string>> SignIn::enter(Context ctx, SignInForm form) const {

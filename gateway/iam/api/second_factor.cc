@@ -12,14 +12,41 @@ ApiError wrong_code() {
   return ApiError(kAccessDenied, "MultiFactorAuthentication failed with invalid MFA one time pass code.");
 }
 
-// Writes down that a code was used, or that one was wrong. False: it does not count.
-bool take_code(MfaDevice& device, std::string_view seed, std::string_view code, WallMicros now) {
-  if (device.failures() >= kFailuresMax && now < device.failed_us() + kPause) return false;
-  const auto step = check_totp(seed, code, now, device.last_step());
-  device.set_failures(step ? 0 : device.failures() + 1);
-  if (step) device.set_last_step(*step);
-  else device.set_failed_us(now);
-  return step.has_value();
+bool has_to_wait(const MfaDevice& device, WallMicros now) {
+  return device.failures() >= kFailuresMax && now < device.failed_us() + kPause;
+}
+
+// The names of those that the code is compared with.
+std::vector<std::string> asked_devices(const TenantData& data, const Identity& who, const std::optional<std::string>& serial,
+                                       WallMicros now) {
+  const MfaDevice* const named = serial ? find_device(data, *serial) : nullptr;
+  std::vector<std::string> out;
+  for (const auto& [name, device] : data.devices.all()) {
+    if ((serial && device.get() != named) || device->enabled_us() == 0 || has_to_wait(*device, now)) continue;
+    if (device->user() == who.id || who.kind == Identity::Kind::root) out.push_back(device->name());
+  }
+  return out;
+}
+
+// Writes down that a code was used, or that it was wrong: at all of `asked`, as it was a guess at each.
+Result<bool> take_code(TenantData& data, const std::vector<std::string>& asked, const SecretBox& secrets, std::string_view code,
+                       WallMicros now) {
+  for (const std::string& name : asked) {
+    const MfaDevice& device = *data.devices.find(name);
+    TRY(const std::string seed, secrets.open(device.seed(), device.id()));
+    const auto step = check_totp(seed, code, now, device.last_step());
+    if (!step) continue;
+    MfaDevice& used = *data.devices.edit(name);
+    used.set_failures(0);
+    used.set_last_step(*step);
+    return true;
+  }
+  for (const std::string& name : asked) {
+    MfaDevice& device = *data.devices.edit(name);
+    device.set_failures(device.failures() + 1);
+    device.set_failed_us(now);
+  }
+  return false;
 }
 
 }  // namespace
@@ -29,17 +56,12 @@ const MfaDevice* find_device(const TenantData& data, std::string_view serial) {
   return device != nullptr && device_arn(data.tenant.name(), *device) == serial ? device : nullptr;
 }
 
-task<Result<bool>> take_second_factor(const Backend& backend, Context ctx, IdentityPtr who, std::string serial,
+task<Result<bool>> take_second_factor(const Backend& backend, Context ctx, IdentityPtr who, std::optional<std::string> serial,
                                       std::string code) {
   const WallMicros now = backend.clock.wall();
   bool good = false;
   const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {
-    good = false;
-    const MfaDevice* const found = find_device(data, serial);
-    if (found == nullptr || found->enabled_us() == 0) return {};
-    if (found->user() != who->id && who->kind != Identity::Kind::root) return {};
-    TRY(const std::string seed, backend.directory.secrets().open(found->seed(), found->id()));
-    good = take_code(*data.devices.edit(found->name()), seed, code, now);
+    TRY(good, take_code(data, asked_devices(data, *who, serial, now), backend.directory.secrets(), code, now));
     return {};
   };
   // It is the tenant that keeps the count, whatever the sender may change.

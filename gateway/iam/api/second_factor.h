@@ -15,8 +15,9 @@ inline std::string device_arn(std::string_view tenant, const MfaDevice& device) 
 const MfaDevice* find_device(const TenantData& data, std::string_view serial);
 
 // Whether `code` is what the device shows now, and was not used yet. It has to be the sender's own, but for the root of a
-// tenant, who has none: any device counts that one of the tenant's users has enabled.
-task<Result<bool>> take_second_factor(const Backend& backend, Context ctx, IdentityPtr who, std::string serial, std::string code);
+// tenant, who has none: any device counts that one of the tenant's users has enabled. Without `serial`, all of these are asked.
+task<Result<bool>> take_second_factor(const Backend& backend, Context ctx, IdentityPtr who, std::optional<std::string> serial,
+                                      std::string code);
 
 // When it was shown, which is now; nullopt: none was sent. AccessDenied for a wrong code or somebody else's device.
 task<ApiResult<std::optional<WallMicros>>> check_second_factor(const Backend& backend, const Call& call);

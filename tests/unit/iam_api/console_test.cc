@@ -67,6 +67,20 @@ struct ConsoleWorld : ApiWorld {
     bob = user("Bob", kMaySee);
     REQUIRE(call(root, "Action=CreateLoginProfile&UserName=Bob&Password=Correct-horse").status == 200);
   }
+  // For Bob. Returns its seed.
+  std::string enable_device(const std::string& name) {
+    const Reply made = call(root, "Action=CreateVirtualMFADevice&VirtualMFADeviceName=" + name);
+    // The seed as text is what apps are given; the server's own is in the account.
+    const auto& device = *here.directory.tenant("default")->data().devices.find(name);
+    const std::string seed = *here.directory.secrets().open(device.seed(), device.id());
+    REQUIRE(call(root, "Action=EnableMFADevice&UserName=Bob&SerialNumber=" + made.text("SerialNumber") +
+                           "&AuthenticationCode1=" + code(seed, 1) + "&AuthenticationCode2=" + code(seed)).status == 200);
+    return seed;
+  }
+  std::string code(const std::string& seed, std::uint64_t back = 0) {
+    return api::totp_code(seed, api::totp_step(world.clock().wall()) - back);
+  }
+
   Keys bob;
   const api::Backend backend{here.directory, here.accounts, sessions, providers, world.clock(), world.rng()};
   gateway::console::Console console{backend, metadata, &trail};
@@ -158,20 +172,31 @@ TEST_CASE("whoever gets in wrongly learns nothing, and soon has to wait") {
 
 TEST_CASE("a second factor is asked for where a user has one") {
   ConsoleWorld world;
-  const Reply made = world.call(world.root, "Action=CreateVirtualMFADevice&VirtualMFADeviceName=phone");
-  // The seed as text is what apps are given; the server's own is in the account.
-  const auto& device = *world.here.directory.tenant("default")->data().devices.find("phone");
-  const std::string seed = *world.here.directory.secrets().open(device.seed(), device.id());
-  const auto code = [&](std::uint64_t back) { return api::totp_code(seed, api::totp_step(world.world.clock().wall()) - back); };
-  REQUIRE(world.call(world.root, "Action=EnableMFADevice&UserName=Bob&SerialNumber=" + made.text("SerialNumber") +
-                                     "&AuthenticationCode1=" + code(1) + "&AuthenticationCode2=" + code(0)).status == 200);
+  const std::string seed = world.enable_device("phone");
   world.wait(30s);
   CHECK(world.browser.sign_in("Bob", "Correct-horse").status == 403);
   CHECK(world.browser.sign_in("Bob", "Correct-horse", "000000").status == 403);
-  const std::string now = code(0);
+  const std::string now = world.code(seed);
   CHECK(world.browser.sign_in("Bob", "Correct-horse", now).status == 303);
   CHECK(world.browser.get("/console").body.find("<b>shown</b>") != std::string::npos);
   CHECK(world.browser.sign_in("Bob", "Correct-horse", now).status == 403);  // once
+}
+
+TEST_CASE("a wrong code counts against all devices of a user, and a right one against none") {
+  ConsoleWorld world;
+  const std::string phone = world.enable_device("phone"), tablet = world.enable_device("tablet");
+  const auto enter = [&](const std::string& code) { return world.browser.sign_in("Bob", "Correct-horse", code).status; };
+  for (int i = 0; i < 5; ++i) {
+    world.wait(30s);
+    CHECK(enter(world.code(tablet)) == 303);
+  }
+  CHECK(enter(world.code(phone)) == 303);
+  world.wait(30s);
+  for (int i = 0; i < 5; ++i) CHECK(enter("00000") == 403);
+  CHECK(enter(world.code(phone)) == 403);
+  CHECK(enter(world.code(tablet)) == 403);
+  world.wait(300s);
+  CHECK(enter(world.code(tablet)) == 303);
 }
 
 TEST_CASE("a password that was given has to be changed first, and a new one ends older sessions") {
