@@ -1,13 +1,14 @@
 """Second factors, identity providers and temporary credentials with `gabion admin`; nobody but an operator names a tenant."""
 
 import base64
+import hashlib
 import json
 import time
 
 from accounts import Admin
 from outcome import check, check_equal, run_test, say
-from s3 import Credentials
-from server import Server
+from s3 import S3, Credentials, sign
+from server import ROOT, Server
 from totp import one_time_code
 
 TRUST = json.dumps({"Version": "2012-10-17", "Statement": [
@@ -63,6 +64,22 @@ def other_tenants(admin, root, bob):
     say("other tenants")
 
 
+def replays(server, admin):
+    def repeat(service, form, *ports):
+        headers = {"host": f"127.0.0.1:{ports[0]}", "content-type": "application/x-www-form-urlencoded",
+                   "content-length": str(len(form))}
+        sign(ROOT, "POST", "/", [], headers, hashlib.sha256(form).hexdigest(), service=service)
+        return [S3("127.0.0.1", port, ROOT).send("POST", "/", headers, form).status for port in ports]
+
+    ports = server.admin_port, server.admin_port, server.port
+    check_equal(repeat("iam", b"Action=ListUsers", *ports), [200, 200, 200], "what changes nothing")
+    check_equal(repeat("sts", b"Action=GetSessionToken", server.port, server.port), [200, 200], "the port of S3 alone")
+    check(len({ask(admin, "session", "token")["accessKeyId"] for _ in range(3)}) == 3, "the same command within a second")
+    check_equal(repeat("sts", b"Action=GetSessionToken", *ports), [200, 409, 409], "a session")
+    check_equal(repeat("iam", b"Action=CreateAccessKey&Tenant=acme&UserName=Bob", *ports), [200, 409, 409], "a key")
+    say("replays")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         admin = Admin(server)
@@ -73,6 +90,7 @@ def body(directory):
         second_factors(admin, root, bob)
         providers(admin, root)
         other_tenants(admin, root, bob)
+        replays(server, admin)
 
 
 if __name__ == "__main__":

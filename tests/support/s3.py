@@ -68,14 +68,14 @@ def canonical_query(query):
     return "&".join(f"{k}={v}" for k, v in pairs)
 
 
-def signing_key(credentials, date):
+def signing_key(credentials, date, service="s3"):
     key = ("AWS4" + credentials.secret_key).encode()
-    for part in (date, credentials.region, "s3", "aws4_request"):
+    for part in (date, credentials.region, service, "aws4_request"):
         key = hmac.new(key, part.encode(), hashlib.sha256).digest()
     return key
 
 
-def sign(credentials, method, path, query, headers, payload_hash, when=None):
+def sign(credentials, method, path, query, headers, payload_hash, when=None, service="s3"):
     """Adds x-amz-date, x-amz-content-sha256 and Authorization to `headers` (lower-case names, host included)."""
     when = when or datetime.now(timezone.utc)
     stamp = when.strftime("%Y%m%dT%H%M%SZ")
@@ -84,9 +84,9 @@ def sign(credentials, method, path, query, headers, payload_hash, when=None):
     names = sorted(n for n in headers if n == "host" or n.startswith("x-amz-") or n in ("content-md5", "content-type"))
     canonical = "\n".join([method, path, canonical_query(query),
                            *[f"{n}:{' '.join(headers[n].split())}" for n in names], "", ";".join(names), payload_hash])
-    scope = f"{stamp[:8]}/{credentials.region}/s3/aws4_request"
+    scope = f"{stamp[:8]}/{credentials.region}/{service}/aws4_request"
     text = "\n".join(["AWS4-HMAC-SHA256", stamp, scope, hashlib.sha256(canonical.encode()).hexdigest()])
-    signature = hmac.new(signing_key(credentials, stamp[:8]), text.encode(), hashlib.sha256).hexdigest()
+    signature = hmac.new(signing_key(credentials, stamp[:8], service), text.encode(), hashlib.sha256).hexdigest()
     headers["authorization"] = (f"AWS4-HMAC-SHA256 Credential={credentials.access_key}/{scope}, "
                                 f"SignedHeaders={';'.join(names)}, Signature={signature}")
 

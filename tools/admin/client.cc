@@ -40,6 +40,9 @@ std::string_view advice(const Error& error) {
   return "name the admin port of a node that is up with --endpoint, with https:// if the node has a TLS certificate";
 }
 
+// A change is taken once. Two that are the same but for this are two, even within the second that a signature tells.
+std::string nonce_query(const Clock& clock) { return fmt::format("nonce={:x}", clock.now().time_since_epoch().count()); }
+
 }  // namespace
 
 Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, std::shared_ptr<asio::ssl::context> tls)
@@ -133,8 +136,7 @@ Result<Client::Received> Client::send(std::string head, const std::string& body)
 
 std::string Client::signed_head(std::string_view method, std::string_view path, const std::string& body) {
   const std::string target = fmt::format("{}/admin/v1/{}", endpoint_.path, path);
-  // A change is taken once. Two that are the same but for this are two, even within the second that a signature tells.
-  const std::string query = method == "GET" ? "" : fmt::format("nonce={:x}", clock_.now().time_since_epoch().count());
+  const std::string query = method == "GET" ? "" : nonce_query(clock_);
   // A slash in a name is sent encoded, and signed as any other.
   const std::string signed_path = percent_encode(percent_decode(target, Plus::literal).value_or(target), Slash::keep);
   bench::ToSign request;
@@ -160,11 +162,12 @@ Answer Client::query(std::string_view service, std::string_view action, const Qu
   for (const auto& [name, value] : parameters) {
     if (!value.empty()) form += fmt::format("&{}={}", name, percent_encode(value, Slash::encode));
   }
-  const std::string path = endpoint_.path + "/";
-  std::string head = fmt::format("POST {} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n"
-                                 "Content-Type: application/x-www-form-urlencoded\r\n", path, endpoint_.authority, form.size());
+  const std::string path = endpoint_.path + "/", nonce = nonce_query(clock_);
+  std::string head = fmt::format("POST {}?{} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n"
+                                 "Content-Type: application/x-www-form-urlencoded\r\n",
+                                 path, nonce, endpoint_.authority, form.size());
   const std::string hash = hex_encode(as_bytes(sha256(as_bytes(form))));
-  bench::Signer(credentials_, service).sign(head, {"POST", endpoint_.authority, path, ""}, hash, clock_.wall());
+  bench::Signer(credentials_, service).sign(head, {"POST", endpoint_.authority, path, nonce}, hash, clock_.wall());
   const auto received = send(head + "\r\n", form);
   if (auto failure = unanswered(received)) return *std::move(failure);
   auto body = received->status < 300 ? query_result(action, received->body) : query_error(received->body);

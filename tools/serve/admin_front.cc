@@ -87,7 +87,7 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
   if (!equal_in_constant_time(hex_encode(as_bytes(sha256(as_bytes(body)))), who->payload_hash)) {
     co_return Error(Errc::denied, "the body is not the one that was signed");
   }
-  if (changes_something(exchange.head())) CO_CHECK(replays_.take(who->seed_signature, clock_.now()));
+  if (changes_something(exchange.head())) CO_CHECK(replays_.take(*who->identity, who->seed_signature, clock_.now()));
   co_return body;
 }
 

@@ -8,8 +8,8 @@
 #include "gateway/audit/trail.h"
 #include "gateway/http/exchange.h"
 #include "gateway/s3/auth/authenticate.h"
+#include "gateway/s3/auth/replays.h"
 #include "tools/serve/admin_api.h"
-#include "tools/serve/replays.h"
 
 namespace gabion::serve {
 
@@ -39,7 +39,7 @@ class AdminFront final : public gateway::http::Handler {
   Clock& clock_;
   gateway::audit::Trail* const audit_;
   gateway::s3::AuthConfig auth_;
-  Replays replays_{2 * auth_.max_skew};  // from as far ahead of this clock to as far behind
+  gateway::s3::Replays replays_{2 * auth_.max_skew};  // from as far ahead of this clock to as far behind
 };
 
 }  // namespace gabion::serve

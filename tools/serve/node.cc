@@ -75,6 +75,7 @@ class Front {
   gateway::console::Console console_;
   std::unique_ptr<NodeReports> reports_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
+  std::optional<gateway::s3::Replays> replays_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
   AdminHandler admin_;
   std::unique_ptr<RedirectHandler> redirect_;
@@ -120,9 +121,10 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;
-  admin_iam_ = std::make_unique<gateway::iam::api::QueryApi>(auth, backend_, admin_, storage.audit(),
+  replays_.emplace(2 * auth.max_skew);
+  admin_iam_ = std::make_unique<gateway::iam::api::QueryApi>(auth, backend_, *replays_, admin_, storage.audit(),
                                                              gateway::iam::api::QueryApi::Port::admin);
-  iam_ = std::make_unique<gateway::iam::api::QueryApi>(std::move(auth), backend_, *s3_, storage.audit());
+  iam_ = std::make_unique<gateway::iam::api::QueryApi>(std::move(auth), backend_, *replays_, *s3_, storage.audit());
   s3_metrics_.register_in(registry);
   http_metrics_.register_with(registry, "port=\"s3\"");
   admin_metrics_.register_with(registry, "port=\"admin\"");

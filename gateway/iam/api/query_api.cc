@@ -84,6 +84,16 @@ task<ApiResult<s3::Authentication>> QueryApi::identify(http::Exchange& exchange,
   co_return *std::move(caller);
 }
 
+// On the port of S3 two calls of an SDK may be the same, as with AWS: it refuses only what the admin port has taken.
+ApiResult<> QueryApi::take_once(const s3::Authentication& caller) {
+  // It may be valid for longer than it is remembered.
+  if (port_ == Port::admin && caller.presigned) return ApiError(kAccessDenied, "A presigned URL changes nothing on this port.");
+  const auto taken = port_ == Port::admin ? replays_.take(*caller.identity, caller.seed_signature, backend_.clock.now())
+                                          : replays_.check(caller.seed_signature);
+  if (!taken && taken.error().code == Errc::conflict) return ApiError(kConcurrentModification, taken.error().message);
+  return for_api(taken);
+}
+
 // As for the admin API, neither a session nor a presigned URL is enough: they are passed around.
 task<ApiResult<IdentityPtr>> QueryApi::root_for(Context ctx, const Action& action, s3::Authentication caller,
                                                 std::string tenant) {
@@ -129,6 +139,7 @@ task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCa
   const Action* const action = audited.action;
   CO_TRY(s3::Authentication caller, co_await identify(exchange, *action, std::move(body)));
   audited.caller = caller;
+  if (caller.identity && audited.changes_something()) CO_CHECK(take_once(caller));
   CO_CHECK(audited.check(audit_));
   if (action->run == nullptr) co_return ApiError(kNotImplemented, fmt::format("{} is not supported.", action->name));
   if (const std::string* tenant = parameters->find("Tenant")) {

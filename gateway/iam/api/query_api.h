@@ -11,6 +11,7 @@
 #include "gateway/iam/api/actions.h"
 #include "gateway/iam/api/audited_call.h"
 #include "gateway/s3/auth/authenticate.h"
+#include "gateway/s3/auth/replays.h"
 
 namespace gabion::gateway::iam::api {
 
@@ -20,9 +21,11 @@ class QueryApi final : public http::Handler {
   enum class Port { s3, admin };
 
   // `auth`: as for S3, since clients sign for the same region and clock.
+  // `replays`: one for both ports.
   // `audit`: nullptr when there is no audit log.
-  QueryApi(s3::AuthConfig auth, Backend backend, http::Handler& next, audit::Trail* audit = nullptr, Port port = Port::s3)
-      : auth_(std::move(auth)), backend_(backend), next_(next), audit_(audit), port_(port) {}
+  QueryApi(s3::AuthConfig auth, Backend backend, s3::Replays& replays, http::Handler& next, audit::Trail* audit = nullptr,
+           Port port = Port::s3)
+      : auth_(std::move(auth)), backend_(backend), replays_(replays), next_(next), audit_(audit), port_(port) {}
 
   // Not a coroutine, so that requests for S3 pay nothing for passing through.
   task<void> handle(http::Exchange& exchange) override {
@@ -35,12 +38,14 @@ class QueryApi final : public http::Handler {
   task<void> answer(http::Exchange& exchange);
   task<ApiResult<std::string>> serve(http::Exchange& exchange, AuditedCall& audited);
   task<ApiResult<s3::Authentication>> identify(http::Exchange& exchange, const Action& action, std::string body);
+  ApiResult<> take_once(const s3::Authentication& caller);
   task<ApiResult<IdentityPtr>> root_for(Context ctx, const Action& action, s3::Authentication caller, std::string tenant);
   task<ApiResult<std::string>> run(http::Exchange& exchange, const Action& action, const Parameters& parameters,
                                    s3::Authentication caller);
 
   const s3::AuthConfig auth_;
   const Backend backend_;
+  s3::Replays& replays_;
   http::Handler& next_;
   audit::Trail* const audit_;
   const Port port_;

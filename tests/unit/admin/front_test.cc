@@ -261,13 +261,20 @@ TEST_CASE("with a strict audit log operators change nothing that is not recorded
 }
 
 TEST_CASE("signatures are forgotten when they have expired, and never before, however many there are") {
-  serve::Replays replays(std::chrono::minutes(30));
+  using gateway::s3::Replays;
+  gateway::iam::Identity who, neighbour, operating;
+  who.tenant = operating.tenant = "default";
+  neighbour.tenant = "acme";
+  operating.operates = true;
+  Replays replays(std::chrono::minutes(30));
   const TimePoint begin{};
-  CHECK(replays.take("first", begin).has_value());
-  for (std::size_t i = 1; i < serve::Replays::kRemembered; ++i) CHECK(replays.take(std::to_string(i), begin).has_value());
-  CHECK(replays.take("one more", begin).error().code == Errc::exhausted);
-  CHECK(replays.take("first", begin + std::chrono::minutes(29)).error().code == Errc::conflict);
-  CHECK(replays.take("first", begin + std::chrono::minutes(30)).has_value());
+  CHECK(replays.take(who, "first", begin).has_value());
+  for (std::size_t i = 1; i < Replays::kRemembered; ++i) CHECK(replays.take(who, std::to_string(i), begin).has_value());
+  CHECK(replays.take(who, "one more", begin).error().code == Errc::exhausted);
+  CHECK(replays.take(neighbour, "of another tenant", begin).has_value());
+  CHECK(replays.take(operating, "of the operator", begin).has_value());
+  CHECK(replays.take(who, "first", begin + std::chrono::minutes(29)).error().code == Errc::conflict);
+  CHECK(replays.take(who, "first", begin + std::chrono::minutes(30)).has_value());
 }
 
 TEST_CASE("a body past the limit is not kept") {

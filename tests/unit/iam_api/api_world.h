@@ -104,8 +104,10 @@ class ApiWorld : public IamWorld {
   api::IdentityProviders providers{web, world.clock()};
   NextHandler next;
   FakeTrail trail;
+  gateway::s3::Replays replays{std::chrono::minutes(30)};
   api::QueryApi query{gateway::s3::AuthConfig(),
-                      api::Backend{here.directory, here.accounts, sessions, providers, world.clock(), world.rng()}, next, &trail};
+                      api::Backend{here.directory, here.accounts, sessions, providers, world.clock(), world.rng()},
+                      replays, next, &trail};
 
  private:
   static bool is_sts(const std::string& form) {
