@@ -50,8 +50,10 @@ bool concerns(std::string_view pattern, std::string_view bucket) {
 }
 
 bool names_an_action(std::string_view written) {
-  const std::string pattern = to_lower(written);
-  const auto is_named = [&](std::string_view action) { return policy::matches_wildcards(pattern, to_lower(action)); };
+  const auto pattern = policy::Pattern::compile(written, {.variables = false, .ignores_case = true});
+  if (!pattern) return false;
+  const policy::ListedFacts none;
+  const auto is_named = [&](std::string_view action) { return pattern->match(to_lower(action), none) == policy::Match::yes; };
   return std::ranges::any_of(routes(), is_named, &Route::action) || std::ranges::any_of(kActionsWithoutRoute, is_named);
 }
 
