@@ -3,18 +3,29 @@
 #include <algorithm>
 
 namespace gabion::gateway::data {
+namespace {
+
+Result<void> check_read_range(const metadata::Manifest& manifest, std::uint64_t offset, std::uint64_t length) {
+  TRY_OK(check_manifest(manifest));
+  if (offset <= manifest.size() && length <= manifest.size() - offset) return {};
+  return Error(Errc::corrupt, "a slice reaches beyond its manifest");
+}
+
+}  // namespace
+
+Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& key, std::uint64_t offset, std::uint64_t length) {
+  TRY_OK(check_read_range(manifest, offset, length));
+  Aead aead(key);
+  TRY(const Bytes plain, open_inline(aead, manifest.inline_data()));
+  return plain.slice(offset, length);
+}
 
 BlockReader::BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins)
     : session_(std::make_shared<Session>(core, ctx, std::move(pins))), sources_(std::move(sources)) {}
 
-task<Result<void>> BlockReader::next_source() {
-  ReadSource source = std::move(sources_.front());
-  sources_.pop_front();
-  CO_CHECK(check_manifest(source.manifest));
+Result<void> BlockReader::open_source(ReadSource source) {
+  TRY_OK(check_read_range(source.manifest, source.offset, source.length));
   open_ = std::make_shared<OpenManifest>(source.id, std::move(source.manifest), source.key);
-  if (source.offset > open_->manifest.size() || source.length > open_->manifest.size() - source.offset) {
-    co_return Error(Errc::corrupt, "a slice reaches beyond its manifest");
-  }
   left_ = source.length;
   block_offset_ = source.offset;
   block_ = 0;
@@ -22,20 +33,22 @@ task<Result<void>> BlockReader::next_source() {
     block_offset_ -= open_->manifest.blocks(block_).length();
     ++block_;
   }
-  co_return Result<void>();
+  return {};
 }
 
 task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
   while (left_ == 0) {
     if (sources_.empty()) co_return std::shared_ptr<Piece>();
-    CO_CHECK(co_await next_source());
+    ReadSource source = std::move(sources_.front());
+    sources_.pop_front();
+    if (!source.manifest.inline_data().empty()) {
+      auto piece = std::make_shared<Piece>();
+      CO_TRY(piece->result, read_inline(source.manifest, source.key, source.offset, source.length));
+      co_return piece;
+    }
+    CO_CHECK(open_source(std::move(source)));
   }
-  if (open_->manifest.inline_data().empty()) co_return cut_piece();
-  auto piece = std::make_shared<Piece>();
-  CO_TRY(const Bytes plain, open_inline(open_->aead, open_->manifest.inline_data()));
-  piece->result = plain.slice(block_offset_, left_);
-  left_ = 0;
-  co_return piece;
+  co_return cut_piece();
 }
 
 std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {

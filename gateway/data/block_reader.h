@@ -19,6 +19,9 @@ struct ReadSource {
   SecretKey key;  // its data key
 };
 
+// Plaintext [offset, offset + length) of a manifest that has its bytes in itself.
+Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& key, std::uint64_t offset, std::uint64_t length);
+
 class BlockReader final : public Reader {
  public:
   BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins);
@@ -47,7 +50,7 @@ class BlockReader final : public Reader {
 
   // The next piece of the range, or nullptr at its end. Inline data comes with its result.
   task<Result<std::shared_ptr<Piece>>> plan();
-  task<Result<void>> next_source();
+  Result<void> open_source(ReadSource source);
   std::shared_ptr<Piece> cut_piece();
   task<void> start_ahead();
   static task<void> read_piece(std::shared_ptr<Session> session, std::shared_ptr<Piece> piece);

@@ -35,13 +35,6 @@ class InlineReader final : public Reader {
   Result<Bytes> bytes_;
 };
 
-Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& key, std::uint64_t offset, std::uint64_t length) {
-  TRY_OK(check_manifest(manifest));
-  Aead aead(key);
-  TRY(const Bytes plain, open_inline(aead, manifest.inline_data()));
-  return plain.slice(offset, length);
-}
-
 }  // namespace
 
 BlockStore::BlockStore(const Dependencies& dependencies, Options options) : core_(dependencies, std::move(options)) {
