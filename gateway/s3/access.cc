@@ -13,6 +13,7 @@
 #include "gateway/s3/object_tags.h"
 #include "gateway/s3/owners_answer.h"
 #include "gateway/s3/routes.h"
+#include "gateway/s3/uploads.h"
 #include "gateway/s3/version_operations.h"
 #include "gateway/s3/versions.h"
 
@@ -154,6 +155,18 @@ bool may_hope(const Request& request) {
   return bucket.acl && bucket.acl->answer(Permission::write, caller, bucket.block.ignore_public_acls) != policy::Answer::none;
 }
 
+// A part or a completion that was refused is asked for once more, with the headers that its upload was begun with.
+task<S3Result<>> admit_as_begun(const Service& service, Request& request, S3Error refused) {
+  const bool goes_on = request.route->query == "uploadId" && request.route->action == "s3:PutObject";
+  if (!goes_on || refused.code != &kAccessDenied || !request.begun_with.empty()) co_return refused;
+  // Also where there is no such bucket, so that the time it takes tells nobody.
+  const auto upload = co_await find_upload(service, request, request.bucket.record.id());
+  if (!upload) co_return upload.error().code->status >= 500 ? upload.error() : refused;
+  for (const metadata::Pair& kept : upload->attributes().headers()) request.begun_with.push_back({kept.name(), kept.value()});
+  if (request.begun_with.empty()) co_return refused;
+  co_return co_await admit(service, request);
+}
+
 }  // namespace
 
 bool is_own(const Request& request, const metadata::Bucket& bucket) {
@@ -269,10 +282,13 @@ task<S3Result<>> admit(const Service& service, Request& request) {
       allowed = co_await authorize_with_tags(service, request, request.bucket, actions, request.target.key, *version);
     }
   }
-  if (own) co_return allowed;
-  auto version = versioned ? parse_version_text(request.version_ids, request.parameter("versionId")) : std::nullopt;
-  CO_CHECK(co_await screen_stranger(service, request, request.bucket, actions, request.target.key, std::move(version), allowed));
-  if (is_about_policy(route.action)) co_return method_not_allowed(request, route.query);
+  if (!own) {
+    auto version = versioned ? parse_version_text(request.version_ids, request.parameter("versionId")) : std::nullopt;
+    allowed = co_await screen_stranger(service, request, request.bucket, actions, request.target.key, std::move(version),
+                                       allowed);
+  }
+  if (!allowed) co_return co_await admit_as_begun(service, request, allowed.error());
+  if (!own && is_about_policy(route.action)) co_return method_not_allowed(request, route.query);
   co_return S3Result<>();
 }
 

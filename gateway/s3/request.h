@@ -101,7 +101,7 @@ struct Request {
   Target target;
   Authentication authentication;
   std::vector<http::Header> hoisted;
-  std::vector<http::Header> begun_with;  // of the upload that it goes on with: see admit_as_begun() in uploads.h
+  std::vector<http::Header> begun_with;  // of the upload that it goes on with: see keep_demanded_headers() in uploads.h
   const Route* route = nullptr;
   KnownBucket bucket;  // the target's, once the request is admitted (access.h)
   mutable ExistingTags existing_tags;

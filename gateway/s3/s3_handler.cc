@@ -15,7 +15,6 @@
 #include "gateway/s3/routes.h"
 #include "gateway/s3/slow_exchange.h"
 #include "gateway/s3/timed_exchange.h"
-#include "gateway/s3/uploads.h"
 #include "gateway/s3/website_pages.h"
 
 namespace gabion::gateway::s3 {
@@ -106,10 +105,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
   CO_CHECK(locate(request));
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service_, request);
   auto admitted = identify(request, form);
-  if (admitted) {
-    admitted = co_await admit(service_, request);
-    if (!admitted) admitted = co_await admit_as_begun(service_, request, admitted.error());
-  }
+  if (admitted) admitted = co_await admit(service_, request);
   if (request.head.find("origin")) co_await allow_cross_origin(service_, request);
   CO_CHECK(admitted);
   set_payer_header(request);

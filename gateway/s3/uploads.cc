@@ -6,11 +6,9 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/s3/access.h"
 #include "gateway/s3/auth/checksum.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/numbers.h"
-#include "gateway/s3/routes.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -80,16 +78,6 @@ void keep_demanded_headers(const Request& request, metadata::Upload& upload) {
     kept.set_name(std::string(name));
     kept.set_value(*value);
   }
-}
-
-task<S3Result<>> admit_as_begun(const Service& service, Request& request, S3Error refused) {
-  const bool goes_on = request.route->query == "uploadId" && request.route->action == "s3:PutObject";
-  if (!goes_on || refused.code != &kAccessDenied) co_return refused;
-  // Also where there is no such bucket, so that the time it takes tells nobody.
-  const auto upload = co_await find_upload(service, request, request.bucket.record.id());
-  if (!upload) co_return upload.error().code->status >= 500 ? upload.error() : refused;
-  for (const metadata::Pair& kept : upload->attributes().headers()) request.begun_with.push_back({kept.name(), kept.value()});
-  co_return co_await admit(service, request);
 }
 
 const std::string& owner_of(const Request& request, const metadata::Upload& upload) {

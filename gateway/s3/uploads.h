@@ -37,8 +37,6 @@ task<S3Result<UploadParts>> find_parts(const Service& service, const Request& re
 // Policies demand headers of s3:PutObject that clients send with CreateMultipartUpload alone. They are kept among the upload's
 // headers, and no answer shows them.
 void keep_demanded_headers(const Request& request, metadata::Upload& upload);
-// What becomes of a refusal by admit() of access.h: a part or a completion is asked for again, with those headers.
-task<S3Result<>> admit_as_begun(const Service& service, Request& request, S3Error refused);
 
 // Whose the upload is: its beginner's where the bucket has ACLs, or else the bucket owner's.
 const std::string& owner_of(const Request& request, const metadata::Upload& upload);
