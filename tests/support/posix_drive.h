@@ -2,12 +2,9 @@
 // chunkserver to use it.
 #pragma once
 
-#include <stdlib.h>
-
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/thread_pool.hpp>
-#include <filesystem>
 #include <memory>
 #include <string>
 #include <thread>
@@ -16,24 +13,9 @@
 #include "chunkserver/rocks_index.h"
 #include "common/check.h"
 #include "tests/support/run.h"
+#include "tests/support/temp_dir.h"
 
 namespace gabion::test {
-
-class TempDir {
- public:
-  TempDir() {
-    std::string name = (std::filesystem::temp_directory_path() / "gabion-test-XXXXXX").string();
-    GABION_CHECK(::mkdtemp(name.data()) != nullptr, "a test needs a temporary directory");
-    path_ = name;
-  }
-  ~TempDir() { std::filesystem::remove_all(path_); }
-  TempDir(const TempDir&) = delete;
-  TempDir& operator=(const TempDir&) = delete;
-  const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
 
 // An io_context with one thread, which ends when this does.
 class OneThread {
