@@ -57,10 +57,10 @@ def body(directory):
                           config=Config(s3={"addressing_style": "path"}))
         s3.create_bucket(Bucket=BUCKET)
 
-        def notify(target, events):
+        def notify(target, events, bucket=BUCKET, **more):
             wanted = {"Id": "n", "QueueArn": f"arn:gabion:sqs::{target}:webhook", "Events": events,
                       "Filter": {"Key": {"FilterRules": [{"Name": "Suffix", "Value": ".jpg"}]}}}
-            s3.put_bucket_notification_configuration(Bucket=BUCKET,
+            s3.put_bucket_notification_configuration(Bucket=bucket, **more,
                                                      NotificationConfiguration={"QueueConfigurations": [wanted]})
             return wanted
 
@@ -95,6 +95,13 @@ def body(directory):
         wait_until(lambda: len(hook.told) >= 6, PATIENCE, "the webhook is told the rest")
         check_equal(hook.events(), expected, "what it is told in all")
         say("nothing was lost")
+
+        s3.create_bucket(Bucket="untested")
+        notify("hook", ["s3:ObjectCreated:*"], "untested", SkipDestinationValidation=True)
+        s3.put_object(Bucket="untested", Key="d.jpg", Body=b"1")
+        wait_until(lambda: ("ObjectCreated:Put", "d.jpg") in hook.events(), PATIENCE, "the webhook is told of another bucket")
+        check_equal({bucket for _, bucket in hook.tests}, {BUCKET}, "the buckets that it got a test of")
+        say("no test where none is wanted")
 
 
 run_test(body)
