@@ -116,6 +116,13 @@ task<bool> is_folder(const Service& service, Request& request, std::string index
   co_return (co_await find_page(service, request)).has_value();
 }
 
+// Others have its turn meanwhile.
+task<void> hold_page(const Service& service, const Request& request) {
+  request.permit->rest();
+  co_await hold_refusal(service, request);
+  request.permit->go_on();
+}
+
 // What is answered in place of the page that cannot be sent.
 task<S3Result<>> answer_failure(const Service& service, Request& request, WebsitePtr website, std::string key, S3Error error) {
   const int status = error.code->status;
@@ -123,9 +130,9 @@ task<S3Result<>> answer_failure(const Service& service, Request& request, Websit
   if (absent && !key.empty() && !key.ends_with('/') && co_await is_folder(service, request, website->index)) {
     co_return co_await redirect(request, 302, "/" + percent_encode(key, Slash::keep) + "/");
   }
-  if (const RoutingRule* rule = find_rule(*website, key, status)) {
-    co_return co_await redirect(request, rule->redirect, key, rule->prefix);
-  }
+  const RoutingRule* const rule = find_rule(*website, key, status);
+  if (status == 403 && (rule || !website->error.empty())) co_await hold_page(service, request);
+  if (rule) co_return co_await redirect(request, rule->redirect, key, rule->prefix);
   if (!website->error.empty()) {
     ErrorPage exchange(request.exchange, status);
     Request page(exchange);
@@ -182,7 +189,7 @@ task<S3Result<>> answer_from_website(const Service& service, Request& request, s
   request.website = true;
   auto result = co_await answer(service, request);
   if (result || request.exchange.responded()) co_return result;
-  co_await hold_refusal(service, request);
+  co_await hold_page(service, request);
   co_await respond_html(request, result.error());
   co_return result;
 }

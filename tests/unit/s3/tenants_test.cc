@@ -324,8 +324,14 @@ TEST_CASE("refusals leave at the same time, whatever there is") {
   REQUIRE(world.clock.slept == Duration::zero());
   const std::string path = GENERATE("/acme:photos/key", "/acme:photos/none", "/acme:none/key", "/nobody:none/key");
   const bool copies = GENERATE(false, true);
+  const std::chrono::microseconds reading(GENERATE(7, 5300));
+  world.metadata.on_read = [&](const char*) { world.clock.advance(reading); };
+  const TimePoint begin = world.clock.now();
   CHECK((copies ? world.put("/photos/copy", "", {{"x-amz-copy-source", path}}) : world.get(path)).status == 403);
-  CHECK(world.clock.slept == gateway::s3::kRefusalTime);
+  const Duration worked = world.clock.now() - begin;
+  REQUIRE(worked > Duration::zero());
+  CHECK((worked + world.clock.slept) % gateway::s3::kRefusalTime == Duration::zero());
+  CHECK(world.clock.slept < gateway::s3::kRefusalTime);
 }
 
 TEST_CASE("the expected owner of a bucket is a tenant") {

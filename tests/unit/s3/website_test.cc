@@ -1,6 +1,7 @@
 // Buckets as websites: what browsers get by host name.
 #include <catch2/catch_test_macros.hpp>
 
+#include "gateway/s3/access.h"
 #include "gateway/s3/website_pages.h"
 #include "tests/support/s3_world.h"
 
@@ -79,6 +80,20 @@ TEST_CASE("errors of a website are pages for people") {
   CHECK(world.visit("/none").status == 404);
   world.send("DELETE", "/site/oops.html");
   CHECK(world.visit("/none").header("x-amz-error-code") == "NoSuchKey");
+}
+
+TEST_CASE("a refusal is held, whatever a website makes of it") {
+  for (const char* more : {"", "<ErrorDocument><Key>oops.html</Key></ErrorDocument>",
+                           "<RoutingRules><RoutingRule><Condition><HttpErrorCodeReturnedEquals>403</HttpErrorCodeReturnedEquals>"
+                           "</Condition><Redirect><HostName>a</HostName></Redirect></RoutingRule></RoutingRules>"}) {
+    INFO(more);
+    WebsiteWorld world;
+    REQUIRE(world.put("/site?website", website_document(more)).status == 200);
+    world.visit("/");
+    CHECK(world.clock.slept == Duration::zero());
+    world.visit("/none");
+    CHECK(world.clock.slept == gateway::s3::kRefusalTime);
+  }
 }
 
 TEST_CASE("only what everybody may read is shown, of the tenant whose domain it is") {
