@@ -38,6 +38,14 @@ metadata::Command put_command(const Request& request, metadata::BucketId bucket,
   return command;
 }
 
+// What is computed where the client sends no checksum of its own.
+S3Result<metadata::ChecksumAlgorithm> checksum_to_compute(const Request& request) {
+  const std::string* const name = request.find_header("x-amz-checksum-algorithm");
+  if (!name) return metadata::CRC64NVME;
+  TRY(const ChecksumKind* kind, checksum_of_name(*name));
+  return kind->algorithm;
+}
+
 }  // namespace
 
 task<S3Result<>> put_object(const Service& service, Request& request) {
@@ -56,7 +64,8 @@ task<S3Result<>> put_object(const Service& service, Request& request) {
   keep_encryption(encryption, version);
   const metadata::Bucket& bucket = request.bucket.record;
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(service, request, version));
-  CO_TRY(auto payload, open_upload(service, request, metadata::CRC64NVME));
+  CO_TRY(const auto algorithm, checksum_to_compute(request));
+  CO_TRY(auto payload, open_upload(service, request, algorithm));
   CO_CHECK(co_await check_write_early(service, request, bucket.id()));
 
   CO_TRY(auto body, co_await store_body(service, request, std::move(payload), encryption));

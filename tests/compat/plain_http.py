@@ -72,6 +72,8 @@ def checksums(s3):
     check_equal((whole.status, whole.headers.get("x-amz-checksum-crc32")), (206, CRC), "a range of all bytes")
     check_equal(s3.put("bucket", "copy", b"", {**source, "x-amz-copy-source-range": "bytes=0-1"}).error_code(), "InvalidArgument",
                 "a copy of a range")
+    named = [s3.put("bucket", "named", TEXT, {"x-amz-checksum-algorithm": name}) for name in ("CRC32", "ADLER")]
+    check_equal((named[0].headers.get("x-amz-checksum-crc32"), named[1].status), (CRC, 400), "an algorithm without a value")
     passed("multipart", "checksums of completions and copies")
 
 
