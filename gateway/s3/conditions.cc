@@ -25,12 +25,12 @@ struct Evaluation {
   Evaluation(const Request& r, const ConditionNames& n, const metadata::Version& v, WallMicros at)
       : request(r), names(n), etag(etag_text(v)), modified(v.modified_us() / kMicros), now(at / kMicros) {}
 
-  const std::string* header(std::string_view name) const {
-    return request.find_header(std::string(names.prefix).append(name));
+  std::optional<std::string> list(std::string_view name) const {
+    return request.joined_header(std::string(names.prefix).append(name));
   }
   // A date in whole seconds; malformed ones do not count.
   std::optional<std::uint64_t> date(std::string_view name) const {
-    const std::string* value = header(name);
+    const std::string* value = request.find_header(std::string(names.prefix).append(name));
     if (!value) return std::nullopt;
     const auto parsed = parse_http_date(*value);
     if (!parsed) return std::nullopt;
@@ -38,12 +38,12 @@ struct Evaluation {
   }
 
   Verdict verdict() const {
-    if (const std::string* value = header("if-match")) {
+    if (const auto value = list("if-match")) {
       if (!EtagList::parse(*value).matches(etag)) return Verdict::if_match;
     } else if (const auto since = date("if-unmodified-since"); since && modified > *since) {
       return Verdict::if_unmodified_since;
     }
-    if (const std::string* value = header("if-none-match")) {
+    if (const auto value = list("if-none-match")) {
       if (EtagList::parse(*value).matches(etag)) return Verdict::if_none_match;
     } else if (const auto since = date("if-modified-since"); since && *since <= now && modified <= *since) {
       return Verdict::if_modified_since;
@@ -137,8 +137,8 @@ bool range_applies(const Request& request, const metadata::Version& version) {
 }
 
 std::optional<metadata::Preconditions> write_conditions(const Request& request) {
-  const std::string* match = request.find_header("if-match");
-  const std::string* none_match = request.find_header("if-none-match");
+  const auto match = request.joined_header("if-match");
+  const auto none_match = request.joined_header("if-none-match");
   if (!match && !none_match) return std::nullopt;
   metadata::Preconditions out;
   if (match) {

@@ -27,6 +27,7 @@ Values one(std::string_view value) {
 }
 Values truth(bool value) { return one(value ? "true" : "false"); }
 Values number(std::uint64_t value) { return one(std::to_string(value)); }
+Values unless_null(const std::optional<std::string>& value) { return value ? one(*value) : Values(); }
 Values unless_null(const std::string* value) { return value ? one(*value) : Values(); }
 std::uint64_t since(WallMicros then, WallMicros now) { return now - std::min(now, then); }
 
@@ -150,7 +151,7 @@ constexpr Key kKeys[] = {
     {"s3:object-lock-retain-until-date", asked_retention_date},
     {"s3:object-lock-remaining-retention-days", asked_retention_days},
     {"s3:objectcreationoperation", creates_object},
-    {"s3:if-match", [](const RequestFacts& f) { return unless_null(f.request.head.find("if-match")); }},
+    {"s3:if-match", [](const RequestFacts& f) { return unless_null(f.request.joined_header("if-match")); }},
     // Policies demand it so that nothing is replaced. Tags, which AWS does not take here, would not see to that.
     {"s3:if-none-match", [](const RequestFacts& f) { return f.request.header("if-none-match") == "*" ? one("*") : Values(); }},
     {"s3:tlsversion",

@@ -30,15 +30,6 @@ constexpr StoredHeader kStoredHeaders[] = {
     {"expires", "Expires", "response-expires"},
 };
 
-// A header that is sent several times is the list of its values (RFC 9110, 5.3).
-std::string joined_lines(const http::RequestHead& head, std::string_view name) {
-  std::string out;
-  for (const http::Header& header : head.headers) {
-    if (header.name == name) out.append(out.empty() ? "" : ",").append(header.value);
-  }
-  return out;
-}
-
 // The codings of Content-Encoding without aws-chunked, which describes the transfer and not the object.
 std::string without_aws_chunked(std::string_view value) {
   std::string out;
@@ -215,7 +206,7 @@ S3Result<> read_object_headers(const Request& request, metadata::Version& versio
   version.set_storage_class(request.storage_class);
   version.set_content_type(std::string(request.head.get("content-type")));
   for (const StoredHeader& header : kStoredHeaders) {
-    std::string value = joined_lines(request.head, header.name);
+    std::string value = request.joined_header(header.name).value_or("");
     if (header.name == "content-encoding" && !value.empty()) value = without_aws_chunked(value);
     if (value.empty()) continue;
     auto* pair = version.add_headers();

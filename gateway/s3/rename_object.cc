@@ -59,7 +59,7 @@ S3Result<> read_token(const Request& request, metadata::RenameObject& rename) {
   const std::string asked = std::to_string(rename.bucket()) + '\n' + who + '\n' + *token;
   rename.set_token(sha256(as_bytes(asked)).substr(0, kKnownTokenBytes));
   std::string wish = request.target.key;
-  for (const std::string_view name : kRenameParameters) wish.append(1, '\0').append(request.header(name));
+  for (const std::string_view name : kRenameParameters) wish.append(1, '\0').append(request.joined_header(name).value_or(""));
   rename.set_wish(sha256(as_bytes(wish)));
   return {};
 }

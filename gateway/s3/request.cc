@@ -81,6 +81,16 @@ std::string_view Request::header(std::string_view name) const {
   return value ? std::string_view(*value) : std::string_view();
 }
 
+std::optional<std::string> Request::joined_header(std::string_view name) const {
+  const std::string* const first = find_header(name);
+  if (!first) return std::nullopt;
+  std::string out = *first;
+  for (const http::Header& line : head.headers) {
+    if (line.name == name && &line.value != first) out.append(out.empty() ? "" : ",").append(line.value);
+  }
+  return out;
+}
+
 void Request::hoist_headers() {
   if (!authentication.presigned) return;
   for (const QueryParameter& parameter : uri.query) {

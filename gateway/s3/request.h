@@ -90,6 +90,8 @@ struct Request {
   const std::string* find_header(std::string_view name) const;
   std::string_view header(std::string_view name) const;  // empty when absent
   bool has_header(std::string_view name) const { return find_header(name) != nullptr; }
+  // A header that is sent several times is the list of its values (RFC 9110, 5.3).
+  std::optional<std::string> joined_header(std::string_view name) const;
   // Moves the x-amz-* headers of a presigned query into `hoisted`. Checksums there are ignored: the JavaScript SDK
   // presigns the checksum of an empty body.
   void hoist_headers();

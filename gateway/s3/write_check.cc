@@ -6,8 +6,8 @@
 namespace gabion::gateway::s3 {
 
 task<S3Result<>> check_write_early(const Service& service, const Request& request, metadata::BucketId bucket) {
-  const std::string* match = request.find_header("if-match");
-  const std::string* none_match = request.find_header("if-none-match");
+  const auto match = request.joined_header("if-match");
+  const auto none_match = request.joined_header("if-none-match");
   if (!match && !none_match) co_return S3Result<>();
   auto found = co_await service.metadata.object(request.context, bucket, request.target.key,
                                                 metadata::Metadata::With::version);

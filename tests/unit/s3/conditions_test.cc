@@ -38,6 +38,8 @@ TEST_CASE("the conditions of a read are decided in the order of RFC 9110") {
            {{{"if-match", "781e5e245d69b566979b86e28d23f2c7"}}, 200, ""},
            {{{"if-match", "*"}}, 200, ""},
            {{{"if-match", kOther + ", " + kEtag}}, 200, ""},
+           {{{"if-match", kOther}, {"if-match", kEtag}}, 200, ""},
+           {{{"if-none-match", kOther}, {"if-none-match", kEtag}}, 304, ""},
            {{{"if-match", kOther}}, 412, "If-Match"},
            {{{"if-match", ""}}, 412, "If-Match"},
            {{{"if-none-match", kEtag}}, 304, ""},
@@ -85,6 +87,12 @@ TEST_CASE("a write happens only when its conditions hold") {
   CHECK(world.put("/bucket/key", "three", {{"if-match", "*"}}).status == 200);
   CHECK(world.put("/bucket/key", "four", {{"if-none-match", kEtag}}).status == 200);
   CHECK(world.get("/bucket/key").body == "four");
+}
+
+TEST_CASE("the lines of a write's condition are one list") {
+  ConditionsWorld world;
+  CHECK(world.put("/bucket/key", "new", {{"if-none-match", kOther}, {"if-none-match", kEtag}}).status == 412);
+  CHECK(world.put("/bucket/key", "new", {{"if-match", kOther}, {"if-match", kEtag}}).status == 200);
 }
 
 TEST_CASE("a condition that cannot hold spares the client the upload") {
