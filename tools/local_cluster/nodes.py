@@ -63,12 +63,13 @@ class Cluster:
 
     def create(self, options):
         self.directory.mkdir(parents=True, exist_ok=True)
+        network = Namespaces if options.partitions else Proxies if options.proxies else Loopback
         self.state = {
             "binary": find_binary(options.binary), "settings": options.set, "drive_mib": options.drive_mib,
             "drives_per_node": options.drives_per_node, "zones": options.zones, "one_session": options.one_session, "nodes": [],
             "credentials": {"access_key": "GABION" + secrets.token_hex(7).upper(), "secret_key": secrets.token_hex(20)},
             "environment": options.env,
-            "network": (Namespaces if options.partitions else Proxies if options.proxies else Loopback).create(options.partitions)}
+            "network": network.create(options.partitions)}
         with self.changing():
             pass
 
