@@ -1,7 +1,7 @@
 // SegmentLog appends to the newest segment of a drive and starts a new one when it is full. It blocks and belongs to the
 // writer of the drive. Segments of earlier runs are never appended to.
 //
-// A long append may be written in slices. Its place is set aside, and other appends may be made behind that meanwhile. The segment
+// A long append may be written in slices. Its place is set aside, and other appends may follow that meanwhile. The segment
 // does not end before it is whole: one with a gap has no seal, so nothing in it is believed unverified.
 //
 // Errors: `exhausted` leaves the log as it was. Any other means that the drive can no longer be trusted; after one the

@@ -1,7 +1,7 @@
 // SliceSize says how many bytes a drive that tenants share writes and syncs at once. A device does not interrupt that, and any
-// sync waits for all that was written before it, so this is how long everybody else may have to wait, the metadata's log included.
+// sync waits for all that was written before it, so this is how long everybody else may wait, the metadata's log included.
 //
-// It is learnt from the drive: what takes half a millisecond, or four times as long as syncing next to nothing, whichever is more.
+// The drive teaches it: what takes half a millisecond, or four times as long as syncing next to nothing, whichever is more.
 // So a disk that seeks spends a quarter of its time on that, not all. One thread.
 #pragma once
 
@@ -17,7 +17,7 @@ class SliceSize {
   SliceSize(std::size_t least, std::size_t most) : least_(least), most_(std::max(least, most)) {}
 
   std::size_t bytes() const { return bytes_; }
-  // Of the next slice: all that is `left`, or a multiple of kAppendAlignment. Now and then next to nothing, to see what that takes.
+  // Of the next slice: all that is `left`, or a multiple of kAppendAlignment. Now and then next to nothing, to time a bare sync.
   std::size_t next(std::size_t left) const;
   // So many were written and synced.
   void took(std::size_t bytes, Duration time);

@@ -39,8 +39,8 @@ class WriteQueue {
   };
 
   void push(std::shared_ptr<Work> work);
-  // The next batch, of a queue that is not empty. Moves are alone in theirs, so that whether a record is still live can be decided
-  // by the index as it is; so is whatever is no operation of a caller.
+  // The next batch, of a queue that is not empty. Moves are alone in theirs, so that whether a record is still live can be
+  // decided by the index as it is; so is whatever is no operation of a caller.
   Works take(Most most);
   // The puts, if any, that are due before the batch that was taken last, of which `left` bytes are still to be written. Once as
   // many bytes have passed it as it has itself, none are.

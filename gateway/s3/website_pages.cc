@@ -5,6 +5,7 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "common/text.h"
+#include "gateway/limits/limiter.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/auth/uri.h"
 #include "gateway/s3/catalog.h"
