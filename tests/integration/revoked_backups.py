@@ -8,7 +8,7 @@ import secrets
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from accounts import Admin, client
+from accounts import Admin, client, let_in
 from keys import genuine
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
@@ -40,9 +40,13 @@ def check_serves(backup, credentials):
         check(client(backup, credentials).get("plans", "one").body == DATA, "the copy of the drives does not serve the data")
 
 
-def destroy(server, *what, code=0):
+def receipt_of(server, *command, code=0):
     admin = Admin(server)
-    return genuine(server, admin, admin.run("destroy", *what, "--confirm", what[-1], code=code, seconds=400))
+    return genuine(server, admin, admin.run(*command, "--confirm", command[-1], code=code, seconds=400))
+
+
+def destroy(server, *what, code=0):
+    return receipt_of(server, "destroy", *what, code=code)
 
 
 def backups_now(server, receipt):
@@ -51,6 +55,14 @@ def backups_now(server, receipt):
 
 def a_tenant(server, _):
     return destroy(server, "tenant", "--backups", "acme")
+
+
+def a_deleted_tenant(server, _):
+    return receipt_of(server, "tenant", "delete", "--with-data", "--backups", "acme")
+
+
+def a_key(server, _):
+    return receipt_of(server, "kms", "destroy", "--backups", "acme")
 
 
 def a_bucket(server, _):
@@ -98,6 +110,10 @@ def key_on_drives(directory):
         admin = Admin(server)
         store(server.s3(), "plans")
         admin.run("destroy", "bucket", "plans", "--backups", "--confirm", "plans", code=5)
+        admin.run("kms", "destroy", "default", "--backups", "--confirm", "default", code=5)
+        acme = admin.key("tenant", "create", "acme")
+        admin.run("tenant", "delete", "acme", "--with-data", "--backups", "--confirm", "acme", code=5)
+        check(let_in(server, acme), "the tenant is suspended by a command that was refused")
         check(server.s3().get("plans", "one").body == DATA, "what was refused is destroyed")
         receipt = destroy(server, "bucket", "plans")
         server.stop()
@@ -123,12 +139,16 @@ def key_with_operators(directory):
         backups = backups_now(server, receipt)
         check_equal(backups["masterKeysToDiscard"], [receipt["backups"]["masterKey"]], "what operators still have")
         check("unreadableSince" not in backups, f"the receipt claims too much: {backups}")
+        Admin(server).run("tenant", "create", "acme")
+        receipt_of(server, "tenant", "delete", "--with-data", "--backups", "acme", code=10)
+        check("acme" not in Admin(server).run("tenant", "ls"), "the tenant waits for what operators have to do")
     say("a key that operators have")
 
 
 def body(directory):
-    with ThreadPoolExecutor(5) as pool:  # each of them mostly waits
-        cases = [pool.submit(revoked, directory / each.__name__, each) for each in (a_tenant, a_bucket, an_object)]
+    destructions = (a_tenant, a_deleted_tenant, a_key, a_bucket, an_object)
+    with ThreadPoolExecutor(7) as pool:  # each of them mostly waits
+        cases = [pool.submit(revoked, directory / each.__name__, each) for each in destructions]
         cases += [pool.submit(each, directory / each.__name__) for each in (key_on_drives, key_with_operators)]
         for case in cases:
             case.result()

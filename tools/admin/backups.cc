@@ -46,10 +46,14 @@ boost::json::object receipt_in(const boost::json::object& body) {
   return !code && parsed.is_object() ? parsed.get_object() : boost::json::object();
 }
 
-int check_backups(Session& session) {
+int check_backups(Session& session, BackupsWish wish) {
+  if (!wish.revoke) return static_cast<int>(Exit::ok);
   const Answer key = session.client.get(kMasterKeyPath);
   if (key.exit != Exit::ok) return session.fail(key);
-  if (!flag_of(key.body, "onDrives")) return static_cast<int>(Exit::ok);
+  if (!flag_of(key.body, "onDrives")) {
+    session.terminal.err(fmt::format("with --backups {}\n", kBackupsWarning));
+    return static_cast<int>(Exit::ok);
+  }
   return session.fail(Exit::refused, "nothing was destroyed: a node has kept this master key on its drives, so their copies have "
                                      "it. For copies to come, keep it elsewhere on all nodes (GABION_MASTER_KEY_FILE, Vault), "
                                      "and then: gabion admin cluster rotate-master-key");

@@ -10,11 +10,15 @@ namespace gabion::admin {
 inline constexpr std::string_view kBackupsWarning =
     "the master key is replaced: ALL older copies of the drives become useless, and temporary credentials (STS) end";
 
+struct BackupsWish {
+  bool revoke = false;  // older copies of the drives are made useless, too
+};
+
 // The receipt in an answer of the API; empty: there is none.
 boost::json::object receipt_in(const boost::json::object& body);
 
-// Before anything is destroyed: refuses where another master key would not help.
-int check_backups(Session& session);
+// Before anything is destroyed: refuses where another master key would not help, and else warns.
+int check_backups(Session& session, BackupsWish wish);
 // Waits until the keys of an order are gone, and has the master key replaced. Fails while anything is left to be done.
 int revoke_backups(Session& session, const std::string& order);
 // What is left, and what to do about it: lines for people.

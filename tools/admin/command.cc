@@ -35,6 +35,7 @@ struct Given {
   UsageChoice usage;
   BillChoice bill;
   bool with_data = false;
+  BackupsWish backups;
   std::string confirm;
 };
 
@@ -341,11 +342,12 @@ void Builder::tenant() {
   act("resume", "Let them in again");
   CLI::App* remove = named(parent, "delete", "Delete one that has no buckets, with its users, keys and policies", "TENANT",
                            [](Session& session, const Given& given) {
-                             return given.with_data ? tenant_delete_with_data(session, given.name, given.confirm)
+                             return given.with_data ? tenant_delete_with_data(session, given.name, given.confirm, given.backups)
                                                     : tenant_act(session, given.name, "delete");
                            });
   yes_flag(remove);
   remove->add_flag("--with-data", given_->with_data, "also one that has buckets: its data is destroyed for good");
+  add_backups_flags(*remove, given_->backups)->needs("--with-data");
   remove->add_option("--confirm", given_->confirm, "with --with-data: its name once more, where nobody can be asked");
 }
 

@@ -48,9 +48,10 @@ void add_kms(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVe
                            });
   remove->add_option("--days", given->days, "7 to 30")->capture_default_str();
   CLI::App* destroy = named("destroy", "Destroy one at once; prints the receipt", [](Session& session, const KeysGiven& wanted) {
-    return kms_destroy(session, wanted.name, wanted.wish.confirm);
+    return kms_destroy(session, wanted.name, wanted.wish.confirm, wanted.wish.backups);
   });
   destroy->add_option("--confirm", given->wish.confirm, "the key's name once more, where nobody can be asked");
+  add_backups_flags(*destroy, given->wish.backups);
 }
 
 void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
@@ -58,7 +59,7 @@ void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<KeysGive
   const auto command = [&](const char* name, const char* help) {
     CLI::App* added = verb(parent, name, help, [given](Session& session) { return destroy(session, given->wish); });
     added->add_option("--confirm", given->wish.confirm, "its name once more, where nobody can be asked");
-    added->add_flag("--backups", given->wish.backups, "also in backups: " + std::string(kBackupsWarning));
+    add_backups_flags(*added, given->wish.backups);
     added->add_flag("--dry-run", options.dry_run, "show what would go and change nothing");
     return added;
   };
@@ -86,6 +87,10 @@ void add_receipt(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const A
 }
 
 }  // namespace
+
+CLI::Option* add_backups_flags(CLI::App& command, BackupsWish& wish) {
+  return command.add_flag("--backups", wish.revoke, "also in backups: " + std::string(kBackupsWarning));
+}
 
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb) {
   const auto given = std::make_shared<KeysGiven>();

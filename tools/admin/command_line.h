@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <functional>
 
+#include "tools/admin/backups.h"
 #include "tools/admin/session.h"
 
 namespace gabion::admin {
@@ -17,5 +18,7 @@ void add_account_commands(CLI::App& app, Options& options, const AddVerb& verb);
 void add_query_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // kms, destroy, receipt.
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb);
+// For a command that destroys. Gives --backups.
+CLI::Option* add_backups_flags(CLI::App& command, BackupsWish& wish);
 
 }  // namespace gabion::admin

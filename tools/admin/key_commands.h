@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "tools/admin/backups.h"
 #include "tools/admin/session.h"
 
 namespace gabion::admin {
@@ -12,16 +13,16 @@ int kms_list(Session& session);
 int kms_create(Session& session, const std::string& tenant, const std::string& name);
 int kms_act(Session& session, const std::string& key, const std::string& action);  // rotate, enable, disable, cancel-deletion
 int kms_delete(Session& session, const std::string& key, std::uint64_t days);
-int kms_destroy(Session& session, const std::string& key, const std::string& confirm);
+int kms_destroy(Session& session, const std::string& key, const std::string& confirm, BackupsWish backups);
 
 struct DestructionWish {
   std::string tenant;
   std::string bucket, object;  // empty: all of the tenant, or of the bucket
   std::string confirm;         // the name once more; empty: it is asked for
-  bool backups = false;        // older copies of the drives are made useless, too
+  BackupsWish backups;
 };
 int destroy(Session& session, const DestructionWish& wish);
-int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm);
+int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups);
 
 int receipt_key(Session& session);
 int receipt_show(Session& session, const std::string& id);

@@ -43,10 +43,8 @@ int not_meant(Session& session, const std::string& name) {
   return session.fail(Exit::no_change, fmt::format("nothing was destroyed; give --confirm {} where nobody can be asked", name));
 }
 
-enum class Backups { stay, go };
-
 // Waits until all is removed and no node has traces of the keys, and prints the receipt.
-int follow_order(Session& session, Answer order, Backups backups) {
+int follow_order(Session& session, Answer order, BackupsWish backups) {
   if (order.exit != Exit::ok) return session.fail(order);
   const std::string id = text_of(order.body, "id");
   while (!flag_of(order.body, "done")) {
@@ -60,7 +58,7 @@ int follow_order(Session& session, Answer order, Backups backups) {
     order = session.client.get("kms/destructions/" + id);
     if (order.exit != Exit::ok) return session.fail(order);
   }
-  const int revoked = backups == Backups::go ? revoke_backups(session, id) : static_cast<int>(Exit::ok);
+  const int revoked = backups.revoke ? revoke_backups(session, id) : static_cast<int>(Exit::ok);
   if (revoked == static_cast<int>(Exit::interrupted)) return revoked;
   for (int i = 0;; ++i) {
     const Answer answer = session.client.get("kms/receipts/" + id);
@@ -123,12 +121,13 @@ int kms_delete(Session& session, const std::string& key, std::uint64_t days) {
   return session.show(session.client.post(key_path(key, "delete"), body), key_lines);
 }
 
-int kms_destroy(Session& session, const std::string& key, const std::string& confirm) {
+int kms_destroy(Session& session, const std::string& key, const std::string& confirm, BackupsWish backups) {
+  if (const int checked = check_backups(session, backups); checked != static_cast<int>(Exit::ok)) return checked;
   const Answer found = session.client.get(key_path(key));
   if (found.exit != Exit::ok) return session.fail(found);
   const std::string name = text_of(found.body, "name");
   if (!is_meant(name, confirm)) return not_meant(session, name);
-  return follow_order(session, session.client.post(key_path(text_of(found.body, "id"), "destroy"), {}), Backups::stay);
+  return follow_order(session, session.client.post(key_path(text_of(found.body, "id"), "destroy"), {}), backups);
 }
 
 int destroy(Session& session, const DestructionWish& wish) {
@@ -137,25 +136,27 @@ int destroy(Session& session, const DestructionWish& wish) {
   if (!wish.bucket.empty()) body["bucket"] = wish.bucket;
   if (!wish.object.empty()) body["object"] = wish.object;
   body["dryRun"] = session.options.dry_run;
-  if (wish.backups) {
-    if (const int checked = check_backups(session); checked != static_cast<int>(Exit::ok)) return checked;
-    session.terminal.err(fmt::format("with --backups {}\n", kBackupsWarning));
-  }
+  if (const int checked = check_backups(session, wish.backups); checked != static_cast<int>(Exit::ok)) return checked;
   if (session.options.dry_run) return session.show(session.client.post("kms/destructions", body), destruction_text);
   const std::string& name = !wish.object.empty() ? wish.object : !wish.bucket.empty() ? wish.bucket : wish.tenant;
   if (!is_meant(name, wish.confirm)) return not_meant(session, name);
-  return follow_order(session, session.client.post("kms/destructions", body), wish.backups ? Backups::go : Backups::stay);
+  return follow_order(session, session.client.post("kms/destructions", body), wish.backups);
 }
 
 // Nobody of the tenant is let in while its data goes, so that it comes to an end.
-int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm) {
+int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
+  if (const int checked = check_backups(session, backups); checked != static_cast<int>(Exit::ok)) return checked;
   if (!is_meant(name, confirm)) return not_meant(session, name);
   const std::string path = "tenants/" + percent_encode(name, Slash::encode);
   const Answer suspended = session.client.post(path + "/suspend", {});
   if (suspended.exit != Exit::ok) return session.fail(suspended);
-  const int destroyed = destroy(session, DestructionWish{name, {}, {}, name});
-  if (destroyed != static_cast<int>(Exit::ok)) return destroyed;
-  return session.show(session.client.post(path + "/delete", {}), [](const boost::json::object&) { return std::string(); });
+  boost::json::object body;
+  body["tenant"] = name;
+  const int destroyed = follow_order(session, session.client.post("kms/destructions", body), backups);
+  // What operators have left to do about backups does not need the tenant.
+  if (destroyed != static_cast<int>(Exit::ok) && destroyed != static_cast<int>(Exit::job_failed)) return destroyed;
+  const int deleted = session.show(session.client.post(path + "/delete", {}), [](const auto&) { return std::string(); });
+  return deleted != static_cast<int>(Exit::ok) ? deleted : destroyed;
 }
 
 int receipt_key(Session& session) {
