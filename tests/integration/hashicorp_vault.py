@@ -11,7 +11,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from master_key import admin, check_data, fill, kept, wait_sealed
+from master_key import check_data, fill, kept, wait_sealed
 from outcome import at_end, check, need, run_test, say, skip, wait_until
 from revoked_backups import backup_of, backups_now, check_serves, destroy, store
 from s3 import unverified_tls
@@ -33,6 +33,7 @@ path "transit/encrypt/gabion" { capabilities = ["update"] }
 path "transit/decrypt/gabion" { capabilities = ["update"] }
 path "transit/keys/gabion" { capabilities = ["read"] }
 """
+TRIMMING = "".join(f'path "transit/keys/gabion/{it}" {{ capabilities = ["update"] }}\n' for it in ("rotate", "config", "trim"))
 
 
 def installed(directory):
@@ -115,12 +116,6 @@ class Vault:
         self("write", "auth/approle/role/gabion/secret-id/destroy", f"secret_id={(self.directory / 'secret').read_text()}")
 
 
-def replace_master_key(server):
-    before = admin(server, "cluster", "master-key")["name"]
-    admin(server, "cluster", "rotate-master-key", "--wait")
-    check(admin(server, "cluster", "master-key")["name"] != before, "the master key is the old one")
-
-
 def body(directory):
     (directory / "vault").mkdir()
     vault = Vault(installed(BUILD), directory / "vault")
@@ -147,18 +142,19 @@ def body(directory):
 
         store(server.s3(), "plans")
         backup = backup_of(server)
-        receipt = destroy(server, "bucket", "--backups", "plans", code=10)
+        receipt = destroy(server, "bucket", "--backups", "--trim-vault", "plans", code=10)  # which the policy does not allow
         check(list(receipt["backups"]["vaultVersionsUpTo"].values()) == [1], f"the receipt {receipt}")
         check_serves(backup, ROOT)
 
         vault("write", "-f", "transit/keys/gabion/rotate")
         server.restart()
         check_data(server, "after Vault rotated its key")
-        replace_master_key(server)
-        check(all(path.read_text().startswith("vault:v2:") for path in kept(server, "master.key.vault")), "the new version wraps")
         vault("write", "transit/keys/gabion/config", "min_decryption_version=2", "min_encryption_version=2")
         check(backups_now(server, receipt)["state"] == "keyInVault", "a version that is merely barred counts as gone")
-        vault("write", "transit/keys/gabion/trim", "min_available_version=2")
+        vault("policy", "write", "gabion", "-", given=POLICY + TRIMMING)
+        store(server.s3(), "drafts")
+        destroy(server, "bucket", "--backups", "--trim-vault", "drafts")
+        check(all(path.read_text().startswith("vault:v3:") for path in kept(server, "master.key.vault")), "the new version wraps")
         check(backups_now(server, receipt)["state"] == "unreadable", "the receipt does not know that the version is gone")
         backup.start(wait=False)
         wait_sealed(backup, "too old")

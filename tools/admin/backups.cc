@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -31,8 +33,8 @@ std::string remains_text(const boost::json::object& backups) {
     return "open with these master keys, which you have to discard: " + joined(list_of(backups, "masterKeysToDiscard"), ", ");
   }
   if (state == "keyInVault") {
-    return "open as long as Vault has the older versions of its key. In this order, or the master key is lost: rotate Vault's "
-           "key; gabion admin cluster rotate-master-key --wait; trim Vault's key (docs/operations.md, \"Backups of the drives\")";
+    return "open as long as Vault has the older versions of its key. If nobody else uses that key: "
+           "gabion admin cluster rotate-master-key --trim-vault (docs/operations.md, \"Backups of the drives\")";
   }
   return fmt::format("still open with the master key. To end that{}: gabion admin cluster rotate-master-key",
                      state == "keyInUse" ? "" : ", once the receipt says keyInUse");
@@ -59,7 +61,25 @@ int check_backups(Session& session, BackupsWish wish) {
                                      "and then: gabion admin cluster rotate-master-key");
 }
 
-int revoke_backups(Session& session, const std::string& order) {
+int trim_vault(Session& session) {
+  for (const char* path : {"cluster/vault-key/rotate", kMasterKeyPath}) {
+    const Answer answer = session.client.post(path, {});
+    if (answer.exit != Exit::ok) return session.fail(answer);
+  }
+  Followed followed;
+  followed.path = kMasterKeyPath;
+  followed.what = "Vault's key is not trimmed: the change of the master key";
+  followed.command = "gabion admin cluster master-key";
+  followed.line = master_key_line;
+  followed.end = [&session](const boost::json::object& body) -> std::optional<int> {
+    if (flag_of(body, "changing")) return std::nullopt;
+    const Answer trimmed = session.client.post("cluster/vault-key/trim", {});
+    return trimmed.exit == Exit::ok ? static_cast<int>(Exit::ok) : session.fail(trimmed);
+  };
+  return follow(session, followed);
+}
+
+int revoke_backups(Session& session, const std::string& order, BackupsWish wish) {
   std::string progress = "what else was under its keys is wrapped anew, before they are destroyed: five minutes at least";
   Followed followed;
   followed.path = "kms/receipts/" + order;
@@ -71,6 +91,11 @@ int revoke_backups(Session& session, const std::string& order) {
     const std::string state = text_of(backups, "state");
     if (state == "destroying") return std::nullopt;
     if (state == "keyInUse") return have_master_key_replaced(session, text_of(backups, "masterKey"), progress);
+    // Not in one change: during that, nodes have the old master key wrapped by Vault's newest version too.
+    if (state == "keyInVault" && std::exchange(wish.trim_vault, false)) {
+      const int trimmed = trim_vault(session);
+      return trimmed == static_cast<int>(Exit::interrupted) ? std::optional(trimmed) : std::nullopt;
+    }
     return static_cast<int>(state == "unreadable" ? Exit::ok : Exit::job_failed);
   };
   return follow(session, followed);

@@ -159,9 +159,12 @@ void Builder::cluster() {
                  cluster_rotate_authority));
   verb(parent, "master-key", "Which master key the cluster has, and how far a change of it is", cluster_master_key);
   auto* rotate = verb(parent, "rotate-master-key", "Put another master key in the place of the one that wraps all others",
-                      [given = given_](Session& session) { return cluster_rotate_master_key(session, given->path); });
+                      [given = given_](Session& session) {
+                        return given->backups.trim_vault ? trim_vault(session) : cluster_rotate_master_key(session, given->path);
+                      });
   rotate->add_option("--key-file", given_->path,
                      "with the new one, 64 hexadecimal digits; -: ask for it; without it one is made");
+  rotate->add_flag("--trim-vault", given_->backups.trim_vault, kTrimVaultHelp)->excludes("--key-file");
   wait_flag(rotate);
   auto* token = verb(parent, "token", "Print a token with which one node may join, once",
                      [given = given_](Session& session) { return cluster_token(session, given->valid_seconds); });

@@ -89,7 +89,9 @@ void add_receipt(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const A
 }  // namespace
 
 CLI::Option* add_backups_flags(CLI::App& command, BackupsWish& wish) {
-  return command.add_flag("--backups", wish.revoke, "also in backups: " + std::string(kBackupsWarning));
+  CLI::Option* backups = command.add_flag("--backups", wish.revoke, "also in backups: " + std::string(kBackupsWarning));
+  command.add_flag("--trim-vault", wish.trim_vault, kTrimVaultHelp)->needs(backups);
+  return backups;
 }
 
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb) {

@@ -58,7 +58,7 @@ int follow_order(Session& session, Answer order, BackupsWish backups) {
     order = session.client.get("kms/destructions/" + id);
     if (order.exit != Exit::ok) return session.fail(order);
   }
-  const int revoked = backups.revoke ? revoke_backups(session, id) : static_cast<int>(Exit::ok);
+  const int revoked = backups.revoke ? revoke_backups(session, id, backups) : static_cast<int>(Exit::ok);
   if (revoked == static_cast<int>(Exit::interrupted)) return revoked;
   for (int i = 0;; ++i) {
     const Answer answer = session.client.get("kms/receipts/" + id);

@@ -71,6 +71,14 @@ task<Result<object>> replace_master_key(ClusterControl& control, Context ctx, Ca
   call.body["do"] = "begin";
   return control.master_key(ctx, std::move(call.body));
 }
+task<Result<object>> rotate_vault_key(ClusterControl& control, Context ctx, Call call) {
+  call.body["do"] = "rotateVault";
+  return control.master_key(ctx, std::move(call.body));
+}
+task<Result<object>> trim_vault_key(ClusterControl& control, Context ctx, Call call) {
+  call.body["do"] = "trimVault";
+  return control.master_key(ctx, std::move(call.body));
+}
 task<Result<object>> tell_master_key(ClusterControl& control, Context ctx, Call call) {
   call.body["do"] = "tell";
   return control.master_key(ctx, std::move(call.body));
@@ -361,6 +369,7 @@ constexpr std::array kRoutes = {
     Route{"GET", "audit", tell_audit},        Route{"POST", "audit/records", audit_records},
     Route{"POST", "cluster/authority", replace_authority}, Route{"GET", "lifecycle", lifecycle},
     Route{"GET", "cluster/master-key", master_key}, Route{"POST", "cluster/master-key", replace_master_key},
+    Route{"POST", "cluster/vault-key/rotate", rotate_vault_key}, Route{"POST", "cluster/vault-key/trim", trim_vault_key},
     Route{"POST", "self/master-key", tell_master_key, true}, Route{"GET", "classes", classes},
 };
 

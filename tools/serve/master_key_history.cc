@@ -78,6 +78,8 @@ void note_custody(MasterKeyChange& change, const std::string& current, std::uint
     wrapping.set_key(custody.vault_key);
     wrapping.set_version(custody.vault_version);
     add_wrapping(life, wrapping);
+    const bool is_oldest = life.vault_needed() == 0 || custody.vault_version < life.vault_needed();
+    if (is_next && has_forgotten && is_oldest) life.set_vault_needed(std::max(custody.vault_version, 1u));
   }
 }
 
@@ -89,6 +91,13 @@ void note_end(MasterKeyChange& change, WallMicros now) {
   if (lives.size() <= kLivesMax) return;
   absorb(lives[1], lives[0]);
   lives.DeleteSubrange(0, 1);
+}
+
+Result<std::uint32_t> oldest_needed(const MasterKeyChange& change) {
+  if (change.step() != MasterKeyChange::DONE) return Error(Errc::conflict, "the master key is being replaced");
+  const std::uint32_t needed = change.lives().empty() ? 0 : change.lives().rbegin()->vault_needed();
+  if (needed == 0) return Error(Errc::conflict, "nodes tell which version of Vault's key they need when the master key changes");
+  return needed;
 }
 
 void note_trimmed(MasterKeyChange& change, const std::string& vault_key, std::uint32_t oldest, WallMicros now) {

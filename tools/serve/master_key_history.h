@@ -16,6 +16,8 @@ namespace gabion::serve {
 void note_custody(MasterKeyChange& change, const std::string& current, std::uint32_t node, const MasterKeyPlace& place);
 // The nodes have dropped all keys but the last one.
 void note_end(MasterKeyChange& change, WallMicros now);
+// No node needs a version of Vault's key before this one to start. conflict: that is not known now.
+Result<std::uint32_t> oldest_needed(const MasterKeyChange& change);
 // Vault has no versions of this key any more that are older than `oldest`.
 void note_trimmed(MasterKeyChange& change, const std::string& vault_key, std::uint32_t oldest, WallMicros now);
 

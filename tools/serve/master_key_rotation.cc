@@ -38,6 +38,11 @@ std::string_view name_of(MasterKeyChange::Step step) {
   return kNames[std::min<std::size_t>(static_cast<std::size_t>(step), std::size(kNames) - 1)];
 }
 
+Result<VaultTransit*> vault_of(const MasterKeyPlace& place) {
+  if (place.vault() == nullptr) return Error(Errc::invalid, "this node does not have its master key from Vault");
+  return place.vault();
+}
+
 }  // namespace
 
 void MasterKeyRotation::start(const Executor& executor) { spawn(executor, gate_, "follow the master key", follow()); }
@@ -202,6 +207,8 @@ task<Result<boost::json::object>> MasterKeyRotation::answer(Context ctx, boost::
   const std::string what = text_or_none(question, "do");
   if (what == "tell") co_return tell(question);
   CO_CHECK(co_await options_.catch_up(ctx));
+  if (what == "rotateVault") CO_CHECK(co_await rotate_vault());
+  if (what == "trimVault") CO_CHECK(co_await trim_vault());
   if (what != "begin") co_return co_await status(ctx);
   if (beginning_.exchange(true)) co_return Error(Errc::conflict, "the master key is being replaced already");
   auto begun = co_await begin(ctx, std::move(question));
@@ -226,6 +233,20 @@ task<Result<void>> MasterKeyRotation::look_at_vault(Context ctx, VaultTransit& v
   note_trimmed(change, vault.key_url(), oldest, options_.clock->wall());
   if (change.SerializeAsString() == now.change.SerializeAsString()) co_return Result<void>();
   CO_CHECK(co_await commit(ctx, std::move(change), now.revision));
+  co_return Result<void>();
+}
+
+task<Result<void>> MasterKeyRotation::rotate_vault() {
+  CO_TRY(VaultTransit* const vault, vault_of(*options_.place));
+  co_return co_await vault->rotate();
+}
+
+// A change that begins meanwhile does no harm: what is wrapped later is wrapped by no older version.
+task<Result<void>> MasterKeyRotation::trim_vault() {
+  CO_TRY(VaultTransit* const vault, vault_of(*options_.place));
+  CO_TRY(const std::uint32_t oldest, oldest_needed(heard().change));
+  CO_CHECK(co_await vault->trim(oldest));
+  LOG(info, "serve", "Vault's key was trimmed", field("oldest", oldest));
   co_return Result<void>();
 }
 

@@ -48,7 +48,7 @@ class MasterKeyRotation {
   void hear(const metadata::Record& record);
 
   // {"do": "begin"}, with "masterKey" or a new one is made; {"do": "status"}; and {"do": "tell", "name": ...}, which only nodes
-  // may ask, for a key that this node has.
+  // may ask, for a key that this node has. Of Vault's key: {"do": "rotateVault"}; {"do": "trimVault"}, as far as nodes allow.
   task<Result<boost::json::object>> answer(Context ctx, boost::json::object question);
   // For a receipt. Asks Vault, where it depends on that.
   task<Result<boost::json::object>> backups(Context ctx, gateway::data::Destruction what);
@@ -64,6 +64,8 @@ class MasterKeyRotation {
   task<Result<void>> go_on(Context ctx);
   MasterKeyChange with_custody(MasterKeyChange change) const;
   task<Result<void>> look_at_vault(Context ctx, VaultTransit& vault);
+  task<Result<void>> rotate_vault();
+  task<Result<void>> trim_vault();
   task<Result<void>> wrap_everything_anew();
   Context soon() const;
   // Has the keys that the step wants this node to have.

@@ -62,6 +62,7 @@ task<Result<std::string>> VaultTransit::ask(std::string path, std::string body, 
   request.body = std::move(body);
   const auto answer = co_await client_.ask(std::move(to), std::move(request));
   if (!answer) co_return away(answer.error().message);
+  if (member.empty() && (answer->status == 200 || answer->status == 204)) co_return std::string();
   boost::system::error_code code;
   const boost::json::value parsed = boost::json::parse(answer->body, code);
   if (answer->status != 200 || code) co_return away(fmt::format("{} answered {}: {}", path, answer->status, reason_of(parsed)));
@@ -121,6 +122,22 @@ task<Result<std::uint32_t>> VaultTransit::oldest_version() {
   std::uint32_t version = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), version);
   co_return version;
+}
+
+task<Result<void>> VaultTransit::change_key(std::string action, std::string body) {
+  CO_TRY(std::string who, co_await token());
+  std::string path = fmt::format("{}/keys/{}/{}", options_.mount, options_.key, action);
+  CO_CHECK(co_await ask(std::move(path), std::move(body), std::move(who), "", ""));
+  co_return Result<void>();
+}
+
+task<Result<void>> VaultTransit::rotate() { return change_key("rotate", "{}"); }
+
+// Vault trims only what is barred.
+task<Result<void>> VaultTransit::trim(std::uint32_t oldest) {
+  std::string bar = fmt::format(R"({{"min_decryption_version":{0},"min_encryption_version":{0}}})", oldest);
+  CO_CHECK(co_await change_key("config", std::move(bar)));
+  co_return co_await change_key("trim", fmt::format(R"({{"min_available_version":{}}})", oldest));
 }
 
 }  // namespace gabion::serve

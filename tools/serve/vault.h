@@ -38,11 +38,17 @@ class VaultTransit {
   static std::uint32_t version_of(std::string_view wrapped);
   // Those before it were trimmed, which cannot be taken back, as min_decryption_version can.
   task<Result<std::uint32_t>> oldest_version();
+  // Another version wraps from then on.
+  task<Result<void>> rotate();
+  // What older versions have wrapped is lost for good, whoever it belongs to.
+  task<Result<void>> trim(std::uint32_t oldest);
 
  private:
   VaultTransit(VaultOptions options, gateway::http::Address address, Clock& clock);
   task<Result<std::string>> token();
+  task<Result<void>> change_key(std::string action, std::string body);
   // A member of the answer's `section`, both as Vault names them: a text, or the digits of a number. GET without a body.
+  // Without a `member` success is all that counts.
   task<Result<std::string>> ask(std::string path, std::string body, std::string token, std::string section, std::string member);
 
   const VaultOptions options_;

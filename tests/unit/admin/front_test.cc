@@ -69,6 +69,7 @@ namespace {
 // All that the admin API is asked. 't': of the tenant acme, whose root may ask, too.
 constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "GET cluster"}, {'-', "POST cluster/init"}, {'-', "POST cluster/tokens"}, {'-', "POST cluster/authority"},
+    {'-', "POST cluster/vault-key/rotate"}, {'-', "POST cluster/vault-key/trim"},
     {'-', "GET cluster/master-key"}, {'-', "POST cluster/master-key"}, {'-', "GET nodes"}, {'-', "GET drives"}, {'-', "GET ring"},
     {'-', "GET capacity"}, {'-', "GET repair"}, {'-', "POST repair"}, {'-', "GET jobs"}, {'-', "GET jobs/J-1"},
     {'-', "POST jobs/J-1/pause"}, {'-', "POST jobs/J-1/resume"}, {'-', "POST jobs/J-1/cancel"}, {'-', "GET scrub"},

@@ -101,5 +101,25 @@ TEST_CASE("Vault has a master key as long as it has the newest version that wrap
   CHECK(h.state(what) == "unreadable");
 }
 
+TEST_CASE("Vault's key is trimmed no further than every node has said that it can do without") {
+  KeyHistory h;
+  for (auto& [node, place] : h.nodes) {
+    place.told.vault_key = "transit";
+    place.told.vault_version = 1 + node;
+  }
+  h.note();
+  CHECK_FALSE(oldest_needed(h.change).has_value());  // a node may be away
+  h.replace_by("b");
+  CHECK(oldest_needed(h.change).value() == 2);
+  h.change.set_next("c");
+  h.change.set_step(MasterKeyChange::FORGET);
+  h.change.add_nodes(2);
+  h.note();
+  CHECK_FALSE(oldest_needed(h.change).has_value());
+  h.nodes[1].told.vault_version = 4;
+  h.replace_by("c");
+  CHECK(oldest_needed(h.change).value() == 3);
+}
+
 }  // namespace
 }  // namespace gabion::serve
