@@ -3,7 +3,7 @@ gabion_protobuf(metadata_records SOURCES records.proto rpc.proto)
 
 set(metadata_sources
   apply_adoption.cc apply_append.cc apply_buckets.cc apply_complete.cc apply_deduplication.cc apply_deletions.cc apply_documents.cc apply_loans.cc apply_maintenance.cc
-  apply_objects.cc
+  apply_key_fences.cc apply_objects.cc
   apply_ranges.cc apply_records.cc apply_remembered.cc apply_rename.cc apply_replace.cc apply_transition.cc apply_trimming.cc
   apply_uploads.cc apply_usage.cc apply_versions.cc ballast.cc keys.cc listing.cc listing_versions.cc
   local_group.cc local_metadata.cc log.cc log_merge.cc log_opening.cc log_record.cc log_replica.cc memory_kv.cc

@@ -38,6 +38,7 @@ Result<CommandResult> confirm_doomed(Transaction& tx, const Step& step, ConfirmD
 Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command);
 Result<CommandResult> replace_blocks(Transaction& tx, const Step& step, ReplaceBlocks& command);
 Result<CommandResult> rewrap_keys(Transaction& tx, const Step& step, RewrapKeys& command);
+Result<CommandResult> fence_keys(Transaction& tx, const Step& step, FenceKeys& command);
 Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJournal& command);
 Result<CommandResult> set_cluster_state(Transaction& tx, const Step& step, SetClusterState& command);
 Result<CommandResult> change_records(Transaction& tx, const Step& step, ChangeRecords& command);
@@ -167,6 +168,13 @@ Result<void> wrap_as_adopted(Transaction& tx, const Step& step, const Adoptable:
 Result<void> wrap_shared(Transaction& tx, const google::protobuf::RepeatedPtrField<WrappedAnew>& wrapped);
 // Another group copies its bytes, or those of a manifest that refers to it. Scans.
 Result<bool> is_lent(Transaction& tx, ManifestId manifest);
+
+// --- Versions of keys: see FenceKeys ---
+// The data key is wrapped by a version that is not taken any more. One lookup.
+Result<bool> is_fenced(Transaction& tx, std::string_view wrapped);
+// Knows every command that stores a wrapped data key, but for KeepBlock: that asks by itself, as it must not refuse a block that
+// it has kept already.
+Result<bool> brings_fenced_key(Transaction& tx, const Command& command);
 
 // --- Deduplication: see KeepBlock ---
 // Whether the manifest, as a command brings it, has slices of nothing but what is kept for its write. True for all others.

@@ -128,6 +128,8 @@ Result<CommandResult> keep_block(Transaction& tx, const Step& step, KeepBlock& c
   if (sound) {
     TRY_OK(add_reference(tx, id));
   } else {
+    TRY(const bool fenced, is_fenced(tx, command.manifest().wrapped_key()));
+    if (fenced) return refuse(STALE, "key");
     id = step.made;
     Manifest& manifest = *command.mutable_manifest();
     manifest.set_fingerprint(command.fingerprint());

@@ -16,6 +16,7 @@ constexpr char kDoomed = 'd';
 constexpr char kDeletedBucket = 'D';
 constexpr char kDocument = 'e';
 constexpr char kCopiesRefused = 'f';
+constexpr char kKeyFence = 'F';
 constexpr char kOwnRange = 'g';
 constexpr char kOwnedBucket = 'O';
 constexpr char kCompleted = 'k';
@@ -185,6 +186,7 @@ std::string document(BucketId bucket, DocumentKind kind) {
 std::string loan(std::string_view id) { return std::string(1, kLoan).append(id); }
 std::string deleted_bucket(BucketId id) { return numbered(kDeletedBucket, id); }
 std::string copies_refused() { return {kCopiesRefused}; }
+std::string key_fence(std::string_view key) { return std::string(1, kKeyFence).append(key); }
 std::string usage(BucketId bucket, std::string_view writer) { return in_bucket(kUsage, bucket, writer); }
 std::string ended_usage(WallMicros deleted, BucketId bucket) {
   std::string out = numbered(kEndedUsage, deleted);

@@ -86,6 +86,7 @@ std::string usage(BucketId bucket, std::string_view writer);
 std::string ended_usage(WallMicros deleted, BucketId bucket);  // of a bucket that was deleted: its rows go some time after that
 std::string deleted_bucket(BucketId id);  // of which other groups may still have something
 std::string copies_refused();             // a time: see RefuseCopies
+std::string key_fence(std::string_view key);                         // a version: see FenceKeys
 std::string block_of(std::string_view fingerprint);                  // the manifest that has the block
 std::string kept_block(std::string_view write, std::uint32_t place);
 std::string kept_blocks(std::string_view write);                     // prefix

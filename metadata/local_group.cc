@@ -24,6 +24,7 @@ Purpose purpose_of(const Command& command) {
     case Command::kEndWrite:
     case Command::kDropSlices:
     case Command::kRefuseCopies:
+    case Command::kFenceKeys:
     case Command::kForgetBuckets:
     case Command::kRaiseBucket:  // a delete may need it where keys came from group 0
     case Command::kOpenBucket:

@@ -41,6 +41,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kChangeVersion: return apply::change_version(tx, step, *command.mutable_change_version());
     case Command::kTransitionVersion: return apply::transition_version(tx, step, *command.mutable_transition_version());
     case Command::kRewrapKeys: return apply::rewrap_keys(tx, step, *command.mutable_rewrap_keys());
+    case Command::kFenceKeys: return apply::fence_keys(tx, step, *command.mutable_fence_keys());
     case Command::kKeepBlock: return apply::keep_block(tx, step, *command.mutable_keep_block());
     case Command::kEndWrite: return apply::end_write(tx, step, *command.mutable_end_write());
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
@@ -51,6 +52,8 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
 
 Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& command) {
   if (apply::belongs_elsewhere(*tx.range(), command)) return apply::refuse(MOVED);
+  TRY(const bool fenced, apply::brings_fenced_key(tx, command));
+  if (fenced) return apply::refuse(STALE, "key");
   return dispatch(tx, step, command);
 }
 

@@ -178,6 +178,15 @@ Result<void> check_rewrap(const RewrapKeys& rewrap) {
   return {};
 }
 
+Result<void> check_fences(const FenceKeys& command) {
+  if (command.fences_size() > kRewrapMax) return Error(Errc::too_large, "too many keys are fenced at once");
+  for (const FenceKeys::Fence& fence : command.fences()) {
+    if (!fence.key().empty() && fence.key().size() <= kWrappedKeyMax) continue;
+    return Error(Errc::invalid, "the name of a fenced key is empty or too long");
+  }
+  return {};
+}
+
 Result<void> check_transition(const TransitionVersion& transition) {
   if (transition.storage_class().size() > kClassNameMax) return Error(Errc::invalid, "the name of a storage class is too long");
   TRY_OK(check_leaf(transition.bytes()));
@@ -263,6 +272,7 @@ Result<void> validate(const Command& command) {
     case Command::kSetDocument: return check_document(command.set_document());
     case Command::kChangeRecords: return check_records(command.change_records());
     case Command::kRewrapKeys: return check_rewrap(command.rewrap_keys());
+    case Command::kFenceKeys: return check_fences(command.fence_keys());
     case Command::kForgetBuckets:
       if (command.forget_buckets().buckets_size() <= kForgetMax) return {};
       return Error(Errc::too_large, "more than 1000 buckets to forget");

@@ -19,8 +19,8 @@ namespace gabion::rpc {
 
 // Versions of the protocol that this program speaks. The oldest is raised when programs would apply the same command of the
 // metadata differently: they must not be in one cluster.
-inline constexpr std::uint16_t kProtocolVersion = 2;
-inline constexpr std::uint16_t kOldestProtocolVersion = 2;
+inline constexpr std::uint16_t kProtocolVersion = 3;
+inline constexpr std::uint16_t kOldestProtocolVersion = 3;
 
 // Who a node is. Without a cluster: a stranger, who wants to join one.
 struct Identity {

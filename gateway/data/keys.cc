@@ -11,9 +11,6 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr char kByTenant = 1;
-constexpr char kById = 2;
-constexpr std::size_t kIdBytes = 16;
 constexpr std::string_view kDataKeyPurpose = "gabion data key";
 constexpr std::string_view kFingerprintPurpose = "gabion fingerprints of blocks";
 constexpr std::size_t kPage = 1000;
@@ -102,26 +99,23 @@ bool KeyStore::take(const metadata::RecordPosition& since, const metadata::Recor
 // --- Data keys ---
 
 Result<KeyStore::DataKeyRef> KeyStore::parse(std::string_view wrapped) {
+  const auto by = metadata::wrapping_of(wrapped);
+  if (!by) return malformed();
   DataKeyRef out;
-  if (wrapped.size() < 2) return malformed();
-  if (wrapped[0] == kByTenant) {
-    const std::size_t length = static_cast<unsigned char>(wrapped[1]);
-    if (length == 0 || wrapped.size() < 2 + length) return malformed();
-    out.tenant = wrapped.substr(2, length);
-    out.sealed = 2 + length;
+  out.version = by->version;
+  out.sealed = by->sealed;
+  if (wrapped[0] == metadata::kWrappedByTenant) {
+    out.tenant = by->key;
     return out;
   }
-  out.sealed = 1 + kIdBytes + sizeof(std::uint32_t);
-  if ((wrapped[0] != kById && wrapped[0] != metadata::kWrappedForOneBucket) || wrapped.size() < out.sealed) return malformed();
-  out.key = *KeyId::from_raw(wrapped.substr(1, kIdBytes));
-  out.version = load_le<std::uint32_t>(wrapped.data() + 1 + kIdBytes);
+  out.key = *KeyId::from_raw(by->key);
   if (out.key.is_zero()) return malformed();
   return out;
 }
 
 std::string KeyStore::wrap_data_key(const KnownKey& by, const SecretKey& key) const {
   const std::uint32_t version = by.newest();
-  std::string out(1, by.record.bucket() == 0 ? kById : metadata::kWrappedForOneBucket);
+  std::string out(1, by.record.bucket() == 0 ? metadata::kWrappedById : metadata::kWrappedForOneBucket);
   out += by.id.raw();
   out.resize(out.size() + sizeof version);
   store_le(out.data() + out.size() - sizeof version, version);
