@@ -141,7 +141,9 @@ task<Result<KnownKeyPtr>> KeyStore::find(Context ctx, DataKeyRef wanted, Use use
   if (use == Use::clients) CO_CHECK(known_.load()->check_enabled(*key));
   if (key->versions.contains(wanted.version)) co_return key;
   if (find_version(key->record, wanted.version)->material().empty()) {
-    co_return Error(Errc::denied, fmt::format("Version {} of the key {} was destroyed.", wanted.version, title_of(key->record)));
+    // Where the key lives on, the manifest was wrapped anew since it was read.
+    const Errc code = key->record.state() == KEY_DESTROYED ? Errc::denied : Errc::unavailable;
+    co_return Error(code, fmt::format("Version {} of the key {} was destroyed.", wanted.version, title_of(key->record)));
   }
   co_return Error(Errc::denied,
                   fmt::format("the key {} was not wrapped by this master key: is it the right one?", title_of(key->record)));
@@ -216,10 +218,9 @@ bool KeyStore::is_destroyed(std::string_view wrapped) const {
   if (!wanted) return false;
   const auto known = known_.load();
   const KnownKeyPtr key = look_up(*known, *wanted);
-  const KeyVersion* const version = key ? find_version(key->record, wanted->version) : nullptr;
-  if (version == nullptr) return false;
+  if (!key) return false;
   const KnownKeyPtr above = known->above(*key);
-  return version->material().empty() || (above && above->record.state() == KEY_DESTROYED);
+  return key->record.state() == KEY_DESTROYED || (above && above->record.state() == KEY_DESTROYED);
 }
 
 Result<std::string> KeyStore::rewrap(std::string_view wrapped) const {

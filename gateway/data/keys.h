@@ -59,11 +59,11 @@ class KeyStore {
   // Disabling a key is meant for clients. Upkeep, as repair is, goes on, also while the records cannot be read.
   enum class Use { clients, upkeep };
   // denied when the key is disabled (for clients), was destroyed, or was wrapped by another master key; unavailable when nobody
-  // knows it; corrupt when `wrapped` is malformed.
+  // knows it, or its version went after a rotation; corrupt when `wrapped` is malformed.
   task<Result<SecretKey>> open_data_key(Context ctx, std::string wrapped, Use use);
   // Whether clients may still read what is under it: for who has opened the data key some time ago.
   task<Result<void>> check(Context ctx, std::string wrapped);
-  // It is certain that nobody will ever open it again.
+  // It is certain that nobody will ever open it again. Not so when only its version is gone: its manifest has a newer one.
   bool is_destroyed(std::string_view wrapped) const;
   // By the newest version of the key that it is wrapped by; empty: it is so already, or the key is destroyed.
   Result<std::string> rewrap(std::string_view wrapped) const;

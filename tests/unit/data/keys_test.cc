@@ -122,7 +122,7 @@ TEST_CASE("after a rotation new data keys are under the new version, and old one
   anew.wrapped = w.world.run(w.elsewhere.wrap_anew(Context(), before)).value();
   CHECK(w.keys.wrapped_by(anew.wrapped)->version == 2);
   w.change("default", [](KeyRecord& key) { return destroy_version(key, 1, 1); });
-  CHECK(w.open(w.keys, before).error().code == Errc::denied);
+  CHECK(w.open(w.keys, before).error().code == Errc::unavailable);
   CHECK(w.opens(w.keys, anew));
 }
 

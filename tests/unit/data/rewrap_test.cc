@@ -94,6 +94,19 @@ TEST_CASE("rotations under writes and reads lose nothing, and end with one versi
   }
 }
 
+TEST_CASE("who has read a manifest before its version went may try again, and does not take it for garbage") {
+  RotatingWorld w(1);
+  const metadata::ManifestId id = w.put("key", "content");
+  const std::string earlier = w.metadata.at(id).wrapped_key();
+  REQUIRE(w.world.run(w.keys.rotate(Context(), w.keys.known()->named("default")->id)).has_value());
+  w.rewrapper.start(w.world.executor());
+  w.world.run_for(std::chrono::minutes(10));
+  REQUIRE(w.versions() == 1);
+  CHECK(!w.keys.is_destroyed(earlier));
+  CHECK(w.world.run(w.keys.open_data_key(Context(), earlier, KeyStore::Use::clients)).error().code == Errc::unavailable);
+  CHECK(w.read(id).value() == "content");
+}
+
 TEST_CASE("a key is destroyed when its waiting time is over, unless that was cancelled") {
   RotatingWorld w(1);
   const metadata::ManifestId id = w.put("key", "content");
