@@ -76,7 +76,11 @@ task<Result<void>> Rewrapper::run_once(Context ctx) {
 }
 
 task<Result<void>> Rewrapper::let_go(Context ctx, KeyStore::WrappedBy version) {
-  if (abandoned_.erase(version) != 0) co_return co_await keys_.forget(ctx, version.key);
+  if (abandoned_.erase(version) != 0) {
+    // If it was rotated since, what was under this version is under the next.
+    const KnownKeyPtr known = keys_.known()->find(version.key);
+    if (!known || known->newest() == version.version) co_return co_await keys_.forget(ctx, version.key);
+  }
   const auto edit = [this, version](KeyRecord& key) { return destroy_version(key, version.version, clock_.wall()); };
   CO_CHECK(co_await keys_.change(ctx, version.key, edit));
   versions_destroyed_.add();

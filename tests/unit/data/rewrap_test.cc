@@ -164,6 +164,11 @@ TEST_CASE("the key of a bucket that is gone is forgotten, but not while anything
   CHECK(!w.keys.known()->find(two));
   CHECK(w.keys.known()->find(one));
   CHECK(w.read(kept).value() == "text");
+  // Nor when it follows a rotation, which leaves nothing under the version that it had.
+  REQUIRE(w.world.run(w.keys.rotate(Context(), w.keys.known()->named("default")->id)).has_value());
+  w.world.run_for(std::chrono::minutes(10));
+  REQUIRE(w.keys.known()->find(one));
+  CHECK(w.read(kept).value() == "text");
 }
 
 }  // namespace gabion::test
