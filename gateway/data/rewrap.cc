@@ -1,7 +1,5 @@
 #include "gateway/data/rewrap.h"
 
-#include <algorithm>
-
 #include "common/log.h"
 #include "gateway/data/destroyer.h"
 #include "gateway/data/group_walk.h"
@@ -53,15 +51,12 @@ task<Result<void>> Rewrapper::run_once(Context ctx) {
   const Versions old = retired();
   std::erase_if(unused_, [&old](const auto& entry) { return !old.contains(entry.first); });
   Versions settled;
-  WallMicros begun_before = 0;
   for (const auto& [version, since] : unused_) {
-    if (since.time + options_.settle > clock_.now()) continue;
-    settled.insert(version);
-    begun_before = std::max(begun_before, since.wall);
+    if (since + options_.settle <= clock_.now()) settled.insert(version);
   }
   if (unused_.size() == old.size() && settled.empty()) co_return Result<void>();
-  const Moment begun{clock_.now(), clock_.wall()};
-  if (!settled.empty()) CO_CHECK(co_await refuse_late_copies(ctx, begun_before));
+  const TimePoint begun = clock_.now();
+  CO_CHECK(co_await fence(ctx, settled));
   CO_TRY(const Versions met, co_await walk(ctx));
   for (const auto& version : old) {
     if (met.contains(version)) {
@@ -191,15 +186,34 @@ task<Result<void>> Rewrapper::walk_group(Context ctx, metadata::GroupId group, V
   }
 }
 
-task<Result<void>> Rewrapper::refuse_late_copies(Context ctx, WallMicros begun_before) {
+task<Result<void>> Rewrapper::fence(Context ctx, const Versions& versions) {
+  metadata::Command command;
+  auto& fences = *command.mutable_fence_keys()->mutable_fences();
+  const auto refuse_up_to = [&fences](std::string_view key, std::uint32_t version) {
+    auto& added = *fences.Add();
+    added.set_key(std::string(key));
+    added.set_oldest(version + 1);
+  };
+  for (const auto& by : versions) {
+    refuse_up_to(by.key.raw(), by.version);
+    const KnownKeyPtr known = keys_.known()->find(by.key);
+    if (known && known->record.before_ids()) refuse_up_to(known->record.tenant(), by.version);
+    if (fences.size() < kKeysAtOnce && by != *versions.rbegin()) continue;
+    CO_CHECK(co_await commit_everywhere(ctx, command));
+    fences.Clear();
+  }
+  co_return Result<void>();
+}
+
+// A group that is split off before its parent has the command is found by the walk; a later one inherits what it did.
+task<Result<void>> Rewrapper::commit_everywhere(Context ctx, metadata::Command command) {
   GroupWalk groups(metadata_);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) co_return Result<void>();
-    metadata::Command command;
     command.set_group(*group);
-    command.mutable_refuse_copies()->set_begun_before_us(begun_before);
-    CO_CHECK(co_await metadata_.commit(ctx, std::move(command)));
+    CO_TRY(const auto result, co_await metadata_.commit(ctx, command));
+    if (result.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "a group does not take the fence of a key");
   }
 }
 

@@ -3,9 +3,9 @@
 // is over, has the keys of buckets follow those above them, and forgets keys of buckets that are gone. In a cluster one node does
 // this; what there is to do is in the records of the keys, so the next one goes on with it.
 //
-// A version goes after three looks at everything. The first ones wrap anew, until one finds nothing under the version. Then all
-// that was under way when that look began has the time to land: writes wrap their data key by the newest version before they are
-// committed, and copies between groups that were begun earlier are refused. What finds nothing after that has found the truth.
+// A version goes after three looks at everything. The first ones wrap anew, until one finds nothing under the version. Then every
+// group is told to refuse it (FenceKeys), so a look that finds nothing after that has found the truth, however late anybody
+// commits. The fence comes no earlier, as copies between groups bring data keys along as they are stored.
 //
 // Thread-safe. What it is made with outlives it; call stop() before destruction.
 #pragma once
@@ -25,8 +25,9 @@ class Rewrapper {
   struct RewrapOptions {
     RewrapOptions() = default;
     Duration interval = std::chrono::seconds(2);
-    Duration settle = std::chrono::minutes(5);  // longer than a commit or a copy may be under way, and the lease of KeyStore
-    std::function<bool()> works_here = {};      // empty: it does
+    // Before the fence: gateways hear of the new version, and what is under way lands. It spares clients a 503, and no more.
+    Duration settle = 2 * KeyStore::kLease;
+    std::function<bool()> works_here = {};  // empty: it does
   };
 
   Rewrapper(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, RewrapOptions options);
@@ -41,10 +42,6 @@ class Rewrapper {
   task<Result<void>> run_once(Context ctx);
 
  private:
-  struct Moment {
-    TimePoint time;
-    WallMicros wall = 0;
-  };
   using Versions = std::set<KeyStore::WrappedBy>;
   using Keys = google::protobuf::RepeatedPtrField<metadata::RewrapKeys::Key>;
 
@@ -58,7 +55,9 @@ class Rewrapper {
   task<Result<Versions>> walk(Context ctx);
   task<Result<void>> walk_group(Context ctx, metadata::GroupId group, Versions& met);
   void add(const metadata::Metadata::ListedManifest& entry, Keys& keys, Versions& met) const;
-  task<Result<void>> refuse_late_copies(Context ctx, WallMicros begun_before);
+  // No group takes these versions any more, nor older ones.
+  task<Result<void>> fence(Context ctx, const Versions& versions);
+  task<Result<void>> commit_everywhere(Context ctx, metadata::Command command);
   task<Result<void>> tell(Context ctx, bool ended);
 
   metadata::Metadata& metadata_;
@@ -67,7 +66,7 @@ class Rewrapper {
   const RewrapOptions options_;
   Background background_;
   // Used by one run_once() at a time, as the next four.
-  std::map<KeyStore::WrappedBy, Moment> unused_;  // when the look began that found nothing under the version
+  std::map<KeyStore::WrappedBy, TimePoint> unused_;  // when the look began that found nothing under the version
   Versions abandoned_;  // the only ones of keys of buckets that are gone
   TimePoint looked_for_abandoned_;
   Rewrapping progress_;

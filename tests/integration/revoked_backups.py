@@ -1,16 +1,14 @@
 """`destroy --backups`: a copy of all drives, which served the data before, opens no more with the key file of now, and the
-receipt says so; the cluster keeps its other data. Where a copy does still open, the receipt claims nothing. An object's keys take
-five minutes to go: GABION_SLOW_KEYS=1 waits for that, otherwise its bucket follows it."""
+receipt says so; the cluster keeps its other data. Where a copy does still open, the receipt claims nothing."""
 
 import json
-import os
 import secrets
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 from accounts import Admin, client, let_in
 from keys import genuine
-from outcome import check, check_equal, run_test, say, wait_until
+from outcome import check, check_equal, run_test, say
 from payload import stream
 from server import ROOT, Server
 
@@ -42,7 +40,7 @@ def check_serves(backup, credentials):
 
 def receipt_of(server, *command, code=0):
     admin = Admin(server)
-    return genuine(server, admin, admin.run(*command, "--confirm", command[-1], code=code, seconds=400))
+    return genuine(server, admin, admin.run(*command, "--confirm", command[-1], code=code, seconds=120))
 
 
 def destroy(server, *what, code=0):
@@ -70,17 +68,10 @@ def a_bucket(server, _):
 
 
 def an_object(server, acme):
-    admin = Admin(server)
-    with ThreadPoolExecutor() as pool:
-        command = pool.submit(destroy, server, "object", "--backups", "--tenant", "acme", "plans", "one")
-        wait_until(lambda: client(server, acme).get("plans", "one").status == 404, 20, "the object is deleted", step=0.2)
-        if os.environ.get("GABION_SLOW_KEYS"):
-            command.result()
-        check(client(server, acme).get("plans", "two").body == DATA, "the other object of the bucket")
-        if not os.environ.get("GABION_SLOW_KEYS"):
-            check(not command.done(), "the command does not wait for the key of the bucket")
-            admin.run("destroy", "bucket", "--backups", "--tenant", "acme", "plans", "--confirm", "plans")
-        return command.result()
+    receipt = destroy(server, "object", "--backups", "--tenant", "acme", "plans", "one")
+    check_equal(client(server, acme).get("plans", "one").status, 404, "the object")
+    check(client(server, acme).get("plans", "two").body == DATA, "the other object of the bucket")
+    return receipt
 
 
 def revoked(directory, destruction):

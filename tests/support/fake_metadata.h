@@ -102,6 +102,7 @@ class FakeMetadata final : public BareMetadata {
       case metadata::Command::kEndLoan:
       case metadata::Command::kEndWrite:
       case metadata::Command::kDropSlices:
+      case metadata::Command::kFenceKeys:
       case metadata::Command::kRefuseCopies: break;
       case metadata::Command::kSetClusterState:
         if (command.set_cluster_state().expected_version() != state_.version) {

@@ -80,7 +80,7 @@ int trim_vault(Session& session) {
 }
 
 int revoke_backups(Session& session, const std::string& order, BackupsWish wish) {
-  std::string progress = "what else was under its keys is wrapped anew, before they are destroyed: five minutes at least";
+  std::string progress = "what else was under its keys is wrapped anew, before they are destroyed";
   Followed followed;
   followed.path = "kms/receipts/" + order;
   followed.what = "the destruction";

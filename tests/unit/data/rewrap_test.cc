@@ -81,8 +81,6 @@ TEST_CASE("rotations under writes and reads lose nothing, and end with one versi
       REQUIRE(w.world.run(w.keys.rotate(Context(), id)).has_value());
       w.world.run_for(seconds(100));
     }
-    CHECK(w.versions() > 1);  // not before everything that was under way has landed
-    w.world.run_for(std::chrono::minutes(15));
     w.ending = true;
     w.world.run(users.close());
     CHECK(w.ended == 4);
