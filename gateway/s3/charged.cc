@@ -21,9 +21,9 @@ usage::RequestKind kind_of(const Route& route) {
 void count_charged(const Request& request, usage::Meter& meter) {
   const http::Exchange& exchange = request.exchange;
   const metadata::Bucket& bucket = request.bucket.record;
+  if (exchange.status() == kForbidden && !is_own(request, bucket)) return;
   usage::CountedRequest counted;
   if (bucket.id() != 0) {
-    if (exchange.status() == kForbidden && !is_own(request, bucket)) return;
     counted.tenant = bucket.owner();
     counted.bucket = bucket.id();
     counted.name = bucket.name();

@@ -107,6 +107,17 @@ def who_may_ask(server, root):
         own.run("usage", *others, code=3)
 
 
+def no_trace_of_others(server, admin):
+    """What a tenant is charged does not tell it whether another one has a bucket."""
+    asked = {"right": "acme:photos", "wrong": "acme:photoz", "astray": "acne:photos"}
+    for tenant, bucket in asked.items():
+        s3 = client(server, admin.key("tenant", "create", tenant))
+        check_equal(s3.request("GET", f"/{bucket.replace(':', '%3A')}/k3").status, 403, bucket)
+    server.restart()
+    for tenant, bucket in asked.items():
+        check_equal(json.loads(admin.run("--json", "usage", tenant))["items"], [], f"the usage of who asked for {bucket}")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         admin = Admin(server, ROOT)
@@ -142,6 +153,7 @@ def body(directory):
         reconcile(admin, sent)
         bill(server, admin, sent)
         who_may_ask(server, root)
+        no_trace_of_others(server, admin)
         listed = admin.run("usage", "--by", "hour", "--from", "2d", "--csv").splitlines()
         check_equal(listed[0], "from,to,tenant,bucket,measure,storage_class,quantity,unit", "the columns")
         say("bill and CSV")
