@@ -17,7 +17,7 @@ gabion_component(gateway_s3
     configuration.cc cors.cc cross_origin.cc form_parser.cc form_policy.cc form_upload.cc object_tags.cc
     post_object.cc request_payment.cc tagging.cc tags.cc website.cc website_pages.cc bucket_lifecycle.cc
     bucket_notification.cc lifecycle_body.cc lifecycle_dates.cc notification_body.cc xml_fields.cc
-    bucket_encryption.cc customer_key.cc encrypted_data.cc encryption.cc
+    bucket_encryption.cc customer_key.cc encrypted_data.cc encryption.cc held_exchange.cc
     access_log.cc bucket_inventory.cc bucket_logging.cc delivery.cc inventory_body.cc logging_body.cc origin.cc
   LINK common gateway_s3_records gateway_upkeep gateway_limits gateway_usage gateway_http gateway_data gateway_s3_auth
     gateway_iam gateway_policy metadata_records pugixml::pugixml)

@@ -18,10 +18,10 @@ usage::RequestKind kind_of(const Route& route) {
 
 }  // namespace
 
-void count_charged(const Request& request, usage::Meter& meter) {
+bool count_charged(const Request& request, usage::Meter& meter) {
   const http::Exchange& exchange = request.exchange;
   const metadata::Bucket& bucket = request.bucket.record;
-  if (exchange.status() == kForbidden && !is_own(request, bucket)) return;
+  if (exchange.status() == kForbidden && !is_own(request, bucket)) return false;
   usage::CountedRequest counted;
   if (bucket.id() != 0) {
     counted.tenant = bucket.owner();
@@ -30,12 +30,13 @@ void count_charged(const Request& request, usage::Meter& meter) {
   } else if (request.authentication.identity) {
     counted.tenant = request.authentication.identity->tenant;
   } else {
-    return;
+    return false;
   }
   if (request.route != nullptr && exchange.status() < kServerError) counted.kind = kind_of(*request.route);
   counted.bytes_in = exchange.bytes_in();
   counted.bytes_out = exchange.bytes_out();
   meter.count(counted);
+  return true;
 }
 
 }  // namespace gabion::gateway::s3

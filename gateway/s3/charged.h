@@ -9,7 +9,7 @@
 
 namespace gabion::gateway::s3 {
 
-// For a request that is over.
-void count_charged(const Request& request, usage::Meter& meter);
+// For a request that is over. False: nobody pays for it.
+bool count_charged(const Request& request, usage::Meter& meter);
 
 }  // namespace gabion::gateway::s3

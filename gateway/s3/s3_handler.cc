@@ -8,6 +8,7 @@
 #include "gateway/s3/form_upload.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
+#include "gateway/s3/held_exchange.h"
 #include "gateway/s3/limited_exchange.h"
 #include "gateway/s3/limits.h"
 #include "gateway/s3/request_payment.h"
@@ -52,7 +53,8 @@ S3Handler::S3Handler(Options options, metadata::Metadata& metadata, data::DataSt
       audit_(companions.audit),
       meter_(companions.meter),
       limiter_(companions.limiter),
-      access_log_(companions.access_log) {}
+      access_log_(companions.access_log),
+      settle_usage_(std::move(companions.settle_usage)) {}
 
 S3Result<> S3Handler::locate(Request& request) const {
   request.version_ids = options_.version_ids;
@@ -128,7 +130,8 @@ task<S3Result<>> S3Handler::answer(http::Exchange& exchange, std::optional<Servi
   limits::Permit permit(limiter_);
   LimitedExchange limited(exchange, permit);
   TimedExchange timed(limited, service_.clock);
-  SlowExchange slow(timed, service_.clock, start);
+  const auto held = settle_usage_ ? std::make_unique<HeldExchange>(timed) : nullptr;
+  SlowExchange slow(held ? static_cast<http::Exchange&>(*held) : timed, service_.clock, start);
   AuditedExchange audited(slow, audit_);
   const auto form = FormUpload::is_one(exchange.head()) ? std::make_unique<FormUpload>(audited) : nullptr;
   Request request(form ? static_cast<http::Exchange&>(*form) : audited);
@@ -144,6 +147,13 @@ task<S3Result<>> S3Handler::answer(http::Exchange& exchange, std::optional<Servi
     if (result.error().code->status == 403) co_await hold_refusal(service_, request);
     co_await respond_error(request, result.error());
   }
+  const bool charged = meter_ != nullptr && count_charged(request, *meter_);
+  if (held) {
+    permit.rest();
+    // A server that fails, or sheds load, says so at once.
+    if (charged && slow.status() < 500) co_await settle_usage_();
+    co_await held->release();
+  }
   audited.finish(result);
   const Duration latency = service_.clock.now() - start;
   account(request, latency);
@@ -154,7 +164,6 @@ task<S3Result<>> S3Handler::answer(http::Exchange& exchange, std::optional<Servi
 void S3Handler::account(const Request& request, Duration latency) const {
   const http::Exchange& exchange = request.exchange;
   metrics_.record(request.route, exchange.status(), latency, exchange.bytes_in(), exchange.bytes_out());
-  if (meter_ != nullptr) count_charged(request, *meter_);
   LOG(debug, "s3", "request", field("request_id", exchange.request_id()), field("peer", request.head.peer),
       field("access_key", request.authentication.access_key), field("method", request.head.method),
       field("operation", request.route ? request.route->name : std::string_view("-")),

@@ -18,6 +18,9 @@
 
 namespace gabion::gateway::s3 {
 
+// Waits until all that the meter has counted is durable, or cannot be made so. Called on any thread.
+using SettleUsage = std::function<task<void>()>;
+
 // What stands beside the handler where a node has it.
 struct Companions {
   audit::Trail* audit = nullptr;         // nullptr: there is no audit log
@@ -25,6 +28,7 @@ struct Companions {
   limits::Limiter* limiter = nullptr;    // nullptr: nothing is limited
   SecondFactor second_factor = nullptr;  // nullptr: there are no devices
   AccessLog* access_log = nullptr;       // nullptr: nobody writes access logs
+  SettleUsage settle_usage = nullptr;    // nullptr: no answer waits for the meter
 };
 
 class FormUpload;
@@ -60,6 +64,7 @@ class S3Handler final : public http::Handler {
   usage::Meter* const meter_;
   limits::Limiter* const limiter_;
   AccessLog* const access_log_;
+  const SettleUsage settle_usage_;
 };
 
 }  // namespace gabion::gateway::s3

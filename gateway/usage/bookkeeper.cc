@@ -29,18 +29,53 @@ task<void> Bookkeeper::cycle(Duration patience) {
   Context ctx;
   ctx.deadline = options_.clock->now() + patience;
   ctx.priority = Priority::background;
-  const auto done = co_await run_once(ctx);
-  if (!done && !failing_) {
+  tell(co_await run_once(ctx));
+}
+
+task<void> Bookkeeper::settle() {
+  Context ctx;
+  ctx.deadline = options_.clock->now() + kPatience;
+  const auto written = co_await write_traffic(ctx);
+  if (!written) tell(written);
+}
+
+void Bookkeeper::tell(const Result<void>& done) {
+  if (!failing_.exchange(!done) && !done) {
     LOG(warn, "usage", "usage cannot be written down yet; it is kept in memory", field("error", done.error().message));
   }
-  failing_ = !done;
 }
 
 task<Result<void>> Bookkeeper::run_once(Context ctx) {
+  const auto traffic = co_await write_traffic(ctx);
+  CO_CHECK(co_await take_stock_once(ctx));
+  co_return traffic;
+}
+
+task<Result<void>> Bookkeeper::write_traffic(Context ctx) {
+  const auto self = std::make_shared<Waiter>();
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.push_back(self);
+    if (!std::exchange(writing_, true)) self->woken.set();
+  }
+  co_await self->woken.wait();
+  if (self->written) co_return *self->written;
+  // Taken before the meter is read: who comes later may not be on these pages.
+  std::vector<std::shared_ptr<Waiter>> served;
+  {
+    const std::lock_guard lock(mutex_);
+    served.swap(waiting_);
+  }
   options_.meter->set_hour(options_.clock->wall() / kHour);
-  const auto stock = co_await take_stock_once(ctx);
-  CO_CHECK(co_await traffic_.write(ctx));
-  co_return stock;
+  const auto written = co_await traffic_.write(ctx);
+  for (const auto& waiter : served) {
+    waiter->written.emplace(written);
+    waiter->woken.set();
+  }
+  const std::lock_guard lock(mutex_);
+  writing_ = !waiting_.empty();
+  if (writing_) waiting_.back()->woken.set();  // it has the most time left
+  co_return written;
 }
 
 task<Result<void>> Bookkeeper::take_stock_once(Context ctx) {

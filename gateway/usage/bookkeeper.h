@@ -1,13 +1,14 @@
 // Bookkeeper keeps the books of usage at one node. Every few seconds it writes down what this gateway has counted: a power
-// cut loses no more than that. Where `leads` says so, it also takes stock at the beginning of each hour; should two do so, the
-// first one counts. An hour that nobody took stock at, because the cluster or a part of it was down, is charged together with
-// the next one.
+// cut loses no more than that, and nothing that was settled. Where `leads` says so, it also takes stock at the beginning of
+// each hour; should two do so, the first one counts. An hour that nobody took stock at, because the cluster or a part of it was
+// down, is charged together with the next one.
 //
 // A clock that is wrong closes nothing: stock is taken of the present hour alone, and each hour has a page of its own.
 // start() once everything works; stop() when no request is under way any more, and while the metadata still works.
 #pragma once
 
 #include <functional>
+#include <mutex>
 
 #include "gateway/data/background.h"
 #include "gateway/usage/meter.h"
@@ -35,17 +36,30 @@ class Bookkeeper {
   task<void> stop();
   // What start() does every few seconds.
   task<Result<void>> run_once(Context ctx);
+  // Writes down all that was counted before the call; what cannot be stays in the meter for the next time. For any number of
+  // tasks on any threads: those that come during one writing share the next.
+  task<void> settle();
 
  private:
+  struct Waiter {
+    Event woken;
+    std::optional<Result<void>> written;  // nullopt when it is woken: it is to write, for all that wait
+  };
+  task<Result<void>> write_traffic(Context ctx);
+  void tell(const Result<void>& done);
   task<void> cycle(Duration patience);
   task<Result<void>> take_stock_once(Context ctx);
 
   const Options options_;
   Books books_;
-  TrafficBook traffic_;
+  TrafficBook traffic_;            // for the task that is writing
   std::uint64_t stock_taken_ = 0;  // the hour
-  bool failing_ = false;
+  std::atomic<bool> failing_{false};
   data::Background background_;
+  std::mutex mutex_;
+  // Guarded by mutex_.
+  std::vector<std::shared_ptr<Waiter>> waiting_;
+  bool writing_ = false;
 };
 
 }  // namespace gabion::gateway::usage

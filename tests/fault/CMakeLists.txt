@@ -14,6 +14,7 @@ gabion_fault(tracer_selftest)
 # Crashes.
 gabion_fault(kill_rounds)
 gabion_fault(power_cuts)
+gabion_fault(usage_power_cuts)
 gabion_fault(block_states)
 gabion_fault(syscall_sweep)
 

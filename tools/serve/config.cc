@@ -176,6 +176,9 @@ const std::array kOptions = {
            "syslog server that gets all records: tls://HOST:PORT, tcp://HOST:PORT or udp://HOST:PORT", &Config::audit_syslog},
     Option{"audit.ca_file", "--audit-ca-file", "GABION_AUDIT_CA_FILE",
            "PEM file of authorities to believe besides the system's, for both", &Config::audit_ca_file},
+    Option{"usage.durable", "--usage-durable", "GABION_USAGE_DURABLE",
+           "yes: an answer waits until its count is on disk; no: a power cut loses five seconds of counts",
+           &Config::usage_durable},
     Option{"events.webhooks", "--events-webhook", "GABION_EVENTS_WEBHOOKS",
            "NAME=URL of webhooks at which tenants may be told events; all nodes have the same", &Config::events_webhooks},
     Option{"events.authorization_files", "--events-authorization-file", "GABION_EVENTS_AUTHORIZATION_FILES",
@@ -340,6 +343,9 @@ Result<void> check_keys(const Config& config) {
 Result<void> check(const Config& config) {
   TRY_OK(check_keys(config));
   TRY_OK(check_tls(config));
+  if (config.usage_durable != "yes" && config.usage_durable != "no") {
+    return Error(Errc::invalid, "usage.durable must be yes or no");
+  }
   static constexpr std::string_view kLevels[] = {"debug", "info", "warn", "error"};
   if (std::find(std::begin(kLevels), std::end(kLevels), config.log_level) == std::end(kLevels)) {
     return Error(Errc::invalid, "log.level must be debug, info, warn or error");

@@ -71,6 +71,7 @@ struct Config {
   std::string audit_webhook_authorization_file;
   std::string audit_syslog;
   std::string audit_ca_file;
+  std::string usage_durable = "no";
   std::string log_level = "info";
   std::string log_format = "auto";
   std::uint64_t lifecycle_day_seconds = 86400;

@@ -109,6 +109,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       NodeReports::ReportsNeeds{config, storage.self(), storage.metadata(), storage.data(), clock, rng, s3_options_.version_ids},
       [this](Context ctx, gateway::s3::Delivery delivery) { return s3_->deliver(ctx, std::move(delivery)); });
   reports_->add_to(registry);
+  gateway::s3::SettleUsage settle_usage;
+  if (config.usage_durable == "yes") settle_usage = [this] { return storage_.bookkeeper().settle(); };
   s3_ = std::make_unique<gateway::s3::S3Handler>(
       s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng, [] { return t_md5_lanes; },
       [this] { return serving_ && storage_.ready(); }, s3_metrics_,
@@ -117,7 +119,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
                                 return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
                                                                              std::move(code));
                               },
-                              &reports_->access_log()});
+                              &reports_->access_log(), std::move(settle_usage)});
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;

@@ -69,6 +69,7 @@ class Storage {
   gateway::limits::Limiter& limiter() { return *limiter_; }
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
   gateway::usage::Meter& meter() { return meter_; }
+  gateway::usage::Bookkeeper& bookkeeper() { return *bookkeeper_; }
   gateway::http::Handler& administration() { return administration_->http(); }
   erasure::Profile profile() const { return layout_->profile(); }
   std::size_t drives_up() const { return layout_->placement().view()->up_count(); }

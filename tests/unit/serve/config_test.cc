@@ -96,6 +96,7 @@ TEST_CASE("what is wrong is refused with where it is and what to write instead")
   CHECK_THAT(problem("customer_keys_over_http = \"maybe\"\n"), ContainsSubstring("auto, yes or no"));
   CHECK_THAT(problem("[s3]\nobject_ownership = \"Mine\"\n"), ContainsSubstring("BucketOwnerPreferred or ObjectWriter"));
   CHECK_THAT(problem("[audit]\non_failure = \"panic\"\n"), ContainsSubstring("continue or refuse"));
+  CHECK_THAT(problem("[usage]\ndurable = \"maybe\"\n"), ContainsSubstring("yes or no"));
   CHECK_THAT(problem("[audit]\nwebhook = \"siem.example\"\n"), ContainsSubstring("https://HOST:PORT"));
   CHECK_THAT(problem("[audit]\nsyslog = \"tls://siem.example\"\n"), ContainsSubstring("tls://HOST:PORT"));
   CHECK_THAT(problem("listen = \n"), ContainsSubstring(":1:"));

@@ -135,6 +135,63 @@ TEST_CASE("what a run has counted is written down once by the next, wherever tha
   CHECK(w.use_of("photos").traffic.reads() == 9);  // and one is on the sheet
 }
 
+TEST_CASE("those who settle at once share a writing, but not one that began before they were counted") {
+  World w;
+  REQUIRE(w.write_down().has_value());
+  sim::SimWorld world(1);
+  Gate gate;
+  const auto three_requests = [&] {
+    for (int i = 0; i < 3; ++i) {
+      w.meter.count({"acme", 1000, "acme:photos", usage::RequestKind::read});
+      spawn(world.executor(), gate, "settle", w.first->settle());
+    }
+  };
+  int commits = 0;
+  const auto meanwhile = [&](const metadata::Command&) {
+    if (++commits == 1) three_requests();
+    return false;
+  };
+  w.metadata.before_commit(meanwhile, [] {});
+  three_requests();
+  while (world.step()) continue;
+  CHECK(commits == 2);
+  CHECK(w.use_of("photos").traffic.reads() == 6);
+}
+
+TEST_CASE("an answer that waits for the meter is in the books before it is complete, and goes out when they fail") {
+  World w;
+  w.put("/photos");
+  w.put("/photos/small", "12345");
+  w.put("/photos/large", std::string(2 * MiB, 'x'));
+  std::optional<FakeExchange> exchange;
+  gateway::s3::Companions companions;
+  companions.meter = &w.meter;
+  companions.settle_usage = [&] {
+    CHECK((!exchange->responded() || exchange->bytes_out() == 2 * MiB - 1));
+    return w.first->settle();
+  };
+  gateway::s3::S3Handler handler({}, w.metadata, w.data, w.credentials, w.clock, w.rng, [] { return nullptr; },
+                                 [] { return true; }, w.metrics, companions);
+  w.front = &handler;
+  SignOptions signing;
+  signing.payload_hash = "UNSIGNED-PAYLOAD";
+  signing.timestamp = amz_date(w.clock.wall());
+  signing.scope = signing.timestamp.substr(0, 8) + "/us-east-1/s3/aws4_request";
+  const auto ask = [&](const char* method, const char* path) {
+    return w.run(exchange.emplace(sign(w.head(method, path), signing)));
+  };
+  CHECK(ask("GET", "/photos/small").body == "12345");
+  CHECK(ask("HEAD", "/photos/large").content_length == 2 * MiB);
+  CHECK(ask("GET", "/photos/large").body.size() == 2 * MiB);
+  CHECK(w.use_of("photos").traffic.reads() == 3);
+  CHECK(w.use_of("photos").traffic.bytes_out() == 2 * MiB + 5);
+
+  w.metadata.fail_next_commit(Error(Errc::unavailable, "cut off"));
+  CHECK(ask("GET", "/photos/small").body == "12345");
+  CHECK(ask("DELETE", "/photos/small").status == 204);
+  CHECK(w.use_of("photos").traffic.reads() == 4);
+}
+
 TEST_CASE("a clock that is set back goes on with the hour that it had") {
   World w;
   w.put("/photos");
