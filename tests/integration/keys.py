@@ -199,6 +199,15 @@ def destroyed_bucket(directory):
     say("a bucket, and old copies of the drives")
 
 
+def orders_are_recorded(admin):
+    def details():
+        records = map(json.loads, admin.run("audit", "export").splitlines())
+        return [json.loads(record["detail"]) for record in records if record["type"] == "admin" and "detail" in record]
+    wait_until(lambda: any("object" in detail and detail["dryRun"] is False for detail in details()), 10,
+               "the audit log says which object was destroyed, and that it was no dry run", step=0.3)
+    check({"days": 7} in details(), "the audit log does not say when a key was to go")
+
+
 def deleted_tenant(server, admin):
     root = admin.key("tenant", "create", "gone")
     gone = client(server, root)
@@ -224,6 +233,7 @@ def body(directory):
         destroyed_key(server, admin)
         destroyed_data(server, admin)
         deleted_tenant(server, admin)
+        orders_are_recorded(admin)
     destroyed_bucket(directory)
     say("keys")
 
