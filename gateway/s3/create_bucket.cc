@@ -6,6 +6,7 @@
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
+#include "gateway/s3/limits.h"
 #include "gateway/s3/names.h"
 #include "gateway/s3/new_access.h"
 #include "gateway/s3/operations.h"
@@ -101,6 +102,7 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
     CO_CHECK(authorize(service, request, planned, "s3:PutBucketVersioning", {}));
   }
   CO_TRY(const auto access, plan_access(service, request, planned));
+  CO_CHECK(co_await make_room_for_bucket(service, request, planned.record));
 
   metadata::Command command;
   metadata::CreateBucket& create = *command.mutable_create_bucket();

@@ -34,11 +34,6 @@ task<S3Result<>> begin_within_limits(Request& request) {
   // Turns become free many at once, when a commit is over.
   if (request.permit->has_waited()) co_await request.exchange.wait_for_round();
   if (request.route == nullptr) co_return S3Result<>();  // a page of a website
-  if (request.route->run == &create_bucket) {
-    const auto made = co_await request.permit->make_bucket(request.context, std::string(claim.owner));
-    if (!made && made.error().code == Errc::too_large) co_return S3Error(kTooManyBuckets);
-    co_return kept(request, made);
-  }
   // The bytes of an upload count part by part.
   const bool makes_object = request.route->run == &create_multipart_upload || request.route->run == &complete_multipart_upload;
   if (makes_object) co_return co_await make_room(request, 0, 1);
@@ -55,6 +50,15 @@ task<S3Result<>> make_room(const Request& request, std::uint64_t bytes, std::uin
     growth.key = request.target.key;
   }
   co_return kept(request, co_await request.permit->grow(request.context, std::move(growth)));
+}
+
+task<S3Result<>> make_room_for_bucket(const Service& service, const Request& request, const metadata::Bucket& planned) {
+  const auto made = co_await request.permit->make_bucket(request.context, planned.owner());
+  if (made || made.error().code != Errc::too_large) co_return kept(request, made);
+  const auto found = co_await service.metadata.bucket(request.context, planned.name());
+  if (!found && found.error().code != Errc::not_found) co_return failure(request, found.error());
+  if (!found || found->owner() != planned.owner()) co_return S3Error(kTooManyBuckets);
+  co_return S3Result<>();
 }
 
 task<S3Result<>> confirm_room(const Request& request) {

@@ -52,6 +52,7 @@ TEST_CASE("objects, buckets, and a bucket of its own have quotas") {
   const Answer third = w.put("/third", 0);
   CHECK(third.status == 400);
   CHECK(third.code() == "TooManyBuckets");
+  CHECK(w.put("/few", 0).code() != "TooManyBuckets");  // it has that one
   CHECK(w.put("/few/a", 1).status == 200);
   CHECK(w.put("/few/b", 1).code() == "QuotaExceeded");
   CHECK(w.put("/few/a", 2).status == 200);
