@@ -57,6 +57,24 @@ Result<void> discard_uploads(Transaction& tx, const Step& step, BucketId id) {
   return {};
 }
 
+Result<bool> is_within_quotas(Transaction& tx, const CreateBucket& command) {
+  if (!command.has_owner_quota() && !command.has_maker_quota()) return true;
+  const std::string prefix = keys::owned_buckets(command.owner());
+  std::vector<std::string> names;
+  TRY(const auto rows, tx.scan(Table::other, prefix));
+  for (; rows->valid(); rows->next()) names.emplace_back(rows->key().substr(prefix.size()));
+  TRY_OK(rows->status());
+  if (command.has_owner_quota() && names.size() >= command.owner_quota()) return false;
+  if (!command.has_maker_quota() || names.size() < command.maker_quota()) return true;
+  std::uint64_t made = 0;
+  for (const std::string& name : names) {
+    Bucket bucket;
+    TRY(const bool found, tx.read(Table::other, keys::bucket_by_name(name), bucket));
+    if (found && bucket.maker() == command.maker()) ++made;
+  }
+  return made < command.maker_quota();
+}
+
 }  // namespace
 
 Result<bool> takes_bucket(Transaction& tx, BucketId id) {
@@ -87,10 +105,13 @@ Result<CommandResult> create_bucket(Transaction& tx, const Step& step, CreateBuc
     TRY(const bool has_owner, tx.exists(Table::other, keys::record_revision(command.account())));
     if (!has_owner) return refuse(STALE, "account");
   }
+  TRY(const bool has_room, is_within_quotas(tx, command));
+  if (!has_room) return refuse(TOO_MANY_BUCKETS);
   bucket.set_id(step.index);
   bucket.set_name(command.name());
   bucket.set_created_us(step.time_us);
   bucket.set_owner(command.owner());
+  bucket.set_maker(command.maker());
   bucket.set_versioning(command.object_lock() ? VERSIONING_ENABLED : command.versioning());
   bucket.set_object_lock(command.object_lock());
   for (Document& document : *command.mutable_documents()) {

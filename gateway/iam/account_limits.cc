@@ -8,8 +8,8 @@ constexpr std::uint64_t kBandwidthMin = 64 * KiB;
 constexpr std::size_t kBucketNameMax = 63;
 
 Result<void> check_limits(const Limits& limits, Limited::Kind kind) {
-  if (limits.has_buckets() && kind != Limited::Kind::tenant) {
-    return Error(Errc::invalid, "how many buckets there may be is a limit of tenants alone");
+  if ((limits.has_buckets() || limits.has_soft_buckets()) && kind == Limited::Kind::bucket) {
+    return Error(Errc::invalid, "how many buckets there may be is a limit of tenants and users");
   }
   if (limits.has_deduplicate() && kind == Limited::Kind::user) {
     return Error(Errc::invalid, "what is deduplicated is decided for tenants and buckets, not for users");

@@ -153,7 +153,7 @@ task<Result<std::vector<Permit::Held>>> Permit::without_replaced(Context ctx) {
 }
 
 Error Permit::refuse(const Subject& subject) {
-  limiter_->over_quota_.add();
+  count_refusal();
   return {Errc::too_large, fmt::format("The quota of {} is used up.", subject.name)};
 }
 
@@ -171,13 +171,16 @@ task<Result<void>> Permit::confirm() {
   co_return Result<void>();
 }
 
-task<Result<void>> Permit::make_bucket(Context ctx, std::string owner) {
-  const SubjectPtr subject = limiter_ == nullptr ? nullptr : find(limiter_->subjects()->tenants, owner);
-  if (!subject || !subject->limits.has_buckets()) co_return Result<void>();
-  CO_TRY(const auto buckets, co_await limiter_->metadata_.buckets(ctx));
-  const auto owned = std::count_if(buckets.begin(), buckets.end(), [&](const auto& bucket) { return bucket.owner() == owner; });
-  if (static_cast<std::uint64_t>(owned) < subject->limits.buckets()) co_return Result<void>();
-  co_return refuse(*subject);
+void Permit::add_quotas(metadata::CreateBucket& create) const {
+  for (const SubjectPtr& subject : subjects_) {
+    if (!subject->limits.has_buckets()) continue;
+    if (subject->kind == Subject::Kind::tenant) create.set_owner_quota(subject->limits.buckets());
+    if (subject->kind == Subject::Kind::user) create.set_maker_quota(subject->limits.buckets());
+  }
+}
+
+void Permit::count_refusal() {
+  if (limiter_ != nullptr) limiter_->over_quota_.add();
 }
 
 bool Permit::has_quota() const {

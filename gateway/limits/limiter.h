@@ -106,8 +106,9 @@ class Permit {
   task<Result<void>> grow(Context ctx, Growth growth);
   // Before it is committed, when much time may have passed since: whether all still fits.
   task<Result<void>> confirm();
-  // Before a bucket is made for the claim's owner.
-  task<Result<void>> make_bucket(Context ctx, std::string owner);
+  // Buckets are counted by the metadata as it makes one, so that their quotas are exact.
+  void add_quotas(metadata::CreateBucket& create) const;
+  void count_refusal();  // for a quota
 
   // While it waits for the client.
   void rest() { turn_.rest(); }

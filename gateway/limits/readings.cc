@@ -16,16 +16,16 @@ Amount amount_of(const metadata::BucketUsage& row) {
   return out;
 }
 
-bool exceeds(const iam::Limits& limits, const Amount& stored) {
-  return (limits.has_soft_bytes() && stored.bytes > limits.soft_bytes()) ||
-         (limits.has_soft_objects() && stored.objects > limits.soft_objects());
-}
-
 // Nobody is refused for it: it is for operators to see in time.
 void warn(const Subject& subject, const Amount& before, const Amount& now) {
-  if (!exceeds(subject.limits, now) || exceeds(subject.limits, before)) return;
+  const iam::Limits& limits = subject.limits;
+  const auto passes = [&](std::uint64_t Amount::*of, std::uint64_t quota) { return before.*of <= quota && now.*of > quota; };
+  const bool passed = (limits.has_soft_bytes() && passes(&Amount::bytes, limits.soft_bytes())) ||
+                      (limits.has_soft_objects() && passes(&Amount::objects, limits.soft_objects())) ||
+                      (limits.has_soft_buckets() && passes(&Amount::buckets, limits.soft_buckets()));
+  if (!passed) return;
   LOG(warn, "limits", "a soft quota is exceeded", field("of", subject.name), field("bytes", now.bytes),
-      field("objects", now.objects));
+      field("objects", now.objects), field("buckets", now.buckets));
 }
 
 }  // namespace
@@ -99,19 +99,21 @@ task<Result<void>> Readings::make_one() {
 }
 
 task<Result<void>> Readings::read_all(Context ctx, const Subjects& subjects, Sums& sums) {
-  CO_CHECK(co_await find_buckets(ctx, subjects));
+  CO_CHECK(co_await find_buckets(ctx, subjects, sums));
   CO_TRY(const auto groups, co_await options_.metadata->groups(ctx));
   for (const metadata::GroupId group : groups) CO_CHECK(co_await read_group(ctx, group, subjects, sums));
   co_return Result<void>();
 }
 
 // What is stored counts for who owns the bucket: an object may be another tenant's, and the usage names whoever wrote last.
-task<Result<void>> Readings::find_buckets(Context ctx, const Subjects& subjects) {
+task<Result<void>> Readings::find_buckets(Context ctx, const Subjects& subjects, Sums& sums) {
   CO_TRY(const auto all, co_await options_.metadata->buckets(ctx));
   buckets_.clear();
   for (const metadata::Bucket& bucket : all) {
-    buckets_[bucket.id()] = {find(subjects.tenants, bucket.owner()),
-                             find(subjects.buckets, bucket_name(bucket.owner(), bucket.name()))};
+    const SubjectPtr owner = find(subjects.tenants, bucket.owner());
+    buckets_[bucket.id()] = {owner, find(subjects.buckets, bucket_name(bucket.owner(), bucket.name()))};
+    if (owner) ++sums[owner.get()].buckets;
+    if (const auto maker = find(subjects.users, bucket.maker())) ++sums[maker.get()].buckets;
   }
   co_return Result<void>();
 }

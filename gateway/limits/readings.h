@@ -46,7 +46,7 @@ class Readings {
   task<Result<void>> read_here();
   task<Result<void>> read_all(Context ctx, const Subjects& subjects, Sums& sums);
   task<Result<void>> read_group(Context ctx, metadata::GroupId group, const Subjects& subjects, Sums& sums);
-  task<Result<void>> find_buckets(Context ctx, const Subjects& subjects);
+  task<Result<void>> find_buckets(Context ctx, const Subjects& subjects, Sums& sums);
   task<Result<void>> make_one();
 
   const Options options_;

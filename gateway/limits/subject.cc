@@ -94,7 +94,7 @@ std::vector<SubjectPtr> Subjects::with_quota() const {
   std::vector<SubjectPtr> out;
   for (const ByName* kind : {&tenants, &users, &buckets}) {
     for (const auto& [name, subject] : *kind) {
-      if (subject->has_quota()) out.push_back(subject);
+      if (subject->has_any_quota()) out.push_back(subject);
     }
   }
   return out;

@@ -18,14 +18,17 @@ namespace gabion::gateway::limits {
 struct Amount {
   std::uint64_t bytes = 0;
   std::uint64_t objects = 0;
+  std::uint64_t buckets = 0;
   Amount& operator+=(const Amount& other) {
     bytes += other.bytes;
     objects += other.objects;
+    buckets += other.buckets;
     return *this;
   }
   Amount& operator-=(const Amount& other) {
     bytes -= std::min(bytes, other.bytes);
     objects -= std::min(objects, other.objects);
+    buckets -= std::min(buckets, other.buckets);
     return *this;
   }
   friend Amount operator+(Amount a, const Amount& b) { return a += b; }
@@ -71,9 +74,11 @@ struct Subject {
   std::string name;  // for people: "tenant acme"
   iam::Limits limits;
   std::shared_ptr<Counters> counters;
+  // On what is written into buckets.
   bool has_quota() const {
     return limits.has_bytes() || limits.has_objects() || limits.has_soft_bytes() || limits.has_soft_objects();
   }
+  bool has_any_quota() const { return has_quota() || limits.has_buckets() || limits.has_soft_buckets(); }
 };
 using SubjectPtr = std::shared_ptr<const Subject>;
 

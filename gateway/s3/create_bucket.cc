@@ -10,6 +10,7 @@
 #include "gateway/s3/names.h"
 #include "gateway/s3/new_access.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/owner.h"
 #include "gateway/s3/request_bodies.h"
 #include "gateway/s3/tags.h"
 
@@ -102,18 +103,18 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
     CO_CHECK(authorize(service, request, planned, "s3:PutBucketVersioning", {}));
   }
   CO_TRY(const auto access, plan_access(service, request, planned));
-  CO_CHECK(co_await make_room_for_bucket(service, request, planned.record));
 
   metadata::Command command;
   metadata::CreateBucket& create = *command.mutable_create_bucket();
   create.set_name(planned.record.name());
   create.set_owner(tenant);
+  create.set_maker(writer_of(request));
   create.set_account(iam::owner_record(request.authentication.identity->account));
   create.set_object_lock(locks);
   add_access(create, access);
   if (!wanted.tags.empty()) add_document(create, metadata::DOCUMENT_TAGGING, tagging_xml(wanted.tags));
-  auto result = co_await service.metadata.commit(request.context, std::move(command));
-  if (!result) co_return failure(request, result.error());
+  auto result = co_await commit_new_bucket(service, request, std::move(command));
+  if (!result) co_return result.error();
   if (result->outcome() == metadata::BUCKET_EXISTS && result->bucket().owner() == tenant) {
     const bool will_do = !locks && wanted.tags.empty() && is_as_asked(request, result->bucket(), access);
     if (!service.options.create_again || !will_do) co_return S3Error(kBucketAlreadyOwnedByYou).with("BucketName", name);

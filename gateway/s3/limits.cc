@@ -52,13 +52,14 @@ task<S3Result<>> make_room(const Request& request, std::uint64_t bytes, std::uin
   co_return kept(request, co_await request.permit->grow(request.context, std::move(growth)));
 }
 
-task<S3Result<>> make_room_for_bucket(const Service& service, const Request& request, const metadata::Bucket& planned) {
-  const auto made = co_await request.permit->make_bucket(request.context, planned.owner());
-  if (made || made.error().code != Errc::too_large) co_return kept(request, made);
-  const auto found = co_await service.metadata.bucket(request.context, planned.name());
-  if (!found && found.error().code != Errc::not_found) co_return failure(request, found.error());
-  if (!found || found->owner() != planned.owner()) co_return S3Error(kTooManyBuckets);
-  co_return S3Result<>();
+task<S3Result<metadata::CommandResult>> commit_new_bucket(const Service& service, const Request& request,
+                                                          metadata::Command command) {
+  request.permit->add_quotas(*command.mutable_create_bucket());
+  auto result = co_await service.metadata.commit(request.context, std::move(command));
+  if (!result) co_return failure(request, result.error());
+  if (result->outcome() != metadata::TOO_MANY_BUCKETS) co_return *std::move(result);
+  request.permit->count_refusal();
+  co_return S3Error(kTooManyBuckets);
 }
 
 task<S3Result<>> confirm_room(const Request& request) {

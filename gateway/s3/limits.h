@@ -15,8 +15,10 @@ task<S3Result<>> begin_within_limits(Request& request);
 // Before bytes or objects are stored in the request's bucket, as often as more comes: the size that clients see, also where a
 // copy shares what is stored. An object takes the place of the one with the request's key, if that goes.
 task<S3Result<>> make_room(const Request& request, std::uint64_t bytes, std::uint64_t objects);
-// Before a bucket is made. One that its owner has already needs none: some clients ask for it before every upload.
-task<S3Result<>> make_room_for_bucket(const Service& service, const Request& request, const metadata::Bucket& planned);
+// Makes a bucket within the quotas of its tenant and its maker. Other refusals are left to the caller: that it exists comes
+// first, as some clients ask for it before every upload.
+task<S3Result<metadata::CommandResult>> commit_new_bucket(const Service& service, const Request& request,
+                                                          metadata::Command command);
 // Before what took long to come is committed: whether there still is room.
 task<S3Result<>> confirm_room(const Request& request);
 

@@ -5,6 +5,7 @@ takes all connections keeps nobody out."""
 import json
 import socket
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from accounts import Admin
 from outcome import check, check_equal, run_test, say, skip, wait_until
@@ -66,6 +67,37 @@ def quota(server, admin, root):
     admin.run("quota", "rm", "--tenant", "acme")
     check_equal(put(s3, "f", 3 * MIB), "ok", "without a quota")
     say("the quota of a tenant")
+
+
+def buckets(server, admin):
+    def made_at_once(credentials, prefix):
+        names = [f"{prefix}-{number}" for number in range(12)]
+        with ThreadPoolExecutor(len(names)) as pool:
+            answers = list(pool.map(lambda name: S3("127.0.0.1", server.port, credentials).create_bucket(name), names))
+        check_equal({answer.error_code() for answer in answers if not answer.ok}, {"TooManyBuckets"}, "what the others are told")
+        return [name for name, answer in zip(names, answers) if answer.ok]
+
+    def quotas(verb, *arguments, code=0):
+        return admin.run("quota", verb, "--tenant", "maker", *arguments, code=code)
+
+    root = admin.key("tenant", "create", "maker")
+    quotas("set", "--buckets", "2")
+    check_equal(len(made_at_once(root, "root")), 2, "buckets of a tenant")
+    admin.run("user", "create", "--tenant", "maker", "bob")
+    admin.run("policy", "attach", "--tenant", "maker", "AmazonS3FullAccess", "--user", "bob")
+    bob = admin.key("key", "create", "--tenant", "maker", "bob")
+    quotas("set", "--buckets", "none", "--soft-buckets", "4")
+    quotas("set", "--user", "bob", "--buckets", "3", "--soft-buckets", "1")
+    quotas("set", "--bucket", "root-0", "--soft-buckets", "1", code=2)
+    check("soft quota reached" not in quotas("ls"), "below the soft quotas")
+    his = made_at_once(bob, "bob")
+    check_equal(len(his), 3, "buckets of a user")
+    items = json.loads(admin.run("--json", "quota", "ls", "--tenant", "maker"))["items"]
+    check_equal([item["storedBuckets"] for item in items], [5, 3], "how many the tenant and the user have")
+    check_equal(quotas("ls").count("soft quota reached"), 2, "both are over their soft quotas")
+    client(server, root).delete_bucket(Bucket=his[0])
+    check_equal(len(made_at_once(bob, "again")), 1, "whoever deleted one of his")
+    say("quotas of buckets")
 
 
 def renaming(server, admin):
@@ -158,6 +190,7 @@ def body(directory):
         admin = Admin(server)
         root = admin.key("tenant", "create", "acme")
         quota(server, admin, root)
+        buckets(server, admin)
         renaming(server, admin)
         users(server, admin, root)
         rates(server, admin, root)

@@ -16,7 +16,8 @@ constexpr std::array kQuotas = {
     LimitField{"--soft-bytes", "softBytes", "the same, for a warning alone", true},
     LimitField{"--objects", "objects", "stored", false},
     LimitField{"--soft-objects", "softObjects", "the same, for a warning alone", false},
-    LimitField{"--buckets", "buckets", "of the tenant", false},
+    LimitField{"--buckets", "buckets", "of the tenant, or made by the user", false},
+    LimitField{"--soft-buckets", "softBuckets", "the same, for a warning alone", false},
 };
 constexpr std::array kRates = {
     LimitField{"--requests", "requestsPerSecond", "a second", false},
@@ -38,20 +39,23 @@ std::string shown(const Session& session, const boost::json::object& item, std::
   return is_size ? session.size_of(item, name) : std::to_string(number_of(item, name));
 }
 
-// Whether what is stored has reached a quota.
+// Whether what is stored has reached a quota. Who has all his buckets is not full: they still take objects.
 std::string state_of(const boost::json::object& item) {
   if (!item.contains("storedBytes")) return "-";
   const auto reached = [&](std::string_view stored, std::string_view quota) {
     return item.contains(quota) && number_of(item, stored) >= number_of(item, quota);
   };
   if (reached("storedBytes", "bytes") || reached("storedObjects", "objects")) return "full";
-  return reached("storedBytes", "softBytes") || reached("storedObjects", "softObjects") ? "soft quota reached" : "ok";
+  if (reached("storedBytes", "softBytes") || reached("storedObjects", "softObjects") || reached("storedBuckets", "softBuckets")) {
+    return "soft quota reached";
+  }
+  return "ok";
 }
 
 Table table_of(const Session& session, const boost::json::object& body, LimitNoun noun) {
   std::vector<std::string> columns{"OF", "NAME"};
   if (noun == LimitNoun::quota) {
-    columns.insert(columns.end(), {"STORED", "BYTES", "SOFT", "OBJECTS", "MOST", "SOFT", "BUCKETS", "STATE"});
+    columns.insert(columns.end(), {"STORED", "BYTES", "SOFT", "OBJECTS", "MOST", "SOFT", "BUCKETS", "MOST", "SOFT", "STATE"});
   } else {
     columns.insert(columns.end(), {"REQUESTS/S", "IN/S", "OUT/S"});
   }
@@ -64,7 +68,8 @@ Table table_of(const Session& session, const boost::json::object& body, LimitNou
     std::vector<std::string> row{text_of(item, "of"), text_of(item, "name")};
     if (noun == LimitNoun::quota) {
       row.insert(row.end(), {size("storedBytes"), size("bytes"), size("softBytes"), count("storedObjects"), count("objects"),
-                             count("softObjects"), count("buckets"), state_of(item)});
+                             count("softObjects"), count("storedBuckets"), count("buckets"), count("softBuckets"),
+                             state_of(item)});
     } else {
       row.insert(row.end(), {count("requestsPerSecond"), size("bytesInPerSecond"), size("bytesOutPerSecond")});
     }

@@ -30,7 +30,8 @@ bool may_ask(const gateway::iam::Identity& who, std::string_view path) {
 constexpr std::string_view kRecorded[] = {
     "kind", "node",  "drive", "path",   "to",       "bucket",   "key",  "tenant", "user",         "name",
     "group", "role", "root",  "policy", "boundary", "document", "listen", "validSeconds", "planId",
-    "bytes", "softBytes", "objects", "softObjects", "buckets", "requestsPerSecond", "bytesInPerSecond", "bytesOutPerSecond",
+    "bytes", "softBytes", "objects", "softObjects", "buckets", "softBuckets",
+    "requestsPerSecond", "bytesInPerSecond", "bytesOutPerSecond",
     "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
     "class", "code", "paused", "bytesPerSecond"};
 

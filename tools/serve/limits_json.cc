@@ -29,6 +29,8 @@ constexpr std::array kMembers = {
     Member{"softObjects", &Limits::has_soft_objects, &Limits::soft_objects, &Limits::set_soft_objects,
            &Limits::clear_soft_objects},
     Member{"buckets", &Limits::has_buckets, &Limits::buckets, &Limits::set_buckets, &Limits::clear_buckets},
+    Member{"softBuckets", &Limits::has_soft_buckets, &Limits::soft_buckets, &Limits::set_soft_buckets,
+           &Limits::clear_soft_buckets},
     Member{"requestsPerSecond", nullptr, &Limits::requests_per_second, &Limits::set_requests_per_second,
            &Limits::clear_requests_per_second},
     Member{"bytesInPerSecond", nullptr, &Limits::bytes_in_per_second, &Limits::set_bytes_in_per_second,
@@ -53,10 +55,11 @@ object subject_json(const limits::Subject& subject, std::string_view name) {
     if (member.is_set(subject.limits)) out[member.name] = (subject.limits.*member.get)();
   }
   if (subject.limits.has_deduplicate()) out["deduplicate"] = subject.limits.deduplicate();
-  const auto stored = subject.has_quota() ? subject.counters->stored.told() : std::nullopt;
+  const auto stored = subject.has_any_quota() ? subject.counters->stored.told() : std::nullopt;
   if (stored) {
     out["storedBytes"] = stored->bytes;
     out["storedObjects"] = stored->objects;
+    if (subject.kind != limits::Subject::Kind::bucket) out["storedBuckets"] = stored->buckets;
   }
   return out;
 }

@@ -59,7 +59,7 @@ TEST_CASE("limits over the API") {
   CHECK(boost::json::serialize(w.ask("GET", "tenants/acme/limits").value().at("items")) ==
         R"([{"of":"tenant","name":"acme","requestsPerSecond":5}])");
   for (const char* wrong : {"{}", R"({"bytes":-1})", R"({"bytes":"1"})", R"({"bites":1})",
-                            R"({"user":"bob","bucket":"b","bytes":1})", R"({"user":"bob","buckets":1})",
+                            R"({"user":"bob","bucket":"b","bytes":1})", R"({"bucket":"b","buckets":1})",
                             R"({"bytesInPerSecond":1})", R"({"bucket":"A/B","bytes":1})"}) {
     INFO(wrong);
     CHECK(w.error("POST", "tenants/acme/limits", wrong) == Errc::invalid);

@@ -31,6 +31,27 @@ TEMPLATE_TEST_CASE("a bucket exists once and is found by its name until it is de
   CHECK(make_bucket(subject, "b") != made.bucket().id());
 }
 
+TEMPLATE_TEST_CASE("no bucket is made over the quota of its owner or its maker", "", SUBJECTS) {
+  TestType subject;
+  const auto make = [&](const std::string& name, const std::string& owner, const std::string& maker) {
+    Command command = create_bucket(name);
+    CreateBucket& create = *command.mutable_create_bucket();
+    create.set_owner(owner);
+    create.set_maker(maker);
+    create.set_owner_quota(2);
+    create.set_maker_quota(1);
+    return subject.commit(std::move(command)).outcome();
+  };
+  CHECK(make("other", "acme2", "zoe") == APPLIED);
+  CHECK(make("a", "acme", "ann") == APPLIED);
+  CHECK(make("b", "acme", "ann") == TOO_MANY_BUCKETS);
+  CHECK(make("b", "acme", "bob") == APPLIED);
+  CHECK(make("c", "acme", "cat") == TOO_MANY_BUCKETS);
+  CHECK(make("a", "acme", "ann") == BUCKET_EXISTS);
+  CHECK(subject.commit(delete_bucket("a")).outcome() == APPLIED);
+  CHECK(make("c", "acme", "ann") == APPLIED);
+}
+
 TEMPLATE_TEST_CASE("a bucket has one document of a kind, whose revision its record tells, and takes it along", "", SUBJECTS) {
   TestType subject;
   const BucketId bucket = make_bucket(subject);
