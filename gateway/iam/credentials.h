@@ -58,6 +58,7 @@ struct TenantTraits {
   std::string names;           // the tenant whose names of buckets it has: its own, or those of another one
   bool shares_names = false;   // with others: then everybody learns which are taken, as among the accounts of AWS
   std::string public_access;   // see Tenant.public_access
+  bool suspended = false;      // its buckets answer nobody
 };
 
 // Thread-safe; answers from memory.

@@ -110,6 +110,7 @@ TenantTraits Directory::traits(std::string_view tenant_name) const {
     const Tenant& tenant = it->second->data().tenant;
     if (!tenant.names_of().empty()) out.names = tenant.names_of();
     out.public_access = tenant.public_access();
+    out.suspended = tenant.suspended();
   }
   out.shares_names = now->shared_names.contains(out.names);
   return out;

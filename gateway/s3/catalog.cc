@@ -79,6 +79,9 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
     const bool may_know = (who || theirs.shares_names) && theirs.names == service.credentials.traits(tenant).names;
     co_return may_know ? no_such_bucket(std::move(name)) : S3Error(kAccessDenied);
   }
+  const iam::TenantTraits owner = service.credentials.traits(found->owner());
+  // The access logs of the time before a suspension would be lost otherwise.
+  if (owner.suspended && !(request.service && request.service->name == kLogService)) co_return S3Error(kAccessDenied);
   const std::string* expected = request.find_header(owner_header);
   if (expected && *expected != found->owner()) co_return S3Error(kAccessDenied);
   CO_CHECK(check_payer(request, *found));
@@ -92,8 +95,7 @@ task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& r
       service.documents.keep_access(out.record, out);
     }
   }
-  const std::string of_tenant = service.credentials.traits(out.record.owner()).public_access;
-  if (!of_tenant.empty()) out.block.add(*decode_public_access_block(of_tenant));
+  if (!owner.public_access.empty()) out.block.add(*decode_public_access_block(owner.public_access));
   co_return out;
 }
 

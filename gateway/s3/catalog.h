@@ -20,7 +20,7 @@ S3Result<T> answered(const Request& request, Result<T> result) {
 }
 
 // A bucket with what says who may use it, which may refuse everything yet: see access.h. It exists, and is whose the header
-// `owner_header` says that it is, if it was sent.
+// `owner_header` says that it is, if it was sent. That of a suspended tenant is refused like a private one.
 task<S3Result<KnownBucket>> find_bucket(const Service& service, const Request& request, std::string name,
                                         std::string_view owner_header);
 // NoSuchKey when there is none; AccessDenied for who may not list the keys, and for who may not do what the object decides.

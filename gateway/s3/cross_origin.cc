@@ -43,7 +43,7 @@ task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& reques
   if (bucket.id() == 0) {
     std::string name = bucket_record(service.credentials, request.target.bucket, tenant_of(service, request));
     auto found = co_await service.metadata.bucket(request.context, std::move(name));
-    if (!found) co_return CorsRulesPtr();
+    if (!found || service.credentials.traits(found->owner()).suspended) co_return CorsRulesPtr();
     bucket = *std::move(found);
   }
   auto rules = co_await service.documents.find(request.context, bucket, metadata::DOCUMENT_CORS, &read_rules);

@@ -40,7 +40,7 @@ task<S3Result<WebsitePtr>> find_website(const Service& service, Request& request
   auto bucket = co_await service.metadata.bucket(
       request.context, bucket_record(service.credentials, request.target.bucket, iam::kDefaultTenant));
   if (!bucket && bucket.error().code != Errc::not_found) co_return failure(request, bucket.error());
-  if (!bucket) co_return S3Error(kNoWebsitePage);
+  if (!bucket || service.credentials.traits(bucket->owner()).suspended) co_return S3Error(kNoWebsitePage);
   request.bucket.record = *std::move(bucket);
   auto website =
       co_await service.documents.find(request.context, request.bucket.record, metadata::DOCUMENT_WEBSITE, &read_website);

@@ -1,6 +1,6 @@
 """Quotas and rates as boto3 meets them: a quota is reached, raised, freed by deletions and holds after a restart; two users
 of a tenant have their own; requests over a rate are told to slow down, and bandwidth makes clients wait. And a tenant that
-takes all connections keeps nobody out."""
+takes all connections keeps nobody out. The buckets of one that is suspended answer nobody."""
 
 import json
 import socket
@@ -157,6 +157,33 @@ def website(server, admin, root):
     say("the rate of a website")
 
 
+def suspension(server, admin, root):
+    s3, other = client(server, root), server.s3()
+    s3.create_bucket(Bucket="open")
+    s3.put_object(Bucket="open", Key="page", Body=b"page", ACL="public-read")
+    s3.put_bucket_website(Bucket="open", WebsiteConfiguration={"RedirectAllRequestsTo": {"HostName": "elsewhere.test"}})
+    s3.put_bucket_cors(Bucket="open", CORSConfiguration={"CORSRules": [{"AllowedOrigins": ["*"], "AllowedMethods": ["GET"]}]})
+    check(other.create_bucket("copies").ok, "a bucket of another tenant")
+
+    def answers(bucket):
+        path, host = f"/acme%3A{bucket}/page", {"host": f"127.0.0.1:{server.port}"}
+        preflight = {**host, "origin": "http://a.test", "access-control-request-method": "GET"}
+        return [answer.status for answer in (
+            other.send("GET", path, host), other.request("GET", path), other.send("OPTIONS", path, preflight),
+            other.request("PUT", "/copies/page", [], {"x-amz-copy-source": path}),
+            other.send("GET", "/", {"host": f"{bucket}.web.test"}))]
+
+    served = [200, 200, 200, 200, 301]
+    check_equal(answers("open"), served, "an open bucket")
+    absent = answers("absent")
+    admin.run("tenant", "suspend", "acme")
+    for bucket in ("open", "photos", "absent"):
+        check_equal(answers(bucket), absent, f"bucket {bucket} of a suspended tenant")
+    admin.run("tenant", "resume", "acme")
+    check_equal(answers("open"), served, "after the suspension")
+    say("suspension")
+
+
 def slow_upload(s3, number):
     target, headers = s3.head_of("PUT", object_path("flood", str(number)), payload_hash=UNSIGNED)
     head = f"PUT {target} HTTP/1.1\r\n" + "".join(f"{k}: {v}\r\n" for k, v in headers.items()) + "content-length: 100000\r\n\r\n"
@@ -195,6 +222,7 @@ def body(directory):
         users(server, admin, root)
         rates(server, admin, root)
         website(server, admin, root)
+        suspension(server, admin, root)
     with Server(directory / "small", drives=1, arguments=["--connections", str(CONNECTIONS)]) as server:
         connections(server, Admin(server))
 

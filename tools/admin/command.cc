@@ -341,7 +341,7 @@ void Builder::tenant() {
       return tenant_act(session, given.name, action);
     });
   };
-  act("suspend", "Let nobody of it in");
+  act("suspend", "Let nobody of it in, and nobody to its buckets");
   act("resume", "Let them in again");
   CLI::App* remove = named(parent, "delete", "Delete one that has no buckets, with its users, keys and policies", "TENANT",
                            [](Session& session, const Given& given) {
