@@ -4,6 +4,7 @@ takes all connections keeps nobody out. The buckets of one that is suspended ans
 
 import json
 import socket
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -72,8 +73,16 @@ def quota(server, admin, root):
 def buckets(server, admin):
     def made_at_once(credentials, prefix):
         names = [f"{prefix}-{number}" for number in range(12)]
+        together = threading.Barrier(len(names), timeout=30)
+
+        def make(name):
+            s3 = S3("127.0.0.1", server.port, credentials)
+            s3.request("GET", "/")  # connects
+            together.wait()
+            return s3.create_bucket(name)
+
         with ThreadPoolExecutor(len(names)) as pool:
-            answers = list(pool.map(lambda name: S3("127.0.0.1", server.port, credentials).create_bucket(name), names))
+            answers = list(pool.map(make, names))
         check_equal({answer.error_code() for answer in answers if not answer.ok}, {"TooManyBuckets"}, "what the others are told")
         return [name for name, answer in zip(names, answers) if answer.ok]
 

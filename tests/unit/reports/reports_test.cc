@@ -118,6 +118,20 @@ TEST_CASE("a bucket is logged to where the service may write") {
   CHECK(world.s3.get("/box?logging").body.find("LoggingEnabled") == std::string::npos);
 }
 
+TEST_CASE("the access log of the time before a suspension is delivered") {
+  ReportsWorld world;
+  world.allow("logging.s3.amazonaws.com");
+  REQUIRE(world.log_to("target").status == 200);
+  REQUIRE(world.s3.put("/box/a", "12345").status == 200);
+  auto traits = world.s3.credentials.traits("acme");
+  traits.suspended = true;
+  world.s3.credentials.traits_of["acme"] = traits;
+  CHECK(world.s3.get("/box/a").code() == "AccessDenied");
+  world.pass_period();
+  world.s3.credentials.traits_of["acme"].suspended = false;
+  CHECK(world.keys("log/").size() == 1);
+}
+
 TEST_CASE("each request has its line in the access log, which comes once a period") {
   ReportsWorld world;
   world.allow("logging.s3.amazonaws.com");
