@@ -27,7 +27,7 @@ def session(who, *arguments):
 
 def second_factors(admin, root, bob):
     made = ask(admin, "mfa", "create", "--tenant", "acme", "phone")
-    serial, seed = made["serialNumber"], base64.b32decode(made["seed"] + "=" * (-len(made["seed"]) % 8))
+    serial, seed = made["serialNumber"], base64.b32decode(made["seed"])
     step = int(time.time()) // 30
     codes = [one_time_code(seed, step + n) for n in (-1, 0, 1)]
     root.run("mfa", "enable", serial, "Bob", codes[0], codes[1])

@@ -10,7 +10,7 @@
 
 namespace gabion::gateway::iam::api {
 
-inline constexpr std::size_t kTotpSeedBytes = 32;
+inline constexpr std::size_t kTotpSeedBytes = 40;  // a multiple of 5: strict decoders of base 32 then miss no padding
 
 // Counts the half minutes since 1970.
 std::uint64_t totp_step(WallMicros now);
