@@ -42,6 +42,8 @@ struct Identity {
   std::vector<PolicyPtr> session;       // each must allow as well; of sessions and service accounts
   std::optional<WallMicros> mfa_us;     // when the second factor was shown
   std::optional<WallMicros> issued_us;  // when the session began; of temporary credentials alone
+  // Of a session: tenant and id of the user or root who asked for it, or for the first of a chain. Empty: a web identity did.
+  std::string asker_tenant, asker;
   std::vector<std::pair<std::string, std::string>> tags;  // of the user or role; keys in lower case, as policies ask for them
   bool operates = false;                // may use the admin API of the cluster: root of the default tenant, never narrowed
 };

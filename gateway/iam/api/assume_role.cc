@@ -47,6 +47,9 @@ task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
   CO_CHECK(check_seconds(call, trusted->role, seconds));
 
   SessionClaims claims = role_claims(*trusted, session_name);
+  const Identity& who = *call.caller;
+  claims.set_asker_tenant(who.issued_us ? who.asker_tenant : who.tenant);
+  claims.set_asker(who.issued_us ? who.asker : who.id);
   CO_CHECK(add_policies(call, claims));
   claims.set_mfa_us(second_factor.value_or(0));
   CO_TRY(const Sessions::Issued session, grant(backend, call, std::move(claims), seconds));

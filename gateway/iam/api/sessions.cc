@@ -34,6 +34,8 @@ void become_role_session(Identity& identity, const SessionClaims& claims) {
   identity.arn = session_arn(identity.tenant, "assumed-role", identity.name + "/" + claims.name());
   identity.name = claims.name();
   identity.principals.push_back(identity.arn);
+  identity.asker_tenant = claims.asker_tenant();
+  identity.asker = claims.asker();
 }
 
 // Nothing but what both the user and the session's policies allow; root has no policies of its own that could be narrowed.
@@ -45,6 +47,12 @@ void become_federated(Identity& identity, const SessionClaims& claims, const Pol
   identity.arn = session_arn(identity.tenant, "federated-user", claims.name());
   identity.name = claims.name();
   identity.principals = {identity.arn};
+}
+
+bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {
+  if (claims.asker().empty()) return true;
+  const TenantPtr tenant = directory.tenant(claims.asker_tenant());
+  return tenant && tenant->identity(claims.asker());
 }
 
 }  // namespace
@@ -72,6 +80,8 @@ Result<IdentityPtr> Sessions::make_identity(const SessionClaims& claims, const T
   if (!owner || owner->account != claims.account()) return Error(Errc::denied, "whose session this is, is not let in");
   TRY(const PolicyPtr narrowing, narrowing_of(claims, tenant));
   auto identity = std::make_shared<Identity>(*owner);
+  identity->asker_tenant = owner->tenant;
+  identity->asker = owner->id;
   if (claims.kind() == SessionClaims::ROLE) become_role_session(*identity, claims);
   if (claims.kind() == SessionClaims::FEDERATED) become_federated(*identity, claims, narrowing);
   if (narrowing) identity->session.push_back(narrowing);
@@ -111,6 +121,7 @@ std::optional<Credential> Sessions::find(std::string_view access_key, std::strin
   Known& session = known->second;
   const TenantPtr tenant = directory_.tenant(session.claims.tenant());
   if (!tenant || session.claims.access_key() != access_key) return std::nullopt;
+  if (!is_asker_let_in(directory_, session.claims)) return std::nullopt;  // each time: he may be of another tenant
   if (session.tenant != tenant) {
     auto credential = make_credential(session.claims, *tenant);
     if (!credential) return std::nullopt;

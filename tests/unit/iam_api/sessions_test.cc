@@ -146,6 +146,24 @@ TEST_CASE("nobody who is shut out keeps a session") {
   CHECK_FALSE(world.who_is(of_root));
 }
 
+TEST_CASE("nobody who is shut out keeps a role, also not by a chain or in another tenant") {
+  SessionsWorld world;
+  world.make_role(trust("*"));
+  const auto tenant = world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "other")).value();
+  const Keys of_other = world.call({tenant.id, tenant.secret, ""}, kAssume).keys();
+  const Keys of_root = world.call(world.root, kAssume).keys();
+  const Keys first = world.call(world.bob, kAssume).keys();
+  const Keys own = world.call(world.bob, "Action=GetSessionToken").keys();
+  const std::vector<Keys> of_bob{first, world.call(first, kAssume).keys(), world.call(own, kAssume).keys()};
+  for (const Keys& session : of_bob) REQUIRE(world.who_is(session));
+  REQUIRE(world.run(world.here.accounts.enable_user(Context(), world.IamWorld::root(), "Bob", false)).has_value());
+  for (const Keys& session : of_bob) CHECK_FALSE(world.who_is(session));
+  REQUIRE(world.who_is(of_other));
+  REQUIRE(world.run(world.here.accounts.suspend_tenant(Context(), iam::root_of("default"), "other", true)).has_value());
+  CHECK_FALSE(world.who_is(of_other));
+  CHECK(world.who_is(of_root));
+}
+
 TEST_CASE("a session is good at every gateway of the cluster") {
   SessionsWorld world;
   world.make_role(trust(kBob));
