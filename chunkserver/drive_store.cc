@@ -12,6 +12,7 @@ constexpr std::uint64_t kSegmentBytesMax = 256 * MiB;
 constexpr std::uint64_t kSegmentsPerDrive = 128;
 constexpr std::uint64_t kOffsetsEnd = 2 * GiB;  // the index keeps offsets in 32 bits
 constexpr Duration kPauseStep = std::chrono::milliseconds(250);
+constexpr std::size_t kChecksumStep = 4 * kCellBytes;
 constexpr int kReadAttempts = 8;
 
 std::uint64_t segment_bytes_for(const DriveOptions& options, const DiskSpace& space) {
@@ -21,6 +22,25 @@ std::uint64_t segment_bytes_for(const DriveOptions& options, const DiskSpace& sp
 
 Error corrupt(const ShardKey& key, std::string_view why) {
   return {Errc::corrupt, fmt::format("shard {}/{}: {}", key.block.to_hex(), key.index, why)};
+}
+
+// As cell_table(), but whatever else the thread has to do comes in between.
+task<std::string> cell_table_in_steps(std::vector<Bytes> pieces) {
+  std::string table;
+  std::vector<Bytes> step;
+  std::size_t room = kChecksumStep;
+  for (const Bytes& piece : pieces) {
+    for (std::size_t done = 0; done < piece.size();) {
+      step.push_back(piece.slice(done, std::min(room, piece.size() - done)));
+      done += step.back().size();
+      room -= step.back().size();
+      if (room != 0) continue;
+      table += cell_table(std::exchange(step, {}));
+      room = kChecksumStep;
+      co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+    }
+  }
+  co_return table + cell_table(step);
 }
 
 }  // namespace
@@ -73,7 +93,8 @@ task<Result<void>> DriveStore::put(Context ctx, ShardKey key, std::vector<Bytes>
   NewShard shard;
   shard.key = key;
   shard.length = static_cast<std::uint32_t>(length);
-  shard.table = cell_table(pieces);
+  if (ctx.shared) shard.table = co_await cell_table_in_steps(pieces);
+  else shard.table = cell_table(pieces);
   shard.pieces = std::move(pieces);
   metrics_.puts.add();
   co_return co_await writer_.put(ctx, std::move(shard));

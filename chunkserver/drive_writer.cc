@@ -263,7 +263,7 @@ Result<Batch> DriveWriter::make_batch(const Works& works, const LogPlace& place,
 
 // The index learns of a record only once the record is durable. A crash in between loses nothing: the record is found
 // again when the log behind the index is read. So the index stays before a sliced batch until it has learnt of that too; the
-// puts that have passed it are then read twice, which changes nothing.
+// puts that have passed it are then read twice, which at worst has the segment compacted.
 Result<void> DriveWriter::commit(Batch& batch) {
   LogPosition known = batch.end();
   if (sliced_ && options_.mutation != Mutation::position_passes_too) {
@@ -291,7 +291,8 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
   unflushed_bytes_ += after - std::min(before, after);
   if (sliced_) return {};
   next_sequence_ = position_.next_sequence;
-  if (unflushed_bytes_ < options_.index_flush_bytes) return {};
+  // Everybody waits for a flush: on a shared drive the one at the start of each segment has to do.
+  if (shared_ || unflushed_bytes_ < options_.index_flush_bytes) return {};
   unflushed_bytes_ = 0;
   return index_.flush();
 }

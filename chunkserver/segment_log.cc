@@ -85,11 +85,8 @@ Result<void> SegmentLog::sync() {
 Result<void> SegmentLog::append(std::vector<ByteView> pieces) {
   GABION_CHECK(file_ != nullptr, "an append without a reserved place");
   if (offset_ == 0) pieces.insert(pieces.begin(), as_bytes(header_));
-  const TimePoint began = clock_.now();
   TRY_OK(write(pieces, direct_));
-  TRY_OK(sync());
-  if (const std::size_t bytes = total_of(pieces); bytes < 2 * slice_.bytes()) slice_.took(bytes, clock_.now() - began);
-  return {};
+  return sync();
 }
 
 // Its space is taken at once, as it cannot be cut off again when others stand behind it.
@@ -97,7 +94,7 @@ bool SegmentLog::begin_sliced(const std::vector<ByteView>& pieces) {
   GABION_CHECK(file_ != nullptr && gap_.bytes == 0, "one append at a time is sliced, at a reserved place");
   const std::size_t bytes = total_of(pieces) + (offset_ == 0 ? header_.size() : 0);
   const std::uint64_t end = rounded_up(offset_ + bytes, kAppendAlignment);
-  if (!direct_ || slice_.next(bytes) == bytes || !file_->reserve(end)) return false;
+  if (!direct_ || !file_->reserve(end)) return false;
   gap_ = {offset_, bytes, {pieces.begin(), pieces.end()}};
   if (offset_ == 0) gap_.pieces.push_front(as_bytes(header_));
   offset_ = end;
@@ -106,6 +103,7 @@ bool SegmentLog::begin_sliced(const std::vector<ByteView>& pieces) {
 
 Result<void> SegmentLog::write_slice() {
   const std::size_t bytes = slice_.next(gap_.bytes);
+  const auto place = file_->wait_for_device();
   const TimePoint began = clock_.now();
   if (auto written = file_->write_direct(gap_.offset, take_front(gap_.pieces, bytes)); !written) return fatal(written.error());
   TRY_OK(sync());

@@ -42,7 +42,7 @@ class SegmentLog {
   Result<LogPlace> reserve(std::uint64_t bytes, std::uint64_t next_sequence);
   // Appends at the reserved place. Durable on success.
   Result<void> append(std::vector<ByteView> pieces);
-  // In place of append(): sets the place aside. False, and nothing is done, when it is one slice anyway or there is no space.
+  // In place of append(): sets the place aside. False, and nothing is done, when it is small or there is no space.
   // The memory of the pieces stays until none is left.
   bool begin_sliced(const std::vector<ByteView>& pieces);
   // The next slice; durable on success. Never `exhausted`.

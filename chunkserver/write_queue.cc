@@ -1,6 +1,7 @@
 #include "chunkserver/write_queue.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gabion::chunkserver {
 namespace {
@@ -35,6 +36,7 @@ std::size_t bytes_of(const Works& works) {
 void WriteQueue::push(std::shared_ptr<Work> work) {
   const auto own = std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const auto& it) { return it->tenant == work->tenant; });
   work->due = (own != waiting_.rend() ? (*own)->due : now_) + work->bytes_max;
+  if (work->kind != Work::Kind::put) work->due = std::max(work->due, batch_due_);  // or it would hold up those that pass
   const auto before = std::find_if(waiting_.rbegin(), waiting_.rend(),
                                    [&](const auto& it) { return it->due <= work->due || !may_pass(*work, *it); });
   if (before != waiting_.rend()) work->due = std::max(work->due, (*before)->due);
@@ -64,11 +66,12 @@ Works WriteQueue::take(Most most) {
 
 Works WriteQueue::take_passing(Most most, const Works& batch, std::size_t left) {
   now_ = std::max(now_, batch_due_ - std::min<std::uint64_t>(batch_due_, left));
-  if (passed_ >= bytes_of(batch)) return {};
+  if (std::exchange(slice_is_next_, false) || passed_ >= bytes_of(batch)) return {};
   Works works = take_while(most, [&](const Work& next) {
     return next.due < batch_due_ && std::ranges::all_of(batch, [&](const auto& work) { return may_pass(next, *work); });
   });
   passed_ += bytes_of(works);
+  slice_is_next_ = !works.empty();
   return works;
 }
 

@@ -43,7 +43,7 @@ class WriteQueue {
   // decided by the index as it is; so is whatever is no operation of a caller.
   Works take(Most most);
   // The puts, if any, that are due before the batch that was taken last, of which `left` bytes are still to be written. Once as
-  // many bytes have passed it as it has itself, none are.
+  // many bytes have passed it as it has itself, none are; nor twice in a row.
   Works take_passing(Most most, const Works& batch, std::size_t left);
   // That batch is over.
   void written() { now_ = std::max(now_, batch_due_); }
@@ -59,6 +59,7 @@ class WriteQueue {
   std::uint64_t now_ = 0;
   std::uint64_t batch_due_ = 0;
   std::size_t passed_ = 0;  // bytes, since the last batch was taken
+  bool slice_is_next_ = false;
 };
 
 // Bytes of their records, at most.

@@ -13,8 +13,8 @@ target_compile_options(third PRIVATE -w)
 
 gabion_component(common
   SOURCES
-    aead.cc async.cc bytes.cc calendar.cc check.cc clock.cc crc.cc digest.cc disk.cc drive_calls.cc encoding.cc gzip.cc
-    keystream.cc log.cc master_keys.cc metrics.cc opaque_ids.cc patient_disk.cc
+    aead.cc async.cc bytes.cc calendar.cc check.cc clock.cc crc.cc device_line.cc digest.cc disk.cc drive_calls.cc
+    encoding.cc gzip.cc keystream.cc log.cc master_keys.cc metrics.cc opaque_ids.cc patient_disk.cc
     result.cc rng.cc text.cc
   LINK third fmt::fmt spdlog::spdlog PkgConfig::isal OpenSSL::Crypto)
 if(GABION_PCH)

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -42,9 +43,17 @@ std::size_t padding_of(std::span<const ByteView> pieces) {
   return (kDirectAlignment - total % kDirectAlignment) % kDirectAlignment;
 }
 
+// One for each device of the machine. Never destroyed, as threads that hang in a drive outlive main().
+DeviceLine& line_of_device(dev_t device) {
+  static std::mutex mutex;
+  static auto& lines = *new std::map<dev_t, DeviceLine>();
+  const std::lock_guard lock(mutex);
+  return lines[device];
+}
+
 class PosixFile final : public File {
  public:
-  PosixFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
+  PosixFile(std::string path, int fd, DeviceLine& line) : path_(std::move(path)), fd_(fd), line_(line) {}
   ~PosixFile() override {
     ::close(fd_);
     if (direct_fd_ >= 0) ::close(direct_fd_);
@@ -128,7 +137,11 @@ class PosixFile final : public File {
     return write_aligned(offset, buffer, padded);
   }
 
+  std::unique_ptr<DeviceLine::Place> wait_for_device() override {
+    return std::make_unique<DeviceLine::Place>(line_, DeviceLine::Kind::patient);
+  }
   Result<void> sync() override {
+    const DeviceLine::Place place(line_, DeviceLine::Kind::urgent);
     if (::fdatasync(fd_) != 0) return errno_error(errno, "fdatasync", path_);
     return {};
   }
@@ -179,6 +192,7 @@ class PosixFile final : public File {
 
   const std::string path_;
   const int fd_;
+  DeviceLine& line_;
   std::once_flag direct_opened_;
   int direct_fd_ = -1;
 };
@@ -193,9 +207,11 @@ Result<void> File::write_direct(std::uint64_t offset, std::span<const ByteView> 
 }
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open_root(const std::string& root) {
+  struct stat st {};
+  if (::stat(root.c_str(), &st) != 0) return errno_error(errno, "open", root);
   const int fd = ::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return errno_error(errno, "open", root);
-  return std::unique_ptr<PosixDisk>(new PosixDisk(root, fd));
+  return std::unique_ptr<PosixDisk>(new PosixDisk(root, fd, line_of_device(st.st_dev)));
 }
 
 PosixDisk::~PosixDisk() {
@@ -210,7 +226,7 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenMode 
   if (mode == OpenMode::create) flags |= O_RDWR | O_CREAT | O_EXCL;
   const int fd = ::openat(root_fd_, path.c_str(), flags, 0600);
   if (fd < 0) return errno_error(errno, "open", root_ + "/" + path);
-  return std::unique_ptr<File>(new PosixFile(root_ + "/" + path, fd));
+  return std::unique_ptr<File>(new PosixFile(root_ + "/" + path, fd, line_));
 }
 
 Result<void> PosixDisk::make_dir(const std::string& path) {

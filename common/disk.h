@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/device_line.h"
 #include "common/result.h"
 
 namespace gabion {
@@ -51,6 +52,8 @@ class File {
   // Drops what memory holds of the synced bytes, so that the next read shows what is really on the device. After a failed
   // sync the two differ.
   virtual Result<void> forget_cached() { return {}; }
+  // Lets the syncs of others on the same device go first; to be held while much is written and synced. nullptr: it has no line.
+  virtual std::unique_ptr<DeviceLine::Place> wait_for_device() { return nullptr; }
 
   Result<void> write(std::uint64_t offset, ByteView piece) { return write(offset, std::span(&piece, 1)); }
 };
@@ -96,9 +99,10 @@ class PosixDisk final : public Disk {
   const std::string& root() const { return root_; }
 
  private:
-  PosixDisk(std::string root, int fd) : root_(std::move(root)), root_fd_(fd) {}
+  PosixDisk(std::string root, int fd, DeviceLine& line) : root_(std::move(root)), root_fd_(fd), line_(line) {}
   std::string root_;
   int root_fd_;
+  DeviceLine& line_;
   int lock_fd_ = -1;
 };
 

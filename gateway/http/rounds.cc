@@ -10,13 +10,11 @@ constexpr Duration kPausesEvenOut = std::chrono::milliseconds(50);  // over so l
 
 }  // namespace
 
-Duration Rounds::next_pause() {
+Duration Rounds::next_pause(const Visit& visit) {
   if (preferred_.empty()) return {};
   const TimePoint now = clock_.now();
-  std::erase_if(preferred_, [&](const Visit* visit) {
-    return now - visit->came_ >= kRightOfWay || visit->is_one_of_many();
-  });
-  if (preferred_.empty()) return {};
+  std::erase_if(preferred_, [&](const Visit* it) { return now - it->came_ >= kRightOfWay || it->is_one_of_many(); });
+  if (std::ranges::none_of(preferred_, [&](const Visit* it) { return visit.gives_way_to(*it); })) return {};
   if (now >= paused_until_) {
     if (made_up_at_ > now + kPausesEvenOut) return {};
     paused_until_ = now + kPauseStep;
@@ -34,15 +32,19 @@ Rounds::Visit::~Visit() {
   if (--rounds_.lines_.at(party_).visits == 0) rounds_.lines_.erase(party_);
 }
 
+bool Rounds::Visit::gives_way_to(const Visit& other) const {
+  return other.party_ != party_ && (is_one_of_many() || (pieces_ > kLarge && other.pieces_ <= kLarge));
+}
+
 task<void> Rounds::Visit::wait() {
   Line& line = rounds_.lines_.at(party_);
-  std::list<Event*>& waiting = std::exchange(begun_, true) ? line.going_on : line.beginning;
+  std::list<Event*>& waiting = pieces_++ != 0 ? line.going_on : line.beginning;
   Event turn;
   waiting.push_back(&turn);
   if (waiting.size() == 1) turn.set();
   co_await turn.wait();
-  while (is_one_of_many()) {
-    const Duration pause = rounds_.next_pause();
+  while (true) {
+    const Duration pause = rounds_.next_pause(*this);
     if (pause == Duration::zero()) break;
     co_await rounds_.clock_.sleep(pause);
   }

@@ -4,7 +4,7 @@
 //
 // That alone leaves the processor busy, and a write needs it several times over, on the threads of the log and of the state. So a
 // tenant with few requests has the right of way: while one of them is under way, a tenant with many begins none. It waits so for
-// half of the time at most, and never for somebody who is not known.
+// half of the time at most, and never for somebody who is not known. A large body likewise waits for others' small requests.
 //
 // One thread. It outlives its visits, and `clock` outlives it.
 #pragma once
@@ -23,9 +23,10 @@ class Rounds {
  public:
   using Party = std::size_t;  // stands for a tenant
   static constexpr Party kUnknown = 0;
-  static constexpr std::size_t kFew = 4;  // requests at once
+  static constexpr std::size_t kFew = 4;    // requests at once
+  static constexpr std::size_t kLarge = 4;  // pieces of its work, from which on a request is large
   // A request that takes longer waits for a drive or its client, and gains nothing by an idle processor.
-  static constexpr Duration kRightOfWay = std::chrono::milliseconds(4);
+  static constexpr Duration kRightOfWay = std::chrono::milliseconds(10);
 
   explicit Rounds(Clock& clock) : clock_(clock) {}
 
@@ -43,14 +44,16 @@ class Rounds {
     // Behind the party's earlier requests, and behind whatever else the thread has to do by then. Before it begins, and
     // before each further piece of its work.
     task<void> wait();
-    bool is_one_of_many() const { return rounds_.lines_.at(party_).visits > kFew; }
 
    private:
     friend class Rounds;
+    bool is_one_of_many() const { return rounds_.lines_.at(party_).visits > kFew; }
+    bool gives_way_to(const Visit& other) const;
+
     Rounds& rounds_;
     const Party party_;
     const TimePoint came_;
-    bool begun_ = false;
+    std::size_t pieces_ = 0;
   };
 
  private:
@@ -58,8 +61,8 @@ class Rounds {
     std::size_t visits = 0;
     std::list<Event*> beginning, going_on;  // apart, as those that go on hold turns and memory
   };
-  // For how long a party with many requests is to begin none, before it asks again; zero: it goes on.
-  Duration next_pause();
+  // For how long it is to wait, before it asks again; zero: it goes on.
+  Duration next_pause(const Visit& visit);
 
   Clock& clock_;
   std::unordered_map<Party, Line> lines_;

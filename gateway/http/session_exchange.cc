@@ -105,7 +105,7 @@ std::size_t SessionExchange::read_capacity() {
   if (left <= InputBuffer::kIdleBytes) return InputBuffer::kIdleBytes;
   if (left > InputBuffer::kSmallBytes && bytes_in_ >= InputBuffer::kSmallBytes && input_.was_filled()) {
     // Hashing and sealing a large one keeps the thread from other tenants for a millisecond.
-    return visit_ && visit_->is_one_of_many() ? 2 * InputBuffer::kSmallBytes : InputBuffer::kLargeBytes;
+    return visit_ ? 2 * InputBuffer::kSmallBytes : InputBuffer::kLargeBytes;
   }
   if (input_.last_read() < InputBuffer::kSmallBytes) input_.shrink(InputBuffer::kSmallBytes);
   return InputBuffer::kSmallBytes;

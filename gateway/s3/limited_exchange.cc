@@ -9,6 +9,7 @@ using Direction = limits::Permit::Direction;
 
 // Under a bandwidth a body goes out in pieces of this size, so that a client hears something often enough.
 constexpr std::size_t kPiece = 64 * KiB;
+constexpr std::size_t kSharedPiece = 256 * KiB;  // likewise beside other tenants, who come in between
 constexpr std::size_t kLargePiece = 16 * KiB;  // takes the processor about as long as a small request
 
 }  // namespace
@@ -23,20 +24,18 @@ task<Result<ByteView>> LimitedExchange::read_body() {
 }
 
 task<Result<void>> LimitedExchange::write(Bytes piece) {
-  if (piece.size() >= kLargePiece) co_await inner_.wait_for_round();
-  permit_.rest();
-  Result<void> sent;
-  if (!permit_.has_bandwidth(Direction::out)) {
-    sent = co_await inner_.write(std::move(piece));
-  } else {
-    for (std::size_t done = 0; sent && done < piece.size(); done += kPiece) {
-      const std::size_t length = std::min(kPiece, piece.size() - done);
-      co_await permit_.pay(Direction::out, length);
-      sent = co_await inner_.write(piece.slice(done, length));
-    }
+  const bool paid = permit_.has_bandwidth(Direction::out);
+  const std::size_t most = paid ? kPiece : permit_.is_shared() ? kSharedPiece : piece.size();
+  for (std::size_t done = 0; done < piece.size(); done += most) {
+    const std::size_t length = std::min(most, piece.size() - done);
+    if (length >= kLargePiece) co_await inner_.wait_for_round();
+    permit_.rest();
+    if (paid) co_await permit_.pay(Direction::out, length);
+    const auto sent = co_await inner_.write(piece.slice(done, length));
+    permit_.go_on();
+    if (!sent) co_return sent;
   }
-  permit_.go_on();
-  co_return sent;
+  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::s3

@@ -87,8 +87,8 @@ class VaultPlace final : public MasterKeyPlace {
       TRY(wrapped_, block_on(executor_, vault_->wrap(text_of(keys))));
       known_ = keys;
     }
-    version_ = VaultTransit::version_of(wrapped_);
     TRY_OK(keep_text(drives, kWrappedKeyFile, wrapped_));
+    version_ = VaultTransit::version_of(wrapped_);  // only now: Vault may be told to destroy all before it
     return forget_text(drives, kMasterKeyFile);
   }
 

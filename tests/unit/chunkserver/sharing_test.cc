@@ -56,13 +56,17 @@ TEST_CASE("what is about one shard is written in the order in which it came") {
   CHECK(queue.take_passing(kAllWorks, batch, MiB).empty());
 }
 
-TEST_CASE("a batch is passed by no more than it has itself") {
+TEST_CASE("a batch goes on between those that pass it, and is passed by no more than it has itself") {
   WriteQueue queue;
   queue.push(put_of(kFlooding, 0, MiB));
   const Works batch = queue.take(kAllWorks);
+  queue.push(remove_of(1));  // which waits, and keeps nobody
   for (std::uint32_t tenant = 2; tenant < 100; ++tenant) queue.push(put_of(tenant, tenant, 64 * KiB));
   int passed = 0;
-  while (!queue.take_passing(kOneWork, batch, MiB).empty()) ++passed;
+  while (!queue.take_passing(kOneWork, batch, MiB).empty()) {
+    ++passed;
+    CHECK(queue.take_passing(kOneWork, batch, MiB).empty());
+  }
   CHECK(passed == 16);
 }
 

@@ -72,6 +72,18 @@ TEST_CASE("a tenant with many requests begins none while a young one of a tenant
   }
 }
 
+TEST_CASE("a large body waits for a small request of another tenant, though its own has no other") {
+  sim::SimWorld world(1);
+  Rounds rounds(world.clock());
+  const TimePoint start = world.clock().now();
+  const Crowd other(rounds, 2, 1);
+  Rounds::Visit upload(rounds, 1);
+  for (std::size_t piece = 0; piece < Rounds::kLarge; ++piece) world.run(upload.wait());
+  CHECK(world.clock().now() - start < 1ms);
+  world.run(upload.wait());
+  CHECK(world.clock().now() - start >= Rounds::kRightOfWay);
+}
+
 TEST_CASE("a tenant with many requests has half of the time, however many others have the right of way") {
   sim::SimWorld world(1);
   Rounds rounds(world.clock());
