@@ -6,7 +6,7 @@ namespace gabion::chunkserver {
 namespace {
 
 constexpr Duration kSliceTime = std::chrono::microseconds(500);
-constexpr int kBareSyncsPerSlice = 4;
+constexpr int kBareSyncsPerSlice = 3;
 constexpr std::size_t kTimesCompared = 16;
 
 }  // namespace

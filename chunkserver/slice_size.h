@@ -1,8 +1,8 @@
 // SliceSize says how many bytes a drive that tenants share writes and syncs at once. A device does not interrupt that, and any
 // sync waits for all that was written before it, so this is how long everybody else may wait, the metadata's log included.
 //
-// The drive teaches it: what takes half a millisecond, or four times as long as syncing next to nothing, whichever is more.
-// So a disk that seeks spends a quarter of its time on that, not all. One thread.
+// The drive teaches it: what takes half a millisecond, or three times as long as syncing next to nothing, whichever is more.
+// So a disk that seeks spends a third of its time on that, not all. One thread.
 #pragma once
 
 #include <algorithm>

@@ -6,6 +6,8 @@
 namespace gabion::chunkserver {
 namespace {
 
+constexpr std::size_t kPassedMax = 64;  // operations that wait; bounds the search
+
 bool is_of_a_caller(const Work& work) { return work.kind == Work::Kind::put || work.kind == Work::Kind::remove; }
 
 bool may_pass(const Work& later, const Work& earlier) {
@@ -36,40 +38,45 @@ std::size_t bytes_of(const Works& works) {
 void WriteQueue::push(std::shared_ptr<Work> work) {
   const auto own = std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const auto& it) { return it->tenant == work->tenant; });
   work->due = (own != waiting_.rend() ? (*own)->due : now_) + work->bytes_max;
-  if (work->kind != Work::Kind::put) work->due = std::max(work->due, batch_due_);  // or it would hold up those that pass
   const auto before = std::find_if(waiting_.rbegin(), waiting_.rend(),
                                    [&](const auto& it) { return it->due <= work->due || !may_pass(*work, *it); });
   if (before != waiting_.rend()) work->due = std::max(work->due, (*before)->due);
   waiting_.insert(before.base(), std::move(work));
 }
 
-template <class Predicate>
-Works WriteQueue::take_while(Most most, Predicate admits) {
+Works WriteQueue::take(Most most) {
   Works works;
   std::size_t bytes = 0;
-  while (!waiting_.empty() && works.size() < most.operations && admits(*waiting_.front())) {
+  do {
     bytes += waiting_.front()->bytes_max;
-    if (!works.empty() && bytes > most.bytes) break;
     works.push_back(std::move(waiting_.front()));
     waiting_.pop_front();
-  }
-  return works;
-}
-
-Works WriteQueue::take(Most most) {
-  Works works = take_while(most, is_of_a_caller);
-  if (works.empty()) works = take_while({.operations = 1}, [](const Work&) { return true; });
+  } while (!waiting_.empty() && is_of_a_caller(*works.front()) && is_of_a_caller(*waiting_.front()) &&
+           works.size() < most.operations && bytes + waiting_.front()->bytes_max <= most.bytes);
   batch_due_ = works.back()->due;
   passed_ = 0;
   return works;
 }
 
 Works WriteQueue::take_passing(Most most, const Works& batch, std::size_t left) {
-  now_ = std::max(now_, batch_due_ - std::min<std::uint64_t>(batch_due_, left));
-  if (std::exchange(slice_is_next_, false) || passed_ >= bytes_of(batch)) return {};
-  Works works = take_while(most, [&](const Work& next) {
-    return next.due < batch_due_ && std::ranges::all_of(batch, [&](const auto& work) { return may_pass(next, *work); });
-  });
+  const std::size_t whole = bytes_of(batch);
+  if (std::exchange(slice_is_next_, false) || passed_ >= whole) return {};
+  Works works;
+  std::size_t bytes = 0;
+  auto next = waiting_.begin();
+  for (std::size_t skipped = 0; skipped < kPassedMax && next != waiting_.end() && (*next)->due < now_ + whole;) {
+    const Work& work = **next;
+    const auto passes = [&](const auto& earlier) { return may_pass(work, *earlier); };
+    if (2 * work.bytes_max > left || !std::ranges::all_of(batch, passes) || !std::all_of(waiting_.begin(), next, passes)) {
+      ++next;
+      ++skipped;
+      continue;
+    }
+    bytes += work.bytes_max;
+    if (!works.empty() && (bytes > most.bytes || works.size() == most.operations)) break;
+    works.push_back(std::move(*next));
+    next = waiting_.erase(next);
+  }
   passed_ += bytes_of(works);
   slice_is_next_ = !works.empty();
   return works;

@@ -42,8 +42,8 @@ class WriteQueue {
   // The next batch, of a queue that is not empty. Moves are alone in theirs, so that whether a record is still live can be
   // decided by the index as it is; so is whatever is no operation of a caller.
   Works take(Most most);
-  // The puts, if any, that are due before the batch that was taken last, of which `left` bytes are still to be written. Once as
-  // many bytes have passed it as it has itself, none are; nor twice in a row.
+  // Puts that become due while the batch that was taken last is written, and are small beside the bytes that are `left` of it.
+  // None twice in a row, and none once as many bytes have passed it as it has itself.
   Works take_passing(Most most, const Works& batch, std::size_t left);
   // That batch is over.
   void written() { now_ = std::max(now_, batch_due_); }
@@ -52,9 +52,6 @@ class WriteQueue {
   bool empty() const { return waiting_.empty(); }
 
  private:
-  template <class Predicate>
-  Works take_while(Most most, Predicate admits);
-
   std::deque<std::shared_ptr<Work>> waiting_;  // by when they are due
   std::uint64_t now_ = 0;
   std::uint64_t batch_due_ = 0;

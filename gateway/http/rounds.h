@@ -26,7 +26,7 @@ class Rounds {
   static constexpr std::size_t kFew = 4;    // requests at once
   static constexpr std::size_t kLarge = 4;  // pieces of its work, from which on a request is large
   // A request that takes longer waits for a drive or its client, and gains nothing by an idle processor.
-  static constexpr Duration kRightOfWay = std::chrono::milliseconds(10);
+  static constexpr Duration kRightOfWay = std::chrono::milliseconds(20);
 
   explicit Rounds(Clock& clock) : clock_(clock) {}
 

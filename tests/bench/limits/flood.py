@@ -17,6 +17,8 @@ from outcome import check, run_test, say
 from s3 import S3
 from server import Server, binary
 
+SHARED_SECONDS = 10  # after another tenant's request, until the server serves the quiet one as if it were the only one
+
 
 def parse():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -78,6 +80,7 @@ def body(directory):
         check(quiet.create_bucket("quiet").ok and quiet.put("quiet", "key", b"x").ok, "the quiet tenant has a bucket")
         alone, beside = [], []
         for _ in range(options.rounds):
+            time.sleep(SHARED_SECONDS)
             alone += quiet_client(quiet, options)
             process = start_flood(server, flood, options, "--duration", f"{options.seconds + 2}s", "--no-prefill")
             time.sleep(1)

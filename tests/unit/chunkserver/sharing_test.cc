@@ -70,6 +70,19 @@ TEST_CASE("a batch goes on between those that pass it, and is passed by no more 
   CHECK(passed == 16);
 }
 
+TEST_CASE("a small put passes each of several floods") {
+  WriteQueue queue;
+  for (std::uint32_t key = 0; key < 9; ++key) queue.push(put_of(10 + key % 3, key, 8 * MiB));
+  while (!queue.empty()) {
+    const Works batch = queue.take(kOneWork);
+    const auto small = put_of(kQuiet, 100, 64 * KiB);
+    queue.push(small);
+    REQUIRE(queue.take_passing(kAllWorks, batch, 7 * MiB) == Works{small});
+    CHECK(queue.take_passing(kAllWorks, batch, 7 * MiB).empty());
+    queue.written();
+  }
+}
+
 std::size_t slice_learnt(Duration sync, std::size_t bytes_a_microsecond) {
   SliceSize size(256 * KiB, 16 * MiB);
   for (int i = 0; i < 1000; ++i) {
@@ -81,7 +94,7 @@ std::size_t slice_learnt(Duration sync, std::size_t bytes_a_microsecond) {
 }
 
 TEST_CASE("slices become as large as suits the drive") {
-  CHECK(slice_learnt(std::chrono::milliseconds(10), 150) / MiB == 4);            // one that seeks: 30 ms of writing
+  CHECK(slice_learnt(std::chrono::milliseconds(10), 150) / (100 * KiB) == 29);   // one that seeks: 20 ms of writing
   CHECK(slice_learnt(std::chrono::microseconds(20), 3000) / (100 * KiB) == 14);  // a fast one: half a millisecond
   CHECK(slice_learnt(std::chrono::microseconds(100), 100) == 256 * KiB);
 }
