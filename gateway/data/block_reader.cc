@@ -41,7 +41,7 @@ task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
     if (sources_.empty()) co_return std::shared_ptr<Piece>();
     ReadSource source = std::move(sources_.front());
     sources_.pop_front();
-    if (!source.manifest.inline_data().empty()) {
+    if (source.length != 0 && !source.manifest.inline_data().empty()) {
       auto piece = std::make_shared<Piece>();
       CO_TRY(piece->result, read_inline(source.manifest, source.key, source.offset, source.length));
       co_return piece;

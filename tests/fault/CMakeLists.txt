@@ -15,6 +15,7 @@ gabion_fault(tracer_selftest)
 gabion_fault(kill_rounds)
 gabion_fault(power_cuts)
 gabion_fault(usage_power_cuts)
+gabion_fault(shared_power_cuts)
 gabion_fault(block_states)
 gabion_fault(syscall_sweep)
 
