@@ -1,16 +1,16 @@
 """One tenant writes large objects and another small ones, whose shards pass theirs on the only drive. The power goes in the midst
 of it, and all that was acknowledged is there afterwards. GABION_SHARED_CUTS sets how often."""
 
-import http.client
 import itertools
 import os
 import random
 from concurrent.futures import ThreadPoolExecutor
 
-from accounts import Admin, client
 from lossy import LossyDisk
 from outcome import check, run_test, wait_until
+from s3 import Unknown
 from server import Server
+from tenancy import Admin, client
 
 SIZES = {"large": 5_000_000, "small": 20_000}  # by tenant
 CLIENTS = 2  # of each
@@ -25,7 +25,7 @@ def write_until_cut(s3, tenant, prefix, acknowledged):
         for key in (f"{prefix}-{number}" for number in itertools.count()):
             check(s3.put("data", key, content(tenant, key)).ok, f"{key} of {tenant} is taken")
             acknowledged.append(key)
-    except (OSError, http.client.HTTPException):
+    except Unknown:
         return
 
 

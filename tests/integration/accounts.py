@@ -2,11 +2,11 @@
 the policy of a bucket opens to others."""
 
 import json
-import subprocess
 
 from outcome import check, check_equal, run_test, say
-from s3 import S3, Credentials
-from server import ROOT, Server, binary, clean_environment
+from s3 import Credentials
+from server import ROOT, Server
+from tenancy import Admin, client, let_in
 
 READING = json.dumps({"Version": "2012-10-17",
                       "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}]})
@@ -17,31 +17,6 @@ def sharing(principal):
     return json.dumps({"Version": "2012-10-17",
                        "Statement": [{"Effect": "Allow", "Principal": principal, "Action": "s3:GetObject",
                                       "Resource": "arn:aws:s3:::photos/*"}]}).encode()
-
-
-class Admin:
-    def __init__(self, server, credentials=ROOT, token=""):
-        self.server, self.credentials, self.token = server, credentials, token
-
-    def run(self, *arguments, code=0, seconds=60):
-        environment = {**clean_environment(self.server.directory), "GABION_ROOT_ACCESS_KEY": self.credentials.access_key,
-                       "GABION_ROOT_SECRET_KEY": self.credentials.secret_key, "AWS_SESSION_TOKEN": self.token}
-        done = subprocess.run([binary(), "admin", "--endpoint", self.server.admin_endpoint, *arguments], env=environment,
-                              capture_output=True, text=True, timeout=seconds, check=False, stdin=subprocess.DEVNULL)
-        check_equal(done.returncode, code, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")
-        return done.stdout
-
-    def key(self, *arguments):
-        made = json.loads(self.run("--json", *arguments))
-        return Credentials(made["accessKey"], made["secretKey"])
-
-
-def client(server, credentials):
-    return S3("127.0.0.1", server.port, credentials)
-
-
-def let_in(server, credentials):
-    return client(server, credentials).request("GET", "/").status == 200
 
 
 def tenants(server, admin):

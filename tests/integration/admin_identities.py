@@ -5,10 +5,10 @@ import hashlib
 import json
 import time
 
-from accounts import Admin
 from outcome import check, check_equal, run_test, say
 from s3 import S3, Credentials, sign
 from server import ROOT, Server
+from tenancy import Admin
 from totp import one_time_code
 
 TRUST = json.dumps({"Version": "2012-10-17", "Statement": [

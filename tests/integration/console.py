@@ -7,10 +7,10 @@ import os
 import subprocess
 from pathlib import Path
 
-from accounts import Admin
 from chromium import chromium_command
 from outcome import Failed, at_end, check, check_equal, need, run_test, say, wait_until
 from server import ROOT, Server
+from tenancy import Admin
 
 USER = "bob"
 NEW_PASSWORD = "Battery-staple-9"

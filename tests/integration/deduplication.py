@@ -3,10 +3,10 @@
 import io
 import json
 
-from accounts import Admin, client
 from outcome import check, check_equal, run_test, say, skip
 from payload import stream
 from server import Server
+from tenancy import Admin, client
 
 try:
     import boto3

@@ -9,9 +9,9 @@ import shutil
 import threading
 from types import SimpleNamespace
 
-from accounts import Admin, client
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server
+from tenancy import Admin, client
 
 
 def files(server):

@@ -8,10 +8,10 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from accounts import Admin
 from outcome import check, check_equal, run_test, say, skip, wait_until
 from s3 import S3, UNSIGNED, object_path
 from server import Server
+from tenancy import Admin
 
 try:
     import boto3

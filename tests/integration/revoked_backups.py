@@ -6,11 +6,11 @@ import secrets
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from accounts import Admin, client, let_in
 from keys import genuine
 from outcome import check, check_equal, run_test, say
 from payload import stream
 from server import ROOT, Server
+from tenancy import Admin, client, let_in
 
 DATA = stream(1, 300_000)
 

@@ -6,9 +6,9 @@ import json
 import time
 from datetime import datetime, timezone
 
-from accounts import Admin, client
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server
+from tenancy import Admin, client
 
 PRICES = """
 currency = "EUR"

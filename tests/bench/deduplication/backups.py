@@ -12,12 +12,12 @@ import random
 import time
 from pathlib import Path
 
-from accounts import Admin
 from deduplication import bytes_of
 from outcome import check, run_test, say
 from payload import stream
 from s3 import UNSIGNED, object_path
 from server import Server
+from tenancy import Admin
 
 MIB = 1024 * 1024
 

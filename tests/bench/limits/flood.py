@@ -1,6 +1,6 @@
 """What a flood of one tenant does to another's requests. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support:tests/integration python3 tests/bench/limits/flood.py
+    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/limits/flood.py
 
 One client of a quiet tenant puts and gets an object at a steady rate; first alone, then while `gabion bench` of another tenant does
 so over many connections. Quiet and flooded rounds take turns, as a machine that others use is not the same for long. The server has
@@ -12,10 +12,10 @@ import os
 import subprocess
 import time
 
-from accounts import Admin
 from outcome import check, run_test, say
 from s3 import S3
 from server import Server, binary
+from tenancy import Admin
 
 SHARED_SECONDS = 10  # after another tenant's request, until the server serves the quiet one as if it were the only one
 

@@ -14,9 +14,9 @@ import random
 import statistics
 import subprocess
 
-from accounts import Admin
 from outcome import check, run_test, say
 from server import ROOT, Server, binary
+from tenancy import Admin
 
 VERSIONS = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 BUCKETS = {"plain": (), "control": (), "acls": ("acl",), "versions": ("versions",), "policies": ("policy",),

@@ -1,6 +1,6 @@
 """Whether the time of a refusal tells a stranger that another tenant, its bucket or a key is there. By hand, on a quiet machine:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support:tests/integration python3 tests/bench/s3/timing.py
+    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/s3/timing.py
 
 Each round asks for all paths once, in a new order, over one connection. Of a pair, the median of the rounds' differences is shown
 with its 99.9% interval. The control is two missing buckets: a pair tells when its interval lies farther from 0 than all of the
@@ -15,9 +15,9 @@ import socket
 import statistics
 import time
 
-from accounts import Admin, client
 from outcome import check, run_test, say
 from server import Server
+from tenancy import Admin, client
 
 # What is there, and what is not; all of one length.
 PAIRS = {

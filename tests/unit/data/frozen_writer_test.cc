@@ -47,10 +47,10 @@ struct DividingMetadata : MemoryMetadata {
 struct FrozenWorld {
   FrozenWorld() {
     log::set_level(log::Level::error);
+    groups.apply(metadata::test::create_bucket("b"));  // first, so that its id is 1
     metadata::Command founded;
     founded.mutable_set_cluster_state()->mutable_state();
     groups.apply(founded);
-    groups.apply(metadata::test::create_bucket("b"));
     frozen = write();
     REQUIRE(world.run(keys.rotate(Context(), keys.known()->named("acme")->id)).has_value());
   }
