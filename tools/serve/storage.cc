@@ -349,24 +349,17 @@ void Storage::stop() {
   }
   stopping_ = true;
   membership_changed_.set();
-  block_on(executor, bookkeeper_->stop());
-  block_on(executor, rotation_->stop());
-  block_on(executor, directory_->stop());
-  block_on(executor, limiter_->stop());
-  block_on(executor, traces_->stop());
-  block_on(executor, destroyer_->stop());
-  block_on(executor, rewrapper_->stop());
-  block_on(executor, duties_->stop());
-  block_on(executor, lifecycle_->stop());
+  // Together: where the metadata is out of reach, each may take its whole patience, and those not told yet would begin again.
+  Gate needing_the_lead, moving_data;
+  const auto begin_to_stop = [&executor](Gate& gate, auto&... parts) { (spawn(executor, gate, "stop", parts->stop()), ...); };
+  begin_to_stop(needing_the_lead, bookkeeper_, rotation_, directory_, limiter_, traces_, destroyer_, rewrapper_, duties_,
+                lifecycle_);
+  begin_to_stop(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_);
   events_->stop();
+  block_on(executor, needing_the_lead.close());
   blocks_->core().work_limit.set(0);  // nobody waits for his turn any more
   block_on(executor, metadata_->hand_over());
-  block_on(executor, collector_->stop());
-  block_on(executor, sweeper_->stop());
-  block_on(executor, scrubber_->stop());
-  block_on(executor, reencoder_->stop());
-  block_on(executor, rebalancer_->stop());
-  block_on(executor, repairer_->stop());
+  block_on(executor, moving_data.close());
   block_on(executor, gate_.close());
   block_on(executor, blocks_->close());
   block_on(executor, keys_->stop());
