@@ -22,6 +22,9 @@ namespace gabion::metadata {
 enum class Table : std::uint8_t { objects, manifests, journal, other };
 inline constexpr std::size_t kTables = 4;
 
+// The value of a key; nullopt when there is no such key.
+using Row = std::optional<std::string>;
+
 // What one batch changes: for each table the new value of a key, or nullopt where it goes.
 struct TextHash {
   using is_transparent = void;
@@ -46,8 +49,9 @@ class KvIterator {
 class KvStore {
  public:
   virtual ~KvStore() = default;
-  // False when there is no such key. Errc::would_block when the answer is not in memory and `mode` is cached_only.
-  virtual Result<bool> get(Table table, std::string_view key, std::string& value, ReadMode mode) const = 0;
+  // Errc::would_block when the answer is not in memory and `mode` is cached_only. The row is returned by value, so that no
+  // buffer of an earlier read can be mistaken for it.
+  virtual Result<Row> get(Table table, std::string_view key, ReadMode mode) const = 0;
   // `upper_bound` is the first key not to see; empty: all.
   virtual std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const = 0;
   // All or nothing, also over a crash; durable after the next flush(). An error means that the store is broken.

@@ -163,11 +163,10 @@ Result<UploadPage> list_uploads(const State& state, const ListUploadsRequest& re
       skip_prefix(*rows, keys::uploads_in_order(request.bucket, page.next_key_marker));
       continue;
     }
-    std::string row;
     const std::string upload = keys::upload(request.bucket, order->key, order->id);
-    TRY(const bool found, state.store.get(Table::other, upload, row, ReadMode::wait));
-    if (found) {  // it may have ended since the scan began
-      TRY(auto stored, apply::decode_upload(row));
+    TRY(const Row row, state.store.get(Table::other, upload, ReadMode::wait));
+    if (row) {  // it may have ended since the scan began
+      TRY(auto stored, apply::decode_upload(*row));
       page.next_key_marker = order->key;
       page.next_upload_id_marker = order->id;
       page.uploads.push_back(std::move(stored.upload));

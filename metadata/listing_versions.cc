@@ -8,10 +8,9 @@ namespace {
 constexpr int kVersionRereads = 16;
 
 Result<bool> find(const State& state, const std::string& row, ReadMode mode, Version& version) {
-  std::string value;
-  TRY(const bool found, state.store.get(Table::objects, row, value, mode));
-  if (found && !version.ParseFromString(value)) return Error(Errc::corrupt, "a record of the metadata state is damaged");
-  return found;
+  TRY(const Row value, state.store.get(Table::objects, row, mode));
+  if (value && !version.ParseFromString(*value)) return Error(Errc::corrupt, "a record of the metadata state is damaged");
+  return value.has_value();
 }
 
 // The sequence of a version that is not the current one, and may be gone, as its id tells it; of the null version 0 when there is
@@ -20,9 +19,8 @@ Result<std::uint64_t> sequence_aside(const State& state, BucketId bucket, std::s
                                      ReadMode mode) {
   if (id.size() == keys::kVersionIdSize) return keys::sequence_of_version(id);
   if (!id.empty()) return std::uint64_t{0};
-  std::string sequence;
-  TRY(const bool aside, state.store.get(Table::other, keys::null_version(bucket, key), sequence, mode));
-  return aside ? load_be64(sequence.data()) : 0;
+  TRY(const Row sequence, state.store.get(Table::other, keys::null_version(bucket, key), mode));
+  return sequence ? load_be64(sequence->data()) : 0;
 }
 
 Result<std::optional<Version>> find_version(const State& state, BucketId bucket, std::string_view key, std::string_view id,
@@ -76,8 +74,7 @@ Result<std::optional<Behind>> behind_marker(const State& state, const Names& nam
   }
   if (behind.sequence == 0) behind.sequence = UINT64_MAX;
   std::string row = keys::version_row(request.bucket, key, behind.sequence);
-  std::string ignored;
-  TRY(const bool there, state.store.get(Table::objects, row, ignored, ReadMode::wait));
+  TRY(const Row there, state.store.get(Table::objects, row, ReadMode::wait));
   if (there) behind.row = std::move(row);
   return std::optional(std::move(behind));
 }

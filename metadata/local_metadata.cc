@@ -257,9 +257,8 @@ Result<void> LocalMetadata::purge(const std::vector<ManifestId>& manifests) {
   for (LocalGroup* group : groups()) {
     const auto view = group->state().current();
     if (view == nullptr) return Error(Errc::unavailable, "a state is being replaced");
-    std::string ignored;
     for (const std::string& row : rows) {
-      TRY(const bool there, view->store->get(Table::manifests, row, ignored, ReadMode::wait));
+      TRY(const Row there, view->store->get(Table::manifests, row, ReadMode::wait));
       if (there) return Error(Errc::unavailable, "a group has not come to the deletion yet");
     }
     if (!rows.empty()) view->store->purge(Table::manifests, rows);

@@ -51,14 +51,12 @@ Result<void> MemoryKv::alive() const {
   return {};
 }
 
-Result<bool> MemoryKv::get(Table table, std::string_view key, std::string& value, ReadMode) const {
+Result<Row> MemoryKv::get(Table table, std::string_view key, ReadMode) const {
   const std::lock_guard lock(image_->mutex);
   TRY_OK(alive());
   const MemoryTable& rows = *tables_[static_cast<std::size_t>(table)];
   const auto it = rows.find(key);
-  if (it == rows.end()) return false;
-  value = it->second;
-  return true;
+  return it == rows.end() ? Row() : Row(it->second);
 }
 
 std::unique_ptr<KvIterator> MemoryKv::iterate(Table table, std::string upper_bound) const {

@@ -32,7 +32,7 @@ struct MemoryImage {
 class MemoryKv final : public KvStore {
  public:
   explicit MemoryKv(std::shared_ptr<MemoryImage> image);
-  Result<bool> get(Table table, std::string_view key, std::string& value, ReadMode mode) const override;
+  Result<Row> get(Table table, std::string_view key, ReadMode mode) const override;
   std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override;
   Result<void> write(const Changes& changes) override;
   Result<void> flush() override;

@@ -32,10 +32,9 @@ Result<void> decode(std::string_view bytes, Message& message) {
 
 template <class Message>
 Result<bool> find(const KvStore& store, Table table, std::string_view key, ReadMode mode, Message& message) {
-  thread_local std::string row;
-  TRY(const bool found, store.get(table, key, row, mode));
-  if (found) TRY_OK(decode(row, message));
-  return found;
+  TRY(const Row row, store.get(table, key, mode));
+  if (row) TRY_OK(decode(*row, message));
+  return row.has_value();
 }
 
 // The records from `from` up to the end of `prefix`.
@@ -122,8 +121,7 @@ Result<Object> object(const State& state, BucketId bucket, std::string_view key,
 Result<std::vector<BucketUsage>> usage(const KvStore& store, const Metadata::UsagePosition& after, std::size_t limit) {
   std::vector<BucketUsage> out;
   const auto rows = store.iterate(Table::other, keys::successor(keys::all_usage()));
-  std::string trimming;
-  TRY(const bool trims, store.get(Table::other, keys::trimming(), trimming, ReadMode::wait));
+  TRY(const Row trims, store.get(Table::other, keys::trimming(), ReadMode::wait));
   if (trims) return Error(Errc::conflict, "the group still removes what it lost in a split");
   for (rows->seek(keys::usage(after.bucket, after.writer)); rows->valid() && out.size() < limit; rows->next()) {
     const std::string_view row = rows->key().substr(1);
@@ -140,10 +138,9 @@ Result<std::vector<BucketUsage>> usage(const KvStore& store, const Metadata::Usa
 Result<PartPage> list_parts(const State& state, BucketId bucket, std::string_view key, std::string_view upload_id,
                             std::uint32_t after, std::size_t limit) {
   TRY_OK(check_owned(state.range, bucket, key));
-  std::string row;
-  TRY(const bool found, state.store.get(Table::other, keys::upload(bucket, key, upload_id), row, ReadMode::wait));
-  if (!found) return Error(Errc::not_found, "no such upload");
-  TRY(auto stored, apply::decode_upload(row));
+  TRY(const Row row, state.store.get(Table::other, keys::upload(bucket, key, upload_id), ReadMode::wait));
+  if (!row) return Error(Errc::not_found, "no such upload");
+  TRY(auto stored, apply::decode_upload(*row));
   PartPage page;
   if (after == UINT32_MAX) limit = 0;
   else {
@@ -198,13 +195,12 @@ Result<std::vector<Metadata::ListedManifest>> manifests(const KvStore& store, Ma
 Result<std::vector<ManifestId>> live_manifests(const KvStore& store, std::vector<ManifestId> ids) {
   std::sort(ids.begin(), ids.end());
   std::vector<ManifestId> out;
-  std::string row;
   for (const ManifestId id : ids) {
-    TRY(bool found, store.get(Table::manifests, keys::manifest(id), row, ReadMode::wait));
     Manifest manifest;
-    if (found) TRY_OK(decode(row, manifest));
+    TRY(bool found, find(store, Table::manifests, keys::manifest(id), ReadMode::wait, manifest));
     if (!found || manifest.contents() != 0) {
-      TRY(found, store.get(Table::other, keys::contents(id), row, ReadMode::wait));
+      TRY(const Row contents, store.get(Table::other, keys::contents(id), ReadMode::wait));
+      found = contents.has_value();
     }
     if (found) out.push_back(id);
   }
@@ -213,13 +209,12 @@ Result<std::vector<ManifestId>> live_manifests(const KvStore& store, std::vector
 
 Result<Metadata::VersionedClusterState> cluster_state(const State& state, ReadMode mode) {
   TRY_OK(check_root(state.range));
-  std::string row;
-  TRY(const bool found, state.store.get(Table::other, keys::cluster_state(), row, mode));
-  if (!found) return Error(Errc::not_found, "no cluster state was set yet");
-  if (row.size() < 8) return damaged();
+  TRY(const Row row, state.store.get(Table::other, keys::cluster_state(), mode));
+  if (!row) return Error(Errc::not_found, "no cluster state was set yet");
+  if (row->size() < 8) return damaged();
   Metadata::VersionedClusterState out;
-  out.version = load_le<std::uint64_t>(row.data());
-  TRY_OK(decode(std::string_view(row).substr(8), out.state));
+  out.version = load_le<std::uint64_t>(row->data());
+  TRY_OK(decode(std::string_view(*row).substr(8), out.state));
   return out;
 }
 
@@ -254,11 +249,10 @@ Result<RecordPage> records(const State& state, RecordPosition since, std::size_t
 }
 
 Result<Statistics> statistics(const KvStore& store, ReadMode mode) {
-  std::string row;
-  TRY(const bool found, store.get(Table::other, keys::totals(), row, mode));
+  TRY(const Row row, store.get(Table::other, keys::totals(), mode));
   Statistics out;
-  if (!found) return out;
-  TRY(const Totals totals, decode_totals(row));
+  if (!row) return out;
+  TRY(const Totals totals, decode_totals(*row));
   out.buckets = totals.buckets;
   out.objects = totals.objects;
   out.repairs_pending = totals.repairs;

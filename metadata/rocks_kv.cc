@@ -149,20 +149,22 @@ RocksKv::~RocksKv() {
   db_->Close();
 }
 
-Result<bool> RocksKv::get(Table table, std::string_view key, std::string& value, ReadMode mode) const {
-  if (!is_bucket_row(table, key)) return read(table, key, value, mode);
-  return buckets_.get(key, value, [&] { return read(table, key, value, mode); });
+Result<Row> RocksKv::get(Table table, std::string_view key, ReadMode mode) const {
+  if (!is_bucket_row(table, key)) return read(table, key, mode);
+  return buckets_.get(key, [&] { return read(table, key, mode); });
 }
 
-Result<bool> RocksKv::read(Table table, std::string_view key, std::string& value, ReadMode mode) const {
+Result<Row> RocksKv::read(Table table, std::string_view key, ReadMode mode) const {
   rocksdb::SetPerfLevel(rocksdb::kDisable);  // or this thread counts every comparison of keys
   rocksdb::ReadOptions options;
   if (mode == ReadMode::cached_only) options.read_tier = rocksdb::kBlockCacheTier;
+  std::string value;
   const auto status = db_->Get(options, families_[static_cast<std::size_t>(table)], slice(key), &value);
-  // When the table itself is not open yet, a read of the cache alone answers "found" with an empty value and means "perhaps".
+  // When a table file is not open, RocksDB 7.8 answers a cache-only read with OK and does not touch `value` (TableCache::Get).
+  // That means "unknown". RocksDB 9 answers Incomplete. A row that really is empty is read again by a caller that may wait.
   if (status.ok() && value.empty() && mode == ReadMode::cached_only) return Error(Errc::would_block, "not in the cache");
-  if (status.ok()) return true;
-  if (status.IsNotFound()) return false;
+  if (status.ok()) return Row(std::move(value));
+  if (status.IsNotFound()) return Row();
   return error_of(status, "get");
 }
 

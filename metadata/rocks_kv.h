@@ -46,7 +46,7 @@ class RocksKv final : public KvStore {
                                                std::shared_ptr<Ballast> ballast);
   ~RocksKv() override;
 
-  Result<bool> get(Table table, std::string_view key, std::string& value, ReadMode mode) const override;
+  Result<Row> get(Table table, std::string_view key, ReadMode mode) const override;
   std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override;
   Result<void> write(const Changes& changes) override;
   // Nothing is left in the files, either, of records that were erased or replaced before the last flush: they may have wrapped
@@ -63,7 +63,7 @@ class RocksKv final : public KvStore {
 
  private:
   RocksKv() = default;
-  Result<bool> read(Table table, std::string_view key, std::string& value, ReadMode mode) const;
+  Result<Row> read(Table table, std::string_view key, ReadMode mode) const;
   Result<void> purge_rows();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
   std::unique_ptr<rocksdb::DB> db_;

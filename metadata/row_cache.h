@@ -14,22 +14,19 @@ class RowCache {
  public:
   static constexpr std::size_t kRowsMax = 10'000;
 
-  // As KvStore::get(). `read` asks the store for the row, into `value`.
+  // As KvStore::get(). `read` asks the store for the row.
   template <class Read>
-  Result<bool> get(std::string_view key, std::string& value, Read read) {
+  Result<Row> get(std::string_view key, Read read) {
     std::unique_lock lock(mutex_);
-    if (const auto row = rows_.find(key); row != rows_.end()) {
-      value = row->second;
-      return true;
-    }
+    if (const auto row = rows_.find(key); row != rows_.end()) return Row(row->second);
     const std::uint64_t written_before = written_;
     lock.unlock();
-    TRY(const bool found, read());
+    TRY(Row row, read());
     lock.lock();
-    if (!found || writing_ != 0 || written_ != written_before) return found;
+    if (!row || writing_ != 0 || written_ != written_before) return row;
     if (rows_.size() >= kRowsMax) rows_.clear();
-    rows_.emplace(key, value);
-    return true;
+    rows_.emplace(key, *row);
+    return row;
   }
 
   // Around each write to the store that has such rows. Nothing is kept meanwhile, so no reader waits for it.

@@ -54,9 +54,9 @@ Result<Totals> decode_totals(std::string_view row) {
 }
 
 Result<void> Transaction::load() {
-  TRY(const bool found, store_.get(Table::other, keys::totals(), scratch_, ReadMode::wait));
-  if (!found) return {};
-  TRY(totals_, decode_totals(scratch_));
+  TRY(const Row row, store_.get(Table::other, keys::totals(), ReadMode::wait));
+  if (!row) return {};
+  TRY(totals_, decode_totals(*row));
   OwnRange own;
   TRY(const bool divided, read(Table::other, keys::own_range(), own));
   if (divided) range_ = range_of(own);
@@ -91,7 +91,9 @@ Result<bool> Transaction::get(Table table, std::string_view key, std::string& va
     value = *it->second;
     return true;
   }
-  return store_.get(table, key, value, ReadMode::wait);
+  TRY(Row row, store_.get(table, key, ReadMode::wait));
+  if (row) value = *std::move(row);
+  return row.has_value();
 }
 
 void Transaction::put(Table table, std::string key, std::string value) {

@@ -124,11 +124,10 @@ bool Scenario::check_recovered() {
   // The model does not know the entries of the log.
   const auto without_totals = [](const MemoryKv& kv) {
     std::string dump = kv.dump();
-    std::string row;
-    if (kv.get(Table::other, keys::totals(), row, ReadMode::wait).value()) {
-      Totals totals = decode_totals(row).value();
+    if (const Row row = kv.get(Table::other, keys::totals(), ReadMode::wait).value()) {
+      Totals totals = decode_totals(*row).value();
       totals.entry = totals.entry_end = 0;
-      dump.replace(dump.find(row), row.size(), encode_totals(totals));
+      dump.replace(dump.find(*row), row->size(), encode_totals(totals));
     }
     return dump;
   };

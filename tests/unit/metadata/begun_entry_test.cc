@@ -34,8 +34,7 @@ std::vector<raft::LoggedEntry> entries() {
 }
 
 Totals totals_of(const KvStore& store) {
-  std::string row;
-  REQUIRE(store.get(Table::other, keys::totals(), row, ReadMode::wait).value());
+  const std::string row = store.get(Table::other, keys::totals(), ReadMode::wait).value().value();
   return decode_totals(row).value();
 }
 

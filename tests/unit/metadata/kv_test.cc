@@ -4,6 +4,7 @@
 
 #include "metadata/keys.h"
 #include "metadata/memory_kv.h"
+#include "metadata/reads.h"
 #include "metadata/rocks_kv.h"
 #include "tests/support/temp_dir.h"
 
@@ -28,8 +29,7 @@ void erase(Changes& changes, Table table, const std::string& key) {
   changes[static_cast<std::size_t>(table)][key] = std::nullopt;
 }
 std::optional<std::string> get(const KvStore& store, Table table, const std::string& key) {
-  std::string value;
-  return store.get(table, key, value, ReadMode::wait).value() ? std::optional(value) : std::nullopt;
+  return store.get(table, key, ReadMode::wait).value();
 }
 std::string keys_of(KvIterator& rows, const std::string& from) {
   std::string out;
@@ -76,14 +76,11 @@ TEST_CASE("the row of a bucket is what was written last, however often it was re
 TEST_CASE("a row is kept unless a write overlapped its reading") {
   RowCache cache;
   const auto read = [&](std::string stored, std::function<void()> meanwhile = [] {}) {
-    std::string value;
-    const auto found = cache.get("key", value, [&]() -> Result<bool> {
-      value = stored;
+    const auto row = cache.get("key", [&]() -> Result<Row> {
       meanwhile();
-      return true;
+      return Row(stored);
     });
-    REQUIRE(found.value());
-    return value;
+    return row.value().value();
   };
   SECTION("its beginning") {
     read("old", [&] { cache.begin_write(); });
@@ -140,9 +137,7 @@ TEST_CASE("what is in memory is found without waiting") {
   Changes changes;
   put(changes, Table::objects, "a", "1");
   REQUIRE(store->write(changes).has_value());
-  std::string value;
-  CHECK(store->get(Table::objects, "a", value, ReadMode::cached_only).value());
-  CHECK(value == "1");
+  CHECK(store->get(Table::objects, "a", ReadMode::cached_only).value() == "1");
 }
 
 TEST_CASE("a cold key asks the caller to wait") {
@@ -155,12 +150,40 @@ TEST_CASE("a cold key asks the caller to wait") {
     REQUIRE(store->flush().has_value());
   }
   const auto store = stores.open(true);
-  std::string value;
-  const auto cold = store->get(Table::objects, "a", value, ReadMode::cached_only);
+  const auto cold = store->get(Table::objects, "a", ReadMode::cached_only);
   REQUIRE(!cold.has_value());
   CHECK(cold.error().code == Errc::would_block);
-  CHECK(store->get(Table::objects, "a", value, ReadMode::wait).value());
-  CHECK(store->get(Table::objects, "a", value, ReadMode::cached_only).value());
+  CHECK(store->get(Table::objects, "a", ReadMode::wait).value() == "1");
+  CHECK(store->get(Table::objects, "a", ReadMode::cached_only).value() == "1");
+}
+
+// RocksDB opens at most 16 table files at start; the others stay closed until a read that may wait needs them.
+TEST_CASE("a read of a table file that is not open never returns the result of an earlier read") {
+  constexpr ManifestId kFiles = 48;
+  Stores stores;
+  {
+    const auto store = stores.open(true);
+    for (ManifestId id = 1; id <= kFiles; ++id) {
+      Changes changes;
+      for (const ManifestId written : {id * 10, id * 10 + 2}) {
+        Manifest manifest;
+        manifest.set_size(written);
+        put(changes, Table::manifests, keys::manifest(written), manifest.SerializeAsString());
+      }
+      REQUIRE(store->write(changes).has_value());
+      REQUIRE(store->flush().has_value());
+    }
+  }
+  const auto store = stores.open(true);
+  for (ManifestId id = 2; id <= kFiles; ++id) {
+    CAPTURE(id);
+    REQUIRE(reads::manifest(*store, 10, ReadMode::wait).value().size() == 10);
+    const auto missing = reads::manifest(*store, id * 10 + 1, ReadMode::cached_only);
+    REQUIRE(!missing.has_value());
+    const auto cold = reads::manifest(*store, id * 10, ReadMode::cached_only);
+    CHECK((cold ? cold->size() == id * 10 : cold.error().code == Errc::would_block));
+    CHECK(reads::manifest(*store, id * 10, ReadMode::wait).value().size() == id * 10);
+  }
 }
 
 }  // namespace gabion::metadata

@@ -392,9 +392,8 @@ inline void check_references(const KvStore& store) {
   REQUIRE(manifests.size() == counted.size());
   for (const auto& [id, manifest] : manifests) {
     CAPTURE(id);
-    std::string row;
-    const bool stored = store.get(Table::other, keys::references(id), row, ReadMode::wait).value();
-    REQUIRE(counted[id] == (stored ? load_le<std::uint64_t>(row.data()) : 1));
+    const Row stored = store.get(Table::other, keys::references(id), ReadMode::wait).value();
+    REQUIRE(counted[id] == (stored ? load_le<std::uint64_t>(stored->data()) : 1));
     for (const Slice& slice : manifest.slices()) {
       REQUIRE(manifests.contains(slice.manifest()));
       REQUIRE(manifests[slice.manifest()].slices_size() == 0);
@@ -403,18 +402,16 @@ inline void check_references(const KvStore& store) {
   }
   check_domains(store, manifests, counted);
   std::size_t replaced = 0;
-  std::string row_of_name;
   for (const auto& [id, manifest] : manifests) {
     if (manifest.contents() == 0) continue;
     ++replaced;
-    REQUIRE(store.get(Table::other, keys::contents(manifest.contents()), row_of_name, ReadMode::wait).value());
+    const std::string row_of_name = store.get(Table::other, keys::contents(manifest.contents()), ReadMode::wait).value().value();
     REQUIRE(load_le<std::uint64_t>(row_of_name.data()) == id);
   }
   CHECK(replaced == count_rows(store, Table::other, "C"));
   for_each<RepairIntent>(store, Table::other, keys::all_repairs(), 0,
                          [&](const std::string&, const RepairIntent& intent) { REQUIRE(manifests.contains(intent.manifest())); });
-  std::string row;
-  REQUIRE(store.get(Table::other, keys::totals(), row, ReadMode::wait).value());
+  const std::string row = store.get(Table::other, keys::totals(), ReadMode::wait).value().value();
   const Totals totals = decode_totals(row).value();
   CHECK(totals.objects == objects);
   check_usage(store);

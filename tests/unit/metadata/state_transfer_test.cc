@@ -59,9 +59,7 @@ std::size_t rows(const KvStore& store) {
 }
 
 std::string row(const KvStore& store, int i) {
-  std::string value;
-  REQUIRE(store.get(Table::objects, "key" + std::to_string(i), value, ReadMode::wait).value());
-  return value;
+  return store.get(Table::objects, "key" + std::to_string(i), ReadMode::wait).value().value();
 }
 
 // Between the network and the source, to spoil what passes.

@@ -261,8 +261,7 @@ TEST_CASE("a state from before there was usage is counted when it is opened") {
   const auto counted = usage(group);
 
   Changes changes;
-  std::string row;
-  REQUIRE(group.store().get(Table::other, keys::totals(), row, ReadMode::wait).value());
+  const std::string row = group.store().get(Table::other, keys::totals(), ReadMode::wait).value().value();
   Totals totals = decode_totals(row).value();
   totals.counts_usage = false;
   TableChanges& other = changes[static_cast<std::size_t>(Table::other)];
