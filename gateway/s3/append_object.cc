@@ -145,7 +145,7 @@ task<S3Result<bool>> append_if_there(const Service& service, Request& request) {
   if (body.size != 0) {
     CO_TRY(version, co_await commit_append(service, request, *found, body));
   }
-  request.exchange.set_header("ETag", quoted(etag_text(version)));
+  request.exchange.set_header("ETag", quoted_etag(etag_text(version)));
   request.exchange.set_header("x-amz-object-size", std::to_string(version.size()));
   set_checksum_headers(request, body.checksum, 0);
   set_encryption_headers(request, encryption);

@@ -179,7 +179,7 @@ std::string to_xml(const Request& request, const metadata::Version& version) {
   xml.text("Location", location(request));
   xml.text("Bucket", request.target.bucket);
   xml.text("Key", request.target.key);
-  xml.text("ETag", quoted(etag_text(version)));
+  xml.text("ETag", quoted_etag(etag_text(version)));
   write_checksum(xml, version.checksum(), version.etag_parts());
   write_checksum_type(xml, version.checksum());
   return std::move(xml).finish();

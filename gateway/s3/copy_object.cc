@@ -175,7 +175,7 @@ task<S3Result<Copied>> copy_once(const Service& service, const Request& request,
 
 std::string to_xml(const metadata::Version& version) {
   XmlWriter xml("CopyObjectResult");
-  xml.text("ETag", quoted(etag_text(version)));
+  xml.text("ETag", quoted_etag(etag_text(version)));
   xml.date("LastModified", version.modified_us() / 1000000 * 1000000);
   write_checksum(xml, version.checksum(), version.etag_parts());
   write_checksum_type(xml, version.checksum());

@@ -65,7 +65,7 @@ task<S3Result<metadata::VersionPage>> read_versions(const Service& service, cons
 }
 
 void write_content(XmlWriter& xml, const metadata::ListedVersion& version) {
-  xml.text("ETag", quoted(etag_text(version.etag, version.etag_parts)));
+  xml.text("ETag", quoted_etag(etag_text(version.etag, version.etag_parts)));
   if (const ChecksumKind* kind = checksum_kind(version.checksum_algorithm)) {
     xml.text("ChecksumAlgorithm", kind->name);
     xml.text("ChecksumType", checksum_type(version.checksum_composite));

@@ -45,7 +45,7 @@ void write_part(XmlWriter& xml, const metadata::Part& part) {
   xml.open("Part");
   xml.number("PartNumber", part.number());
   xml.date("LastModified", part.modified_us() / 1000000 * 1000000);
-  xml.text("ETag", quoted(etag_text(part.md5(), 0)));
+  xml.text("ETag", quoted_etag(etag_text(part.md5(), 0)));
   xml.number("Size", part.size());
   write_checksum(xml, part.checksum(), 0);
   xml.close("Part");

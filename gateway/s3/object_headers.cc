@@ -218,7 +218,7 @@ S3Result<> read_object_headers(const Request& request, metadata::Version& versio
 }
 
 void set_object_headers(Request& request, const metadata::Version& version) {
-  request.exchange.set_header("ETag", quoted(etag_text(version)));
+  request.exchange.set_header("ETag", quoted_etag(etag_text(version)));
   request.exchange.set_header("Last-Modified", http_date(version.modified_us()));
   request.exchange.set_header("Accept-Ranges", "bytes");
   set_content_headers(request, version);
@@ -230,7 +230,7 @@ void set_object_headers(Request& request, const metadata::Version& version) {
 }
 
 task<S3Result<>> respond_not_modified(Request& request, const metadata::Version& version) {
-  request.exchange.set_header("ETag", quoted(etag_text(version)));
+  request.exchange.set_header("ETag", quoted_etag(etag_text(version)));
   request.exchange.set_header("Last-Modified", http_date(version.modified_us()));
   for (const StoredHeader& header : kStoredHeaders) {
     if (header.name == "cache-control" || header.name == "expires") set_stored_header(request, version, header);

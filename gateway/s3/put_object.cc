@@ -75,7 +75,7 @@ task<S3Result<>> put_object(const Service& service, Request& request) {
   CO_TRY(const auto result, co_await commit_written(service, request, std::move(command), std::move(body.writer)));
 
   if (has_lifecycle(request)) co_await tell_expiration(service, request, result.version());
-  request.exchange.set_header("ETag", quoted(etag_text(body.md5, 0)));
+  request.exchange.set_header("ETag", quoted_etag(etag_text(body.md5, 0)));
   set_checksum_headers(request, body.checksum, 0);
   if (!result.version().version_id().empty()) set_version_headers(request, result.version());
   set_encryption_headers(request, encryption);

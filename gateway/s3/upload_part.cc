@@ -43,7 +43,7 @@ task<S3Result<>> upload_part(const Service& service, Request& request) {
   request.object_size = body.size;
   auto command = part_command(request, bucket.id(), encryption, body);
   CO_CHECK(co_await commit_written(service, request, std::move(command), std::move(body.writer)));
-  request.exchange.set_header("ETag", quoted(etag_text(body.md5, 0)));
+  request.exchange.set_header("ETag", quoted_etag(etag_text(body.md5, 0)));
   if (const ChecksumKind* kind = checksum_kind(body.checksum.algorithm())) {
     request.exchange.set_header(kind->header, checksum_text(body.checksum.value()));
   }

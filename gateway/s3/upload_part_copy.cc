@@ -138,7 +138,7 @@ task<S3Result<std::optional<metadata::Part>>> copy_once(const Service& service, 
 
 std::string to_xml(const metadata::Part& part, WallMicros now) {
   XmlWriter xml("CopyPartResult");
-  xml.text("ETag", quoted(etag_text(part.md5(), 0)));
+  xml.text("ETag", quoted_etag(etag_text(part.md5(), 0)));
   xml.date("LastModified", now / 1000000 * 1000000);
   write_checksum(xml, part.checksum(), 0);
   return std::move(xml).finish();
