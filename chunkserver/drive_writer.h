@@ -18,7 +18,7 @@
 #include "chunkserver/recovery.h"
 #include "chunkserver/segment_log.h"
 #include "chunkserver/write_queue.h"
-#include "common/drive_calls.h"
+#include "common/disk/drive_calls.h"
 #include "common/sharing.h"
 
 namespace gabion::chunkserver {

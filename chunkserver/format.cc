@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "common/check.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 
 namespace gabion::chunkserver {
 namespace {

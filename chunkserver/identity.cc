@@ -5,7 +5,7 @@
 #include <map>
 
 #include "chunkserver/format.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/text.h"
 
 namespace gabion::chunkserver {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/clock.h"
-#include "common/disk.h"
+#include "common/disk/disk.h"
 #include "common/ids.h"
 
 namespace gabion::chunkserver {

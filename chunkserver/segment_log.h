@@ -17,7 +17,7 @@
 #include "chunkserver/segments.h"
 #include "chunkserver/slice_size.h"
 #include "common/clock.h"
-#include "common/disk.h"
+#include "common/disk/disk.h"
 
 namespace gabion::chunkserver {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "chunkserver/format.h"
-#include "common/disk.h"
+#include "common/disk/disk.h"
 
 namespace gabion::chunkserver {
 

@@ -13,7 +13,7 @@
 
 #include "chunkserver/format.h"
 #include "chunkserver/shard_index.h"
-#include "common/disk.h"
+#include "common/disk/disk.h"
 
 namespace gabion::chunkserver {
 

@@ -14,7 +14,7 @@
 
 #include "chunkserver/format.h"
 #include "common/clock.h"
-#include "common/disk.h"
+#include "common/disk/disk.h"
 #include "common/result.h"
 
 namespace gabion::chunkserver {

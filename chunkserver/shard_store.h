@@ -14,7 +14,7 @@
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/context.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/ids.h"
 #include "common/result.h"
 

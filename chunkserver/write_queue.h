@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "chunkserver/batch.h"
-#include "common/drive_calls.h"
+#include "common/disk/drive_calls.h"
 
 namespace gabion::chunkserver {
 

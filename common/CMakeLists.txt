@@ -11,14 +11,13 @@ if(GABION_JEMALLOC)
 endif()
 target_compile_options(third PRIVATE -w)
 
-gabion_component(common
-  SOURCES
-    aead.cc async.cc bytes.cc calendar.cc check.cc clock.cc crc.cc device_line.cc digest.cc disk.cc drive_calls.cc
-    encoding.cc gzip.cc keystream.cc log.cc master_keys.cc metrics.cc opaque_ids.cc patient_disk.cc
-    result.cc rng.cc text.cc
+gabion_component(common FOLDERS . crypto disk
+  ALONE crypto/lane_kernels.cc crypto/lane_md5_avx2.cc crypto/lane_md5_avx512.cc crypto/streams.cc
   LINK third fmt::fmt spdlog::spdlog PkgConfig::isal OpenSSL::Crypto)
+# OpenSSL deprecates its low-level digests in favour of EVP, which hides the state that these files are about.
+set_source_files_properties(crypto/streams.cc crypto/lane_kernels.cc PROPERTIES COMPILE_OPTIONS -Wno-deprecated-declarations)
 if(GABION_PCH)
-  target_precompile_headers(common PRIVATE pch.h)
+  target_precompile_headers(common PRIVATE <common/pch.h>)
 endif()
 
 add_subdirectory(net)

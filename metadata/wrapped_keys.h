@@ -1,4 +1,4 @@
-// All that the metadata knows of the wrapped data key of a manifest; gateway/data/keys.h has the rest.
+// All that the metadata knows of the wrapped data key of a manifest; gateway/data/keys/keys.h has the rest.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "common/check.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "ring/limits.h"
 
 namespace gabion::ring {

@@ -1,7 +1,6 @@
-# tools: the gabion command line over serve/ (the composition root), admin/ (the operator) and bench/ (the load generator).
+# tools: the gabion command line over server/, admin/ (the operator) and bench/ (the load generator).
 add_subdirectory(admin)
 add_subdirectory(bench)
-add_subdirectory(serve)
 
 add_executable(gabion main.cc)
 target_compile_definitions(gabion PRIVATE GABION_VERSION="${PROJECT_VERSION}")

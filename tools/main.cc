@@ -6,10 +6,10 @@
 #include <functional>
 #include <map>
 
+#include "server/config/config.h"
+#include "server/node.h"
 #include "tools/admin/admin.h"
 #include "tools/bench/bench.h"
-#include "tools/serve/config.h"
-#include "tools/serve/node.h"
 
 namespace {
 

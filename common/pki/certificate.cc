@@ -5,7 +5,7 @@
 #include <ctime>
 
 #include "common/check.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/pki/openssl.h"
 #include "common/text.h"
 

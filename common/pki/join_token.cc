@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "common/check.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/text.h"
 
 namespace gabion::pki {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 
 namespace gabion::rpc {
 namespace {

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 
 namespace gabion::gateway::audit {

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/aead.h"
+#include "common/crypto/aead.h"
 #include "common/ids.h"
 #include "gateway/audit/record.h"
 

@@ -16,7 +16,7 @@
 
 #include "common/async.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/metrics.h"
 #include "gateway/audit/chain.h"
 #include "gateway/audit/segment_writer.h"

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <vector>
 
-#include "common/disk.h"
+#include "common/disk/disk.h"
 #include "gateway/audit/segments.h"
 
 namespace gabion::gateway::audit {

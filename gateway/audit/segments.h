@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "common/disk.h"
+#include "common/disk/disk.h"
 #include "gateway/audit/record.h"
 
 namespace gabion::gateway::audit {

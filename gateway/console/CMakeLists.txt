@@ -1,4 +1,3 @@
 # console: a small site for the people of a tenant.
 gabion_component(gateway_console
-  SOURCES console.cc pages.cc sign_in.cc
   LINK common gateway_http gateway_iam gateway_iam_api gateway_policy gateway_usage metadata_records)

@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <map>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/iam/api/authorize.h"
-#include "gateway/iam/api/facts.h"
-#include "gateway/iam/api/parameters.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
+#include "gateway/iam_api/parameters.h"
 
 namespace gabion::gateway::console {
 namespace {

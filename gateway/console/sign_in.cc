@@ -1,6 +1,6 @@
 #include "gateway/console/sign_in.h"
 
-#include "gateway/iam/api/second_factor.h"
+#include "gateway/iam_api/second_factor.h"
 
 namespace gabion::gateway::console {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "gateway/iam/api/call.h"
+#include "gateway/iam_api/call.h"
 
 namespace gabion::gateway::console {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "common/keystream.h"
+#include "common/crypto/keystream.h"
 
 namespace gabion::gateway::data {
 namespace {

@@ -8,8 +8,8 @@
 #include <array>
 #include <cstdint>
 
-#include "common/aead.h"
 #include "common/bytes.h"
+#include "common/crypto/aead.h"
 
 namespace gabion::gateway::data {
 

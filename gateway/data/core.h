@@ -8,15 +8,15 @@
 #include <mutex>
 #include <string>
 
+#include "common/alarms.h"
 #include "common/async.h"
 #include "common/metrics.h"
+#include "common/rate_limit.h"
 #include "erasure/codec.h"
-#include "gateway/data/alarms.h"
-#include "gateway/data/keys.h"
+#include "gateway/data/keys/keys.h"
 #include "gateway/data/memory.h"
 #include "gateway/data/pace.h"
 #include "gateway/data/placement.h"
-#include "gateway/data/rate_limit.h"
 #include "gateway/data/registers.h"
 
 namespace gabion::gateway::data {

@@ -16,7 +16,7 @@
 #include <memory>
 #include <optional>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "gateway/data/block_writer.h"
 #include "gateway/data/content_cutter.h"
 

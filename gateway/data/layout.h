@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "chunkserver/shard_store.h"
-#include "common/aead.h"
+#include "common/crypto/aead.h"
 #include "common/ids.h"
 #include "erasure/codec.h"
 #include "gateway/data/data_store.h"

@@ -12,10 +12,10 @@
 #include <optional>
 #include <vector>
 
+#include "common/alarms.h"
 #include "common/bytes.h"
 #include "common/context.h"
 #include "common/result.h"
-#include "gateway/data/alarms.h"
 
 namespace gabion::gateway::data {
 

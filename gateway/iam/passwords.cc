@@ -7,7 +7,7 @@
 
 #include "common/async.h"
 #include "common/check.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/digest.h"
-#include "common/master_keys.h"
+#include "common/crypto/digest.h"
+#include "common/crypto/master_keys.h"
 
 namespace gabion::gateway::iam {
 

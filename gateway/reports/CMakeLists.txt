@@ -2,5 +2,4 @@
 gabion_protobuf(gateway_reports_records SOURCES progress.proto IMPORTS gateway/s3/reports.proto LINK gateway_s3_records)
 
 gabion_component(gateway_reports
-  SOURCES inventories.cc inventory_list.cc inventory_rows.cc log_carrier.cc log_keeper.cc
   LINK common gateway_data gateway_reports_records gateway_s3 gateway_upkeep gateway_usage Boost::json)

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "common/background.h"
 #include "common/metrics.h"
 #include "common/rng.h"
-#include "gateway/data/background.h"
 #include "gateway/reports/inventory_list.h"
 #include "gateway/upkeep/claims.h"
 

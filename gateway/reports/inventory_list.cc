@@ -5,9 +5,9 @@
 #include <boost/json.hpp>
 
 #include "common/async.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
-#include "gateway/s3/inventory_body.h"
+#include "gateway/s3/bucket/inventory_body.h"
 #include "gateway/s3/names.h"
 
 namespace gabion::gateway::reports {

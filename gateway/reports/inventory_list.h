@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/gzip.h"
-#include "gateway/data/rate_limit.h"
+#include "common/rate_limit.h"
 #include "gateway/reports/deliver.h"
 #include "gateway/reports/inventory_rows.h"
 #include "gateway/reports/progress.pb.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/opaque_ids.h"
+#include "common/crypto/opaque_ids.h"
 #include "gateway/s3/reports.pb.h"
 #include "metadata/metadata.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/reports/log_keeper.h"

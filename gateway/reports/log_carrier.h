@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "common/background.h"
 #include "common/metrics.h"
 #include "gateway/reports/deliver.h"
 #include "gateway/reports/progress.pb.h"
 #include "gateway/upkeep/claims.h"
-#include "gateway/data/background.h"
 #include "gateway/usage/books.h"
 
 namespace gabion::gateway::reports {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/data/background.h"
+#include "common/background.h"
 #include "gateway/s3/access_log.h"
 #include "gateway/usage/books.h"
 

@@ -4,8 +4,8 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/aws/xml_fields.h"
 #include "gateway/s3/owner.h"
-#include "gateway/s3/xml_fields.h"
 
 namespace gabion::gateway::s3 {
 namespace {

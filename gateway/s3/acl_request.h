@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/aws/xml.h"
 #include "gateway/s3/acl.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
-#include "gateway/s3/xml.h"
 
 namespace gabion::gateway::s3 {
 

@@ -1,6 +1,6 @@
 #include "gateway/s3/audited_exchange.h"
 
-#include "gateway/s3/auth/claimed_key.h"
+#include "gateway/aws/claimed_key.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/routes.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/encoding.h"
 #include "common/text.h"
 

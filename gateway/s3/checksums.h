@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/s3/auth/checksum.h"
+#include "gateway/aws/checksum.h"
+#include "gateway/aws/xml.h"
 #include "gateway/s3/request.h"
-#include "gateway/s3/xml.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::s3 {

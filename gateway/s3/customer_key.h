@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/keystream.h"
+#include "common/crypto/keystream.h"
 #include "gateway/s3/request.h"
 
 namespace gabion::gateway::s3 {

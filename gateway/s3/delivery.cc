@@ -1,10 +1,10 @@
 #include "gateway/s3/delivery.h"
 
 #include "common/encoding.h"
+#include "gateway/aws/xml_fields.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/names.h"
-#include "gateway/s3/xml_fields.h"
 
 namespace gabion::gateway::s3 {
 namespace {

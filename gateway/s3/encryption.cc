@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/s3/bucket_documents.h"

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "gateway/aws/xml.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
-#include "gateway/s3/xml.h"
 
 namespace gabion::gateway::s3 {
 

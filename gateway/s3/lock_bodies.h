@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "gateway/s3/error.h"
-#include "gateway/s3/xml.h"
+#include "gateway/aws/error.h"
+#include "gateway/aws/xml.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::s3 {

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/aws/error.h"
 #include "gateway/iam/credentials.h"
-#include "gateway/s3/error.h"
 
 namespace gabion::gateway::s3 {
 

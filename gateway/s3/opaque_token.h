@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "gateway/s3/error.h"
+#include "gateway/aws/error.h"
 
 namespace gabion::gateway::s3 {
 

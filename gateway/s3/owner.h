@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/aws/xml.h"
 #include "gateway/s3/request.h"
-#include "gateway/s3/xml.h"
 
 namespace gabion::gateway::s3 {
 

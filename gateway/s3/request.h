@@ -9,12 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include "common/opaque_ids.h"
+#include "common/crypto/opaque_ids.h"
+#include "gateway/aws/authenticate.h"
+#include "gateway/aws/error.h"
+#include "gateway/aws/uri.h"
 #include "gateway/http/exchange.h"
-#include "gateway/s3/auth/authenticate.h"
-#include "gateway/s3/auth/uri.h"
 #include "gateway/s3/bucket_access.h"
-#include "gateway/s3/error.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::limits {

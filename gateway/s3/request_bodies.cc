@@ -2,12 +2,12 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/aws/xml.h"
+#include "gateway/aws/xml_fields.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/numbers.h"
 #include "gateway/s3/tags.h"
-#include "gateway/s3/xml.h"
-#include "gateway/s3/xml_fields.h"
 
 namespace gabion::gateway::s3 {
 namespace {

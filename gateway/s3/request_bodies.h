@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "gateway/s3/error.h"
+#include "gateway/aws/error.h"
 #include "gateway/s3/request.h"
 #include "metadata/records.pb.h"
 

@@ -1,12 +1,12 @@
 // Get and PutBucketRequestPayment: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketRequestPayment.html
 #include "gateway/s3/request_payment.h"
 
+#include "gateway/aws/xml.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
-#include "gateway/s3/xml.h"
 
 namespace gabion::gateway::s3 {
 namespace {

@@ -1,7 +1,7 @@
 #include "gateway/s3/respond.h"
 
 #include "common/encoding.h"
-#include "gateway/s3/xml.h"
+#include "gateway/aws/xml.h"
 
 namespace gabion::gateway::s3 {
 namespace {

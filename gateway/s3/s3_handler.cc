@@ -4,8 +4,6 @@
 #include "gateway/s3/access.h"
 #include "gateway/s3/audited_exchange.h"
 #include "gateway/s3/charged.h"
-#include "gateway/s3/cross_origin.h"
-#include "gateway/s3/form_upload.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
 #include "gateway/s3/held_exchange.h"
@@ -16,7 +14,9 @@
 #include "gateway/s3/routes.h"
 #include "gateway/s3/slow_exchange.h"
 #include "gateway/s3/timed_exchange.h"
-#include "gateway/s3/website_pages.h"
+#include "gateway/s3/web/cross_origin.h"
+#include "gateway/s3/web/form_upload.h"
+#include "gateway/s3/web/website_pages.h"
 
 namespace gabion::gateway::s3 {
 namespace {

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "common/clock.h"
-#include "common/opaque_ids.h"
+#include "common/crypto/opaque_ids.h"
 #include "common/rng.h"
+#include "gateway/aws/authenticate.h"
+#include "gateway/aws/payload.h"
 #include "gateway/data/data_store.h"
-#include "gateway/s3/auth/authenticate.h"
-#include "gateway/s3/auth/payload.h"
 #include "gateway/s3/bucket_access.h"
 #include "gateway/s3/bucket_documents.h"
 #include "metadata/metadata.h"

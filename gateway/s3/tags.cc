@@ -4,7 +4,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/s3/xml.h"
+#include "gateway/aws/xml.h"
 
 namespace gabion::gateway::s3 {
 namespace {

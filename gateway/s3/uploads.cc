@@ -6,7 +6,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/s3/auth/checksum.h"
+#include "gateway/aws/checksum.h"
 #include "gateway/s3/catalog.h"
 #include "gateway/s3/numbers.h"
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "common/rate_limit.h"
 #include "gateway/data/data_store.h"
-#include "gateway/data/rate_limit.h"
 #include "gateway/upkeep/due.h"
 
 namespace gabion::gateway::upkeep {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/opaque_ids.h"
+#include "common/crypto/opaque_ids.h"
 #include "gateway/upkeep/notifications.pb.h"
 #include "metadata/metadata.h"
 

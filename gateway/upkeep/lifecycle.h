@@ -6,8 +6,8 @@
 
 #include <vector>
 
+#include "common/background.h"
 #include "common/rng.h"
-#include "gateway/data/background.h"
 #include "gateway/upkeep/bucket_walk.h"
 #include "gateway/upkeep/claims.h"
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "common/background.h"
 #include "common/metrics.h"
-#include "gateway/data/background.h"
 #include "gateway/upkeep/claims.h"
 #include "gateway/upkeep/events.h"
 

@@ -7,8 +7,8 @@
 #include <functional>
 #include <string>
 
+#include "common/rate_limit.h"
 #include "gateway/data/data_store.h"
-#include "gateway/data/rate_limit.h"
 
 namespace gabion::gateway::upkeep {
 

@@ -1,6 +1,4 @@
 # usage: what tenants have stored and done, by bucket and hour, and the books that it is kept in.
 gabion_protobuf(gateway_usage_records SOURCES pages.proto)
 
-gabion_component(gateway_usage
-  SOURCES bookkeeper.cc books.cc meter.cc report.cc sheets.cc stock.cc traffic_book.cc
-  LINK common gateway_data gateway_usage_records metadata_records)
+gabion_component(gateway_usage LINK common gateway_data gateway_usage_records metadata_records)

@@ -10,7 +10,7 @@
 #include <functional>
 #include <mutex>
 
-#include "gateway/data/background.h"
+#include "common/background.h"
 #include "gateway/usage/meter.h"
 #include "gateway/usage/traffic_book.h"
 

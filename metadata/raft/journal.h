@@ -14,9 +14,9 @@
 
 #include "common/async.h"
 #include "common/clock.h"
-#include "metadata/log.h"
+#include "metadata/log/log.h"
 #include "metadata/raft/library.h"
-#include "metadata/turn.h"
+#include "metadata/raft/turn.h"
 
 namespace gabion::metadata::raft {
 

@@ -16,9 +16,9 @@
 #include <mutex>
 #include <set>
 
-#include "metadata/log.h"
+#include "metadata/log/log.h"
 #include "metadata/raft/raft.h"
-#include "metadata/turn.h"
+#include "metadata/raft/turn.h"
 
 namespace gabion::metadata::raft {
 

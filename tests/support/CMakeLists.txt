@@ -1,6 +1,6 @@
 # support: the simulated world and what tests share.
-add_library(test_support STATIC linear.cc sim.cc sim_network.cc)
-target_link_libraries(test_support PUBLIC common)
+add_library(test_support STATIC linear.cc loopback.cc memory_kv.cc sim.cc sim_network.cc)
+target_link_libraries(test_support PUBLIC common rpc metadata_records)
 gabion_test_code(test_support)
 
 # The checker of histories as a program, for the scripts that drive real processes.

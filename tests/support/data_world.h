@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "gateway/data/block_store.h"
-#include "gateway/data/collector.h"
-#include "gateway/data/repair.h"
+#include "maintenance/collector.h"
+#include "maintenance/repair.h"
 #include "ring/ring.h"
 #include "tests/support/data_tasks.h"
 #include "tests/support/fake_metadata.h"

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "metadata/cluster/splits.h"
-#include "metadata/metadata_service.h"
-#include "metadata/routed_metadata.h"
-#include "metadata/rpc.pb.h"
+#include "metadata/remote/metadata_service.h"
+#include "metadata/remote/routed_metadata.h"
+#include "metadata/remote/rpc.pb.h"
 #include "tests/support/loopback_channel.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"

@@ -11,10 +11,10 @@
 
 #include "common/check.h"
 #include "metadata/loans.h"
-#include "metadata/memory_kv.h"
 #include "metadata/metadata.h"
-#include "metadata/reads.h"
-#include "metadata/state_machine.h"
+#include "metadata/state/reads.h"
+#include "metadata/state/state_machine.h"
+#include "tests/support/memory_kv.h"
 
 namespace gabion::test {
 

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "common/encoding.h"
-#include "gateway/s3/auth/authenticate.h"
-#include "gateway/s3/auth/chunk_chain.h"
-#include "gateway/s3/auth/signing.h"
+#include "gateway/aws/authenticate.h"
+#include "gateway/aws/chunk_chain.h"
+#include "gateway/aws/signing.h"
 #include "tests/support/fake_exchange.h"
 
 namespace gabion::test {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "gateway/s3/s3_handler.h"
 #include "tests/support/fake_exchange.h"
 #include "tests/support/memory_data.h"

@@ -21,7 +21,7 @@
 
 #include "common/async.h"
 #include "common/clock.h"
-#include "common/disk.h"
+#include "common/disk/disk.h"
 #include "common/rng.h"
 
 namespace gabion::sim {
@@ -124,7 +124,7 @@ enum class Crash {
 };
 inline constexpr Crash kCrashes[] = {Crash::drop_all, Crash::keep_all, Crash::keep_prefix, Crash::random};
 
-// A file system in memory with the durability rules of common/disk.h. Not thread-safe.
+// A file system in memory with the durability rules of common/disk/disk.h. Not thread-safe.
 class SimDisk final : public Disk {
  public:
   static constexpr std::size_t kSector = 512;

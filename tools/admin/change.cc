@@ -1,5 +1,5 @@
+#include "common/span_text.h"
 #include "tools/admin/change.h"
-#include "tools/span_text.h"
 
 #include <fmt/format.h>
 

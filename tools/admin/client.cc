@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "common/check.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "tools/admin/query_answer.h"
 #include "tools/bench/worker.h"

@@ -10,11 +10,11 @@
 #include <optional>
 #include <string>
 
+#include "client/s3/connection.h"
+#include "client/s3/endpoint.h"
+#include "client/s3/signer.h"
 #include "common/async.h"
 #include "common/clock.h"
-#include "tools/bench/connection.h"
-#include "tools/bench/endpoint.h"
-#include "tools/bench/signer.h"
 
 namespace gabion::admin {
 

@@ -3,13 +3,13 @@
 #include <cstdlib>
 #include <memory>
 
+#include "client/s3/trust.h"
 #include "common/text.h"
 #include "tools/admin/admin.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/key_commands.h"
 #include "tools/admin/usage.h"
-#include "tools/bench/trust.h"
 
 namespace gabion::admin {
 namespace {

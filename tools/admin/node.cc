@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "common/span_text.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
-#include "tools/span_text.h"
 
 namespace gabion::admin {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "common/span_text.h"
 #include "tools/admin/change.h"
-#include "tools/span_text.h"
 
 namespace gabion::admin {
 namespace {

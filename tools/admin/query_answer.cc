@@ -3,7 +3,7 @@
 #include <boost/json.hpp>
 
 #include "common/text.h"
-#include "gateway/s3/xml.h"
+#include "gateway/aws/xml.h"
 
 namespace gabion::admin {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "common/span_text.h"
 #include "common/text.h"
-#include "tools/span_text.h"
 
 namespace gabion::admin {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 
 namespace gabion::bench {
 

@@ -2,9 +2,9 @@
 
 #include <charconv>
 
+#include "client/s3/connection.h"
+#include "client/s3/endpoint.h"
 #include "common/text.h"
-#include "tools/bench/connection.h"
-#include "tools/bench/endpoint.h"
 #include "tools/bench/worker.h"
 
 namespace gabion::bench {

@@ -3,7 +3,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "common/async.h"
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 
 namespace gabion::bench {

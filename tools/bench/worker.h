@@ -6,13 +6,13 @@
 #include <atomic>
 #include <string>
 
+#include "client/s3/connection.h"
+#include "client/s3/endpoint.h"
+#include "client/s3/signer.h"
 #include "common/clock.h"
 #include "common/rng.h"
 #include "tools/bench/bench.h"
-#include "tools/bench/connection.h"
-#include "tools/bench/endpoint.h"
 #include "tools/bench/payload.h"
-#include "tools/bench/signer.h"
 #include "tools/bench/stats.h"
 
 namespace gabion::bench {

@@ -7,7 +7,7 @@
 #include <boost/asio/thread_pool.hpp>
 #include <cstdio>
 
-#include "metadata/local_metadata.h"
+#include "metadata/local/local_metadata.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
 

@@ -4,12 +4,12 @@
 
 #include <cstdio>
 
-#include "common/crc.h"
-#include "common/digest.h"
+#include "common/crypto/crc.h"
+#include "common/crypto/digest.h"
+#include "common/crypto/md5_lanes.h"
 #include "common/rng.h"
-#include "gateway/s3/auth/checksum.h"
-#include "gateway/s3/auth/md5_lanes.h"
-#include "gateway/s3/auth/payload.h"
+#include "gateway/aws/checksum.h"
+#include "gateway/aws/payload.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_signer.h"
 

@@ -7,7 +7,7 @@
 #include "common/check.h"
 #include "common/pki/authority.h"
 #include "common/text.h"
-#include "tools/serve/acme/client.h"
+#include "server/tls/acme/client.h"
 
 namespace {
 

@@ -6,10 +6,10 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
-#include "gateway/iam/api/parameters.h"
-#include "gateway/iam/api/session_token.h"
-#include "gateway/iam/api/web_fetch.h"
-#include "gateway/iam/api/web_token.h"
+#include "gateway/iam_api/parameters.h"
+#include "gateway/iam_api/session_token.h"
+#include "gateway/iam_api/web_fetch.h"
+#include "gateway/iam_api/web_token.h"
 
 namespace {
 

@@ -1,8 +1,8 @@
 // Commands from a log: each is refused as undecodable or applied, and the same ones always give the same state.
 #include "common/check.h"
-#include "metadata/memory_kv.h"
-#include "metadata/reads.h"
-#include "metadata/state_machine.h"
+#include "metadata/state/reads.h"
+#include "metadata/state/state_machine.h"
+#include "tests/support/memory_kv.h"
 
 using namespace gabion;
 using namespace gabion::metadata;

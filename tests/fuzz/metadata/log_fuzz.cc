@@ -1,6 +1,6 @@
 // Decoders of the command log: whatever a drive gives back, they answer within its size and never crash.
 #include "common/check.h"
-#include "metadata/log_merge.h"
+#include "metadata/log/log_merge.h"
 
 using namespace gabion;
 using namespace gabion::metadata;

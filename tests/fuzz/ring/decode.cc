@@ -2,7 +2,7 @@
 // reached.
 #include <cstdlib>
 
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "ring/ring.h"
 
 namespace {

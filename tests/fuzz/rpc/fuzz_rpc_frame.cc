@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/check.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/rpc/frame.h"
 #include "common/rpc/hello.h"
 #include "common/rpc/message.h"

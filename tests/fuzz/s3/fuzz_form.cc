@@ -6,8 +6,8 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
-#include "gateway/s3/form_parser.h"
-#include "gateway/s3/form_policy.h"
+#include "gateway/s3/web/form_parser.h"
+#include "gateway/s3/web/form_policy.h"
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 #include "common/storage_classes.h"
-#include "gateway/s3/lifecycle_body.h"
+#include "gateway/s3/bucket/lifecycle_body.h"
 #include "gateway/upkeep/due.h"
 
 using namespace gabion;

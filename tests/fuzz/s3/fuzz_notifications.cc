@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/check.h"
-#include "gateway/s3/notification_body.h"
+#include "gateway/s3/bucket/notification_body.h"
 
 using namespace gabion;
 using namespace gabion::gateway;

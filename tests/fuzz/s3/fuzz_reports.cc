@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/check.h"
-#include "gateway/s3/inventory_body.h"
-#include "gateway/s3/logging_body.h"
+#include "gateway/s3/bucket/inventory_body.h"
+#include "gateway/s3/bucket/logging_body.h"
 
 using namespace gabion;
 using namespace gabion::gateway;

@@ -6,12 +6,12 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
+#include "gateway/aws/xml.h"
 #include "gateway/s3/acl_request.h"
-#include "gateway/s3/cors.h"
 #include "gateway/s3/request_bodies.h"
 #include "gateway/s3/tags.h"
-#include "gateway/s3/website.h"
-#include "gateway/s3/xml.h"
+#include "gateway/s3/web/cors.h"
+#include "gateway/s3/web/website.h"
 
 namespace {
 

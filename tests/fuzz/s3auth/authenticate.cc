@@ -3,8 +3,8 @@
 #include <cstdlib>
 
 #include "common/text.h"
-#include "gateway/s3/auth/authenticate.h"
-#include "gateway/s3/auth/payload.h"
+#include "gateway/aws/authenticate.h"
+#include "gateway/aws/payload.h"
 
 using namespace gabion;
 using namespace gabion::gateway;

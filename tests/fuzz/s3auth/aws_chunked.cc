@@ -3,7 +3,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdlib>
 
-#include "gateway/s3/auth/payload.h"
+#include "gateway/aws/payload.h"
 #include "tests/support/fake_exchange.h"
 #include "tests/support/run.h"
 

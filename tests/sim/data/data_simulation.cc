@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "gateway/data/rebalance.h"
+#include "maintenance/rebalance.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fmt/ranges.h>
 
-#include "metadata/log.h"
+#include "metadata/log/log.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/support/sim.h"
 

@@ -2,7 +2,7 @@
 // Invariants (docs/testing.md): D1, D2, R4, O4.
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/log.h"
+#include "metadata/log/log.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/support/sim.h"
 

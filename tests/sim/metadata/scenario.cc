@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "metadata/log_replica.h"
+#include "metadata/log/log_replica.h"
 #include "metadata/raft/record.h"
-#include "metadata/state_machine.h"
+#include "metadata/state/state_machine.h"
 
 namespace gabion::metadata::test {
 namespace {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "metadata/local_metadata.h"
-#include "metadata/memory_kv.h"
+#include "metadata/local/local_metadata.h"
 #include "metadata/mutation.h"
+#include "tests/support/memory_kv.h"
 #include "tests/support/sim.h"
 #include "tests/unit/metadata/random_commands.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "gateway/data/orphans.h"
+#include "maintenance/orphans.h"
 #include "metadata/cluster/fence.h"
 #include "tests/sim/orphans/model_metadata.h"
 #include "tests/sim/orphans/small_drives.h"

@@ -2,9 +2,9 @@
 // of both survives when the power fails.
 #pragma once
 
-#include "metadata/local_metadata.h"
-#include "metadata/memory_kv.h"
-#include "metadata/state_transfer.h"
+#include "metadata/local/local_metadata.h"
+#include "metadata/store/state_transfer.h"
+#include "tests/support/memory_kv.h"
 #include "tests/support/sim_network.h"
 #include "tests/support/sim_thread.h"
 

@@ -3,8 +3,8 @@
 // Invariants (docs/testing.md): D1, L1.
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/local_metadata.h"
-#include "metadata/state_transfer.h"
+#include "metadata/local/local_metadata.h"
+#include "metadata/store/state_transfer.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/support/sim_network.h"
 #include "tests/support/temp_dir.h"

@@ -1,12 +1,12 @@
 // The admin API: what each path answers, in JSON; errors by their code; requests that another node answers.
-#include "tools/serve/admin_api.h"
+#include "server/admin/admin_api.h"
 
 #include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
 
 #include "fake_control.h"
+#include "server/admin/cluster_health.h"
 #include "tests/support/run.h"
-#include "tools/serve/cluster_health.h"
 
 namespace gabion::test {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "common/bytes.h"
 #include "metadata/cluster/layout.h"
+#include "server/admin/cluster_control.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/run.h"
-#include "tools/serve/cluster_control.h"
 
 namespace gabion::test {
 

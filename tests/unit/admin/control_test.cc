@@ -1,17 +1,17 @@
 // What operators see of a cluster's state and change in it: over the real state machine, in memory.
-#include "tools/serve/cluster_control.h"
+#include "server/admin/cluster_control.h"
 
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/bytes.h"
 #include "common/pki/authority.h"
-#include "common/rpc/loopback.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/layout.h"
+#include "server/admin/admin_rpc.h"
+#include "server/admin/cluster_health.h"
+#include "server/admin/view_of_state.h"
+#include "tests/support/loopback.h"
 #include "tests/unit/admin/control_rig.h"
-#include "tools/serve/admin_rpc.h"
-#include "tools/serve/cluster_health.h"
-#include "tools/serve/view_of_state.h"
 
 namespace gabion::test {
 

@@ -6,7 +6,7 @@
 #include <mutex>
 
 #include "common/bytes.h"
-#include "tools/serve/admin_api.h"
+#include "server/admin/admin_api.h"
 
 namespace gabion::test {
 

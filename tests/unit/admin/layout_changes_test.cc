@@ -1,12 +1,12 @@
 // How operators change nodes, drives and storage classes: by a plan, which is applied.
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/rpc/loopback.h"
 #include "metadata/cluster/jobs.h"
+#include "server/admin/admin_rpc.h"
+#include "server/admin/cluster_health.h"
+#include "server/admin/view_of_state.h"
+#include "tests/support/loopback.h"
 #include "tests/unit/admin/control_rig.h"
-#include "tools/serve/admin_rpc.h"
-#include "tools/serve/cluster_health.h"
-#include "tools/serve/view_of_state.h"
 
 namespace gabion::test {
 

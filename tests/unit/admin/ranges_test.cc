@@ -4,11 +4,11 @@
 
 #include "fake_control.h"
 #include "metadata/cluster/splits.h"
+#include "server/admin/cluster_health.h"
+#include "server/admin/cluster_ranges.h"
+#include "server/admin/group_views.h"
+#include "server/admin/layout_change.h"
 #include "tests/support/run.h"
-#include "tools/serve/cluster_health.h"
-#include "tools/serve/cluster_ranges.h"
-#include "tools/serve/group_views.h"
-#include "tools/serve/layout_change.h"
 
 namespace gabion::test {
 namespace {

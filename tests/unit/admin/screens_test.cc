@@ -6,8 +6,8 @@
 
 #include "fake_control.h"
 #include "gateway/http/server.h"
+#include "server/admin/admin_front.h"
 #include "tools/admin/commands.h"
-#include "tools/serve/admin_front.h"
 
 namespace gabion::test {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/bench/connection.h"
+#include "client/s3/connection.h"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ip/tcp.hpp>

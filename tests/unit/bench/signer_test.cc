@@ -1,6 +1,6 @@
 // The examples of AWS's documentation, "Authenticating Requests: Using the Authorization Header / Query
 // Parameters".
-#include "tools/bench/signer.h"
+#include "client/s3/signer.h"
 
 #include <catch2/catch_test_macros.hpp>
 

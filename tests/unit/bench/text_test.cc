@@ -1,6 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "tools/bench/endpoint.h"
+#include "client/s3/endpoint.h"
 #include "tools/bench/server_cpu.h"
 
 namespace gabion::bench {

@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/encoding.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 

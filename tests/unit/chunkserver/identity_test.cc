@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "chunkserver/format.h"
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "tests/support/code_of.h"
 #include "tests/support/sim.h"
 

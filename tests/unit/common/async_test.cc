@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "common/async.h"
-#include "common/drive_calls.h"
+#include "common/disk/drive_calls.h"
 #include "tests/support/run.h"
 #include "tests/support/sim.h"
 

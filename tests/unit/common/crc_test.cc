@@ -1,6 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/encoding.h"
 #include "common/rng.h"
 

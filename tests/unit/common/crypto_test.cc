@@ -1,9 +1,9 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/aead.h"
-#include "common/digest.h"
+#include "common/crypto/aead.h"
+#include "common/crypto/digest.h"
+#include "common/crypto/opaque_ids.h"
 #include "common/encoding.h"
-#include "common/opaque_ids.h"
 #include "common/rng.h"
 
 namespace gabion {

@@ -1,4 +1,4 @@
-#include "common/device_line.h"
+#include "common/disk/device_line.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <future>

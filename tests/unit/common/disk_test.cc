@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "common/disk.h"
+#include "common/disk/disk.h"
 #include "tests/support/temp_dir.h"
 
 namespace gabion {

@@ -1,8 +1,8 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/crypto/keystream.h"
+#include "common/crypto/master_keys.h"
 #include "common/encoding.h"
-#include "common/keystream.h"
-#include "common/master_keys.h"
 
 using namespace gabion;
 

@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "gateway/data/rebalance.h"
-#include "gateway/data/scrub.h"
+#include "maintenance/rebalance.h"
+#include "maintenance/scrub.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {

@@ -1,10 +1,10 @@
 // What is ordered to be destroyed goes, with the keys that it was under, and nothing else does.
-#include "gateway/data/destroyer.h"
+#include "maintenance/destroyer.h"
 
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "gateway/data/key_edits.h"
+#include "gateway/data/keys/key_edits.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
 #include "tests/unit/metadata/commands.h"

@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "gateway/data/rewrap.h"
+#include "maintenance/rewrap.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
 #include "tests/unit/metadata/group_machine.h"

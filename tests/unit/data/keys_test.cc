@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/data/key_edits.h"
-#include "gateway/data/keys.h"
+#include "gateway/data/keys/key_edits.h"
+#include "gateway/data/keys/keys.h"
 #include "tests/support/fake_metadata.h"
 #include "tests/support/sim.h"
 

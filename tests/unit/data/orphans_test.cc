@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "gateway/data/orphans.h"
+#include "maintenance/orphans.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {

@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "gateway/data/reencode.h"
+#include "maintenance/reencode.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {

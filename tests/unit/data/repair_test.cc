@@ -1,6 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/data/rebalance.h"
+#include "maintenance/rebalance.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {

@@ -2,8 +2,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "gateway/data/key_edits.h"
-#include "gateway/data/rewrap.h"
+#include "gateway/data/keys/key_edits.h"
+#include "maintenance/rewrap.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {

@@ -5,14 +5,14 @@
 //   CHECK(reply.text("UserId") != "");
 #pragma once
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
-#include "gateway/iam/api/query_api.h"
-#include "gateway/s3/auth/signing.h"
+#include "gateway/aws/signing.h"
+#include "gateway/iam_api/query_api.h"
 #include "tests/support/fake_exchange.h"
 #include "tests/support/fake_trail.h"
-#include "tests/unit/iam_api/documents.h"
 #include "tests/unit/iam/iam_world.h"
+#include "tests/unit/iam_api/documents.h"
 
 namespace gabion::test {
 

@@ -1,6 +1,6 @@
 // The console as a browser sees it: who gets in and how, what he is shown, and what others could do with his browser.
 #include "gateway/console/console.h"
-#include "gateway/iam/api/totp.h"
+#include "gateway/iam_api/totp.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {

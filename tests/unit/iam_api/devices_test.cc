@@ -1,6 +1,6 @@
 // Second factors: introduced by two codes, shown for a session, and not to be guessed.
 #include "common/encoding.h"
-#include "gateway/iam/api/totp.h"
+#include "gateway/iam_api/totp.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {

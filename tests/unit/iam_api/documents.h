@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "gateway/iam/api/web_fetch.h"
+#include "gateway/iam_api/web_fetch.h"
 
 namespace gabion::test {
 

@@ -1,4 +1,4 @@
-#include "gateway/iam/api/identity_providers.h"
+#include "gateway/iam_api/identity_providers.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -2,9 +2,9 @@
 // expected is data here; the S3 dialect has the same in access_matrix_test.cc, the admin API in front_test.cc.
 #include <fmt/format.h>
 
-#include "gateway/iam/api/authorize.h"
-#include "gateway/iam/api/facts.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
 #include "gateway/policy/policy.h"
 #include "tests/unit/iam_api/api_world.h"
 

@@ -1,4 +1,4 @@
-#include "gateway/iam/api/parameters.h"
+#include "gateway/iam_api/parameters.h"
 
 #include <catch2/catch_test_macros.hpp>
 

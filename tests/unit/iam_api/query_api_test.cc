@@ -1,4 +1,4 @@
-#include "gateway/iam/api/query_api.h"
+#include "gateway/iam_api/query_api.h"
 
 #include "tests/support/generated_page.h"
 #include "tests/unit/iam_api/api_world.h"

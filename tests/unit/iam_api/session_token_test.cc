@@ -1,4 +1,4 @@
-#include "gateway/iam/api/session_token.h"
+#include "gateway/iam_api/session_token.h"
 
 #include <catch2/catch_test_macros.hpp>
 

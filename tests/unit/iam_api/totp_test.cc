@@ -1,4 +1,4 @@
-#include "gateway/iam/api/totp.h"
+#include "gateway/iam_api/totp.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,4 +1,4 @@
-#include "gateway/iam/api/web_token.h"
+#include "gateway/iam_api/web_token.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,7 +1,7 @@
 // Space kept for the state on a drive that others fill.
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/ballast.h"
+#include "metadata/store/ballast.h"
 #include "tests/support/sim.h"
 
 namespace gabion::metadata {

@@ -1,7 +1,7 @@
 // An entry of which the state has a part, because the store made a write in the middle of it durable, is gone on with.
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/state_machine.h"
+#include "metadata/state/state_machine.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/unit/metadata/subject.h"
 

@@ -1,10 +1,10 @@
 // The way to the leader: hints, leaders that die, commands that are sent twice, and what is left to the caller.
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/cluster_metadata.h"
-#include "metadata/metadata_service.h"
-#include "metadata/remote_metadata.h"
-#include "metadata/rpc_values.h"
+#include "metadata/remote/cluster_metadata.h"
+#include "metadata/remote/metadata_service.h"
+#include "metadata/remote/remote_metadata.h"
+#include "metadata/remote/rpc_values.h"
 #include "tests/support/loopback_channel.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/unit/metadata/subject.h"

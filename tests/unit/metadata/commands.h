@@ -1,8 +1,8 @@
 // Commands, short.
 #pragma once
 
-#include "metadata/group_range.h"
-#include "metadata/memory_kv.h"
+#include "metadata/state/group_range.h"
+#include "tests/support/memory_kv.h"
 
 namespace gabion::metadata::test {
 

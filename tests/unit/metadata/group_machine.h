@@ -3,9 +3,9 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/apply.h"
-#include "metadata/reads.h"
-#include "metadata/state_machine.h"
+#include "metadata/state/apply.h"
+#include "metadata/state/reads.h"
+#include "metadata/state/state_machine.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::metadata::test {

@@ -2,10 +2,10 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "metadata/keys.h"
-#include "metadata/memory_kv.h"
-#include "metadata/reads.h"
-#include "metadata/rocks_kv.h"
+#include "metadata/state/keys.h"
+#include "metadata/state/reads.h"
+#include "metadata/store/rocks_kv.h"
+#include "tests/support/memory_kv.h"
 #include "tests/support/temp_dir.h"
 
 namespace gabion::metadata {

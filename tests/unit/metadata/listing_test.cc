@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "metadata/apply.h"
-#include "metadata/reads.h"
+#include "metadata/state/apply.h"
+#include "metadata/state/reads.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

@@ -5,7 +5,7 @@
 #include <fstream>
 #include <thread>
 
-#include "metadata/rocks_state.h"
+#include "metadata/store/rocks_state.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

@@ -2,8 +2,8 @@
 
 #include <cstring>
 
-#include "common/crc.h"
-#include "metadata/log_merge.h"
+#include "common/crypto/crc.h"
+#include "metadata/log/log_merge.h"
 
 namespace gabion::metadata {
 namespace {

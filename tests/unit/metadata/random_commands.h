@@ -3,8 +3,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/apply.h"
-#include "metadata/stored_usage.h"
+#include "metadata/state/apply.h"
+#include "metadata/state/stored_usage.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::metadata::test {

@@ -2,9 +2,9 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 
-#include "metadata/apply.h"
-#include "metadata/reads.h"
-#include "metadata/state_machine.h"
+#include "metadata/state/apply.h"
+#include "metadata/state/reads.h"
+#include "metadata/state/state_machine.h"
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 

@@ -1,9 +1,9 @@
 // A command with an id that comes twice gives the first one's result and changes nothing; the oldest are forgotten.
 #include <catch2/catch_test_macros.hpp>
 
-#include "metadata/apply.h"
-#include "metadata/state_machine.h"
-#include "metadata/reads.h"
+#include "metadata/state/apply.h"
+#include "metadata/state/reads.h"
+#include "metadata/state/state_machine.h"
 #include "ring/ring.h"
 #include "tests/unit/metadata/subject.h"
 

@@ -1,10 +1,10 @@
 // Metadata by RPC under the contract: one that asks another node, and the router that finds the leader first.
 #pragma once
 
-#include "metadata/cluster_metadata.h"
-#include "metadata/metadata_service.h"
-#include "metadata/remote_metadata.h"
-#include "metadata/rpc.pb.h"
+#include "metadata/remote/cluster_metadata.h"
+#include "metadata/remote/metadata_service.h"
+#include "metadata/remote/remote_metadata.h"
+#include "metadata/remote/rpc.pb.h"
 #include "tests/support/loopback_channel.h"
 #include "tests/unit/metadata/subject.h"
 

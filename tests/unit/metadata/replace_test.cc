@@ -3,8 +3,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "metadata/reads.h"
-#include "metadata/state_machine.h"
+#include "metadata/state/reads.h"
+#include "metadata/state/state_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 
 namespace gabion::metadata::test {

@@ -1,12 +1,12 @@
 // A state that travels to another node arrives whole and equal, or not at all.
-#include "metadata/state_transfer.h"
+#include "metadata/store/state_transfer.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 
-#include "metadata/memory_kv.h"
-#include "metadata/rocks_state.h"
-#include "metadata/rpc.pb.h"
+#include "metadata/remote/rpc.pb.h"
+#include "metadata/store/rocks_state.h"
+#include "tests/support/memory_kv.h"
 #include "tests/support/sim_network.h"
 #include "tests/support/temp_dir.h"
 

@@ -3,8 +3,8 @@
 
 #include <boost/asio/thread_pool.hpp>
 
-#include "metadata/local_metadata.h"
-#include "metadata/memory_kv.h"
+#include "metadata/local/local_metadata.h"
+#include "tests/support/memory_kv.h"
 #include "tests/support/run.h"
 #include "tests/support/sim.h"
 #include "tests/support/temp_dir.h"

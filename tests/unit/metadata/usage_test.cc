@@ -4,7 +4,7 @@
 #include <map>
 
 #include "common/rng.h"
-#include "metadata/stored_usage.h"
+#include "metadata/state/stored_usage.h"
 #include "tests/unit/metadata/group_machine.h"
 
 namespace gabion::metadata::test {

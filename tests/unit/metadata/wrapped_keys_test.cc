@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "metadata/reads.h"
+#include "metadata/state/reads.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

@@ -3,7 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 
 namespace gabion::pki {
 

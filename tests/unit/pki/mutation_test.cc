@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "common/pki/authority.h"
 #include "common/pki/join_token.h"
 

@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "metadata/log_record.h"
+#include "metadata/log/log_record.h"
 #include "metadata/raft/journal.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/support/sim.h"

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <set>
 
-#include "metadata/state_transfer.h"
+#include "metadata/store/state_transfer.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/support/sim_network.h"
 #include "tests/unit/metadata/subject.h"

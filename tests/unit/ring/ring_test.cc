@@ -5,7 +5,7 @@
 #include <limits>
 #include <set>
 
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "tests/unit/ring/drives.h"
 
 namespace gabion::ring {

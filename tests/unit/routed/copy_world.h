@@ -1,7 +1,7 @@
 // A data path whose metadata is in several groups.
 #pragma once
 
-#include "gateway/data/collector.h"
+#include "maintenance/collector.h"
 #include "ring/ring.h"
 #include "tests/support/data_tasks.h"
 #include "tests/support/fake_shard_store.h"

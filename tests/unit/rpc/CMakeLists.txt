@@ -4,4 +4,4 @@ gabion_test(rpc_test unit
     trust_test.cc
     ${PROJECT_SOURCE_DIR}/tests/fuzz/rpc/fuzz_rpc_frame.cc
   LINK rpc)
-target_compile_definitions(rpc_test PRIVATE GABION_RPC_CORPUS="${PROJECT_SOURCE_DIR}/tests/fuzz/rpc/corpus/fuzz_rpc_frame")
+target_compile_definitions(rpc_test PRIVATE GABION_RPC_CORPUS="tests/fuzz/rpc/corpus/fuzz_rpc_frame")

@@ -4,7 +4,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/crc.h"
+#include "common/crypto/crc.h"
 #include "common/rpc/message.h"
 #include "common/rpc/status.h"
 

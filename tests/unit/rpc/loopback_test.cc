@@ -1,5 +1,5 @@
 // The channel within one process behaves as one over a connection does, as far as it can; the router finds handlers.
-#include "common/rpc/loopback.h"
+#include "tests/support/loopback.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -6,4 +6,4 @@ gabion_test(s3_test unit
   cors_test.cc post_object_test.cc request_payment_test.cc tags_test.cc website_test.cc lifecycle_test.cc
   notification_test.cc encryption_test.cc renaming_test.cc limited_exchange_test.cc
   LINK gateway_s3 metadata)
-target_compile_definitions(s3_test PRIVATE GABION_DOCS="${PROJECT_SOURCE_DIR}/docs")
+target_compile_definitions(s3_test PRIVATE GABION_DOCS="docs")

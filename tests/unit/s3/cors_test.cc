@@ -1,8 +1,8 @@
 // What pages of other sites may do with a bucket: the rules, preflight requests, and the headers of answers.
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/cors.h"
-#include "gateway/s3/xml.h"
+#include "gateway/aws/xml.h"
+#include "gateway/s3/web/cors.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;

@@ -1,7 +1,7 @@
 // Lifecycle rules as clients set and read them: what is taken, what is refused and how.
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/lifecycle_body.h"
+#include "gateway/s3/bucket/lifecycle_body.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;

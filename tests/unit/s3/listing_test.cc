@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "metadata/keys.h"
+#include "metadata/state/keys.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;

@@ -2,7 +2,7 @@
 #include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/notification_body.h"
+#include "gateway/s3/bucket/notification_body.h"
 #include "gateway/upkeep/events.h"
 #include "tests/support/s3_world.h"
 

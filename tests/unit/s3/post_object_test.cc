@@ -1,8 +1,8 @@
 // Uploads from HTML forms: the parser of their bodies, the policies that sign them, and what becomes of them.
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/auth/signing.h"
-#include "gateway/s3/form_parser.h"
+#include "gateway/aws/signing.h"
+#include "gateway/s3/web/form_parser.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;

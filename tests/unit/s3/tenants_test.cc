@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "gateway/s3/access.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_world.h"

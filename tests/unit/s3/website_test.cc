@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/access.h"
-#include "gateway/s3/website_pages.h"
+#include "gateway/s3/web/website_pages.h"
 #include "tests/support/s3_world.h"
 
 using namespace gabion;

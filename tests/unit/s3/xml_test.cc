@@ -1,4 +1,4 @@
-#include "gateway/s3/xml.h"
+#include "gateway/aws/xml.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -3,7 +3,7 @@
 // sigv4-streaming.html, sigv4-streaming-trailers.html
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/auth/payload.h"
+#include "gateway/aws/payload.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_signer.h"
 

@@ -1,10 +1,10 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
+#include "common/crypto/streams.h"
 #include "common/encoding.h"
 #include "common/rng.h"
-#include "gateway/s3/auth/checksum.h"
-#include "gateway/s3/auth/streams.h"
+#include "gateway/aws/checksum.h"
 #include "tests/support/random_text.h"
 
 using namespace gabion;

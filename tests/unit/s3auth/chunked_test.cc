@@ -1,8 +1,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/rng.h"
-#include "gateway/s3/auth/chunked.h"
-#include "gateway/s3/auth/trailer.h"
+#include "gateway/aws/chunked.h"
+#include "gateway/aws/trailer.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

@@ -1,8 +1,8 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
+#include "common/crypto/md5_lanes.h"
 #include "common/rng.h"
-#include "gateway/s3/auth/md5_lanes.h"
 #include "tests/support/random_text.h"
 #include "tests/support/sim.h"
 

@@ -1,11 +1,11 @@
 #include <catch2/catch_test_macros.hpp>
 #include <functional>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
+#include "common/crypto/md5_lanes.h"
 #include "common/rng.h"
-#include "gateway/s3/auth/checksum.h"
-#include "gateway/s3/auth/md5_lanes.h"
-#include "gateway/s3/auth/payload.h"
+#include "gateway/aws/checksum.h"
+#include "gateway/aws/payload.h"
 #include "tests/support/random_text.h"
 #include "tests/support/run.h"
 #include "tests/support/s3_signer.h"

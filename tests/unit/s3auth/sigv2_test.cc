@@ -1,7 +1,7 @@
 // Examples from https://docs.aws.amazon.com/AmazonS3/latest/API/RESTAuthentication.html, and what boto3 presigns.
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/digest.h"
+#include "common/crypto/digest.h"
 #include "tests/support/s3_signer.h"
 
 using namespace gabion;

@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <functional>
 
-#include "gateway/s3/auth/signing.h"
+#include "gateway/aws/signing.h"
 #include "tests/support/s3_signer.h"
 
 using namespace gabion;

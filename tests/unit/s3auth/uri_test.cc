@@ -1,6 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/auth/uri.h"
+#include "gateway/aws/uri.h"
 
 using namespace gabion::gateway::s3;
 

@@ -8,10 +8,10 @@
 #include "common/encoding.h"
 #include "common/pki/authority.h"
 #include "common/pki/server_certificate.h"
+#include "server/tls/acme/renewal.h"
+#include "server/tls/acme/signature.h"
 #include "tests/support/sim.h"
 #include "tests/support/temp_dir.h"
-#include "tools/serve/acme/renewal.h"
-#include "tools/serve/acme/signature.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 

@@ -3,8 +3,8 @@
 #include <map>
 
 #include "common/pki/certificate.h"
-#include "tools/serve/authority_change.h"
-#include "tools/serve/cluster_setup.h"
+#include "server/cluster/authority_change.h"
+#include "server/cluster/cluster_setup.h"
 
 namespace gabion::serve {
 namespace {

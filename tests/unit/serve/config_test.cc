@@ -4,8 +4,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "server/config/config.h"
 #include "tests/support/temp_dir.h"
-#include "tools/serve/config.h"
 
 namespace gabion::serve {
 namespace {

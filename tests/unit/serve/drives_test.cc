@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "server/cluster/drives.h"
+#include "server/keys/secrets.h"
 #include "tests/support/temp_dir.h"
-#include "tools/serve/drives.h"
-#include "tools/serve/secrets.h"
 
 namespace gabion::serve {
 namespace {

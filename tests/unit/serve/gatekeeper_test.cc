@@ -1,8 +1,8 @@
 // Who may ask a node anything, by what the cluster's state says.
 #include <catch2/catch_test_macros.hpp>
 
+#include "server/cluster/cluster_port.h"
 #include "tests/support/run.h"
-#include "tools/serve/cluster_port.h"
 
 namespace gabion::serve {
 namespace {

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "common/pki/join_token.h"
+#include "server/cluster/joining.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
-#include "tools/serve/joining.h"
 
 namespace gabion::serve {
 namespace {

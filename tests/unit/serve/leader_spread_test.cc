@@ -1,5 +1,5 @@
 // Who hands a group over to whom, and that it comes to an end.
-#include "tools/serve/leader_spread.h"
+#include "server/cluster/leader_spread.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,10 +1,10 @@
 // A receipt says that older copies of the drives are useless only when no master key of theirs is left anywhere.
-#include "tools/serve/master_key_history.h"
+#include "server/keys/master_key_history.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <map>
 
-#include "tools/serve/json_texts.h"
+#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {

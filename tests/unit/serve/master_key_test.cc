@@ -3,8 +3,8 @@
 #include <fstream>
 #include <map>
 
+#include "server/keys/secrets.h"
 #include "tests/support/temp_dir.h"
-#include "tools/serve/secrets.h"
 
 namespace gabion::serve {
 namespace {

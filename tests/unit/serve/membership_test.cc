@@ -1,9 +1,9 @@
 // What a node remembers of itself, on its drives.
 #include <catch2/catch_test_macros.hpp>
 
+#include "server/cluster/membership.h"
+#include "server/config/addresses.h"
 #include "tests/support/sim.h"
-#include "tools/serve/addresses.h"
-#include "tools/serve/membership.h"
 
 namespace gabion::serve {
 namespace {

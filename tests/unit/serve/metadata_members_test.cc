@@ -1,7 +1,7 @@
 // Which step the metadata's group takes next as nodes come and go.
 #include <catch2/catch_test_macros.hpp>
 
-#include "tools/serve/metadata_members.h"
+#include "server/cluster/metadata_members.h"
 
 namespace gabion::serve {
 namespace {

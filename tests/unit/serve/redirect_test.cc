@@ -1,9 +1,9 @@
 // What plain HTTP gets beside a port that speaks https.
 #include <catch2/catch_test_macros.hpp>
 
+#include "server/tls/redirect.h"
 #include "tests/support/fake_exchange.h"
 #include "tests/support/run.h"
-#include "tools/serve/redirect.h"
 
 namespace gabion::serve {
 

@@ -6,20 +6,20 @@ import sys
 
 LINE_MAX = 130
 FILE_MAX = 620
-FOLDERS = ("common", "ring", "erasure", "chunkserver", "metadata", "gateway", "tools", "tests")
+FOLDERS = ("common", "ring", "erasure", "chunkserver", "client", "metadata", "gateway", "maintenance", "server", "tools", "tests")
 
 # pattern -> (what to use instead, path prefixes where it is allowed)
 BANNED = {
-    r"std::this_thread::sleep": ("Clock::sleep", ("tools/bench", "tests/")),
-    r"(steady|system)_clock::now\(": ("Clock", ("common/clock.cc", "common/log.cc", "tools/bench", "tests/")),
+    r"std::this_thread::sleep": ("Clock::sleep", ("client/", "tools/bench", "tests/")),
+    r"(steady|system)_clock::now\(": ("Clock", ("common/clock.cc", "common/log.cc", "client/", "tools/bench", "tests/")),
     r"\brand\(\)|std::random_device": ("Rng", ()),
     r"std::cout|std::cerr": ("LOG, or fmt::print in tools", ()),
-    r"\bco_spawn\(": ("spawn, gather or run_on of common/async.h", ("common/", "tests/", "tools/bench")),
+    r"\bco_spawn\(": ("spawn, gather or run_on of common/async.h", ("common/", "tests/", "client/", "tools/bench")),
     r"using namespace ": ("qualified names", ("tests/",)),
     r"#include <(iostream|regex)>": ("fmt, or a small parser", ("tests/",)),
     r"#include <boost/asio\.hpp>": ("the single headers", ()),
     r"\b(TODO|FIXME|XXX|HACK)\b": ("an issue", ("tests/unit/tidy",)),
-    r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "tools/", "tests/")),
+    r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "server/", "tools/", "tests/")),
 }
 
 

@@ -1,90 +1,105 @@
-"""Dependencies point down: each folder may include only the prefixes listed for it, and libraries that are expensive or
-that only one part may know are included from that part alone. Fails with every offending line."""
+"""Dependencies point down: each folder may include only what is listed for it, and libraries that are expensive or that only
+one part may know are included from that part alone. A folder that is not listed is an error. Fails with every offending line."""
 import pathlib
 import re
 import sys
 
-# folder -> project prefixes it may include (its own always)
-LAYERS = {
-    "common/net": ["common/"],
-    "common": [],
-    "ring": ["common/"],
-    "erasure": ["common/"],
-    "chunkserver": ["common/"],
-    "metadata": ["common/", "ring/ring.h"],
-    "metadata/cluster": ["common/", "ring/ring.h", "erasure/codec.h", "metadata/metadata.h", "metadata/records.pb.h"],
-    "gateway/http": ["common/"],
-    "gateway/audit": ["common/", "gateway/http/client.h"],
-    "gateway/data": ["common/", "ring/ring.h", "erasure/", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h", "metadata/metadata.h",
-                     "metadata/loans.h", "metadata/records.pb.h", "metadata/wrapped_keys.h"],
-    "gateway/policy": ["common/"],
-    "gateway/iam": ["common/", "gateway/policy/", "metadata/metadata.h", "metadata/records.pb.h"],
-    "gateway/limits": ["common/", "gateway/iam/", "metadata/metadata.h", "metadata/records.pb.h"],
-    "gateway/iam/api": ["common/", "gateway/http/", "gateway/iam/", "gateway/policy/", "gateway/s3/auth/", "gateway/s3/error.h",
-                        "gateway/s3/xml.h", "metadata/records.pb.h", "gateway/audit/trail.h"],
-    "gateway/console": ["common/", "gateway/audit/trail.h", "gateway/http/", "gateway/iam/", "gateway/policy/decide.h",
-                        "gateway/usage/stock.h", "metadata/metadata.h"],
-    "gateway/upkeep": ["common/", "gateway/data/background.h", "gateway/data/data_store.h", "gateway/data/rate_limit.h", "metadata/metadata.h",
-                       "metadata/records.pb.h"],
-    "gateway/usage": ["common/", "gateway/data/background.h", "gateway/data/data_store.h", "gateway/iam/identity.h", "metadata/metadata.h",
-                      "metadata/records.pb.h"],
-    "gateway/s3": ["common/", "gateway/upkeep/", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam/", "gateway/limits/", "gateway/policy/",
-                   "gateway/data/data_store.h", "metadata/metadata.h", "metadata/records.pb.h", "gateway/audit/trail.h"],
-    "gateway/reports": ["common/", "gateway/s3/", "gateway/data/background.h", "gateway/data/rate_limit.h", "gateway/upkeep/claims.h",
-                        "gateway/usage/books.h", "metadata/metadata.h", "metadata/records.pb.h"],
-    "tools": ["common/", "ring/", "erasure/", "chunkserver/", "metadata/", "gateway/", "tools/"],
-}
+BASE = ["common", "common/crypto", "common/disk"]
+NET = BASE + ["common/net", "common/pki"]
+RPC = NET + ["common/rpc"]
+METADATA = ["metadata/metadata.h", "metadata/records.pb.h"]
+DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
+                               "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
+S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
+S3 = BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep", "gateway/usage/meter.h", "gateway/http/exchange.h",
+                                     "gateway/iam", "gateway/limits", "gateway/policy", "gateway/data/data_store.h",
+                                     "gateway/audit/trail.h"]
+SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
 
-# include prefix -> folders that may use it
+# folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
+LAYERS = {
+    **{folder: BASE for folder in BASE + ["common/third", "common/pki", "ring", "erasure", "gateway/policy"]},
+    "common/net": NET,
+    "common/rpc": NET,
+    "client/s3": NET,
+    "chunkserver": RPC,
+    "metadata": BASE,
+    "metadata/state": BASE + ["metadata", "ring/ring.h"],
+    "metadata/log": BASE + ["metadata"],
+    "metadata/raft": BASE + ["metadata", "metadata/log", "metadata/state/state_storage.h"],
+    "metadata/store": RPC + ["metadata", "metadata/log", "metadata/raft", "metadata/state", "metadata/remote/rpc.pb.h"],
+    "metadata/local": BASE + ["metadata", "metadata/raft", "metadata/state", "metadata/store"],
+    "metadata/cluster": RPC + ["ring/ring.h", "erasure/codec.h", "metadata"],
+    "metadata/remote": RPC + ["metadata", "metadata/cluster", "metadata/raft/raft.h"],
+    "gateway/http": NET,
+    "gateway/audit": NET + ["gateway/http/client.h"],
+    "gateway/data": DATA_PATH,
+    "gateway/data/keys": BASE + METADATA + ["metadata/wrapped_keys.h"],
+    "gateway/iam": BASE + METADATA + ["gateway/policy"],
+    "gateway/limits": BASE + METADATA + ["gateway/iam"],
+    "gateway/aws": BASE + ["gateway/http/exchange.h", "gateway/iam/credentials.h", "gateway/iam/identity.h",
+                           "metadata/records.pb.h"],
+    "gateway/iam_api": NET + ["gateway/http", "gateway/iam", "gateway/policy", "gateway/aws", "metadata/records.pb.h",
+                              "gateway/audit/trail.h"],
+    "gateway/console": BASE + ["gateway/audit/trail.h", "gateway/http", "gateway/iam", "gateway/iam_api",
+                               "gateway/policy/decide.h", "gateway/usage/stock.h", "metadata/metadata.h"],
+    "gateway/upkeep": BASE + METADATA + ["gateway/data/data_store.h"],
+    "gateway/usage": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/identity.h"],
+    **{folder: S3 for folder in S3_FOLDERS},
+    "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep/claims.h", "gateway/usage/books.h"],
+    "maintenance": DATA_PATH,
+    "tools": BASE + ["server/node.h", "server/config", "tools/admin", "tools/bench"],
+    "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h"],
+    "tools/bench": NET + ["client/s3"],
+}
+BELOW_SERVER = [folder for folder in LAYERS if not folder.startswith(("tools", "client"))]
+LAYERS.update({folder: BELOW_SERVER + SERVER_FOLDERS for folder in SERVER_FOLDERS})
+
+# include prefix -> path prefixes that may use it
 LIBRARIES = {
     "boost/beast": ["common/third", "gateway/http/parser"],
-    "boost/asio/ssl": ["common/third", "common/net", "tools/bench"],
-    "boost/asio/ip": ["common/net", "tools"],
-    "rocksdb/": ["chunkserver", "metadata", "tools/serve"],
-    "pugixml": ["gateway/s3"],
-    "CLI/": ["tools"],
-    "toml++": ["tools"],
+    "boost/asio/ssl": ["common/third", "common/net", "client/s3", "tools/bench"],
+    "boost/asio/ip": ["common/net", "client/s3", "server", "tools"],
+    "rocksdb/": ["chunkserver", "metadata/store", "server"],
+    "pugixml": ["gateway/aws", "gateway/s3"],
+    "CLI/": ["server/config", "tools"],
+    "toml++": ["server/config", "tools"],
     "isa-l": ["common", "erasure"],
     "raft.h": ["metadata/raft/library_impl.h"],
     "metadata/raft/library_impl.h": ["metadata/raft/library"],
 }
 
-INCLUDE = re.compile(r'^\s*#\s*include\s+[<"]([^>"]+)[>"]')
+NOT_PRODUCT = ("build", "tests")
+INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 
 
-def layer_of(path):
-    matches = [folder for folder in LAYERS if path.startswith(folder + "/")]
-    return max(matches, key=len) if matches else None
+def folder_of(path):
+    return path.rpartition("/")[0]
 
 
-def check(path, number, target):
-    layer = layer_of(path)
-    if layer is None:
-        return None
+def check(path, bracket, target):
     for library, users in LIBRARIES.items():
         if target.startswith(library) and not any(path.startswith(user) for user in users):
-            return f"{path}:{number}: only {', '.join(users)} may include <{target}>"
-    project = any(target.startswith(folder + "/") for folder in ("common", "ring", "erasure", "chunkserver", "metadata",
-                                                                 "gateway", "tools", "tests"))
-    if not project or target.startswith(layer + "/"):
+            return f"only {', '.join(users)} may include <{target}>"
+    folder = folder_of(path)
+    if bracket == "<" or folder_of(target) == folder or {target, folder_of(target)} & set(LAYERS[folder]):
         return None
-    if any(target.startswith(prefix) for prefix in LAYERS[layer]):
-        return None
-    return f"{path}:{number}: {layer}/ may not include {target}"
+    return f"{folder}/ may not include {target}"
 
 
 def main(root):
     bad = []
-    for folder in ("common", "ring", "erasure", "chunkserver", "metadata", "gateway", "tools"):
-        for file in sorted((root / folder).rglob("*")):
-            if file.suffix not in (".h", ".cc"):
-                continue
-            path = file.relative_to(root).as_posix()
-            for number, line in enumerate(file.read_text().splitlines(), 1):
-                match = INCLUDE.match(line)
-                problem = match and check(path, number, match.group(1))
-                if problem:
-                    bad.append(problem)
+    tops = [top for top in sorted(root.iterdir()) if top.is_dir() and top.name[0] != "." and top.name not in NOT_PRODUCT]
+    for file in (file for top in tops for file in sorted(top.rglob("*")) if file.suffix in (".h", ".cc")):
+        path = file.relative_to(root).as_posix()
+        if folder_of(path) not in LAYERS:
+            bad.append(f"{path}: its folder is not in the list of layers")
+            continue
+        for number, line in enumerate(file.read_text().splitlines(), 1):
+            match = INCLUDE.match(line)
+            problem = match and check(path, *match.groups())
+            if problem:
+                bad.append(f"{path}:{number}: {problem}")
     print("\n".join(bad) if bad else "the layers hold")
     return 1 if bad else 0
 

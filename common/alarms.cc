@@ -1,0 +1,50 @@
+#include "common/alarms.h"
+
+#include <algorithm>
+
+namespace gabion::gateway::data {
+
+void Alarms::at(const Executor& executor, TimePoint when, const std::shared_ptr<Event>& event) {
+  Queues::iterator queue;
+  {
+    const std::lock_guard lock(mutex_);
+    queue = std::find_if(queues_.begin(), queues_.end(), [&](const Queue& q) { return q.executor == executor; });
+    const bool running = queue != queues_.end();
+    if (!running) queue = queues_.insert(queues_.end(), Queue{executor, {}});
+    queue->entries.push({when, event});
+    if (running) return;
+  }
+  if (!spawn(executor, gate_, "alarms", run(queue))) {
+    const std::lock_guard lock(mutex_);
+    queues_.erase(queue);
+  }
+}
+
+std::optional<Duration> Alarms::take_due(Queues::iterator queue, std::vector<std::shared_ptr<Event>>& due) {
+  const std::lock_guard lock(mutex_);
+  const TimePoint now = clock_.now();
+  auto& entries = queue->entries;
+  while (!entries.empty()) {
+    auto event = entries.top().event.lock();
+    // Once the gate closes, nobody sleeps on: every waiter is woken and sees for itself.
+    if (event && entries.top().when > now && !gate_.closing()) {
+      return std::min<Duration>(entries.top().when - now, kGrain);
+    }
+    if (event) due.push_back(std::move(event));
+    entries.pop();
+  }
+  queues_.erase(queue);
+  return std::nullopt;
+}
+
+task<void> Alarms::run(Queues::iterator queue) {
+  for (;;) {
+    std::vector<std::shared_ptr<Event>> due;
+    const auto sleep = take_due(queue, due);
+    for (const auto& event : due) event->set();
+    if (!sleep) co_return;
+    co_await clock_.sleep(*sleep);
+  }
+}
+
+}  // namespace gabion::gateway::data

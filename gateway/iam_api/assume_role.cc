@@ -1,0 +1,60 @@
+// Source: https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
+#include "gateway/iam_api/granting.h"
+#include "gateway/iam_api/operations.h"
+#include "gateway/iam_api/second_factor.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+constexpr std::string_view kAssumeRoleAction = "sts:AssumeRole";
+
+// Who has assumed a role may assume another, but not go on for ever.
+ApiResult<> check_seconds(const Call& call, const Role& role, std::uint64_t seconds) {
+  if (seconds > std::max<std::uint64_t>(role.session_seconds_max(), kHour)) {
+    return ApiError(kValidationError, "The requested DurationSeconds exceeds the MaxSessionDuration set for this role.");
+  }
+  if (call.caller->kind == Identity::Kind::role && seconds > kHour) {
+    return ApiError(kValidationError,
+                    "The requested DurationSeconds exceeds the 1 hour session limit for roles assumed by role chaining.");
+  }
+  return {};
+}
+
+}  // namespace
+
+task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
+  // Clients that were written for MinIO name no role: they want a session of their own, narrowed by a policy.
+  if (call.get("RoleArn").empty()) co_return co_await get_own_session(backend, call);
+  CO_CHECK(refuse_tags(call));
+  CO_TRY(const RoleName name, role_in(call));
+  CO_TRY(const std::string session_name, session_name_in(call, "RoleSessionName"));
+  CO_TRY(const std::uint64_t seconds, call.number("DurationSeconds", kSessionSecondsMin, kRoleSecondsMax, kHour));
+  CO_TRY(const auto second_factor, co_await check_second_factor(backend, call));
+
+  MoreFacts facts(call.facts);
+  facts.add("sts:RoleSessionName", session_name);
+  if (const std::string* external = call.parameters.find("ExternalId")) facts.add("sts:ExternalId", *external);
+  if (second_factor) {
+    facts.add("aws:MultiFactorAuthPresent", "true");
+    facts.add("aws:MultiFactorAuthAge", "0");
+  }
+  const policy::Caller caller = caller_of(*call.caller);
+  const policy::Question question{kAssumeRoleAction, name.arn, caller, facts};
+  const auto trusted = find_trusting_role(backend, name, question, call.caller.get());
+  if (!trusted) co_return not_authorized(*call.caller, kAssumeRoleAction, name.arn);
+  CO_CHECK(check_seconds(call, trusted->role, seconds));
+
+  SessionClaims claims = role_claims(*trusted, session_name);
+  const Identity& who = *call.caller;
+  claims.set_asker_tenant(who.issued_us ? who.asker_tenant : who.tenant);
+  claims.set_asker(who.issued_us ? who.asker : who.id);
+  CO_CHECK(add_policies(call, claims));
+  claims.set_mfa_us(second_factor.value_or(0));
+  CO_TRY(const Sessions::Issued session, grant(backend, call, std::move(claims), seconds));
+  write_role_user(call.out, session);
+  co_return ApiResult<>();
+}
+
+}  // namespace gabion::gateway::iam::api

@@ -1,0 +1,22 @@
+// Whether a caller may have an action of IAM: by the policies of his own tenant, as nobody reaches into another's. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "gateway/iam_api/actions.h"
+#include "gateway/policy/decide.h"
+
+namespace gabion::gateway::iam::api {
+
+// The policies on the caller's side.
+policy::Rights rights_of(const Identity& identity);
+policy::Caller caller_of(const Identity& identity);
+
+ApiResult<> authorize(const Action& action, const Call& call);
+
+// "User: ARN is not authorized to perform: sts:AssumeRole on resource: ARN", as AWS says it; without a reason, which could tell
+// what exists.
+ApiError not_authorized(const Identity& caller, std::string_view action, std::string_view resource);
+
+}  // namespace gabion::gateway::iam::api

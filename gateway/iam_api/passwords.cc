@@ -1,0 +1,140 @@
+// With what users sign in at the console.
+// Source: https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateLoginProfile.html and its kin
+#include <fmt/format.h>
+
+#include "gateway/iam/passwords.h"
+#include "gateway/iam_api/operations.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+constexpr std::uint64_t kLengthLeast = 6;
+constexpr std::uint64_t kDaysMost = 1095;
+
+// What a tenant wants of passwords is told as a violation of that, all else as usual.
+ApiResult<> for_password(Result<void> result) {
+  if (!result && result.error().code == Errc::invalid) return ApiError(kPasswordPolicyViolation, result.error().message);
+  return for_api(std::move(result));
+}
+
+void write_profile(s3::XmlWriter& out, const User& user) {
+  out.open("LoginProfile");
+  out.text("UserName", user.name());
+  out.date("CreateDate", user.password().created_us());
+  out.boolean("PasswordResetRequired", user.password().must_change());
+  out.close("LoginProfile");
+}
+
+ApiResult<const User*> user_with_password(const TenantView& tenant, const std::string& name) {
+  const User* const user = tenant.data().users.find(name);
+  if (user != nullptr && user->has_password()) return user;
+  return ApiError(kNoSuchEntity, fmt::format("Login Profile for User {} cannot be found.", name));
+}
+
+}  // namespace
+
+task<ApiResult<>> create_login_profile(const Backend& backend, Call& call) {
+  CO_TRY(const std::string name, call.user());
+  if (name.empty()) co_return ApiError(kValidationError, "The root user has no password.");
+  NewPassword password;
+  CO_TRY(password.text, call.require("Password"));
+  CO_TRY(password.must_change, call.boolean("PasswordResetRequired"));
+  password.is = NewPassword::Is::first;
+  CO_CHECK(for_password(co_await backend.accounts.set_password(call.context, call.actor(), name, password)));
+  CO_TRY(const TenantPtr now, for_api(co_await backend.accounts.tenant(call.context, call.tenant->name())));
+  CO_TRY(const User* const user, user_with_password(*now, name));
+  write_profile(call.out, *user);
+  co_return ApiResult<>();
+}
+
+task<ApiResult<>> get_login_profile(const Backend&, Call& call) {
+  CO_TRY(const std::string name, call.user());
+  CO_TRY(const User* const user, user_with_password(*call.tenant, name));
+  write_profile(call.out, *user);
+  co_return ApiResult<>();
+}
+
+task<ApiResult<>> update_login_profile(const Backend& backend, Call& call) {
+  CO_TRY(std::string name, call.require("UserName"));
+  NewPassword password;
+  password.text = call.get("Password");
+  if (call.parameters.find("PasswordResetRequired") != nullptr) {
+    CO_TRY(password.must_change, call.boolean("PasswordResetRequired"));
+  }
+  password.is = NewPassword::Is::next;
+  co_return for_password(co_await backend.accounts.set_password(call.context, call.actor(), std::move(name), password));
+}
+
+task<ApiResult<>> delete_login_profile(const Backend& backend, Call& call) {
+  CO_TRY(std::string name, call.user());
+  CO_CHECK(user_with_password(*call.tenant, name));
+  co_return for_api(co_await backend.accounts.delete_password(call.context, call.actor(), std::move(name)));
+}
+
+task<ApiResult<>> change_password(const Backend& backend, Call& call) {
+  CO_TRY(std::string old_one, call.require("OldPassword"));
+  CO_TRY(std::string new_one, call.require("NewPassword"));
+  co_return for_password(
+      co_await backend.accounts.change_password(call.context, call.actor(), std::move(old_one), std::move(new_one)));
+}
+
+task<ApiResult<>> get_account_password_policy(const Backend&, Call& call) {
+  const Tenant& tenant = call.tenant->data().tenant;
+  if (!tenant.has_password_policy()) {
+    co_return ApiError(kNoSuchEntity, fmt::format("The Password Policy with domain name {} cannot be found.", tenant.name()));
+  }
+  const PasswordPolicy& policy = tenant.password_policy();
+  call.out.open("PasswordPolicy");
+  call.out.number("MinimumPasswordLength", policy.length_min());
+  call.out.boolean("RequireSymbols", policy.symbols());
+  call.out.boolean("RequireNumbers", policy.numbers());
+  call.out.boolean("RequireUppercaseCharacters", policy.upper_case());
+  call.out.boolean("RequireLowercaseCharacters", policy.lower_case());
+  call.out.boolean("AllowUsersToChangePassword", policy.users_may_change());
+  call.out.boolean("ExpirePasswords", policy.days_max() != 0);
+  if (policy.days_max() != 0) call.out.number("MaxPasswordAge", policy.days_max());
+  call.out.close("PasswordPolicy");
+  co_return ApiResult<>();
+}
+
+// What is not sent is not wanted, whatever was before.
+task<ApiResult<>> update_account_password_policy(const Backend& backend, Call& call) {
+  // A history of passwords would be kept for the one, and users locked out for good by the other.
+  for (const std::string_view missing : {"PasswordReusePrevention", "HardExpiry"}) {
+    const std::string value = call.get(missing);
+    if (!value.empty() && value != "0" && value != "false") {
+      co_return ApiError(kNotImplemented, fmt::format("{} is not supported.", missing));
+    }
+  }
+  PasswordPolicy policy;
+  CO_TRY(const std::uint64_t length, call.number("MinimumPasswordLength", kLengthLeast, kPasswordMax, kLengthLeast));
+  policy.set_length_min(static_cast<std::uint32_t>(length));
+  CO_TRY(const std::uint64_t days, call.number("MaxPasswordAge", 0, kDaysMost, 0));
+  policy.set_days_max(static_cast<std::uint32_t>(days));
+  const std::pair<std::string_view, void (PasswordPolicy::*)(bool)> switches[] = {
+      {"RequireSymbols", &PasswordPolicy::set_symbols},
+      {"RequireNumbers", &PasswordPolicy::set_numbers},
+      {"RequireUppercaseCharacters", &PasswordPolicy::set_upper_case},
+      {"RequireLowercaseCharacters", &PasswordPolicy::set_lower_case},
+      {"AllowUsersToChangePassword", &PasswordPolicy::set_users_may_change}};
+  for (const auto& [name, set] : switches) {
+    CO_TRY(const bool wanted, call.boolean(name));
+    (policy.*set)(wanted);
+  }
+  const Accounts::Edit edit = [&policy](TenantData& data) -> Result<void> {
+    *data.tenant.mutable_password_policy() = policy;
+    return {};
+  };
+  co_return for_api(co_await backend.accounts.change(call.context, call.actor(), edit));
+}
+
+task<ApiResult<>> delete_account_password_policy(const Backend& backend, Call& call) {
+  if (!call.tenant->data().tenant.has_password_policy()) co_return co_await get_account_password_policy(backend, call);
+  const Accounts::Edit edit = [](TenantData& data) -> Result<void> {
+    data.tenant.clear_password_policy();
+    return {};
+  };
+  co_return for_api(co_await backend.accounts.change(call.context, call.actor(), edit));
+}
+
+}  // namespace gabion::gateway::iam::api

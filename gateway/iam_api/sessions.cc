@@ -1,0 +1,148 @@
+#include "gateway/iam_api/sessions.h"
+
+#include "gateway/iam/caller_facts.h"
+#include "gateway/iam/names.h"
+#include "gateway/policy/policy.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+// A token can be long; those that are used come back at once.
+constexpr std::size_t kKnownMax = 64;  // in a shard
+
+// What the policies of a session allow together; nullptr: it has none.
+Result<PolicyPtr> narrowing_of(const SessionClaims& claims, const TenantView& tenant) {
+  std::vector<PolicyPtr> policies;
+  for (const std::string& document : claims.policies()) {
+    TRY(PolicyPtr policy, policy::parse(document, policy::Kind::identity));
+    policies.push_back(std::move(policy));
+  }
+  for (const std::string& arn : claims.policy_arns()) {
+    policies.push_back(tenant.policy(arn));
+    if (!policies.back()) return Error(Errc::not_found, "Policy " + arn + " does not exist or is not attachable.");
+  }
+  if (policies.empty()) return PolicyPtr();
+  return policies.size() == 1 ? policies.front() : policy::Policy::unite(policies);
+}
+
+std::string session_arn(std::string_view tenant, std::string_view kind, std::string_view name) {
+  return std::string("arn:aws:sts::").append(tenant).append(":").append(kind).append("/").append(name);
+}
+
+void become_role_session(Identity& identity, const SessionClaims& claims) {
+  identity.id += ":" + claims.name();
+  identity.arn = session_arn(identity.tenant, "assumed-role", identity.name + "/" + claims.name());
+  identity.name = claims.name();
+  identity.principals.push_back(identity.arn);
+  identity.asker_tenant = claims.asker_tenant();
+  identity.asker = claims.asker();
+}
+
+// Nothing but what both the user and the session's policies allow; root has no policies of its own that could be narrowed.
+void become_federated(Identity& identity, const SessionClaims& claims, const PolicyPtr& narrowing) {
+  if (identity.kind == Identity::Kind::root && narrowing) identity.policies = {narrowing};
+  if (!narrowing) identity.policies.clear();
+  identity.kind = Identity::Kind::federated;
+  identity.id = identity.account + ":" + claims.name();
+  identity.arn = session_arn(identity.tenant, "federated-user", claims.name());
+  identity.name = claims.name();
+  identity.principals = {identity.arn};
+}
+
+bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {
+  if (claims.asker().empty()) return true;
+  const TenantPtr tenant = directory.tenant(claims.asker_tenant());
+  return tenant && tenant->identity(claims.asker());
+}
+
+}  // namespace
+
+// Of a role, the role; of who has signed in, the user, until he signs out or his password changes; else whoever signed the
+// request for the session, with all that narrows his key.
+IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
+  if (claims.kind() == SessionClaims::SIGNED_IN) {
+    const User* const user = tenant.user(claims.principal());
+    const bool holds = user != nullptr && user->has_password() && claims.sign_outs() == user->password().sign_outs() &&
+                       claims.parent_key() == std::to_string(user->password().changed_us());
+    return holds ? tenant.identity(user->id()) : nullptr;
+  }
+  if (claims.kind() != SessionClaims::ROLE) {
+    const auto parent = directory_.find(claims.parent_key(), {});
+    return parent && parent->identity->id == claims.principal() ? parent->identity : nullptr;
+  }
+  const Role* const role = tenant.data().roles.find(claims.role());
+  if (role == nullptr || role->id() != claims.principal() || claims.issued_us() <= role->revoked_us()) return nullptr;
+  return tenant.identity(role->id());
+}
+
+Result<IdentityPtr> Sessions::make_identity(const SessionClaims& claims, const TenantView& tenant) const {
+  const IdentityPtr owner = owner_of(claims, tenant);
+  if (!owner || owner->account != claims.account()) return Error(Errc::denied, "whose session this is, is not let in");
+  TRY(const PolicyPtr narrowing, narrowing_of(claims, tenant));
+  auto identity = std::make_shared<Identity>(*owner);
+  identity->asker_tenant = owner->tenant;
+  identity->asker = owner->id;
+  if (claims.kind() == SessionClaims::ROLE) become_role_session(*identity, claims);
+  if (claims.kind() == SessionClaims::FEDERATED) become_federated(*identity, claims, narrowing);
+  if (narrowing) identity->session.push_back(narrowing);
+  if (claims.mfa_us() != 0) identity->mfa_us = claims.mfa_us();
+  identity->issued_us = claims.issued_us();
+  identity->operates = identity->operates && claims.kind() == SessionClaims::OWN && !narrowing;
+  return identity;
+}
+
+Result<Credential> Sessions::make_credential(const SessionClaims& claims, const TenantView& tenant) const {
+  TRY(IdentityPtr identity, make_identity(claims, tenant));
+  Credential credential;
+  credential.access_key = claims.access_key();
+  credential.secret_key = claims.secret_key();
+  credential.identity = std::move(identity);
+  credential.expires_us = claims.expires_us();
+  credential.signed_in = claims.kind() == SessionClaims::SIGNED_IN;
+  return credential;
+}
+
+std::optional<Credential> Sessions::find(std::string_view access_key, std::string_view session_token) const {
+  if (session_token.empty()) return directory_.find(access_key, session_token);
+  const std::string token(session_token);
+  Shard& shard = shards_[std::hash<std::string>()(token) % shards_.size()];
+  const std::lock_guard lock(shard.mutex);
+  auto known = shard.known.find(token);
+  if (known == shard.known.end()) {
+    Result<SessionClaims> claims = Error(Errc::denied, "there is no master key");
+    for (const SecretKey& master : master_.all()) {
+      if (!claims) claims = open_session(session_key(master), token);
+    }
+    if (!claims) return std::nullopt;
+    if (shard.known.size() >= kKnownMax) shard.known.clear();
+    known = shard.known.emplace(token, Known()).first;
+    known->second.claims = *std::move(claims);
+  }
+  Known& session = known->second;
+  const TenantPtr tenant = directory_.tenant(session.claims.tenant());
+  if (!tenant || session.claims.access_key() != access_key) return std::nullopt;
+  if (!is_asker_let_in(directory_, session.claims)) return std::nullopt;  // each time: he may be of another tenant
+  if (session.tenant != tenant) {
+    auto credential = make_credential(session.claims, *tenant);
+    if (!credential) return std::nullopt;
+    session.credential = *std::move(credential);
+    session.tenant = tenant;
+  }
+  return session.credential;
+}
+
+Result<Sessions::Issued> Sessions::issue(SessionClaims claims) const {
+  const TenantPtr tenant = directory_.tenant(claims.tenant());
+  if (!tenant) return Error(Errc::denied, "whose session this is, is not let in");
+  claims.set_access_key(make_id(kTemporaryKeyPrefix, rng_));
+  claims.set_secret_key(make_secret(rng_));
+  Issued out;
+  TRY(out.identity, make_identity(claims, *tenant));
+  TRY(out.token, seal_session(session_key(master_.current()), claims, rng_));
+  out.access_key = claims.access_key();
+  out.secret_key = claims.secret_key();
+  out.expires_us = claims.expires_us();
+  return out;
+}
+
+}  // namespace gabion::gateway::iam::api

@@ -1,0 +1,64 @@
+// Source: https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateUser.html and its kin
+#include "gateway/iam_api/answers.h"
+#include "gateway/iam_api/holders.h"
+#include "gateway/iam_api/operations.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+// Root as IAM shows it: its id is the account's.
+void write_root(s3::XmlWriter& out, const TenantView& tenant) {
+  out.open("User");
+  out.text("Path", "/");
+  out.text("UserName", tenant.name());
+  out.text("UserId", tenant.data().tenant.id());
+  out.text("Arn", root_arn(tenant.name()));
+  out.date("CreateDate", tenant.data().tenant.created_us());
+  out.close("User");
+}
+
+}  // namespace
+
+task<ApiResult<>> create_user(const Backend& backend, Call& call) {
+  CO_TRY(NewEntity user, call.new_entity("UserName"));
+  CO_TRY(const User made, for_api(co_await backend.accounts.create_user(call.context, call.actor(), std::move(user))));
+  write_entity(call.out, "User", *call.tenant, made);
+  co_return ApiResult<>();
+}
+
+task<ApiResult<>> get_user(const Backend&, Call& call) {
+  CO_TRY(const std::string name, call.user());
+  if (name.empty()) {
+    write_root(call.out, *call.tenant);
+    co_return ApiResult<>();
+  }
+  CO_TRY(const User* user, find_in(call.tenant->data().users, "user", name));
+  write_entity(call.out, "User", *call.tenant, *user);
+  co_return ApiResult<>();
+}
+
+task<ApiResult<>> list_users(const Backend&, Call& call) {
+  CO_TRY(Page page, Page::of(call));
+  const std::string prefix = call.get("PathPrefix");
+  call.out.open("Users");
+  for (const auto& [name, user] : call.tenant->data().users.all()) {
+    if (user->path().starts_with(prefix) && page.takes(name)) write_entity(call.out, "member", *call.tenant, *user);
+  }
+  call.out.close("Users");
+  page.write_end(call.out);
+  co_return ApiResult<>();
+}
+
+task<ApiResult<>> update_user(const Backend& backend, Call& call) {
+  CO_TRY(std::string name, call.require("UserName"));
+  co_return for_api(co_await backend.accounts.rename_user(call.context, call.actor(), std::move(name), call.get("NewUserName"),
+                                                          call.get("NewPath")));
+}
+
+task<ApiResult<>> delete_user(const Backend& backend, Call& call) {
+  CO_TRY(std::string name, call.require("UserName"));
+  co_return for_api(
+      co_await backend.accounts.delete_user(call.context, call.actor(), std::move(name), Accounts::Belongings::refuse));
+}
+
+}  // namespace gabion::gateway::iam::api

@@ -1,0 +1,107 @@
+// Get, Put and DeleteBucketEncryption: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketEncryption.html
+// Every bucket has a default; one that says no more than what is always done is not stored.
+#include "gateway/aws/xml.h"
+#include "gateway/s3/bucket_documents.h"
+#include "gateway/s3/catalog.h"
+#include "gateway/s3/encryption.h"
+#include "gateway/s3/operations.h"
+#include "gateway/s3/respond.h"
+
+namespace gabion::gateway::s3 {
+namespace {
+
+constexpr std::size_t kEncryptionBytesMax = 64 * KiB;
+
+std::string text_of(const XmlElement& element) {
+  const std::string text = element.text();
+  const auto first = text.find_first_not_of(" \t\r\n");
+  return first == text.npos ? std::string() : text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
+}
+
+S3Error unsupported(std::string why) { return S3Error(kNotImplemented).with("additionalMessage", std::move(why)); }
+
+S3Result<> read_default(const XmlElement& element, std::string_view owner, ObjectEncryption& out) {
+  const std::string algorithm = text_of(element.child("SSEAlgorithm"));
+  const std::string key = text_of(element.child("KMSMasterKeyID"));
+  if (algorithm == "aws:kms:dsse") return unsupported("Data is encrypted by one layer of AES-256-GCM.");
+  if (algorithm != "aws:kms" && algorithm != "AES256") return S3Error(kMalformedXML);
+  out.set_named_key(algorithm == "aws:kms");
+  if (!out.named_key() && !key.empty()) {
+    return S3Error(kInvalidArgument, "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms");
+  }
+  TRY(*out.mutable_key(), parse_key_id(key, owner));
+  out.set_key_id(key);
+  return {};
+}
+
+S3Result<> read_rule(const XmlElement& rule, std::string_view owner, ObjectEncryption& out) {
+  for (const XmlElement& child : rule.children()) {
+    if (child.name() == "ApplyServerSideEncryptionByDefault") {
+      TRY_OK(read_default(child, owner, out));
+    } else if (child.name() == "BucketKeyEnabled") {
+      if (text_of(child) != "true" && text_of(child) != "false") return S3Error(kMalformedXML);
+      out.set_bucket_key(text_of(child) == "true");
+    } else if (child.name() == "BlockedEncryptionTypes") {
+      if (text_of(child.child("EncryptionType")) != "NONE") return unsupported("SSE-C can be forbidden by the bucket's policy.");
+    } else {
+      return S3Error(kMalformedXML);
+    }
+  }
+  return {};
+}
+
+task<S3Result<>> set_default(const Service& service, Request& request, const ObjectEncryption& encryption) {
+  const metadata::Bucket& bucket = request.bucket.record;
+  std::string content = encryption.SerializeAsString();
+  if (!content.empty() || document_revision(bucket, metadata::DOCUMENT_ENCRYPTION) != 0) {
+    metadata::Command command;
+    auto& document = *command.mutable_set_document();
+    document.set_bucket(bucket.id());
+    document.set_kind(metadata::DOCUMENT_ENCRYPTION);
+    document.set_content(std::move(content));
+    CO_CHECK(co_await commit(service, request, std::move(command)));
+  }
+  co_return S3Result<>();
+}
+
+}  // namespace
+
+S3Result<ObjectEncryption> parse_bucket_encryption(std::string body, std::string_view owner) {
+  TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "ServerSideEncryptionConfiguration"));
+  const auto rules = document.root().children();
+  if (rules.size() != 1 || rules.front().name() != "Rule") return S3Error(kMalformedXML);
+  ObjectEncryption out;
+  TRY_OK(read_rule(rules.front(), owner, out));
+  return out;
+}
+
+task<S3Result<>> get_bucket_encryption(const Service& service, Request& request) {
+  CO_TRY(const ObjectEncryption encryption, co_await default_encryption(service, request));
+  XmlWriter xml("ServerSideEncryptionConfiguration");
+  xml.open("Rule");
+  xml.open("ApplyServerSideEncryptionByDefault");
+  xml.text("SSEAlgorithm", encryption.named_key() ? "aws:kms" : "AES256");
+  const std::string& key = encryption.key_id().empty() ? encryption.key() : encryption.key_id();
+  if (!key.empty()) xml.text("KMSMasterKeyID", key);
+  xml.close("ApplyServerSideEncryptionByDefault");
+  xml.boolean("BucketKeyEnabled", encryption.bucket_key());
+  xml.close("Rule");
+  co_return co_await respond_xml(request, std::move(xml).finish());
+}
+
+task<S3Result<>> put_bucket_encryption(const Service& service, Request& request) {
+  CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
+  CO_TRY(auto body, co_await payload->read_all(kEncryptionBytesMax));
+  CO_TRY(const ObjectEncryption encryption, parse_bucket_encryption(std::move(body), request.bucket.record.owner()));
+  CO_CHECK(co_await set_default(service, request, encryption));
+  co_await request.exchange.respond(200, {});
+  co_return S3Result<>();
+}
+
+task<S3Result<>> delete_bucket_encryption(const Service& service, Request& request) {
+  CO_CHECK(co_await set_default(service, request, ObjectEncryption()));
+  co_await request.exchange.respond(204, {});
+  co_return S3Result<>();
+}
+
+}  // namespace gabion::gateway::s3

@@ -1,0 +1,69 @@
+// Get and PutBucketNotificationConfiguration, and their older forms GetBucketNotification and PutBucketNotification:
+// https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
+#include "common/text.h"
+#include "gateway/s3/bucket/notification_body.h"
+#include "gateway/s3/bucket_documents.h"
+#include "gateway/s3/catalog.h"
+#include "gateway/s3/operations.h"
+#include "gateway/s3/respond.h"
+
+namespace gabion::gateway::s3 {
+namespace {
+
+constexpr std::size_t kNotificationBytesMax = 512 * KiB;  // 100 notifications with long filters
+
+// None when the bucket has no such document.
+task<S3Result<upkeep::Notifications>> read_notifications(const Service& service, const Request& request) {
+  upkeep::Notifications out;
+  const metadata::Bucket& bucket = request.bucket.record;
+  if (document_revision(bucket, metadata::DOCUMENT_NOTIFICATION) == 0) co_return out;
+  const auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_NOTIFICATION);
+  if (!document && document.error().code == Errc::not_found) co_return out;
+  if (!document) co_return failure(request, document.error());
+  if (!out.ParseFromString(document->content())) {
+    co_return failure(request, Error(Errc::corrupt, "the notifications of a bucket cannot be read"));
+  }
+  co_return out;
+}
+
+std::string without_beginning(upkeep::Notification notification) {
+  notification.clear_since_us();
+  notification.clear_test();
+  return notification.SerializeAsString();
+}
+
+// What was wanted before goes on to be told from where it is; for the rest it begins now, with a test.
+void set_beginnings(const Request& request, upkeep::Notifications& next, const upkeep::Notifications& before, WallMicros now) {
+  for (upkeep::Notification& notification : *next.mutable_notifications()) {
+    const std::string wanted = without_beginning(notification);
+    notification.set_since_us(now);
+    if (!equals_ignoring_case(request.header("x-amz-skip-destination-validation"), "true")) {
+      notification.mutable_test()->set_request_id(request.exchange.request_id());
+      notification.mutable_test()->set_host_id(request.exchange.host_id());
+    }
+    for (const upkeep::Notification& old : before.notifications()) {
+      if (old.id() == notification.id() && without_beginning(old) == wanted) notification = old;
+    }
+  }
+}
+
+}  // namespace
+
+task<S3Result<>> get_bucket_notification(const Service& service, Request& request) {
+  CO_TRY(const auto notifications, co_await read_notifications(service, request));
+  co_return co_await respond_xml(request, notifications_xml(notifications));
+}
+
+task<S3Result<>> put_bucket_notification(const Service& service, Request& request) {
+  CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
+  CO_TRY(auto body, co_await payload->read_all(kNotificationBytesMax));
+  CO_TRY(auto notifications, parse_notifications(std::move(body), service.options.event_targets, service.rng));
+  CO_TRY(const auto before, co_await read_notifications(service, request));
+  set_beginnings(request, notifications, before, service.clock.wall());
+  // An empty text: there is to be none.
+  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));
+  co_await request.exchange.respond(200, {});
+  co_return S3Result<>();
+}
+
+}  // namespace gabion::gateway::s3

@@ -1,0 +1,113 @@
+#include "gateway/s3/web/cross_origin.h"
+
+#include <algorithm>
+
+#include "common/log.h"
+#include "common/text.h"
+#include "gateway/aws/claimed_key.h"
+#include "gateway/aws/xml.h"
+#include "gateway/s3/names.h"
+#include "gateway/s3/routes.h"
+#include "gateway/s3/web/cors.h"
+
+namespace gabion::gateway::s3 {
+namespace {
+
+constexpr ErrorCode kBadRequest{"BadRequest", 400, "Insufficient information. Origin request header needed."};
+// The same for a bucket that there is not, has no rules, or none that allows this: whoever asks may be anybody.
+constexpr ErrorCode kAccessForbidden{"AccessForbidden", 403,
+    "CORSResponse: This CORS request is not allowed. This is usually because the evalution of Origin, request method / "
+    "Access-Control-Request-Method or Access-Control-Request-Headers are not whitelisted by the resource's CORS spec."};
+
+using CorsRulesPtr = std::shared_ptr<const CorsRules>;
+
+CorsRulesPtr read_rules(std::string_view text) {
+  const auto document = XmlDocument::parse(std::string(text), "CORSConfiguration");
+  auto rules = document ? parse_cors(*document) : S3Result<CorsRules>(document.error());
+  if (rules) return std::make_shared<const CorsRules>(*std::move(rules));
+  LOG(warn, "s3", "the CORS rules of a bucket cannot be read, so they allow nothing", field("error", rules.error().message));
+  return std::make_shared<const CorsRules>();
+}
+
+// Whose buckets the request means. A preflight request is not signed, but that of a presigned URL has its key in the query.
+std::string tenant_of(const Service& service, const Request& request) {
+  if (request.authentication.identity) return request.authentication.identity->tenant;
+  const auto claimed = service.credentials.find(claimed_access_key(request.head), request.parameter("X-Amz-Security-Token"));
+  return claimed && claimed->identity ? claimed->identity->tenant : std::string(iam::kDefaultTenant);
+}
+
+// nullptr: the bucket has none, or cannot be asked for them.
+task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& request) {
+  metadata::Bucket bucket = request.bucket.record;
+  if (request.target.bucket.empty()) co_return CorsRulesPtr();
+  if (bucket.id() == 0) {
+    std::string name = bucket_record(service.credentials, request.target.bucket, tenant_of(service, request));
+    auto found = co_await service.metadata.bucket(request.context, std::move(name));
+    if (!found || service.credentials.traits(found->owner()).suspended) co_return CorsRulesPtr();
+    bucket = *std::move(found);
+  }
+  auto rules = co_await service.documents.find(request.context, bucket, metadata::DOCUMENT_CORS, &read_rules);
+  co_return rules ? *std::move(rules) : CorsRulesPtr();
+}
+
+std::string join(const std::vector<std::string>& words) {
+  std::string out;
+  for (const std::string& word : words) out.append(out.empty() ? "" : ", ").append(word);
+  return out;
+}
+
+void set_cors_headers(Request& request, const CorsRule& rule, const CrossOriginRequest& asked) {
+  http::Exchange& exchange = request.exchange;
+  const bool anybody = std::find(rule.origins.begin(), rule.origins.end(), "*") != rule.origins.end();
+  exchange.set_header("Access-Control-Allow-Origin", anybody ? "*" : http::sanitize_header_value(asked.origin));
+  exchange.set_header("Access-Control-Allow-Methods", join(rule.methods));
+  if (!anybody) exchange.set_header("Access-Control-Allow-Credentials", "true");
+  if (!asked.headers.empty()) {
+    exchange.set_header("Access-Control-Allow-Headers", http::sanitize_header_value(join(asked.headers)));
+  }
+  if (!rule.exposed.empty()) {
+    exchange.set_header("Access-Control-Expose-Headers", http::sanitize_header_value(join(rule.exposed)));
+  }
+  if (rule.max_age_seconds) exchange.set_header("Access-Control-Max-Age", std::to_string(*rule.max_age_seconds));
+  exchange.set_header("Vary", "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
+}
+
+std::vector<std::string> requested_headers(const Request& request) {
+  std::vector<std::string> out;
+  for (const std::string_view name : split(request.head.get("access-control-request-headers"), ',')) {
+    if (!trim(name).empty()) out.push_back(to_lower(trim(name)));
+  }
+  return out;
+}
+
+S3Error forbidden(const Request& request) {
+  return S3Error(kAccessForbidden)
+      .with("Method", std::string(request.head.get("access-control-request-method")))
+      .with("ResourceType", std::string(resource_type(level_of(request.target))));
+}
+
+}  // namespace
+
+task<S3Result<>> answer_preflight(const Service& service, Request& request) {
+  const CrossOriginRequest asked{request.head.get("origin"), request.head.get("access-control-request-method"),
+                                 requested_headers(request)};
+  if (asked.origin.empty()) co_return S3Error(kBadRequest);
+  if (asked.method.empty()) co_return S3Error(kBadRequest, "Invalid Access-Control-Request-Method: null");
+  const CorsRulesPtr rules = co_await find_cors_rules(service, request);
+  const CorsRule* const rule = rules ? find_rule(*rules, asked) : nullptr;
+  if (!rule) co_return forbidden(request);
+  set_cors_headers(request, *rule, asked);
+  co_await request.exchange.respond(200, {});
+  co_return S3Result<>();
+}
+
+task<void> allow_cross_origin(const Service& service, Request& request) {
+  const CorsRulesPtr rules = co_await find_cors_rules(service, request);
+  if (!rules) co_return;
+  // AWS lets this header stand for the method also where it is not a preflight request.
+  const std::string* method = request.head.find("access-control-request-method");
+  const CrossOriginRequest asked{request.head.get("origin"), method ? *method : request.head.method};
+  if (const CorsRule* rule = find_rule(*rules, asked)) set_cors_headers(request, *rule, asked);
+}
+
+}  // namespace gabion::gateway::s3

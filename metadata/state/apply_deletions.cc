@@ -1,0 +1,137 @@
+// Deletions: of a key, which leaves a delete marker where the bucket keeps versions, and of one version for good.
+// Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/DeletingObjectVersions.html
+#include "metadata/state/apply.h"
+
+namespace gabion::metadata::apply {
+namespace {
+
+constexpr std::uint64_t kMicrosPerSecond = 1'000'000;
+
+// The conditions that only DELETE has.
+bool own_conditions_hold(const DeleteObject& command, const Version& target) {
+  if (command.has_if_size() && command.if_size() != target.size()) return false;
+  return !command.has_if_modified_us() || command.if_modified_us() / kMicrosPerSecond == target.modified_us() / kMicrosPerSecond;
+}
+
+// The refusal, or nullopt when the conditions hold for what is to go; nullptr: it is not there, and needs no deleting.
+std::optional<CommandResult> check_deletion(const DeleteObject& command, const Version* target) {
+  const Preconditions& conditions = command.conditions();
+  if (conditions.has_if_sequence() && conditions.if_sequence() != (target ? target->sequence() : 0)) return refuse(STALE);
+  if (!target) return std::nullopt;
+  if (auto refusal = check_write(conditions, target)) return refusal;
+  return own_conditions_hold(command, *target) ? std::nullopt : std::optional(refuse(PRECONDITION_FAILED, "If-Match"));
+}
+
+bool is_conditional(const DeleteObject& command) {
+  return command.has_conditions() || command.has_if_size() || command.has_if_modified_us();
+}
+
+CommandResult with_version(Version& version) {
+  CommandResult result;
+  result.mutable_version()->Swap(&version);
+  return result;
+}
+
+// Finds what becomes current when the current version of a key goes. Made before the command changes anything: it looks at the
+// versions that there were then, and passes by those that the command has removed since.
+class Succession {
+ public:
+  static Result<Succession> of(Transaction& tx) {
+    TRY(auto rows, tx.scan(Table::objects, {}, {}));
+    return Succession(std::move(rows));
+  }
+
+  Result<std::optional<Version>> next(Transaction& tx, BucketId bucket, const std::string& key) {
+    const std::string first = keys::version_row(bucket, key, UINT64_MAX);
+    const std::string end = keys::row_after_object(bucket, key);
+    // Where the search before was for the same key, it goes on: what was passed by is gone.
+    const bool going_on = rows_->valid() && rows_->key() >= first && rows_->key() < end;
+    if (!going_on) rows_->seek(first);
+    for (; rows_->valid() && rows_->key() < end; rows_->next()) {
+      Version version;
+      TRY(const bool there, tx.read(Table::objects, rows_->key(), version));
+      if (there) return std::optional(std::move(version));
+    }
+    TRY_OK(rows_->status());
+    return std::optional<Version>();
+  }
+
+ private:
+  explicit Succession(std::unique_ptr<KvIterator> rows) : rows_(std::move(rows)) {}
+  std::unique_ptr<KvIterator> rows_;
+};
+
+Result<CommandResult> remove_for_good(Transaction& tx, const Step& step, const DeleteObject& command, Succession& succession) {
+  TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
+  if (!in_bucket) return refuse(NO_SUCH_BUCKET);
+  TRY(auto found, find_version(tx, command.bucket(), command.key(), command.version_id()));
+  if (auto refusal = check_deletion(command, found ? &found->version : nullptr)) return *std::move(refusal);
+  if (!found) return CommandResult();
+  if (command.if_noncurrent() && found->current) return refuse(STALE);
+  const auto why = held_by(found->version.lock(), step.time_us, command.bypass_governance());
+  if (!why.empty()) return refuse(LOCKED, why);
+  std::optional<Version> next;
+  if (found->current) {
+    TRY(next, succession.next(tx, command.bucket(), command.key()));
+  }
+  TRY_OK(delete_version(tx, step, command.bucket(), command.key(), *found, next));
+  if (found->current && (!next || next->delete_marker())) TRY_OK(note_deletion(tx, command.bucket(), command.key()));
+  return with_version(found->version);
+}
+
+Result<CommandResult> put_marker(Transaction& tx, const Step& step, const DeleteObject& command, const Predecessors& before) {
+  Version marker;
+  marker.set_delete_marker(true);
+  if (before.current) marker.set_owner(before.current->owner());
+  TRY_OK(add_version(tx, step, command.bucket(), command.key(), marker, before));
+  TRY_OK(note_deletion(tx, command.bucket(), command.key()));
+  return with_version(marker);
+}
+
+Result<CommandResult> remove_key(Transaction& tx, const Step& step, const DeleteObject& command) {
+  TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
+  if (!in_bucket) return refuse(NO_SUCH_BUCKET);
+  TRY(Predecessors before, find_predecessors(tx, command.bucket(), command.key(), command.versioning()));
+  const Version* visible = before.visible();
+  if (auto refusal = check_deletion(command, visible)) return *std::move(refusal);
+  const bool keeps_versions = before.versioning != VERSIONING_NEVER;
+  // A marker is put on a key that never was, too, but not by who means a version that he has seen.
+  if (!visible && (!keeps_versions || is_conditional(command))) return CommandResult();
+  const auto why = before.held(step.time_us);
+  if (!why.empty()) return refuse(LOCKED, why);
+  if (keeps_versions) return put_marker(tx, step, command, before);
+  StoredVersion removed{*std::move(before.current), true};
+  TRY_OK(delete_version(tx, step, command.bucket(), command.key(), removed, std::nullopt));
+  TRY_OK(note_deletion(tx, command.bucket(), command.key()));
+  return with_version(removed.version);
+}
+
+}  // namespace
+
+Result<CommandResult> delete_object(Transaction& tx, const Step& step, DeleteObject& command) {
+  if (!command.has_version_id()) return remove_key(tx, step, command);
+  TRY(Succession succession, Succession::of(tx));
+  return remove_for_good(tx, step, command, succession);
+}
+
+// Versions go first, whatever the order of the request: they were there before it, so what the other deletions put on top of
+// them is none of their successors.
+Result<CommandResult> delete_objects(Transaction& tx, const Step& step, DeleteObjects& command) {
+  CommandResult result;
+  for (int i = 0; i < command.objects_size(); ++i) result.add_each();
+  const auto& objects = command.objects();
+  if (std::any_of(objects.begin(), objects.end(), [](const DeleteObject& object) { return object.has_version_id(); })) {
+    TRY(Succession succession, Succession::of(tx));
+    for (int i = 0; i < objects.size(); ++i) {
+      if (!objects[i].has_version_id()) continue;
+      TRY(*result.mutable_each(i), remove_for_good(tx, step, objects[i], succession));
+    }
+  }
+  for (int i = 0; i < objects.size(); ++i) {
+    if (objects[i].has_version_id()) continue;
+    TRY(*result.mutable_each(i), remove_key(tx, step, objects[i]));
+  }
+  return result;
+}
+
+}  // namespace gabion::metadata::apply

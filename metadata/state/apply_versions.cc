@@ -1,0 +1,71 @@
+// Versions of an object: whether a bucket keeps them, what may change about one that exists, and what a lock forbids.
+// Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html
+#include "metadata/state/apply.h"
+
+namespace gabion::metadata::apply {
+namespace {
+
+// What forbids a new retention in place of the old one, as LOCKED tells it; empty: nothing, or the sender may bypass it. Anybody
+// who may lock may make it longer.
+std::string_view shortened(const Lock& old, const Lock& retention, WallMicros now, bool bypass_governance) {
+  if (old.mode() == LOCK_NONE || old.until_us() <= now) return {};
+  const bool longer = retention.mode() == old.mode() && retention.until_us() >= old.until_us();
+  if (old.mode() == LOCK_COMPLIANCE) return longer ? "" : "COMPLIANCE";
+  return longer || bypass_governance ? "" : "GOVERNANCE";
+}
+
+Result<std::optional<StoredVersion>> find_changed(Transaction& tx, const ChangeVersion& command) {
+  if (command.has_version_id()) return find_version(tx, command.bucket(), command.key(), command.version_id());
+  TRY(auto current, current_version(tx, command.bucket(), command.key()));
+  return current ? std::optional(StoredVersion{*std::move(current), true}) : std::nullopt;
+}
+
+}  // namespace
+
+std::string_view held_by(const Lock& lock, WallMicros now, bool bypass_governance) {
+  if (lock.legal_hold()) return "LEGAL_HOLD";
+  if (lock.until_us() <= now) return {};
+  if (lock.mode() == LOCK_COMPLIANCE) return "COMPLIANCE";
+  return lock.mode() == LOCK_GOVERNANCE && !bypass_governance ? "GOVERNANCE" : "";
+}
+
+Result<CommandResult> set_versioning(Transaction& tx, const Step&, SetVersioning& command) {
+  TRY(auto bucket, bucket_record(tx, command.bucket()));
+  if (!bucket) return refuse(NO_SUCH_BUCKET);
+  const bool lock = bucket->object_lock() || command.object_lock();
+  if (lock && command.versioning() != VERSIONING_ENABLED) return refuse(LOCKED);
+  if (command.versioning() == VERSIONING_NEVER && bucket->versioning() != VERSIONING_NEVER) return refuse(STALE);
+  bucket->set_versioning(command.versioning());
+  bucket->set_object_lock(lock);
+  bucket->set_mfa_delete(command.mfa_delete());
+  tx.write(Table::other, keys::bucket_by_name(bucket->name()), *bucket);
+  CommandResult result;
+  *result.mutable_bucket() = *std::move(bucket);
+  return result;
+}
+
+Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVersion& command) {
+  TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
+  if (!in_bucket) return refuse(NO_SUCH_BUCKET);
+  TRY(auto found, find_changed(tx, command));
+  if (!found) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY);
+  Version& version = found->version;
+  if (version.delete_marker()) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY, "delete marker");
+  if (command.has_retention()) {
+    const auto why = shortened(version.lock(), command.retention(), step.time_us, command.bypass_governance());
+    if (!why.empty()) return refuse(LOCKED, why);
+    version.mutable_lock()->set_mode(command.retention().mode());
+    version.mutable_lock()->set_until_us(command.retention().until_us());
+  }
+  if (command.has_legal_hold()) version.mutable_lock()->set_legal_hold(command.legal_hold());
+  if (command.has_tags()) version.mutable_tags()->Swap(command.mutable_tags()->mutable_tags());
+  if (command.has_acl()) version.set_acl(std::move(*command.mutable_acl()));
+  if (command.has_encryption()) version.set_encryption(std::move(*command.mutable_encryption()));
+  write_version(tx, command.bucket(), command.key(), *found);
+  note_change(tx, step, command.bucket(), command.key(), version);
+  CommandResult result;
+  result.mutable_version()->Swap(&version);
+  return result;
+}
+
+}  // namespace gabion::metadata::apply

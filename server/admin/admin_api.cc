@@ -1,0 +1,156 @@
+#include "server/admin/admin_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <optional>
+
+#include "common/encoding.h"
+#include "common/text.h"
+#include "server/admin/accounts_api.h"
+#include "server/admin/admin_json.h"
+#include "server/admin/cluster_api.h"
+#include "server/admin/keys_api.h"
+#include "server/admin/usage_api.h"
+
+namespace gabion::serve {
+namespace {
+
+using boost::json::object;
+
+constexpr std::string_view kPrefix = "/admin/v1/";
+
+AdminAnswer answer_with(object body) {
+  AdminAnswer answer;
+  answer.body = boost::json::serialize(body);
+  // Paths of requests and of drives need not be UTF-8, which JSON must be.
+  if (!is_valid_utf8(answer.body)) {
+    std::replace_if(answer.body.begin(), answer.body.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; }, '?');
+  }
+  return answer;
+}
+
+// The part that '*' stands for, or an empty text; nullopt when the path is another.
+std::optional<std::string_view> match(std::string_view pattern, std::string_view path) {
+  const auto star = pattern.find('*');
+  if (star == pattern.npos) return pattern == path ? std::optional<std::string_view>("") : std::nullopt;
+  const std::string_view before = pattern.substr(0, star), after = pattern.substr(star + 1);
+  if (path.size() <= before.size() + after.size() || !path.starts_with(before) || !path.ends_with(after)) return std::nullopt;
+  const std::string_view part = path.substr(before.size(), path.size() - before.size() - after.size());
+  return part.find('/') == part.npos ? std::optional(part) : std::nullopt;
+}
+
+Result<object> body_of(const AdminRequest& request) {
+  if (request.body.empty()) return object();
+  boost::system::error_code code;
+  const auto parsed = boost::json::parse(request.body, code);
+  if (code || !parsed.is_object()) return Error(Errc::invalid, "the body is not a JSON object");
+  return parsed.get_object();
+}
+
+// Of the accounts, their keys or their usage. `by`: who asks, where the answer depends on it.
+template <class Api, class... By>
+task<Result<object>> answer_at_this_node(Api& api, Context ctx, AdminRequest request, By... by) {
+  CO_TRY(object body, body_of(request));
+  co_return co_await api.answer(ctx, std::move(request.method), std::move(request.path), std::move(body), std::move(by)...);
+}
+
+struct Routed {
+  const ClusterRoute* route = nullptr;
+  ClusterCall call;
+};
+
+Result<Routed> route(const AdminRequest& request) {
+  const std::string_view path = request.path;
+  const Error unknown(Errc::not_found, fmt::format("there is no {}", path));
+  if (!path.starts_with(kPrefix)) return unknown;
+  bool other_method = false;
+  for (const ClusterRoute& candidate : cluster_routes()) {
+    const auto part = match(candidate.path, path.substr(kPrefix.size()));
+    if (!part) continue;
+    if (candidate.method != request.method) {
+      other_method = true;
+      continue;
+    }
+    Routed routed;
+    routed.route = &candidate;
+    routed.call.argument = *part;
+    TRY(routed.call.body, body_of(request));
+    return routed;
+  }
+  if (other_method) return Error(Errc::invalid, fmt::format("{} is not what {} is for", request.method, path));
+  return unknown;
+}
+
+struct Named {
+  std::string_view code;
+  int status;
+};
+
+Named named(Errc code) {
+  switch (code) {
+    case Errc::invalid:
+    case Errc::too_large: return {"invalid", 400};
+    case Errc::not_found: return {"not_found", 404};
+    case Errc::denied: return {"refused", 409};
+    case Errc::conflict:
+    case Errc::already_exists: return {"conflict", 409};
+    case Errc::deadline:
+    case Errc::unknown_outcome: return {"unknown_outcome", 504};
+    case Errc::internal:
+    case Errc::corrupt: return {"internal", 500};
+    default: return {"unavailable", 503};
+  }
+}
+
+}  // namespace
+
+AdminAnswer admin_error(const Error& error) {
+  const Named name = named(error.code);
+  object detail;
+  detail["code"] = name.code;
+  detail["message"] = error.message;
+  object out = document("Error");
+  out["error"] = std::move(detail);
+  AdminAnswer answer = answer_with(std::move(out));
+  answer.status = name.status;
+  return answer;
+}
+
+task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
+  if (usage_ != nullptr && UsageApi::tenant_of(request.path)) {
+    auto done = co_await answer_at_this_node(*usage_, ctx, std::move(request));
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
+  if (accounts_ != nullptr && AccountsApi::serves(request.path)) {
+    auto done = co_await answer_at_this_node(*accounts_, ctx, request, request.by);
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
+  if (keys_ != nullptr && KeysApi::serves(request.path)) {
+    auto done = co_await answer_at_this_node(*keys_, ctx, std::move(request));
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
+  auto routed = route(request);
+  if (!routed) co_return admin_error(routed.error());
+  if (routed->route->between_nodes) co_return admin_error(Error(Errc::not_found, fmt::format("there is no {}", request.path)));
+  const NodeId node = control_.leader();
+  if (node == control_.self()) co_return co_await answer_here(ctx, std::move(request));
+  if (node == NodeId{}) {
+    std::string why = co_await control_.why_no_leader(ctx);
+    co_return admin_error(Error(Errc::unavailable, std::move(why)));
+  }
+  auto answered = co_await ask_(ctx, node, std::move(request));
+  if (!answered) co_return admin_error(answered.error());
+  co_return std::move(*answered);
+}
+
+task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {
+  auto routed = route(request);
+  if (!routed) co_return admin_error(routed.error());
+  auto done = co_await routed->route->run(control_, ctx, std::move(routed->call));
+  if (!done) co_return admin_error(done.error());
+  co_return answer_with(std::move(*done));
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,160 @@
+#include "server/admin/admin_front.h"
+
+#include <boost/json.hpp>
+
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "common/log.h"
+#include "gateway/aws/claimed_key.h"
+#include "server/admin/accounts_api.h"
+#include "server/admin/admin_json.h"
+#include "server/admin/usage_api.h"
+
+namespace gabion::serve {
+namespace {
+
+// Plans change nothing, and reading the audit log or what was used does not either.
+bool changes_something(const gateway::http::RequestHead& head) {
+  return head.method != "GET" && !head.path().ends_with("/plans") && !head.path().ends_with("/audit/records") &&
+         !UsageApi::tenant_of(head.path());
+}
+
+// Who operates the cluster may ask for everything, the root user of a tenant for what that has used and for the limits within it.
+bool may_ask(const gateway::iam::Identity& who, std::string_view path) {
+  if (who.operates) return true;
+  const bool is_root = who.kind == gateway::iam::Identity::Kind::root && who.session.empty();
+  return is_root && (UsageApi::tenant_of(path) == who.tenant || AccountsApi::is_open_to(who, path));
+}
+
+// What of a request's body is logged and recorded: names of things. What is not listed may be a secret.
+constexpr std::string_view kRecorded[] = {
+    "kind", "node",  "drive", "path",   "to",       "bucket",   "key",  "tenant", "user",         "name",
+    "group", "role", "root",  "policy", "boundary", "document", "listen", "validSeconds", "planId",
+    "bytes", "softBytes", "objects", "softObjects", "buckets", "softBuckets",
+    "requestsPerSecond", "bytesInPerSecond", "bytesOutPerSecond",
+    "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
+    "class", "code", "paused", "bytesPerSecond"};
+
+void add_recorded_part(const boost::json::object& body, boost::json::object& out) {
+  for (const std::string_view name : kRecorded) {
+    const auto* value = body.if_contains(name);
+    if (value != nullptr && !value->is_structured()) out[name] = *value;
+  }
+}
+
+std::string recorded_part(const std::string& body) {
+  boost::system::error_code code;
+  const auto parsed = boost::json::parse(body, code);
+  if (code || !parsed.is_object()) return {};
+  boost::json::object out;
+  add_recorded_part(parsed.get_object(), out);
+  // Of the layout.
+  const auto* change = parsed.get_object().if_contains("change");
+  if (change != nullptr && change->is_object()) add_recorded_part(change->get_object(), out);
+  return out.empty() ? std::string() : boost::json::serialize(out);
+}
+
+AdminAnswer denied(std::string_view why) {
+  boost::json::object detail;
+  detail["code"] = "denied";
+  detail["message"] = why;
+  boost::json::object out = document("Error");
+  out["error"] = std::move(detail);
+  AdminAnswer answer;
+  answer.status = 403;
+  answer.body = boost::json::serialize(out);
+  return answer;
+}
+
+}  // namespace
+
+task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange, gateway::s3::Authentication& sender) {
+  const auto who = gateway::s3::authenticate(exchange.head(), credentials_, auth_, clock_.wall());
+  if (!who) co_return Error(Errc::denied, who.error().message);
+  sender = *who;
+  if (who->anonymous) co_return Error(Errc::denied, "the request is not signed");
+  exchange.set_tenant(who->identity->tenant);
+  if (!may_ask(*who->identity, exchange.head().path())) {
+    co_return Error(Errc::denied, "only the root user of the default tenant operates the cluster");
+  }
+  if (who->presigned || who->payload != gateway::s3::PayloadMode::signed_hash) {
+    co_return Error(Errc::denied, "the admin API takes requests signed in their headers, with the hash of the body");
+  }
+  std::string body;
+  for (;;) {
+    CO_TRY(const ByteView piece, co_await exchange.read_body());
+    if (piece.empty()) break;
+    if (body.size() + piece.size() > kAdminBodyMax) co_return Error(Errc::too_large, "the body is longer than 64 KiB");
+    body += as_text(piece);
+  }
+  if (!equal_in_constant_time(hex_encode(as_bytes(sha256(as_bytes(body)))), who->payload_hash)) {
+    co_return Error(Errc::denied, "the body is not the one that was signed");
+  }
+  if (changes_something(exchange.head())) CO_CHECK(replays_.take(*who->identity, who->seed_signature, clock_.now()));
+  co_return body;
+}
+
+task<AdminAnswer> AdminFront::answer(gateway::http::Exchange& exchange, AdminRequest request) {
+  const bool changes = changes_something(exchange.head());
+  if (changes && audit_ != nullptr && audit_->is_strict() && !audit_->works()) {
+    co_return admin_error(Error(Errc::unavailable, "the audit log of this node cannot be written, so nothing may be changed "
+                                                   "through it; audit.on_failure = \"continue\" and a restart allow it"));
+  }
+  AdminAnswer answer = co_await api_.answer(exchange.context(), request);
+  if (changes) {
+    LOG(info, "admin", "request", field("method", request.method), field("path", request.path),
+        field("detail", recorded_part(request.body)), field("status", answer.status), field("peer", exchange.head().peer));
+  }
+  co_return answer;
+}
+
+task<Result<void>> AdminFront::record(gateway::http::Exchange& exchange, const gateway::s3::Authentication& who,
+                                      const std::string& body, const AdminAnswer& answer) {
+  if (audit_ == nullptr) co_return Result<void>();
+  const auto& head = exchange.head();
+  const std::string access_key = who.access_key.empty() ? gateway::s3::claimed_access_key(head) : who.access_key;
+  const std::string detail = recorded_part(body);
+  gateway::audit::Event event;
+  event.type = "admin";
+  event.request_id = exchange.request_id();
+  event.source = head.peer;
+  event.access_key = access_key;
+  if (who.identity) {
+    event.tenant = who.identity->tenant;
+    event.principal = who.identity->arn;
+  }
+  event.operation = head.method;
+  event.path = head.path();
+  event.detail = detail;
+  event.user_agent = head.get("user-agent");
+  event.status = answer.status;
+  event.bytes_in = exchange.bytes_in();
+  event.bytes_out = answer.body.size();
+  const bool waits = audit_->is_strict() && answer.status < 300 && changes_something(head);
+  if (waits) co_return co_await audit_->record_durably(std::span(&event, 1));
+  audit_->record(event);
+  co_return Result<void>();
+}
+
+task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
+  gateway::s3::Authentication who;
+  auto body = co_await admitted(exchange, who);
+  AdminRequest request;
+  AdminAnswer answered;
+  if (!body) {
+    answered = body.error().code == Errc::denied ? denied(body.error().message) : admin_error(body.error());
+  } else {
+    request.method = exchange.head().method;
+    request.path = exchange.head().path();
+    request.body = std::move(*body);
+    if (!who.identity->operates) request.by = who.identity;
+    answered = co_await answer(exchange, request);
+  }
+  const auto recorded = co_await record(exchange, who, request.body, answered);
+  if (!recorded) answered = admin_error(Error(Errc::unknown_outcome, "this was carried out, but could not be recorded"));
+  exchange.set_header("Content-Type", "application/json");
+  auto sent = co_await exchange.respond(answered.status, std::move(answered.body));
+  (void)sent;  // the peer went away: nothing is left to do
+}
+
+}  // namespace gabion::serve

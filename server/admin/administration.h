@@ -1,0 +1,45 @@
+// Administration is all that a node has for operators: the admin API over HTTP, for the root user, and over RPC, for the other
+// nodes. Thread-safe; everything in the options outlives it.
+#pragma once
+
+#include "server/admin/accounts_api.h"
+#include "server/admin/admin_front.h"
+#include "server/admin/admin_rpc.h"
+#include "server/admin/cluster_control.h"
+#include "server/admin/keys_api.h"
+#include "server/admin/usage_api.h"
+
+namespace gabion::serve {
+
+class Administration final : public rpc::Handler {
+ public:
+  struct Options {
+    ClusterControlOptions control;  // but for `ask`
+    rpc::Peers* peers = nullptr;
+    const gateway::iam::Directory* directory = nullptr;
+    gateway::iam::Accounts* accounts = nullptr;
+    gateway::limits::Limiter* limiter = nullptr;
+    KeysApiOptions keys;
+    std::string region;
+    gateway::audit::Trail* audit = nullptr;  // nullptr: there is none
+    UsageApi::FindBooks books;
+  };
+  explicit Administration(Options options);
+
+  gateway::http::Handler& http() { return front_; }
+  // Method::admin.
+  task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
+
+ private:
+  static ClusterControlOptions with_ask(ClusterControlOptions options, AskNode ask);
+  static AskNode ask_through(rpc::Peers* peers, Clock* clock);
+
+  NodeClusterControl control_;
+  AccountsApi accounts_;
+  UsageApi usage_;
+  KeysApi keys_;
+  AdminApi api_;
+  AdminFront front_;
+};
+
+}  // namespace gabion::serve

@@ -1,0 +1,28 @@
+// The part of the admin API that is about the cluster itself: which request is which operation on a ClusterControl. AdminApi
+// finds the route, and the node that is to run it.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "server/admin/admin_api.h"
+
+namespace gabion::serve {
+
+struct ClusterCall {
+  ClusterCall() = default;
+  std::string argument;  // the part of the path that the route leaves open
+  boost::json::object body;
+};
+
+struct ClusterRoute {
+  std::string_view method;
+  std::string_view path;  // after the prefix; '*' stands for one part
+  task<Result<boost::json::object>> (*run)(ClusterControl&, Context, ClusterCall);
+  bool between_nodes = false;
+};
+
+std::span<const ClusterRoute> cluster_routes();
+
+}  // namespace gabion::serve

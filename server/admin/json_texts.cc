@@ -1,0 +1,19 @@
+#include "server/admin/json_texts.h"
+
+#include <fmt/format.h>
+
+namespace gabion::serve {
+
+std::string text_or_none(const boost::json::object& from, std::string_view name) {
+  const auto* value = from.if_contains(name);
+  return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());
+}
+
+Result<std::string> text_in(const boost::json::object& from, std::string_view name) {
+  const auto* value = from.if_contains(name);
+  if (value == nullptr) return std::string();
+  if (!value->is_string()) return Error(Errc::invalid, fmt::format("\"{}\" must be a text", name));
+  return std::string(value->get_string());
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,45 @@
+// What the leader has heard of a node, beside what the cluster's state says of it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "common/ids.h"
+#include "metadata/cluster/registry.h"
+#include "server/admin/cluster_view.h"
+
+namespace gabion::serve {
+
+struct DriveReport {
+  DriveId id;
+  bool up = false;
+  std::uint64_t capacity = 0, used = 0, available = 0, shards = 0;
+  WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none
+  WallMicros erase_by = 0;       // when that will be gone at the latest
+};
+
+struct JobReport {
+  std::uint64_t job = 0;
+  std::uint64_t blocks_done = 0, blocks_total = 0, bytes_moved = 0, failed_blocks = 0;
+};
+
+struct NodeReport {
+  NodeId node{};
+  bool up = false;
+  bool heard = false;  // since this node leads
+  std::uint64_t down_seconds = 0;
+  bool audit_failing = false;
+  std::uint64_t audit_lost = 0;
+  std::int64_t clock_ahead = 0;
+  std::vector<RaftGroupView> groups;  // that it leads
+  std::vector<DriveReport> drives;
+  std::vector<JobReport> jobs;
+};
+
+std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);
+
+// When the oldest of all garbage was removed that drives of the cluster still have; 0: there is none; nullopt: one does not tell.
+std::optional<WallMicros> oldest_garbage(const metadata::ClusterState& state, const std::vector<NodeReport>& reports);
+
+}  // namespace gabion::serve

@@ -1,0 +1,53 @@
+#include "server/config/event_targets.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::size_t kNameMax = 64;
+
+struct Named {
+  std::string name, value;
+};
+
+Result<Named> named(std::string_view setting, const std::string& text) {
+  constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+  const auto end = text.find('=');
+  const std::string name = text.substr(0, end);
+  const bool is_name = !name.empty() && name.size() <= kNameMax && name.find_first_not_of(kLetters) == std::string::npos;
+  if (end != std::string::npos && is_name) return Named{name, text.substr(end + 1)};
+  return Error(Errc::invalid, fmt::format("{}: '{}' does not begin with a name and '='", setting, text));
+}
+
+}  // namespace
+
+Result<std::vector<EventTarget>> event_targets(const Config& config) {
+  std::vector<EventTarget> out;
+  const auto find = [&](const std::string& name) {
+    return std::find_if(out.begin(), out.end(), [&](const EventTarget& target) { return target.name == name; });
+  };
+  for (const std::string& text : config.events_webhooks) {
+    TRY(const Named webhook, named("events.webhooks", text));
+    if (find(webhook.name) != out.end()) {
+      return Error(Errc::invalid, fmt::format("events.webhooks: '{}' is there twice", webhook.name));
+    }
+    EventTarget target;
+    target.name = webhook.name;
+    TRY(target.address, gateway::http::Address::parse(webhook.value));
+    out.push_back(std::move(target));
+  }
+  for (const std::string& text : config.events_authorization_files) {
+    TRY(const Named file, named("events.authorization_files", text));
+    const auto target = find(file.name);
+    if (target == out.end()) {
+      return Error(Errc::invalid, fmt::format("events.authorization_files: there is no webhook '{}'", file.name));
+    }
+    target->authorization_file = file.value;
+  }
+  return out;
+}
+
+}  // namespace gabion::serve

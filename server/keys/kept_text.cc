@@ -1,0 +1,87 @@
+#include "server/keys/kept_text.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "common/bytes.h"
+#include "common/crypto/crc.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::size_t kFileMax = 4 * KiB;
+constexpr std::string_view kGeneration = "\ngeneration=";
+
+struct KeptCopy {
+  std::string text;
+  std::uint64_t generation = 0;  // how often another text has taken the place of the first
+  friend bool operator==(const KeptCopy&, const KeptCopy&) = default;
+};
+
+std::string with_checksum(const KeptCopy& copy) {
+  const std::string lines = copy.generation == 0 ? copy.text : fmt::format("{}{}{}", copy.text, kGeneration, copy.generation);
+  return fmt::format("{}\ncrc32c={:08x}\n", lines, crc32c(0, as_bytes(lines)));
+}
+
+std::optional<KeptCopy> read_copy(Disk& drive, const char* file) {
+  const auto content = read_file(drive, file, kFileMax);
+  if (!content) return std::nullopt;
+  KeptCopy copy{content->substr(0, content->find('\n'))};
+  if (const auto at = content->find(kGeneration); at != std::string::npos) {
+    std::from_chars(content->data() + at + kGeneration.size(), content->data() + content->size(), copy.generation);
+  }
+  if (*content != with_checksum(copy)) return std::nullopt;
+  return copy;
+}
+
+// A drive that was away while the text was replaced comes back with the one of before.
+std::optional<KeptCopy> newest_copy(const std::vector<Disk*>& drives, const char* file) {
+  std::optional<KeptCopy> newest;
+  for (Disk* drive : drives) {
+    auto copy = read_copy(*drive, file);
+    if (copy && (!newest || copy->generation > newest->generation)) newest = std::move(copy);
+  }
+  return newest;
+}
+
+}  // namespace
+
+std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const char* file) {
+  const auto newest = newest_copy(drives, file);
+  return newest ? std::optional(newest->text) : std::nullopt;
+}
+
+std::vector<Disk*> agreeing(std::vector<Disk*> drives, const char* file) {
+  const auto newest = read_kept(drives, file);
+  std::erase_if(drives, [&](Disk* drive) {
+    const auto copy = read_copy(*drive, file);
+    return copy && copy->text != newest;
+  });
+  return drives;
+}
+
+Result<void> copy_kept(const std::vector<Disk*>& drives, const char* file, Disk& to) {
+  const auto newest = newest_copy(drives, file);
+  return newest ? replace_file(to, file, with_checksum(*newest)) : Result<void>();
+}
+
+Result<void> keep_text(const std::vector<Disk*>& drives, const char* file, const std::string& text) {
+  KeptCopy wanted = newest_copy(drives, file).value_or(KeptCopy{text});
+  if (wanted.text != text) wanted = {text, wanted.generation + 1};
+  for (Disk* drive : drives) {
+    if (read_copy(*drive, file) == wanted) continue;
+    TRY_OK(replace_file(*drive, file, with_checksum(wanted)));
+  }
+  return {};
+}
+
+Result<void> forget_text(const std::vector<Disk*>& drives, const char* file) {
+  for (Disk* drive : drives) {
+    const auto removed = drive->remove(file);
+    if (!removed && removed.error().code != Errc::not_found) return removed.error();
+  }
+  return {};
+}
+
+}  // namespace gabion::serve

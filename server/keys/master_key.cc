@@ -1,0 +1,102 @@
+#include "server/keys/master_key.h"
+
+#include <filesystem>
+
+#include "common/encoding.h"
+#include "common/log.h"
+#include "server/keys/environment.h"
+#include "server/keys/kept_text.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr const char* kVariable = "GABION_MASTER_KEY";
+constexpr const char* kFileVariable = "GABION_MASTER_KEY_FILE";
+constexpr std::size_t kKeysMax = 8;
+
+bool same(const std::vector<SecretKey>& one, const std::vector<SecretKey>& other) { return text_of(one) == text_of(other); }
+
+class PlainPlace final : public MasterKeyPlace {
+ public:
+  explicit PlainPlace(const std::function<const char*(const char*)>& getenv) : getenv_(getenv) {}
+
+  Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials&) override {
+    TRY(auto text, from_environment(kVariable, getenv_));
+    const auto kept = read_kept(drives, kMasterKeyFile);
+    if (const auto keys = parse_master_keys(kept.value_or(""))) found_on_drives_ = names_of(*keys);
+    if (!text) text = kept;
+    if (!text) return std::vector<SecretKey>();
+    return parse_master_keys(*text);
+  }
+
+  Result<void> keep(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) override {
+    TRY(const auto given, from_environment(kVariable, getenv_));
+    if (!given) return keep_text(drives, kMasterKeyFile, text_of(keys));
+    const auto known = parse_master_keys(*given);
+    if (known && same(*known, keys)) return {};
+    const char* file = getenv_(kFileVariable);
+    if (file == nullptr) return Error(Errc::denied, "GABION_MASTER_KEY is in this node's environment: give it the new one");
+    const std::filesystem::path path(file);
+    TRY(const auto folder, PosixDisk::open_root(path.parent_path().empty() ? "." : path.parent_path().string()));
+    return replace_file(*folder, path.filename().string(), text_of(keys) + "\n");
+  }
+
+  Where where() const override {
+    const bool given = getenv_(kVariable) != nullptr || getenv_(kFileVariable) != nullptr;
+    return given ? Where::environment : Where::drives;
+  }
+
+  Custody custody(const std::string& name) const override {
+    Custody out;
+    out.on_drives = where() == Where::drives || found_on_drives_.find(name) != std::string::npos;
+    out.in_file = getenv_(kFileVariable) != nullptr;
+    out.by_hand = getenv_(kVariable) != nullptr;
+    return out;
+  }
+
+ private:
+  const std::function<const char*(const char*)> getenv_;
+  std::string found_on_drives_;  // names of keys
+};
+
+}  // namespace
+
+Result<std::vector<SecretKey>> parse_master_keys(std::string_view text) {
+  constexpr std::string_view kSpace = " \t\r\n";
+  std::vector<SecretKey> keys;
+  for (auto from = text.find_first_not_of(kSpace); from != text.npos; from = text.find_first_not_of(kSpace, from)) {
+    const auto to = std::min(text.find_first_of(kSpace, from), text.size());
+    const auto raw = hex_decode(text.substr(from, to - from));
+    if (!raw || raw->size() != kKeyBytes || keys.size() == kKeysMax) {
+      return Error(Errc::invalid, "the master key must be 64 hexadecimal digits");
+    }
+    TRY(SecretKey key, SecretKey::from_raw(*raw));
+    keys.push_back(std::move(key));
+    from = to;
+  }
+  if (keys.empty()) return Error(Errc::invalid, "the master key must be 64 hexadecimal digits");
+  return keys;
+}
+
+std::string text_of(const std::vector<SecretKey>& keys) {
+  std::string text;
+  for (const SecretKey& key : keys) text += (text.empty() ? "" : " ") + hex_encode(key.view());
+  return text;
+}
+
+std::string names_of(const std::vector<SecretKey>& keys) {
+  std::string names;
+  for (const SecretKey& key : keys) names += (names.empty() ? "" : " ") + fingerprint(key);
+  return names;
+}
+
+void MasterKeyPlace::proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) {
+  const auto kept = keep(drives, keys);
+  if (!kept) LOG(warn, "serve", "not all drives have the master key", field("error", kept.error().message));
+}
+
+std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv) {
+  return std::make_shared<PlainPlace>(getenv);
+}
+
+}  // namespace gabion::serve

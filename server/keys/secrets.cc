@@ -1,0 +1,88 @@
+#include "server/keys/secrets.h"
+
+#include <fmt/format.h>
+
+#include "server/keys/environment.h"
+#include "server/keys/kept_text.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::size_t kSecretKeyMin = 8;
+
+std::string random_text(Rng& rng, std::size_t length) {
+  static constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";  // 32 characters: no bias
+  std::string text;
+  for (std::size_t i = 0; i < length; ++i) text.push_back(kAlphabet[rng.below(kAlphabet.size())]);
+  return text;
+}
+
+Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives, bool create, Rng& rng,
+                              const std::function<const char*(const char*)>& getenv) {
+  TRY(const auto access, from_environment("GABION_ROOT_ACCESS_KEY", getenv));
+  TRY(const auto secret, from_environment("GABION_ROOT_SECRET_KEY", getenv));
+  if (access.has_value() != secret.has_value()) {
+    return Error(Errc::invalid, "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY must be set together");
+  }
+  if (access) {
+    if (access->size() < 3 || secret->size() < kSecretKeyMin || access->find_first_of("/= ") != std::string::npos) {
+      return Error(Errc::invalid, fmt::format("the root access key needs at least 3 characters (none of '/', '=', space), "
+                                              "the secret key at least {}", kSecretKeyMin));
+    }
+    secrets.access_key = *access;
+    secrets.secret_key = *secret;
+    return {};
+  }
+  secrets.credentials_on_drives = true;
+  auto stored = read_kept(drives, kCredentialsFile);
+  if (!stored && !create) {
+    return Error(Errc::invalid, "no root credentials: set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY");
+  }
+  if (!stored) stored = random_text(rng, 20) + ":" + random_text(rng, 40);
+  const auto colon = stored->find(':');
+  if (colon == std::string::npos)
+    return Error(Errc::corrupt, fmt::format("the file '{}' on the drives is damaged", kCredentialsFile));
+  secrets.access_key = stored->substr(0, colon);
+  secrets.secret_key = stored->substr(colon + 1);
+  return keep_text(drives, kCredentialsFile, *stored);
+}
+
+Result<void> load_master_key(Secrets& secrets, const std::vector<Disk*>& drives, bool create, Rng& rng) {
+  TRY(auto keys, secrets.place->load(drives, {secrets.access_key, secrets.secret_key}));
+  if (keys.empty() && !create) {
+    return Error(Errc::invalid, "the master key is not on any drive: set GABION_MASTER_KEY or GABION_MASTER_KEY_FILE");
+  }
+  if (keys.empty()) keys.push_back(SecretKey::random(rng));
+  secrets.master_key = MasterKeys(keys);
+  // Another key on a drive may be the only right one. It stays until this one is proven.
+  return secrets.place->keep(agreeing(agreeing(drives, kMasterKeyFile), kWrappedKeyFile), keys);
+}
+
+}  // namespace
+
+Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng& rng,
+                             const std::function<const char*(const char*)>& getenv, std::shared_ptr<MasterKeyPlace> place) {
+  Secrets secrets;
+  secrets.place = place ? std::move(place) : plain_place(getenv);
+  TRY_OK(load_credentials(secrets, drives, create, rng, getenv));
+  TRY_OK(load_master_key(secrets, drives, create, rng));
+  return secrets;
+}
+
+Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector<Disk*>& others) {
+  // So that its key counts as newer than that of a drive which was away.
+  if (secrets.place->where() == MasterKeyPlace::Where::drives) TRY_OK(copy_kept(others, kMasterKeyFile, drive));
+  if (secrets.place->vault() != nullptr) TRY_OK(copy_kept(others, kWrappedKeyFile, drive));
+  if (secrets.credentials_on_drives) TRY_OK(keep_text({&drive}, kCredentialsFile, secrets.access_key + ":" + secrets.secret_key));
+  return secrets.place->keep({&drive}, secrets.master_key.all());
+}
+
+Result<void> store_secrets(const std::vector<Disk*>& drives, const RootCredentials& root, const SecretKey& master_key,
+                           const std::function<const char*(const char*)>& getenv, std::shared_ptr<MasterKeyPlace> place) {
+  TRY(const auto access, from_environment("GABION_ROOT_ACCESS_KEY", getenv));
+  if (!access) TRY_OK(keep_text(drives, kCredentialsFile, root.access_key + ":" + root.secret_key));
+  if (!place) place = plain_place(getenv);
+  return place->where() == MasterKeyPlace::Where::environment ? Result<void>() : place->keep(drives, {master_key});
+}
+
+}  // namespace gabion::serve

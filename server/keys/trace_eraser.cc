@@ -1,0 +1,39 @@
+#include "server/keys/trace_eraser.h"
+
+#include "common/log.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr Duration kTracesInterval = std::chrono::seconds(1);
+
+}  // namespace
+
+TraceEraser::TraceEraser(NodeId self, gateway::data::KeyStore& keys, Clock& clock, HasReached has_reached, Rewrite rewrite)
+    : self_(self),
+      keys_(keys),
+      has_reached_(std::move(has_reached)),
+      rewrite_(std::move(rewrite)),
+      background_(clock, kTracesInterval) {}
+
+void TraceEraser::start(const Executor& executor) {
+  background_.start(executor, [this] { return cycle(); });
+}
+
+task<void> TraceEraser::cycle() {
+  const auto known = keys_.known();
+  const auto noted = known->clean.find(self_);
+  const std::uint64_t clean = noted == known->clean.end() ? 0 : noted->second;
+  if (known->erased <= clean) co_return;
+  if (!has_reached_(known->erased)) co_return;
+  const auto erased = co_await erase(clean, known->erased);
+  if (!erased) LOG(warn, "keys", "traces of destroyed keys are removed later", field("error", erased.error().message));
+}
+
+task<Result<void>> TraceEraser::erase(std::uint64_t clean, std::uint64_t revision) {
+  CO_CHECK(co_await rewrite_(keys_.known()->manifests_erased_after(clean)));
+  LOG(info, "keys", "nothing is left of destroyed keys in this node's metadata");
+  co_return co_await keys_.write(Context{}, gateway::data::clean_record(self_), std::to_string(revision));
+}
+
+}  // namespace gabion::serve

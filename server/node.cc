@@ -1,0 +1,319 @@
+#include "server/node.h"
+
+#include <boost/asio/signal_set.hpp>
+#include <fmt/format.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <thread>
+
+#include "common/async.h"
+#include "common/crypto/md5_lanes.h"
+#include "common/log.h"
+#include "common/text.h"
+#include "gateway/audit/refusals.h"
+#include "gateway/console/console.h"
+#include "gateway/http/server.h"
+#include "gateway/iam_api/query_api.h"
+#include "gateway/iam_api/second_factor.h"
+#include "gateway/s3/s3_handler.h"
+#include "gateway/s3/web/website_pages.h"
+#include "server/admin/admin_handler.h"
+#include "server/config/addresses.h"
+#include "server/config/event_targets.h"
+#include "server/config/http_options.h"
+#include "server/guarded_key.h"
+#include "server/node_reports.h"
+#include "server/process_metrics.h"
+#include "server/storage.h"
+#include "server/tls/certificates.h"
+#include "server/tls/redirect.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr int kExitUnavailable = 69;  // EX_UNAVAILABLE
+constexpr int kExitConfig = 78;       // EX_CONFIG
+constexpr std::size_t kDescriptorsMin = 128;
+constexpr std::size_t kDescriptorsPerDrive = 16;
+
+thread_local gateway::s3::Md5Lanes* t_md5_lanes = nullptr;
+
+// The S3 port, the admin port and the threads that serve them.
+class Front {
+ public:
+  Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry);
+  Result<void> start(const Certificates& certificates);
+  void stop(Duration grace);
+  std::uint16_t port() const { return port_; }  // 0: this node is no gateway
+  std::uint16_t admin_port() const { return admin_port_; }
+
+ private:
+  Result<void> start_s3(gateway::http::ServerOptions options);
+  Result<void> start_redirect(const Certificates& certificates);
+  // As http_options(), with a record of what never reaches a handler.
+  gateway::http::ServerOptions options_of(std::string_view port, const net::ListenAddress& address,
+                                          const std::shared_ptr<net::TlsContext>& tls);
+
+  const Config& config_;
+  Storage& storage_;
+  Clock& clock_;
+  Rng& rng_;
+  std::atomic<bool> serving_{false};
+  gateway::s3::Options s3_options_;
+  gateway::http::HttpMetrics http_metrics_, admin_metrics_, redirect_metrics_;
+  gateway::s3::S3Metrics s3_metrics_;
+  std::vector<std::unique_ptr<gateway::s3::Md5Lanes>> lanes_;
+  IoThreads& threads_;
+  gateway::iam::api::Sessions sessions_;
+  gateway::iam::api::NetworkFetch web_;
+  gateway::iam::api::IdentityProviders providers_;
+  std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
+  const gateway::iam::api::Backend backend_;
+  gateway::console::Console console_;
+  std::unique_ptr<NodeReports> reports_;
+  std::unique_ptr<gateway::s3::S3Handler> s3_;
+  std::optional<gateway::s3::Replays> replays_;
+  std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
+  AdminHandler admin_;
+  std::unique_ptr<RedirectHandler> redirect_;
+  std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, redirect_server_;
+  std::uint16_t port_ = 0, admin_port_ = 0, redirect_port_ = 0;
+};
+
+Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry)
+    : config_(config), storage_(storage), clock_(clock), rng_(rng), threads_(threads),
+      sessions_(storage.secrets().master_key, storage.directory(), rng), web_(clock), providers_(web_, clock),
+      backend_{storage.directory(), storage.accounts(), sessions_, providers_, clock, rng},
+      console_(backend_, storage.metadata(), storage.audit()),
+      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_) {
+  if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
+  s3_options_.region = config.region;
+  s3_options_.version_ids = storage.version_ids();
+  s3_options_.object_ownership = *gateway::s3::parse_ownership(config.object_ownership);
+  s3_options_.create_again = config.create_again == "yes";
+  s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
+  // The configuration was checked.
+  for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name);
+  s3_options_.customer_keys_in_clear = config.takes_customer_keys_over_http();
+  s3_options_.signature_v2 = config.signature_v2 == "yes";
+  for (const std::string& domain : config.domains) s3_options_.domains.push_back(to_lower(domain));
+  s3_options_.website_domains = gateway::s3::parse_website_domains(config.website_domains);
+  for (const auto& thread : threads.all()) {
+    lanes_.push_back(std::make_unique<gateway::s3::Md5Lanes>(thread->executor()));
+    asio::post(thread->context(), [lanes = lanes_.back().get()] { t_md5_lanes = lanes; });
+  }
+  reports_ = std::make_unique<NodeReports>(
+      NodeReports::ReportsNeeds{config, storage.self(), storage.metadata(), storage.data(), clock, rng, s3_options_.version_ids},
+      [this](Context ctx, gateway::s3::Delivery delivery) { return s3_->deliver(ctx, std::move(delivery)); });
+  reports_->add_to(registry);
+  gateway::s3::SettleUsage settle_usage;
+  if (config.usage_durable == "yes") settle_usage = [this] { return storage_.bookkeeper().settle(); };
+  s3_ = std::make_unique<gateway::s3::S3Handler>(
+      s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng, [] { return t_md5_lanes; },
+      [this] { return serving_ && storage_.ready(); }, s3_metrics_,
+      gateway::s3::Companions{storage.audit(), &storage.meter(), &storage.limiter(),
+                              [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
+                                return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
+                                                                             std::move(code));
+                              },
+                              &reports_->access_log(), std::move(settle_usage)});
+  gateway::s3::AuthConfig auth;
+  auth.region = s3_options_.region;
+  auth.max_skew = s3_options_.max_skew;
+  replays_.emplace(2 * auth.max_skew);
+  admin_iam_ = std::make_unique<gateway::iam::api::QueryApi>(auth, backend_, *replays_, admin_, storage.audit(),
+                                                             gateway::iam::api::QueryApi::Port::admin);
+  iam_ = std::make_unique<gateway::iam::api::QueryApi>(std::move(auth), backend_, *replays_, *s3_, storage.audit());
+  s3_metrics_.register_in(registry);
+  http_metrics_.register_with(registry, "port=\"s3\"");
+  admin_metrics_.register_with(registry, "port=\"admin\"");
+  if (!config.tls_redirect_listen.empty()) redirect_metrics_.register_with(registry, "port=\"redirect\"");
+}
+
+gateway::http::ServerOptions Front::options_of(std::string_view port, const net::ListenAddress& address,
+                                               const std::shared_ptr<net::TlsContext>& tls) {
+  gateway::http::ServerOptions options = http_options(config_, address, tls);
+  if (!refusals_) return options;
+  options.on_refusal = [this, port](std::string_view peer, const gateway::http::Refusal& refusal) {
+    gateway::audit::Event event;
+    event.type = port;
+    event.source = peer;
+    event.error = refusal.code;
+    event.detail = refusal.message;
+    event.status = refusal.status;
+    refusals_->note(event);
+  };
+  return options;
+}
+
+Result<void> Front::start(const Certificates& certificates) {
+  const std::shared_ptr<net::TlsContext>& tls = certificates.tls();
+  // Both addresses before either server, so that no mistake leaves one running.
+  TRY(const net::ListenAddress s3_address, listen_address(config_.listen));
+  TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
+  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of("s3", s3_address, tls)));
+  const gateway::http::ServerOptions admin_options = options_of("admin", admin_address, tls);
+  admin_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *admin_iam_, admin_options,
+                                                              admin_metrics_);
+  auto started = admin_server_->start();
+  if (started) admin_port_ = *started;
+  const Result<void> rest = started ? start_redirect(certificates) : started.error();
+  if (!rest) {
+    stop(Duration::zero());
+    return rest;
+  }
+  if (refusals_) refusals_->start(threads_.executors().front());
+  serving_ = true;
+  return {};
+}
+
+Result<void> Front::start_s3(gateway::http::ServerOptions options) {
+  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *iam_, options, http_metrics_);
+  TRY(port_, s3_server_->start());
+  reports_->start();
+  return {};
+}
+
+Result<void> Front::start_redirect(const Certificates& certificates) {
+  if (config_.tls_redirect_listen.empty()) return {};
+  TRY(const net::ListenAddress address, listen_address(config_.tls_redirect_listen));
+  redirect_ = std::make_unique<RedirectHandler>(certificates.challenges(), port_, refusals_ ? &*refusals_ : nullptr);
+  redirect_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *redirect_,
+                                                                 options_of("redirect", address, nullptr), redirect_metrics_);
+  TRY(redirect_port_, redirect_server_->start());
+  return {};
+}
+
+void Front::stop(Duration grace) {
+  serving_ = false;
+  const Executor executor = threads_.executors().front();
+  if (port_ != 0) block_on(executor, s3_server_->stop(grace));
+  if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
+  if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
+  if (refusals_) block_on(executor, refusals_->stop());
+  reports_->stop();
+}
+
+Result<void> raise_limits(std::size_t drives) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+  }
+  const std::size_t least = kDescriptorsMin + kDescriptorsPerDrive * drives;
+  if (limit.rlim_cur < least) {
+    return Error(
+        Errc::invalid,
+        fmt::format("{} open files are allowed, {} drives need {}: raise the limit (ulimit -n, LimitNOFILE)",
+                    limit.rlim_cur, drives, least));
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);  // a file size limit shows as an error of the write
+  return {};
+}
+
+void apply_log_settings(const Config& config) {
+  log::set_level(config.log_level);
+  if (config.log_format == "json") log::set_format(log::Format::json);
+  if (config.log_format == "text") log::set_format(log::Format::text);
+}
+
+int refuse(const Error& error) {
+  LOG(error, "serve", error.message);
+  return error.code == Errc::invalid || error.code == Errc::corrupt ? kExitConfig : kExitUnavailable;
+}
+
+void announce(const Config& config, const Storage& storage, const Front& front) {
+  const char* scheme = config.speaks_tls() ? "https" : "http";
+  const std::size_t missing = storage.drives_total() - storage.drives_up();
+  if (missing != 0) {
+    LOG(warn, "serve", "serving degraded: drives are missing", field("missing", missing), field("drives", storage.drives_total()),
+        field("may_be_lost", storage.profile().parity));
+  }
+  if (storage.secrets().credentials_on_drives) {
+    LOG(info, "serve", "the root credentials are kept on the drives", field("file", kCredentialsFile),
+        field("access_key", storage.secrets().access_key));
+  }
+  if (storage.secrets().place->where() == MasterKeyPlace::Where::drives) {
+    LOG(info, "serve", "the master key is kept on the drives it protects; give GABION_MASTER_KEY_FILE to keep it elsewhere");
+  }
+  LOG(info, "serve", "serving", field("endpoint", fmt::format("{}://{}", scheme, config.listen)), field("port", front.port()),
+      field("admin_port", front.admin_port()), field("class", erasure::to_string(storage.profile())),
+      field("drives", storage.drives_total()), field("version", GABION_VERSION));
+}
+
+// Until the node serves, which may take as long as its cluster does not answer, it may end at any moment: what was acknowledged
+// is durable. Process 1 has no default action for these signals.
+void end_at_once_when_told() {
+  std::signal(SIGTERM, [](int) { std::_Exit(EXIT_SUCCESS); });
+  std::signal(SIGINT, [](int) { std::_Exit(EXIT_SUCCESS); });
+  std::signal(SIGHUP, SIG_IGN);
+}
+
+// Waits for SIGTERM or SIGINT; a second one ends the process at once. SIGHUP reloads.
+void wait_for_stop(const std::function<void()>& reload) {
+  asio::io_context io(1);
+  asio::signal_set signals(io, SIGTERM, SIGINT, SIGHUP);
+  std::function<void()> wait = [&] {
+    signals.async_wait([&](const boost::system::error_code& error, int signal) {
+      if (error) return;
+      if (signal == SIGHUP) {
+        reload();
+        wait();
+        return;
+      }
+      LOG(info, "serve", "stopping", field("signal", signal));
+    });
+  };
+  wait();
+  io.run();
+  std::signal(SIGTERM, [](int) { std::_Exit(EXIT_FAILURE); });
+  std::signal(SIGINT, [](int) { std::_Exit(EXIT_FAILURE); });
+}
+
+}  // namespace
+
+int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
+  end_at_once_when_told();
+  apply_log_settings(config);
+  if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
+  RealClock machine;
+  SteeredClock clock(machine);
+  SystemRng rng;
+  MetricsRegistry registry;
+  register_process_metrics(registry);
+
+  Certificates certificates(config, clock, rng);
+  if (auto opened = certificates.open(registry); !opened) return refuse(opened.error());
+  IoThreads threads("io", config.threads != 0 ? config.threads : usable_processors());
+  const GetEnv getenv = [](const char* name) { return std::getenv(name); };
+  Seal seal({config, certificates.tls(), threads.executors(), clock, rng, registry});
+  auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock);
+  if (!key_place) return refuse(key_place.error());
+  auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry);
+  if (!storage) return refuse(storage.error());
+  Front front(config, **storage, threads, clock, rng, registry);
+  (*storage)->start();
+  if (auto started = front.start(certificates); !started) {
+    (*storage)->stop();
+    return refuse(started.error());
+  }
+  certificates.start();
+  announce(config, **storage, front);
+
+  wait_for_stop([&] {
+    if (auto loaded = reload(); loaded) log::set_level(loaded->config.log_level);
+    else LOG(error, "serve", "the configuration was not reloaded", field("error", loaded.error().message));
+    certificates.reload();
+  });
+  certificates.stop();
+  front.stop(std::chrono::seconds(config.shutdown_seconds));
+  (*storage)->stop();
+  LOG(info, "serve", "stopped");
+  return 0;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,65 @@
+#include "server/node_events.h"
+
+#include <fmt/format.h>
+
+#include "common/async.h"
+#include "common/net/tls.h"
+#include "server/config/authorization_file.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr Duration kAnswerTime = std::chrono::seconds(10);
+
+}  // namespace
+
+Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeId self, const OpaqueIds& version_ids,
+                                                     metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry) {
+  std::unique_ptr<NodeEvents> out(new NodeEvents);
+  TRY(auto targets, event_targets(config));
+  if (targets.empty()) return out;
+  TRY(auto trust, net::make_web_context(config.events_ca_file));
+  out->client_ = std::make_unique<gateway::http::Client>(clock, std::move(trust), kAnswerTime,
+                                                         [events = out.get()] { return events->stopping_.load(); });
+  for (EventTarget& target : targets) {
+    auto webhook = std::make_unique<Webhook>();
+    TRY(webhook->authorization, read_authorization(target.authorization_file));
+    gateway::upkeep::Notifier::NotifierOptions options;
+    options.node = static_cast<std::uint32_t>(self);
+    options.target = target.name;
+    options.region = config.region;
+    options.version_ids = version_ids;
+    options.send = [events = out.get(), to = webhook.get()](std::string message) {
+      return events->send(*to, std::move(message));
+    };
+    webhook->notifier = std::make_unique<gateway::upkeep::Notifier>(metadata, clock, std::move(options));
+    webhook->notifier->add_to(registry);
+    webhook->target = std::move(target);
+    out->webhooks_.push_back(std::move(webhook));
+  }
+  out->sender_ = std::make_unique<IoThread>("events");
+  return out;
+}
+
+void NodeEvents::start() {
+  for (const auto& webhook : webhooks_) webhook->notifier->start(sender_->executor());
+}
+
+void NodeEvents::stop() {
+  stopping_ = true;
+  for (const auto& webhook : webhooks_) block_on(sender_->executor(), webhook->notifier->stop());
+}
+
+task<Result<void>> NodeEvents::send(const Webhook& webhook, std::string message) {
+  gateway::http::Request request;
+  request.method = "POST";
+  request.headers.push_back({"Content-Type", "application/json"});
+  if (!webhook.authorization.empty()) request.headers.push_back({"Authorization", webhook.authorization});
+  request.body = std::move(message);
+  request.answer_max = 0;  // the status says it all
+  CO_TRY(const auto answer, co_await client_->ask(webhook.target.address, std::move(request)));
+  if (answer.status >= 300) co_return Error(Errc::unavailable, fmt::format("it answered {}", answer.status));
+  co_return Result<void>();
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,40 @@
+// NodeEvents is what of a node tells events: a Notifier for each webhook that the configuration names, with a thread that does
+// the sending. Everything handed in outlives it.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "common/ids.h"
+#include "gateway/http/client.h"
+#include "gateway/upkeep/notifier.h"
+#include "server/config/config.h"
+#include "server/config/event_targets.h"
+#include "server/config/threads.h"
+
+namespace gabion::serve {
+
+class NodeEvents {
+ public:
+  // Blocks.
+  static Result<std::unique_ptr<NodeEvents>> open(const Config& config, NodeId self, const OpaqueIds& version_ids,
+                                                  metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry);
+  void start();
+  void stop();  // blocks
+
+ private:
+  struct Webhook {
+    EventTarget target;
+    std::string authorization;
+    std::unique_ptr<gateway::upkeep::Notifier> notifier;
+  };
+  NodeEvents() = default;
+  task<Result<void>> send(const Webhook& webhook, std::string message);
+
+  std::atomic<bool> stopping_{false};
+  std::unique_ptr<gateway::http::Client> client_;
+  std::vector<std::unique_ptr<Webhook>> webhooks_;
+  std::unique_ptr<IoThread> sender_;  // nullptr: there is nobody to tell
+};
+
+}  // namespace gabion::serve

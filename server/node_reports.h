@@ -1,0 +1,42 @@
+// NodeReports is what of a gateway has reports written into buckets: access logs, which it collects itself, and inventories.
+// It has a thread for that, which gives way to all other. Everything handed in outlives it.
+#pragma once
+
+#include "gateway/reports/inventories.h"
+#include "gateway/reports/log_carrier.h"
+#include "gateway/reports/log_keeper.h"
+#include "server/config/config.h"
+#include "server/config/threads.h"
+
+namespace gabion::serve {
+
+class NodeReports {
+ public:
+  struct ReportsNeeds {
+    const Config& config;
+    NodeId self{};
+    metadata::Metadata& metadata;
+    gateway::data::DataStore& data;
+    Clock& clock;
+    Rng& rng;
+    OpaqueIds version_ids;
+  };
+  // `deliver` is called after start() alone.
+  NodeReports(const ReportsNeeds& needs, gateway::reports::Deliver deliver);
+
+  gateway::s3::AccessLog& access_log() { return access_log_; }
+  void add_to(MetricsRegistry& registry) const;
+  void start();
+  void stop();  // once no request is under way any more. Blocks
+
+ private:
+  gateway::s3::AccessLog access_log_;
+  gateway::usage::Books books_;
+  gateway::reports::LogKeeper keeper_;
+  gateway::reports::LogCarrier carrier_;
+  gateway::reports::Inventories inventories_;
+  bool started_ = false;
+  IoThread thread_;
+};
+
+}  // namespace gabion::serve

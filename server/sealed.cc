@@ -1,0 +1,186 @@
+#include "server/sealed.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <mutex>
+#include <optional>
+
+#include "common/async.h"
+#include "common/log.h"
+#include "gateway/http/server.h"
+#include "gateway/s3/health.h"
+#include "gateway/s3/respond.h"
+#include "server/admin/admin_front.h"
+#include "server/admin/admin_handler.h"
+#include "server/admin/admin_json.h"
+#include "server/cluster/joining.h"
+#include "server/config/addresses.h"
+#include "server/config/http_options.h"
+#include "server/keys/master_key.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace http = gateway::http;
+namespace s3 = gateway::s3;
+
+constexpr Duration kAttemptInterval = std::chrono::seconds(5);
+constexpr Duration kUnsealInterval = std::chrono::milliseconds(100);
+
+// The root user of the default tenant, whom the node knows without the cluster.
+class RootAlone final : public gateway::iam::CredentialSource {
+ public:
+  explicit RootAlone(const RootCredentials& root) : root_(root) {}
+  std::optional<gateway::iam::Credential> find(std::string_view access_key, std::string_view session_token) const override {
+    if (access_key != root_.access_key || !session_token.empty()) return std::nullopt;
+    return gateway::iam::Credential{root_.access_key, root_.secret_key,
+                                    gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))};
+  }
+
+ private:
+  const RootCredentials& root_;
+};
+
+// What is known of the seal, by all threads.
+class Unsealing final : public AdminAnswers {
+ public:
+  Unsealing(std::string reason, std::function<Result<void>(const Seal::Keys&)> accept)
+      : accept_(std::move(accept)), reason_(std::move(reason)) {}
+
+  task<AdminAnswer> answer(Context, AdminRequest request) override {
+    if (request.method != "POST" || request.path != "/admin/v1/unseal") {
+      co_return admin_error(Error(Errc::unavailable, "this node is sealed: " + reason()));
+    }
+    auto keys = keys_in(request.body);
+    if (keys) {
+      const std::lock_guard lock(accepting_);
+      if (auto accepted = accept_(*keys); !accepted) keys = accepted.error();
+    }
+    if (!keys) co_return admin_error(keys.error());
+    give(*std::move(keys));
+    AdminAnswer answer;
+    answer.body = boost::json::serialize(document("Unsealed"));
+    co_return answer;
+  }
+
+  std::string reason() const {
+    const std::lock_guard lock(mutex_);
+    return reason_;
+  }
+  void explain(std::string reason) {
+    const std::lock_guard lock(mutex_);
+    reason_ = std::move(reason);
+  }
+  void give(Seal::Keys keys) {
+    const std::lock_guard lock(mutex_);
+    keys_ = std::move(keys);
+  }
+  std::optional<Seal::Keys> keys() const {
+    const std::lock_guard lock(mutex_);
+    return keys_;
+  }
+
+ private:
+  static Result<Seal::Keys> keys_in(const std::string& body) {
+    boost::system::error_code code;
+    const auto parsed = boost::json::parse(body, code);
+    const auto* text = !code && parsed.is_object() ? parsed.get_object().if_contains("masterKey") : nullptr;
+    if (text == nullptr || !text->is_string()) return Error(Errc::invalid, "\"masterKey\" must be 64 hexadecimal digits");
+    return parse_master_keys(text->get_string());
+  }
+
+  const std::function<Result<void>(const Seal::Keys&)> accept_;
+  std::mutex accepting_;
+  mutable std::mutex mutex_;
+  std::string reason_;              // guarded by mutex_, as the next
+  std::optional<Seal::Keys> keys_;
+};
+
+// What clients of S3 hear.
+class SealedGateway final : public http::Handler {
+ public:
+  SealedGateway(const Unsealing& seal, const std::vector<std::string>& domains) : seal_(seal), domains_(domains) {}
+  task<void> handle(http::Exchange& exchange) override {
+    s3::Request request(exchange);
+    if (!s3::is_health_check(exchange.head(), domains_)) {
+      co_await s3::respond_error(request, s3::S3Error(s3::kServiceUnavailable, "This server is sealed: " + seal_.reason()));
+      co_return;
+    }
+    const bool asks_for_life = exchange.head().path().ends_with("/live");
+    exchange.set_header("Content-Type", "text/plain");
+    auto sent = co_await exchange.respond(asks_for_life ? 200 : 503, asks_for_life ? "ok\n" : "sealed\n");
+    (void)sent;  // the peer went away: nothing is left to do
+  }
+
+ private:
+  const Unsealing& seal_;
+  const std::vector<std::string>& domains_;
+};
+
+// The ports, while it lives.
+class Ports {
+ public:
+  Ports(const Seal::Options& options, http::Handler& gateway, http::Handler& admin) : options_(options) {
+    const Config& config = options_.config;
+    if (describe_node(config).gateway()) open(config.listen, gateway);
+    open(config.admin_listen, admin);
+  }
+  ~Ports() {
+    for (const auto& server : servers_) block_on(options_.executors.front(), server->stop(std::chrono::seconds(1)));
+  }
+  const Result<void>& opened() const { return opened_; }
+
+ private:
+  void open(const std::string& at, http::Handler& handler) {
+    if (!opened_) return;
+    auto address = listen_address(at);
+    if (!address) {
+      opened_ = address.error();
+      return;
+    }
+    auto server = std::make_unique<http::HttpServer>(options_.executors, options_.clock, options_.rng, handler,
+                                                     http_options(options_.config, *std::move(address), options_.tls), metrics_);
+    if (auto started = server->start(); started) servers_.push_back(std::move(server));
+    else opened_ = started.error();
+  }
+
+  const Seal::Options& options_;
+  http::HttpMetrics metrics_;
+  std::vector<std::unique_ptr<http::HttpServer>> servers_;
+  Result<void> opened_;
+};
+
+}  // namespace
+
+Seal::Seal(Options options) : options_(std::move(options)) {
+  options_.metrics.add("gabion_sealed", "1: this node waits for its master key and serves nobody.", "",
+                       [this] { return sealed_ ? 1.0 : 0.0; });
+}
+
+Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, std::function<Result<void>(const Keys&)> accept,
+                              std::function<task<Result<Keys>>()> attempt) {
+  LOG(warn, "serve", "this node is sealed until it has its master key: gabion admin unseal", field("reason", reason));
+  Unsealing seal(std::move(reason), std::move(accept));
+  const RootAlone credentials(root);
+  AdminFront front(seal, credentials, options_.config.region, options_.clock);
+  AdminHandler admin(options_.metrics, [] { return false; }, &front);
+  SealedGateway gateway(seal, options_.config.domains);
+  const Ports ports(options_, gateway, admin);
+  TRY_OK(ports.opened());
+  sealed_ = true;
+  const Executor executor = options_.executors.front();
+  for (TimePoint tried = options_.clock.now(); !seal.keys();) {
+    block_on(executor, options_.clock.sleep(kUnsealInterval));
+    if (!attempt || options_.clock.now() - tried < kAttemptInterval) continue;
+    auto found = block_on(executor, attempt());
+    if (found) seal.give(*std::move(found));
+    else seal.explain(found.error().message);
+    tried = options_.clock.now();
+  }
+  sealed_ = false;
+  LOG(info, "serve", "this node has its master key");
+  return *seal.keys();
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,186 @@
+// Storage is everything of a node below the gateway's dialects: its drives with their engines, its part in the metadata, its
+// place in the cluster, the keys, the data path, repair and collection. open() blocks; everything else is called from one
+// thread unless it says otherwise. The configuration, the clock, the randomness and the registry outlive it.
+#pragma once
+
+#include <boost/asio/strand.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/crypto/opaque_ids.h"
+#include "common/metrics.h"
+#include "common/steered_clock.h"
+#include "gateway/data/block_store.h"
+#include "gateway/iam/passwords.h"
+#include "gateway/upkeep/lifecycle.h"
+#include "gateway/usage/bookkeeper.h"
+#include "maintenance/collector.h"
+#include "maintenance/destroyer.h"
+#include "maintenance/orphans.h"
+#include "maintenance/rebalance.h"
+#include "maintenance/reencode.h"
+#include "maintenance/repair.h"
+#include "maintenance/rewrap.h"
+#include "maintenance/scrub.h"
+#include "server/admin/administration.h"
+#include "server/cluster/cluster_duties.h"
+#include "server/cluster/cluster_layout.h"
+#include "server/cluster/cluster_port.h"
+#include "server/cluster/enrolment.h"
+#include "server/cluster/joining.h"
+#include "server/cluster/local_drives.h"
+#include "server/cluster/node_metadata.h"
+#include "server/config/config.h"
+#include "server/config/threads.h"
+#include "server/keys/master_key_rotation.h"
+#include "server/keys/trace_eraser.h"
+#include "server/node_audit.h"
+#include "server/node_events.h"
+
+namespace gabion::serve {
+
+using GetEnv = std::function<const char*(const char*)>;
+
+class Storage {
+ public:
+  // `io` are the threads that serve requests, of clients and of other nodes. `key_place`: as enrol() has it.
+  static Result<std::unique_ptr<Storage>> open(const Config& config, const GetEnv& getenv,
+                                               const std::shared_ptr<MasterKeyPlace>& key_place, std::vector<Executor> io,
+                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry);
+  ~Storage();
+
+  // Background work: repair, collection, compaction, watching the drives. Returns once this node knows what time it is.
+  void start();
+  // Ends background work, flushes and seals. No request may be under way.
+  void stop();
+
+  metadata::Metadata& metadata() { return metadata_->metadata(); }
+  gateway::data::DataStore& data() { return *blocks_; }
+  const Secrets& secrets() const { return secrets_; }
+  const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
+  NodeId self() const { return self_; }
+  std::uint16_t cluster_port() const { return port_->port(); }
+  gateway::iam::Directory& directory() { return *directory_; }
+  gateway::iam::Accounts& accounts() { return *accounts_; }
+  gateway::limits::Limiter& limiter() { return *limiter_; }
+  gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
+  gateway::usage::Meter& meter() { return meter_; }
+  gateway::usage::Bookkeeper& bookkeeper() { return *bookkeeper_; }
+  gateway::http::Handler& administration() { return administration_->http(); }
+  erasure::Profile profile() const { return layout_->profile(); }
+  std::size_t drives_up() const { return layout_->placement().view()->up_count(); }
+  std::size_t drives_total() const { return layout_->placement().view()->ring->drives().size(); }
+  // Somebody leads the metadata, and enough drives work for reading everything.
+  bool ready() const { return metadata_->leader() != NodeId{} && drives_up() >= profile().data; }
+
+ private:
+  Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry);
+  Result<void> open_all(const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place);
+  Result<erasure::Profile> wanted_profile() const;
+  Result<void> enter(Enrolled enrolled, const GetEnv& getenv);
+  Result<void> open_metadata(bool founding, bool fresh);
+  Result<void> listen();
+  Result<metadata::Metadata::VersionedClusterState> wait_for_cluster();
+  Result<void> check_class(const metadata::ClusterState& state) const;
+  Result<void> open_drives(const metadata::ClusterState& state, bool fresh);
+  Result<void> format_replacements(std::vector<OpenDrive> replacements, const GetEnv& getenv);
+  Result<void> place_replacements();
+  // Which lost drive a new one at this path takes the place of.
+  Result<metadata::DriveInfo> choose_lost(const metadata::ClusterState& state, const std::string& path) const;
+  void renew();
+  // Where this node is and what it does, when the cluster knows something else.
+  Result<void> tell_description(const metadata::ClusterState& state);
+  void mark_cluster_complete();
+  void open_data_path();
+  void open_books();
+  void register_metrics();
+
+  void open_accounts();
+  // Among the gateways of the cluster, also those that do not answer for a while.
+  void share_limits(const metadata::ClusterState& state);
+  void open_keys();
+  // Nothing is left of erased records, and of these manifests, in what this node has of the metadata.
+  task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
+  void open_administration();
+  void open_rotation();
+  // Where this node finds them at its next start. On the background executor.
+  task<Result<void>> keep_master_keys(std::vector<SecretKey> keys);
+  task<Result<void>> wrap_authority_anew(Context ctx);
+  // Lets others join this node. already_exists: they may. On the background executor, as the next.
+  task<Result<void>> init(std::string listen);
+  task<Result<void>> open_to_others(std::string listen);
+  task<Result<LocalDriveView>> local_drive(std::string path, ClusterControl::Drive what);
+  task<Result<DriveId>> open_new_drive(OpenDrive drive, bool metadata);
+  task<Result<void>> write_membership_up(Membership membership);
+  // The newest state of the cluster, with which this node finds the others when it starts. A drive that hangs must not hold up
+  // more than the task that writes it.
+  task<void> keep_state(metadata::Metadata::VersionedClusterState current);
+
+  task<void> keep_membership();
+  // Notes in the cluster's state that this node has taken a step of a change of the authority.
+  task<void> follow_authority();
+  task<void> watch();
+  task<void> ask_failed_drives();
+  task<void> give_up_hanging_drives();
+  std::string metadata_problem(const DriveId& drive) const;
+  task<void> lose_drive(LocalDrive& drive, std::string why);
+
+  const Config& config_;
+  SteeredClock& clock_;
+  Rng& rng_;
+  MetricsRegistry& registry_;
+  const std::size_t io_threads_;
+  ClusterId cluster_;
+  Secrets secrets_;
+  OpaqueIds version_ids_;
+  NodeId self_{};
+  Membership membership_;  // used on the background executor once start() was called, before by the thread that opens
+  Event membership_changed_;
+  bool opening_to_others_ = false;
+  std::atomic<bool> started_{false};
+
+  Gate gate_;
+  std::atomic<bool> stopping_{false};
+  asio::thread_pool readers_{4};
+  const Executor membership_writes_ = asio::make_strand(readers_.get_executor());
+  IoThread background_{"background"};
+  IoThread accounts_thread_{"accounts"};  // who follows the accounts must not wait for a drive
+  IoThread moving_{"moving", kMovingNiceness};  // what goes through all data: repair, rebalance, scrub
+  LocalDrives drives_;
+  std::unique_ptr<NodeAudit> audit_;
+  std::unique_ptr<ClusterPort> port_;
+  std::unique_ptr<NodeMetadata> metadata_;
+  std::unique_ptr<ClusterLayout> layout_;
+  std::unique_ptr<ClusterDuties> duties_;
+  std::unique_ptr<JoinService> join_service_;
+  std::unique_ptr<gateway::limits::Limiter> limiter_;
+  std::unique_ptr<gateway::iam::Directory> directory_;
+  IoThread passwords_thread_{"passwords", kMovingNiceness};  // hashing them takes a processor for long
+  std::unique_ptr<gateway::iam::Passwords> passwords_;
+  std::unique_ptr<gateway::iam::Accounts> accounts_;
+  std::unique_ptr<MasterKeyRotation> rotation_;
+  std::unique_ptr<gateway::data::KeyStore> keys_;
+  std::unique_ptr<gateway::data::Rewrapper> rewrapper_;
+  std::unique_ptr<gateway::data::Destroyer> destroyer_;
+  std::unique_ptr<TraceEraser> traces_;
+  std::optional<gateway::audit::SigningKey> receipts_;
+  std::unique_ptr<Administration> administration_;
+  std::unique_ptr<gateway::data::MemoryBudget> memory_;
+  std::unique_ptr<gateway::data::BlockStore> blocks_;
+  std::unique_ptr<gateway::data::Repairer> repairer_;
+  std::unique_ptr<gateway::data::Rebalancer> rebalancer_;
+  std::unique_ptr<gateway::data::Reencoder> reencoder_;
+  std::unique_ptr<gateway::data::Scrubber> scrubber_;
+  std::unique_ptr<gateway::data::OrphanSweeper> sweeper_;
+  std::unique_ptr<gateway::data::Collector> collector_;
+  gateway::usage::Meter meter_;
+  std::unique_ptr<gateway::usage::Bookkeeper> bookkeeper_;
+  std::unique_ptr<gateway::upkeep::Lifecycle> lifecycle_;
+  std::unique_ptr<NodeEvents> events_;
+};
+
+}  // namespace gabion::serve

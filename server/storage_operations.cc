@@ -1,0 +1,256 @@
+// What changes a node while it serves: others may join it, it gets drives, it keeps the newest state of its cluster.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/log.h"
+#include "metadata/cluster/edit_state.h"
+#include "server/cluster/authority_change.h"
+#include "server/cluster/cluster_setup.h"
+#include "server/config/addresses.h"
+#include "server/storage.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr Duration kStepInterval = std::chrono::milliseconds(500);
+constexpr Duration kStepTime = std::chrono::seconds(5);
+constexpr std::uint64_t kAssumedRate = 64 * MiB;  // of a node without a limit, for estimates alone
+
+}  // namespace
+
+void Storage::open_accounts() {
+  gateway::limits::Limiter::Options limits;
+  limits.metadata = &metadata();
+  limits.clock = &clock_;
+  limits.executor = accounts_thread_.executor();
+  limits.threads = io_threads_;
+  limits.turns = config_.turns;
+  limits.worked = [processors = usable_processors()] { return processor_time() / processors; };
+  limiter_ = std::make_unique<gateway::limits::Limiter>(limits);
+  gateway::iam::Directory::Options directory;
+  directory.tell = [this](const auto& tenants) { limiter_->follow(tenants); };
+  directory.metadata = &metadata();
+  directory.master = secrets_.master_key;
+  directory.root_key = secrets_.access_key;
+  directory.root_secret = secrets_.secret_key;
+  directory.clock = &clock_;
+  directory.executor = accounts_thread_.executor();
+  directory.others = [this](const metadata::Record& record) { rotation_->hear(record); };
+  directory_ = std::make_unique<gateway::iam::Directory>(std::move(directory));
+  gateway::iam::Accounts::Options accounts;
+  accounts.metadata = &metadata();
+  accounts.directory = directory_.get();
+  accounts.clock = &clock_;
+  accounts.rng = &rng_;
+  passwords_ = std::make_unique<gateway::iam::Passwords>(passwords_thread_.executor(), clock_, rng_);
+  accounts.passwords = passwords_.get();
+  accounts_ = std::make_unique<gateway::iam::Accounts>(accounts);
+}
+
+void Storage::share_limits(const metadata::ClusterState& state) {
+  const auto gateways = std::count_if(state.nodes().begin(), state.nodes().end(),
+                                      [](const auto& node) { return node.gateway() && !node.out(); });
+  limiter_->set_gateways(static_cast<unsigned>(gateways));
+}
+
+void Storage::open_keys() {
+  keys_ = std::make_unique<gateway::data::KeyStore>(secrets_.master_key, metadata(), clock_, rng_);
+  const auto works_here = [this] { return duties_->collects_here(); };
+  gateway::data::Rewrapper::RewrapOptions rewrap;
+  rewrap.works_here = works_here;
+  rewrapper_ = std::make_unique<gateway::data::Rewrapper>(metadata(), *keys_, clock_, std::move(rewrap));
+  gateway::data::Destroyer::DestroyerOptions destroy;
+  destroy.works_here = works_here;
+  destroy.oldest_garbage = [this](const metadata::ClusterState& state) {
+    const auto* const controller = duties_->controller();
+    return controller == nullptr ? std::nullopt : oldest_garbage(state, reports_of(controller->nodes()));
+  };
+  destroyer_ = std::make_unique<gateway::data::Destroyer>(metadata(), *keys_, clock_, rng_, std::move(destroy));
+  const auto has_reached = [this](std::uint64_t revision) {
+    const std::uint64_t applied = metadata_->member() == nullptr ? 0 : metadata_->member()->status().commands;
+    return applied == 0 || applied >= revision;  // 0: it has nothing of the metadata
+  };
+  const auto rewrite = [this](std::vector<metadata::ManifestId> gone) { return forget_erased(std::move(gone)); };
+  traces_ = std::make_unique<TraceEraser>(self(), *keys_, clock_, has_reached, rewrite);
+}
+
+task<Result<void>> Storage::forget_erased(std::vector<metadata::ManifestId> gone) {
+  if (metadata_->member() == nullptr) co_return Result<void>();
+  co_return co_await metadata_->member()->forget_erased(std::move(gone));
+}
+
+void Storage::open_administration() {
+  Administration::Options administration;
+  ClusterControlOptions& options = administration.control;
+  options.self = [this] { return self(); };
+  options.leader = [this] { return metadata_->leader(); };
+  options.members = [this] { return metadata_->members(); };
+  options.reports = [this] {
+    return duties_->controller() == nullptr ? std::vector<NodeReport>() : reports_of(duties_->controller()->nodes());
+  };
+  options.groups = [this] { return metadata_->groups(); };
+  options.removing = [this](const metadata::ClusterState& state) { return duties_->trimming(state); };
+  options.statistics = [this](Context ctx, metadata::GroupId group) { return metadata_->group(group).statistics(ctx); };
+  options.replace_authority = [this](metadata::ClusterState& state) {
+    return begin_authority_change(state, secrets_.master_key, clock_, rng_);
+  };
+  options.init = [this](Context, std::string listen) { return run_on(background_.executor(), init(std::move(listen))); };
+  options.local_drive = [this](std::string path, ClusterControl::Drive what) {
+    return run_on(background_.executor(), local_drive(std::move(path), what));
+  };
+  options.audit = [this](Context ctx, boost::json::object question) {
+    return audit_ ? audit_->answer(ctx, std::move(question)) : answer_without_log(self(), std::move(question));
+  };
+  options.master_key = [this](Context ctx, boost::json::object question) { return rotation_->answer(ctx, std::move(question)); };
+  options.metadata = &metadata();
+  options.clock = &clock_;
+  options.rng = &rng_;
+  options.bytes_per_second = config_.repair_bytes_per_second != 0 ? config_.repair_bytes_per_second : kAssumedRate;
+  administration.peers = port_.get();
+  administration.directory = directory_.get();
+  administration.accounts = accounts_.get();
+  administration.limiter = limiter_.get();
+  administration.keys = {keys_.get(), destroyer_.get(), accounts_.get(), &metadata(), &*receipts_, &clock_,
+                         std::chrono::seconds(config_.gc_grace_seconds), std::chrono::seconds(config_.erase_within_seconds),
+                         directory_.get()};
+  administration.keys.backups = [this](Context ctx, gateway::data::Destruction what) {
+    return rotation_->backups(ctx, std::move(what));
+  };
+  administration.region = config_.region;
+  administration.audit = audit();
+  administration.books = [this] { return started_ ? &bookkeeper_->books() : nullptr; };
+  administration_ = std::make_unique<Administration>(std::move(administration));
+  port_->router().add({rpc::Method::admin}, *administration_);
+}
+
+task<Result<void>> Storage::init(std::string listen) {
+  if (!started_) co_return Error(Errc::unavailable, "this node is still starting");
+  if (std::exchange(opening_to_others_, true)) co_return Error(Errc::conflict, "this is being done already");
+  const auto done = co_await open_to_others(std::move(listen));
+  opening_to_others_ = false;
+  co_return done;
+}
+
+// Each step can be repeated, should a later one fail.
+task<Result<void>> Storage::open_to_others(std::string listen) {
+  if (port_->port() != 0) co_return Error(Errc::already_exists, "this node is in a cluster already");
+  if (listen.empty()) listen = config_.cluster_listen;
+  if (listen.empty()) {
+    co_return Error(Errc::invalid, "say where this node is to listen for others: --listen ADDRESS:PORT, or cluster.listen in its "
+                                   "configuration");
+  }
+  CO_TRY(const net::ListenAddress address, listen_address(listen));
+  const std::string reached = config_.cluster_advertise.empty() ? listen : config_.cluster_advertise;
+  CO_CHECK(check_reachable(reached));
+  CO_CHECK(co_await serve::open_to_others(metadata(), secrets_, self(), reached, membership_, clock_, rng_));
+  CO_CHECK(co_await write_membership_up(membership_));
+  if (!port_->connected()) CO_CHECK(port_->connect({cluster_, self()}, credentials_of(membership_)));
+  CO_CHECK(port_->listen(address));
+  LOG(info, "serve", "other nodes may join", field("address", reached));
+  co_return Result<void>();
+}
+
+task<Result<LocalDriveView>> Storage::local_drive(std::string path, ClusterControl::Drive what) {
+  if (!started_) co_return Error(Errc::unavailable, "this node is still starting");
+  for (const auto& known : drives_.all()) {
+    // Whether the cluster counts it as well is for the cluster to say.
+    if (known->open.path != path || !known->up) continue;
+    co_return LocalDriveView{known->id(), path, describe_drive(known->open, self()).weight()};
+  }
+  const auto position = static_cast<std::uint32_t>(drives_.all().size());
+  // A mount that hangs holds up nobody else.
+  auto find = [this, path, position] { return find_new_drive(path, position, cluster_); };
+  CO_TRY(OpenDrive drive, co_await offload(readers_.get_executor(), std::move(find)));
+  LocalDriveView view{drive.identity.drive, path, describe_drive(drive, self()).weight()};
+  if (what == ClusterControl::Drive::look) {
+    if (view.id.is_zero()) view.id = DriveId::random(rng_);
+    co_return view;
+  }
+  bool metadata = false;
+  for (std::size_t i = 0; i < drives_.all().size(); ++i) {
+    LocalDrive& lost = *drives_.all()[i];
+    if (lost.open.path != path || lost.up) continue;
+    metadata = metadata || lost.open.identity.metadata;
+    co_await drives_.let_go(lost);
+  }
+  CO_TRY(view.id, co_await open_new_drive(std::move(drive), metadata));
+  if (metadata) {
+    LOG(warn, "serve", "the metadata of this node has one copy less until the node starts again", field("drive", path));
+  }
+  LOG(info, "serve", "a drive was added", field("drive", path), field("id", view.id.to_hex()));
+  co_return view;
+}
+
+task<Result<DriveId>> Storage::open_new_drive(OpenDrive drive, bool metadata) {
+  const std::string path = drive.path;
+  auto make = [this, &drive, metadata, membership = membership_, others = drives_.metadata_disks()]() -> Result<void> {
+    TRY_OK(make_drive(drive, cluster_, metadata, clock_, rng_));
+    if (metadata) TRY_OK(copy_secrets(*drive.disk, secrets_, others));
+    TRY_OK(write_membership({drive.disk.get()}, membership));
+    return mark_complete({drive.disk.get()});
+  };
+  CO_CHECK(co_await offload(readers_.get_executor(), std::move(make)));
+  // The drives of this node know that it is to be opened at the next start.
+  const auto& added = membership_.added_drives();
+  if (std::find(added.begin(), added.end(), path) == added.end()) membership_.add_added_drives(path);
+  CO_CHECK(co_await write_membership_up(membership_));
+  const LocalDrive* const opened = co_await drives_.add(std::move(drive));
+  if (!opened->up) co_return Error(Errc::unavailable, path + " could not be opened as a drive; the log of its node says why");
+  layout_->serve_local_drives();
+  co_return opened->id();
+}
+
+// Written by one at a time, in the order in which they were asked for.
+task<Result<void>> Storage::write_membership_up(Membership membership) {
+  auto write = [disks = drives_.disks_up(), membership] { return write_membership(disks, membership); };
+  co_return co_await offload(membership_writes_, std::move(write));
+}
+
+task<void> Storage::keep_state(metadata::Metadata::VersionedClusterState current) {
+  if (current.version <= membership_.version()) co_return;
+  join_service_->follow(current.state);
+  share_limits(current.state);
+  *membership_.mutable_state() = std::move(current.state);
+  membership_.set_version(current.version);
+  membership_changed_.set();
+}
+
+task<void> Storage::keep_membership() {
+  while (!stopping_) {
+    co_await membership_changed_.wait();
+    const auto written = co_await write_membership_up(membership_);
+    if (!written) LOG(error, "cluster", "the cluster's state was not kept on any drive", field("error", written.error().message));
+  }
+}
+
+task<void> Storage::follow_authority() {
+  while (!stopping_) {
+    co_await clock_.sleep(kStepInterval);
+    if (!has_step_to_take(membership_.state(), self())) continue;
+    const metadata::ClusterState heard = membership_.state();
+    renew();
+    // Others rely on it, so it must be so after a restart too.
+    if (!follows_authority(membership_, heard) || !co_await write_membership_up(membership_)) continue;
+    Context ctx;
+    ctx.deadline = clock_.now() + kStepTime;
+    const auto take = [&](metadata::ClusterState& state) { return take_step(state, heard, self()); };
+    const auto taken = co_await metadata::cluster::edit_state(metadata(), ctx, take);
+    if (taken) LOG(info, "cluster", "follows the change of the authority", field("over", !taken->state.has_authority_change()));
+  }
+}
+
+void Storage::renew() {
+  const auto renewed = renew_certificate(membership_.state(), secrets_, membership_, clock_, rng_);
+  if (!renewed) {
+    LOG(error, "cluster", "the certificate of this node was not renewed", field("error", renewed.error().message));
+    return;
+  }
+  if (!*renewed) return;
+  membership_changed_.set();
+  if (!port_->connected()) return;
+  auto replaced = port_->replace(credentials_of(membership_));
+  if (!replaced) LOG(error, "cluster", "the new certificate cannot be used", field("error", replaced.error().message));
+}
+
+}  // namespace gabion::serve

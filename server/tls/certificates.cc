@@ -1,0 +1,99 @@
+#include "server/tls/certificates.h"
+
+#include "common/log.h"
+#include "common/pki/server_certificate.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr Duration kFilesInterval = std::chrono::seconds(5);
+constexpr Duration kSlice = std::chrono::milliseconds(200);  // stopping waits no longer
+
+}  // namespace
+
+Result<void> Certificates::open(MetricsRegistry& registry) {
+  if (!config_.speaks_tls()) return {};
+  std::vector<net::CertificateFiles> files;
+  for (std::size_t i = 0; i < config_.tls_certificates.size(); ++i) {
+    files.push_back({config_.tls_certificates[i], config_.tls_keys[i]});
+  }
+  if (!config_.acme_directory.empty()) TRY_OK(open_renewal(files));
+  auto loaded = net::TlsContext::load(files);
+  if (!loaded) return Error(Errc::invalid, loaded.error().message);
+  tls_ = std::move(*loaded);
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    registry.add("gabion_tls_certificate_expires_seconds", "When the certificate shown to clients ends, in seconds since 1970.",
+                 "file=\"" + label_value(files[i].chain) + "\"", [tls = tls_, i] {
+                   const auto validity = pki::read_validity(tls->chains()[i]);
+                   return validity ? static_cast<double>(validity->not_after) / 1e6 : 0;
+                 });
+  }
+  return {};
+}
+
+Result<void> Certificates::open_renewal(std::vector<net::CertificateFiles>& files) {
+  acme::Wish wish;
+  wish.directory = config_.acme_directory;
+  wish.contacts = config_.acme_contacts;
+  wish.hosts = config_.acme_names;
+  TRY(renewal_, acme::Renewal::open(std::move(wish), config_.acme_state, clock_, rng_));
+  TRY(transport_, acme::HttpsTransport::make(config_.acme_ca_file, clock_, [this] { return stopping_.load(); }));
+  files.push_back({renewal_->file(), renewal_->file()});
+  return {};
+}
+
+void Certificates::start() {
+  if (!tls_) return;
+  thread_ = std::make_unique<IoThread>("certificates");
+  spawn(thread_->executor(), gate_, "certificates", watch());
+}
+
+void Certificates::stop() {
+  stopping_ = true;
+  if (thread_) block_on(thread_->executor(), gate_.close());
+}
+
+void Certificates::reload() {
+  if (!tls_) return;
+  if (auto done = tls_->reload(); done) LOG(info, "serve", "certificates reloaded");
+  else LOG(error, "serve", "the certificates were not reloaded; the old ones stay", field("error", done.error().message));
+}
+
+task<void> Certificates::watch() {
+  while (!stopping_) {
+    look();
+    for (Duration slept{}; slept < kFilesInterval && !stopping_; slept += kSlice) co_await clock_.sleep(kSlice);
+  }
+}
+
+void Certificates::look() {
+  if (renewal_ && renewal_->is_due()) renew();
+  const auto changed = tls_->refresh();
+  if (!changed) {
+    LOG(error, "serve", "new certificates cannot be used; the old ones stay", field("error", changed.error().message));
+  } else if (*changed) {
+    LOG(info, "serve", "new certificates are in use");
+  }
+}
+
+void Certificates::renew() {
+  const auto done = renewal_->renew(*transport_, challenges_, [this](Duration duration) { return pause(duration); });
+  if (done) LOG(info, "serve", "got a certificate", field("from", config_.acme_directory));
+  else if (!stopping_) {
+    LOG(error, "serve", "no certificate was to be had; the old one stays", field("from", config_.acme_directory),
+        field("error", done.error().message));
+  }
+}
+
+bool Certificates::pause(Duration duration) {
+  asio::io_context io(1);
+  Gate gate;
+  for (Duration slept{}; slept < duration && !stopping_; slept += kSlice) {
+    spawn(io.get_executor(), gate, "pause", clock_.sleep(std::min(kSlice, duration - slept)));
+    io.run();
+    io.restart();
+  }
+  return !stopping_;
+}
+
+}  // namespace gabion::serve

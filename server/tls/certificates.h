@@ -1,0 +1,52 @@
+// The certificates that this node shows to clients: from files, or fetched by ACME. Once a few seconds it looks whether the files
+// hold others, and whether one is due; whoever replaces a file need not tell. Composed by the node: open(), start(), stop().
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "common/async.h"
+#include "common/metrics.h"
+#include "common/net/tls_context.h"
+#include "common/rng.h"
+#include "server/config/config.h"
+#include "server/config/threads.h"
+#include "server/tls/acme/renewal.h"
+
+namespace gabion::serve {
+
+class Certificates {
+ public:
+  Certificates(const Config& config, Clock& clock, Rng& rng) : config_(config), clock_(clock), rng_(rng) {}
+
+  // Reads them; does nothing when the configuration names none. The metrics tell when each ends.
+  Result<void> open(MetricsRegistry& registry);
+  // nullptr: clients speak plain HTTP.
+  const std::shared_ptr<net::TlsContext>& tls() const { return tls_; }
+  const acme::Challenges& challenges() const { return challenges_; }
+  // Once challenges can be answered.
+  void start();
+  void stop();
+  // Reads the files now, and says so in the log.
+  void reload();
+
+ private:
+  Result<void> open_renewal(std::vector<net::CertificateFiles>& files);
+  task<void> watch();
+  void look();
+  void renew();
+  bool pause(Duration duration);
+
+  const Config& config_;
+  Clock& clock_;
+  Rng& rng_;
+  std::shared_ptr<net::TlsContext> tls_;
+  acme::Challenges challenges_;
+  std::unique_ptr<acme::Renewal> renewal_;
+  std::unique_ptr<acme::Transport> transport_;
+  std::atomic<bool> stopping_{false};
+  Gate gate_;
+  std::unique_ptr<IoThread> thread_;  // for what blocks: files, and waiting for the authority
+};
+
+}  // namespace gabion::serve
