@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "common/planted_bugs.h"
+
 namespace gabion::chunkserver {
 namespace {
 
@@ -81,7 +83,7 @@ Result<bool> Compactor::worth_keeping(SegmentNumber number, const ScannedRecord&
   const RecordHead& head = record.head;
   if (head.kind == RecordKind::seal) return false;
   if (head.kind == RecordKind::tombstone) {
-    return options_.mutation != Mutation::tombstone_dropped_early && table_.any_between(head.first, head.last, number);
+    return !planted(Bug::tombstone_dropped_early) && table_.any_between(head.first, head.last, number);
   }
   TRY(const auto entry, index_.find(head.key, ReadMode::wait));
   return entry && entry->segment == number && entry->offset == record.offset;
@@ -133,7 +135,7 @@ task<Result<void>> Compactor::move_all(std::shared_ptr<File> file, SegmentNumber
     at_end = !record;
     if (record) {
       CO_TRY(bool keep, worth_keeping(number, *record));
-      if (options_.mutation == Mutation::compaction_drops_newest) keep = keep && seen.insert(record->head.key).second;
+      if (planted(Bug::compaction_drops_newest)) keep = keep && seen.insert(record->head.key).second;
       if (!keep) continue;
       CO_TRY(auto moved, read_record(*file, number, *record));
       bytes += record_bytes(record->head.length);

@@ -19,19 +19,6 @@ class DriveCalls;
 
 namespace gabion::chunkserver {
 
-// Deliberate faults, for proving that the tests would notice them. Never set outside of tests.
-enum class Mutation {
-  none,
-  skip_sync,                // acknowledges what is not synced
-  skip_checksum,            // trusts payloads without verifying them
-  compaction_drops_newest,  // of two records of a shard in one segment keeps the older
-  tombstone_dropped_early,  // drops tombstones while older segments still hold what they removed
-  skip_dir_sync,            // leaves the name of a new segment unsynced
-  index_ahead,              // lets the index know of data before the data is durable
-  retry_sync,               // tries a failed sync again and believes the second answer
-  position_passes_too,      // lets the index believe that it knows all before a put that has passed a batch
-};
-
 struct DriveOptions {
   // 0: the 128th part of the drive, between 32 and 256 MiB.
   std::uint64_t segment_bytes = 0;
@@ -58,7 +45,6 @@ struct DriveOptions {
   // The index is flushed after so many bytes of log, so that a start after a crash re-reads little.
   std::uint64_t index_flush_bytes = 64 * MiB;
   std::size_t open_segments = 64;  // files kept open for reading, with up to two descriptors each
-  Mutation mutation = Mutation::none;
 };
 
 struct DriveMetrics {

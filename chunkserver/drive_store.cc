@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -174,7 +175,7 @@ Result<Bytes> DriveStore::read_cells(File& file, const ShardKey& key, const Inde
   }
   const ByteView head_view = start.view().first(head_size);
   const auto head = decode_head({identity_.drive, entry.segment}, entry.offset, head_view);
-  if (options_.mutation != Mutation::skip_checksum) {
+  if (!planted(Bug::skip_checksum)) {
     if (!head || head->key != key || head->sequence != entry.sequence || head->length != entry.length) {
       return corrupt(key, "its record is damaged");
     }

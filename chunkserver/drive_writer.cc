@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
 
@@ -266,19 +267,19 @@ Result<Batch> DriveWriter::make_batch(const Works& works, const LogPlace& place,
 // puts that have passed it are then read twice, which at worst has the segment compacted.
 Result<void> DriveWriter::commit(Batch& batch) {
   LogPosition known = batch.end();
-  if (sliced_ && options_.mutation != Mutation::position_passes_too) {
+  if (sliced_ && !planted(Bug::position_passes_too)) {
     known.offset = sliced_->place.offset;
     known.time = sliced_->from.time;
     metrics_.passing_batches.add();
   }
   const IndexBatch& changes = batch.index_batch(known, batch.end().offset);
-  if (options_.mutation == Mutation::index_ahead) {
+  if (planted(Bug::index_ahead)) {
     TRY_OK(publish(changes));
     TRY_OK(index_.flush());
   }
   TRY_OK(log_.append(batch.pieces()));
   metrics_.batches.add();
-  if (options_.mutation != Mutation::index_ahead) TRY_OK(publish(changes));
+  if (!planted(Bug::index_ahead)) TRY_OK(publish(changes));
   return {};
 }
 
@@ -323,7 +324,7 @@ Result<void> DriveWriter::rebuild_now() {
 Result<void> DriveWriter::retire_now(SegmentNumber segment) {
   GABION_CHECK(segment < newest_, "the newest segment cannot be retired");
   const SegmentStats stats = table_.get(segment);
-  if (stats.live_shards != 0 && options_.mutation != Mutation::compaction_drops_newest) {
+  if (stats.live_shards != 0 && !planted(Bug::compaction_drops_newest)) {
     return Error(Errc::conflict, "the segment still holds shards");
   }
   IndexBatch changes;

@@ -5,6 +5,7 @@
 
 #include "chunkserver/index_update.h"
 #include "chunkserver/segment_scanner.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -145,7 +146,7 @@ Result<void> Recovery::apply(SegmentNumber number, const ScannedRecord& record) 
   const RecordHead& head = record.head;
   ++result_.records;
   result_.position.next_sequence = std::max(result_.position.next_sequence, head.sequence + 1);
-  if (!record.payload_valid && options_.mutation != Mutation::skip_checksum) return {};
+  if (!record.payload_valid && !planted(Bug::skip_checksum)) return {};
   if (head.kind == RecordKind::seal) return {};
   TRY(const auto known, update_->find(head.key));
   if (head.kind == RecordKind::tombstone) {
@@ -176,7 +177,7 @@ Result<Recovered> Recovery::run() {
   TRY(const auto segments, find_segments());
   TRY_OK(load_index(segments));
   // The names found must be durable before the index, flushed below, relies on them.
-  if (!segments.empty() && options_.mutation != Mutation::skip_dir_sync) TRY_OK(disk_.sync_dir(kSegmentsDir));
+  if (!segments.empty() && !planted(Bug::skip_dir_sync)) TRY_OK(disk_.sync_dir(kSegmentsDir));
   const LogPosition start = result_.position;
   update_.emplace(index_, table_, start.time);
   bool read_any = false;

@@ -1,6 +1,7 @@
 #include "chunkserver/segment_log.h"
 
 #include "common/check.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -48,7 +49,7 @@ Result<void> SegmentLog::start_segment() {
   name_ = SegmentName{drive_, next_number_++};
   header_ = encode_segment_header(name_);
   offset_ = 0;
-  if (options_.mutation != Mutation::skip_dir_sync) {
+  if (!planted(Bug::skip_dir_sync)) {
     if (auto synced = disk_.sync_dir(kSegmentsDir); !synced) return fatal(std::move(synced).error());
   }
   file_ = std::move(created);
@@ -72,10 +73,10 @@ Result<void> SegmentLog::write(std::span<const ByteView> pieces, bool direct) {
 }
 
 Result<void> SegmentLog::sync() {
-  if (options_.mutation == Mutation::skip_sync) return {};
+  if (planted(Bug::skip_sync)) return {};
   const TimePoint before = clock_.now();
   auto synced = file_->sync();
-  if (!synced && options_.mutation == Mutation::retry_sync) synced = file_->sync();
+  if (!synced && planted(Bug::retry_sync)) synced = file_->sync();
   if (!synced) return fatal(std::move(synced).error());
   metrics_.syncs.add();
   metrics_.sync_latency.observe(clock_.now() - before);

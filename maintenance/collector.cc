@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
 
 namespace gabion::gateway::data {
@@ -104,7 +105,7 @@ task<Result<std::uint64_t>> Collector::collect_doomed(Context ctx, metadata::Gro
 
 task<Result<std::vector<metadata::ManifestId>>> Collector::confirm(Context ctx, metadata::GroupId group,
                                                                  std::vector<metadata::ManifestId> ids) {
-  if (core_.options.sabotage.collect_unconfirmed) co_return ids;
+  if (planted(Bug::collect_unconfirmed)) co_return ids;
   metadata::Command command;
   command.set_group(group);
   for (const metadata::ManifestId id : ids) command.mutable_confirm_doomed()->add_manifests(id);
@@ -161,7 +162,7 @@ task<Result<std::uint64_t>> Collector::collect_batch(Context ctx, metadata::Grou
     }
     // Readers of blocks that were replaced have pinned the manifest that had them.
     const bool read = pinned(entry.manifest()) || (entry.pinned_as() != 0 && pinned(entry.pinned_as()));
-    if (read && !core_.options.sabotage.collect_pinned) {
+    if (read && !planted(Bug::collect_pinned)) {
       postponed_.add();
       continue;
     }
@@ -206,7 +207,7 @@ task<Result<bool>> Collector::orphans_are_sought(Context ctx) {
 task<Result<std::vector<metadata::ManifestId>>> Collector::others_have(Context ctx, metadata::GroupId group,
                                                                      std::vector<metadata::ManifestId> ids) {
   std::vector<metadata::ManifestId> all;
-  if (core_.options.sabotage.collect_shared) co_return all;
+  if (planted(Bug::collect_shared)) co_return all;
   std::sort(ids.begin(), ids.end());
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
@@ -298,7 +299,7 @@ task<Result<void>> Collector::clean_up_groups(Context ctx) {
 
 // In order.
 task<Result<std::vector<metadata::ManifestId>>> Collector::pinned_elsewhere(Context ctx) {
-  if (!options_.pinned_elsewhere || core_.options.sabotage.collect_pinned_elsewhere) {
+  if (!options_.pinned_elsewhere || planted(Bug::collect_pinned_elsewhere)) {
     co_return std::vector<metadata::ManifestId>();
   }
   CO_TRY(auto pinned, co_await options_.pinned_elsewhere(ctx));

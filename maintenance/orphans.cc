@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
 
 namespace gabion::gateway::data {
@@ -86,10 +87,10 @@ task<void> OrphanSweeper::cycle() {
   if (!begun || begun->paused || progress().finished) co_return;
   Context ctx;
   ctx.priority = Priority::background;
-  const Sabotage& sabotage = core_.options.sabotage;
-  const bool stands = begun->stands || sabotage.orphans_without_fence || (sabotage.orphans_before_fence && begun->fence != 0);
+  const bool stands = begun->stands || planted(Bug::orphans_without_fence) ||
+                      (planted(Bug::orphans_before_fence) && begun->fence != 0);
   Result<void> done;
-  if (begun->fence == 0 || (sabotage.orphans_late_note && !stands)) done = co_await note(ctx, begun->job);
+  if (begun->fence == 0 || (planted(Bug::orphans_late_note) && !stands)) done = co_await note(ctx, begun->job);
   if (done && stands) done = co_await sweep(ctx, begun->job);
   if (done || !goes_on(begun->job)) co_return;
   LOG(warn, "orphans", "looking for orphans goes on later", field("job", begun->job), field("error", done.error().message));
@@ -107,7 +108,7 @@ task<Result<metadata::Job>> OrphanSweeper::open_job(Context ctx, std::uint64_t j
 // --- The moment ---
 
 task<Result<void>> OrphanSweeper::note(Context ctx, std::uint64_t job) {
-  const bool again = core_.options.sabotage.orphans_late_note;
+  const bool again = planted(Bug::orphans_late_note);
   if (note_.job != job || again) {
     Note fresh;
     fresh.job = job;
@@ -211,7 +212,7 @@ task<Result<void>> OrphanSweeper::mark_live(Context ctx, std::uint64_t job, Orph
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) co_return Result<void>();
-    if (core_.options.sabotage.orphans_of_one_group && *group != metadata::kRootGroup) continue;
+    if (planted(Bug::orphans_of_one_group) && *group != metadata::kRootGroup) continue;
     CO_CHECK(co_await mark_group(ctx, job, *group, candidates));
   }
 }
@@ -225,7 +226,7 @@ task<Result<void>> OrphanSweeper::mark_group(Context ctx, std::uint64_t job, met
     after = page.back().id;
     for (const auto& entry : page) CO_CHECK(mark_all(candidates, entry.manifest.blocks()));
   }
-  if (core_.options.sabotage.orphans_deleted) co_return Result<void>();
+  if (planted(Bug::orphans_deleted)) co_return Result<void>();
   // Afterwards: what was deleted meanwhile is here.
   for (metadata::ManifestId after = 0;;) {
     CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, group, after, kEntriesPerPage));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
 
 namespace gabion::gateway::data {
@@ -351,7 +352,7 @@ task<Result<bool>> Rebalancer::copy_home(Context ctx, std::shared_ptr<const Plac
     co_await core_.work_limit.take(bytes);
     chunkserver::ShardStore& to = *view->drives[*home].store;
     if (!core_.deps.placement.current(*view)) co_return ring_changed_in_move();
-    if (core_.options.sabotage.remove_unverified) {
+    if (planted(Bug::remove_unverified)) {
       (void)co_await view->drives[from].store->remove(ctx, std::vector<chunkserver::ShardKey>(1, key));
     }
     CO_CHECK(co_await to.put(ctx, key, std::vector<Bytes>(1, *found)));

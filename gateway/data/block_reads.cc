@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -59,7 +60,7 @@ task<Result<Fetched>> fetch_and_open(std::shared_ptr<SegmentRead> read, std::set
   const auto& [first, end] = read->range;
   fetched.verified = out.empty() ? verify_segments(read->open->aead, read->block, first, end, fetched.sealed)
                                  : open_segments(read->open->aead, read->block, first, end, fetched.sealed, out);
-  if (read->core.options.sabotage.trust_tags) fetched.verified = Result<void>();
+  if (planted(Bug::trust_tags)) fetched.verified = Result<void>();
   co_return fetched;
 }
 
@@ -95,7 +96,7 @@ task<Result<std::vector<Bytes>>> read_without_suspects(std::shared_ptr<SegmentRe
       for (const unsigned shard : suspects) {
         LOG(error, "data", "shard holds bytes that do not verify", field("block", read->block.id.to_hex()),
             field("shard", shard));
-        if (!read->core.options.sabotage.forget_repairs) read->core.repairs.add(read->block, shard);
+        if (!planted(Bug::forget_repairs)) read->core.repairs.add(read->block, shard);
       }
       co_return std::move(fetched->sealed);
     } while (next_combination(suspects, layout.shards()));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -154,7 +155,7 @@ unsigned BlockWrite::pending() const {
 bool BlockWrite::safe() const {
   std::vector<std::optional<std::size_t>> placed;
   for (const Shard& shard : shards_) placed.push_back(shard.placed);
-  if (core_.options.sabotage.acknowledge_early) {
+  if (planted(Bug::acknowledge_early)) {
     const auto count = std::count_if(placed.begin(), placed.end(), [](const auto& p) { return p.has_value(); });
     return count >= static_cast<std::ptrdiff_t>(layout_.needed());
   }
@@ -195,7 +196,7 @@ task<Result<std::vector<unsigned>>> BlockWrite::wait() {
   for (;;) {
     const bool enough = safe();
     const TimePoint now = core_.deps.clock.now();
-    if (core_.options.sabotage.acknowledge_early && enough) break;
+    if (planted(Bug::acknowledge_early) && enough) break;
     // Drives that hang do not keep the others from going on.
     if (stale_ && (pending() == 0 || now >= late) && follow_ring()) continue;
     const bool over = stale_ ? now >= ring_late_ : pending() == 0;

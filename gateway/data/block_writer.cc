@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/planted_bugs.h"
 #include "gateway/data/encode.h"
 
 namespace gabion::gateway::data {
@@ -102,7 +103,7 @@ task<Result<void>> BlockWriter::begin_block() {
   Filling filling;
   filling.capacity = next_capacity();
   filling.block.id = BlockId::random(core_.deps.rng);
-  filling.block.ordinal = core_.options.sabotage.reuse_nonces ? 0 : ordinal_;
+  filling.block.ordinal = planted(Bug::reuse_nonces) ? 0 : ordinal_;
   filling.block.profile = profile_;
   ++ordinal_;
   // Parity's memory comes with the data's: a writer that waited for it later could wait for another one that does the
@@ -140,7 +141,7 @@ task<Result<void>> BlockWriter::settle(std::size_t most) {
     block->set_copies(done.block.copies);
     written_.manifest.set_ring_epoch(std::min(written_.manifest.ring_epoch(), done.write->ring_epoch()));
     if (done.write->pending() != 0) stragglers_.push_back(done.write);
-    if (missing.empty() || core_.options.sabotage.forget_repairs) continue;
+    if (missing.empty() || planted(Bug::forget_repairs)) continue;
     metadata::RepairIntent& intent = written_.intents.emplace_back();
     intent.set_block(std::string(done.block.id.raw()));
     for (const unsigned shard : missing) intent.add_shards(shard);

@@ -31,24 +31,6 @@ struct Dependencies {
   Rng& rng;
 };
 
-// Deliberate bugs, set by tests alone: they show that the tests would catch them.
-struct Sabotage {
-  bool acknowledge_early = false;     // when a block is merely readable
-  bool forget_repairs = false;        // shards not at home leave no intent, and bad ones are not queued
-  bool collect_pinned = false;        // the collector erases what is being read
-  bool collect_pinned_elsewhere = false;  // only what is being read here is left alone
-  bool collect_shared = false;        // whatever other groups have of it
-  bool collect_unconfirmed = false;   // the collector does not ask a second time
-  bool reuse_nonces = false;          // every block of a manifest has ordinal 0
-  bool trust_tags = false;            // what does not verify is served
-  bool remove_unverified = false;     // strays go before the shard is known to be good at home
-  bool orphans_without_fence = false; // orphans are looked for as soon as the moment is noted
-  bool orphans_before_fence = false;  // or as soon as the fence is made, whoever still writes by the ring before it
-  bool orphans_late_note = false;     // the moment is noted when the fence is made already
-  bool orphans_of_one_group = false;  // what other groups have is not looked at
-  bool orphans_deleted = false;       // nor what waits to be erased
-};
-
 struct Options {
   erasure::Profile profile;           // of new blocks, unless the placement has one
   std::size_t fetch_bytes = 1 * MiB;  // plaintext read at once, a multiple of a segment
@@ -60,7 +42,6 @@ struct Options {
   Duration hedge_min = std::chrono::milliseconds(20);
   Duration hedge_max = std::chrono::seconds(1);
   Duration read_patience = std::chrono::seconds(30);  // for all drives together, for one fetch
-  Sabotage sabotage;
 };
 
 struct DataMetrics {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::gateway::data {
 
@@ -106,7 +107,7 @@ void ShardFetch::read_failed(const Read& read, const Error& error) {
       LOG(warn, "data", "shard is missing or bad", field("block", request_.block.id.to_hex()), field("shard", read.shard),
           field("drive", drive.to_hex()), field("error", error.message));
       const bool home = view_->home(request_.block.id, read.shard) == read.drive;
-      if (home && request_.block.manifest != 0 && !core_.options.sabotage.forget_repairs) {
+      if (home && request_.block.manifest != 0 && !planted(Bug::forget_repairs)) {
         core_.repairs.add(request_.block, read.shard);
       }
       break;

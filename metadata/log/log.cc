@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata {
 namespace {
@@ -87,7 +87,7 @@ task<Result<void>> MirroredLog::append_batch(std::string batch, std::size_t coun
   const std::uint64_t offset = segments_.rbegin()->second;
   const auto bytes = std::make_shared<const std::string>(std::move(batch));
   std::vector<std::size_t> failed;
-  const std::size_t at_most = mutated(Mutation::acknowledge_after_one) ? 1 : SIZE_MAX;
+  const std::size_t at_most = planted(Bug::acknowledge_after_one) ? 1 : SIZE_MAX;
   auto outcomes = co_await run_all([offset, bytes](LogReplica& files) { return files.append(offset, *bytes); }, at_most);
   if (auto error = settle(std::move(outcomes), failed)) {
     auto cut = [offset](LogReplica& files) { return files.cut_tail(offset); };
@@ -148,7 +148,7 @@ std::optional<Error> MirroredLog::settle(std::vector<Outcome> outcomes, std::vec
     if (outcome.result) continue;
     if (outcome.result.error().code == Errc::exhausted) {
       full = outcome.result.error();
-    } else if (!mutated(Mutation::keep_failed_replica)) {
+    } else if (!planted(Bug::keep_failed_replica)) {
       set_failed(outcome.replica, describe(outcome.result.error()));
       failed.push_back(outcome.replica);
     }

@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata {
 
@@ -197,7 +197,7 @@ task<Result<void>> LogOpening::choose_members() {
     if (inventory.members) findings_[i].believed = inventory.members->committed;
     findings_[i].member = inventory.members && inventory.members->epoch == newest_.epoch && !findings_[i].strange &&
                           !inventory.others_damaged;
-    if (mutated(Mutation::stale_replica_wins)) findings_[i].member = inventory.members.has_value();
+    if (planted(Bug::stale_replica_wins)) findings_[i].member = inventory.members.has_value();
     any = any || findings_[i].member;
   }
   if (!any) {

@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "common/check.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata {
 namespace {
@@ -160,7 +160,7 @@ Result<void> LogReplica::roll(std::uint64_t first_index, std::string_view conten
   tail_ = std::move(opened);
   TRY_OK(reserve_tail());
   TRY_OK(tail_->write(0, as_bytes(content)));
-  if (mutated(Mutation::skip_log_sync)) return {};
+  if (planted(Bug::skip_log_sync)) return {};
   TRY_OK(tail_->sync());
   return disk_.sync_dir(kDirectory);
 }
@@ -174,7 +174,7 @@ Result<void> LogReplica::unroll(std::uint64_t first_index, std::uint64_t previou
 Result<void> LogReplica::append(std::uint64_t offset, std::string_view bytes) {
   GABION_CHECK(tail_ != nullptr, "a log without a tail is appended to");
   TRY_OK(tail_->write(offset, as_bytes(bytes)));
-  if (mutated(Mutation::skip_log_sync)) return {};
+  if (planted(Bug::skip_log_sync)) return {};
   return tail_->sync();
 }
 

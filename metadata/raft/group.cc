@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata::raft {
 namespace {
@@ -39,7 +39,7 @@ Result<void> NodeGroup::start(Recovered recovered) {
     memory_ += sizes_.back();
   }
   applied_ = state_.applied();
-  next_committed_ = mutated(Mutation::apply_again) ? 1 : applied_ + 1;
+  next_committed_ = planted(Bug::apply_again) ? 1 : applied_ + 1;
   spawn(executor_, gate_, "metadata apply loop", apply_all());
   TRY_OK(library_.start(std::move(recovered)));
   started_ = true;
@@ -112,7 +112,7 @@ void NodeGroup::fail(const Error& error) {
 // --- What the library asks for ---
 
 void NodeGroup::write_hard_state(const HardState& hard) {
-  journal_.write_hard_state(id_, mutated(Mutation::forget_vote) ? HardState{hard.term, NodeId{}} : hard);
+  journal_.write_hard_state(id_, planted(Bug::forget_vote) ? HardState{hard.term, NodeId{}} : hard);
 }
 
 void NodeGroup::write_truncate(std::uint64_t from) {
@@ -149,8 +149,8 @@ void NodeGroup::send(NodeId to, const Message& message) {
   if (transport_ == nullptr || failure_) return;
   if (message.kind == Message::Kind::vote && !has_base()) return;
   std::string bytes = encode_message(message);
-  const bool early = (mutated(Mutation::send_vote_early) && message.kind == Message::Kind::vote_result) ||
-                     (mutated(Mutation::acknowledge_early) && message.kind == Message::Kind::append_result);
+  const bool early = (planted(Bug::send_vote_early) && message.kind == Message::Kind::vote_result) ||
+                     (planted(Bug::acknowledge_entries_early) && message.kind == Message::Kind::append_result);
   if (journal_.durable() == journal_.queued() || early) {
     transport_->send(to, id_, std::move(bytes));
     return;
@@ -291,7 +291,7 @@ task<Result<std::optional<Journal::Cut>>> NodeGroup::make_durable(Keep keep) {
   if (snapshot) co_await wait_applied(snapshot->index);
   const auto turn = co_await state_turn_.take();
   std::uint64_t durable = state_.applied();
-  if (!mutated(Mutation::cut_log_early)) {
+  if (!planted(Bug::cut_log_early)) {
     CO_TRY(durable, co_await state_.persist());
   }
   if (failure_ || !snapshot || snapshot->index > durable) co_return std::optional<Journal::Cut>();

@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 #include "metadata/raft/group.h"
 
 namespace gabion::metadata::raft {
@@ -221,8 +221,8 @@ void NodeGroup::proposed(std::uint64_t index, bool committed) {
   const auto it = in_flight_.find(index);
   if (it == in_flight_.end()) return;
   Result<std::string> lost = Error(Errc::unknown_outcome, "the leadership was lost while the command was being committed");
-  if (mutated(Mutation::refuse_lost)) lost = Error(Errc::not_leader, "this node does not lead the group any more");
-  if (mutated(Mutation::acknowledge_lost)) lost = std::string("0");
+  if (planted(Bug::refuse_lost)) lost = Error(Errc::not_leader, "this node does not lead the group any more");
+  if (planted(Bug::acknowledge_lost)) lost = std::string("0");
   tell(it->second, lost);
   in_flight_.erase(it);
 }

@@ -2,8 +2,9 @@
 // that it still leads, and reads once that much is applied. One confirmation serves all who asked before it began.
 #include <algorithm>
 
-#include "metadata/mutation.h"
 #include "metadata/raft/group.h"
+
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata::raft {
 
@@ -43,10 +44,10 @@ void NodeGroup::add_reader(Reader* reader) {
 
 void NodeGroup::start_round() {
   // A leader learns with the first entry of its own term what its predecessors committed.
-  const bool knows = library_.committed() >= read_floor_ || mutated(Mutation::read_before_own_entry);
+  const bool knows = library_.committed() >= read_floor_ || planted(Bug::read_before_own_entry);
   if (round_ || new_readers_.empty() || !leads_ || !knows) return;
   round_.emplace(++rounds_, library_.committed(), std::exchange(new_readers_, {}));
-  if (only_voter_ || mutated(Mutation::read_at_once)) confirm(self_);
+  if (only_voter_ || planted(Bug::read_at_once)) confirm(self_);
   else ask_round();
 }
 
@@ -85,7 +86,7 @@ void NodeGroup::confirm(NodeId by) {
     const auto& list = round_->confirmed;
     if (member.node == self_ || std::find(list.begin(), list.end(), member.node) != list.end()) ++confirmed;
   }
-  if (confirmed <= voters / 2 && !mutated(Mutation::read_at_once)) return;
+  if (confirmed <= voters / 2 && !planted(Bug::read_at_once)) return;
   confirmed_rounds_.push_back(std::move(*round_));
   round_.reset();
   finish_readers();

@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata::raft {
 namespace {
@@ -91,7 +91,7 @@ task<void> Journal::write_all() {
     payloads.reserve(batch.size());
     for (Queued& item : batch) payloads.push_back(std::move(item.bytes));
     for (Queued& item : batch) {
-      if (mutated(Mutation::acknowledge_early) && item.done) std::exchange(item.done, nullptr)();
+      if (planted(Bug::acknowledge_entries_early) && item.done) std::exchange(item.done, nullptr)();
     }
     if (auto written = co_await write(std::move(payloads)); !written) {
       fail(written.error());

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "common/crypto/crc.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
 
 namespace gabion::metadata::apply {
@@ -103,7 +103,7 @@ Selection select_parts(const CompleteUpload& command, const WholeUpload& whole) 
                       uploaded->md5() == wanted.md5() &&
                       (!wanted.has_checksum() || (uploaded->checksum().algorithm() == wanted.checksum().algorithm() &&
                                                   uploaded->checksum().value() == wanted.checksum().value()));
-    if (!same && mutated(Mutation::complete_without_parts)) continue;
+    if (!same && planted(Bug::complete_without_parts)) continue;
     if (!same) {
       selection.refusal = invalid_part(wanted.number());
       return selection;

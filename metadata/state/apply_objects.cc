@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "common/encoding.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
 
 namespace gabion::metadata::apply {
@@ -49,7 +49,7 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
   if (auto refusal = check_write(command.conditions(), before.visible())) return *std::move(refusal);
   if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
   if (placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE);
-  if (mutated(Mutation::order_by_clock) && before.visible() != nullptr && before.visible()->modified_us() > step.time_us) {
+  if (planted(Bug::order_by_clock) && before.visible() != nullptr && before.visible()->modified_us() > step.time_us) {
     return CommandResult();
   }
   TRY(const bool kept, has_kept_blocks(tx, command.manifest()));

@@ -1,11 +1,12 @@
-#include "metadata/mutation.h"
 #include "metadata/state/apply.h"
+
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata::apply {
 
 Result<std::optional<std::string>> find_remembered(Transaction& tx, const std::string& command_id) {
   std::string result;
-  if (command_id.empty() || mutated(Mutation::forget_commands)) return std::optional<std::string>();
+  if (command_id.empty() || planted(Bug::forget_commands)) return std::optional<std::string>();
   TRY(const bool found, tx.get(Table::other, keys::remembered(command_id), result));
   if (!found) return std::optional<std::string>();
   return std::optional(std::move(result));

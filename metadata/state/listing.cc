@@ -1,6 +1,6 @@
 #include "metadata/state/listing.h"
 
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/wire.h"
 
@@ -97,7 +97,7 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
     }
     page.truncated = full || !present;
     page.broken_off = page.truncated && page.objects.empty() && page.common_prefixes.empty();
-    if (page.broken_off || (full && mutated(Mutation::skip_at_page_edge))) page.last = key;
+    if (page.broken_off || (full && planted(Bug::skip_at_page_edge))) page.last = key;
     if (page.truncated) break;
     if (!common_prefix.empty()) {
       page.last = page.common_prefixes.emplace_back(common_prefix);

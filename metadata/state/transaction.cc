@@ -1,6 +1,6 @@
 #include "metadata/state/transaction.h"
 
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::metadata {
 namespace {
@@ -70,7 +70,7 @@ void Transaction::set_range(const OwnRange& own) {
 
 Result<void> Transaction::write_pending() {
   if (!pending_) return {};
-  if (!mutated(Mutation::skip_applied_index)) {
+  if (!planted(Bug::skip_applied_index)) {
     changes_[static_cast<std::size_t>(Table::other)].insert_or_assign(keys::totals(), encode_totals(totals_));
   }
   TRY_OK(store_.write(changes_));

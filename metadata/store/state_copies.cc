@@ -3,7 +3,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 #include "metadata/store/state_host.h"
 
 namespace gabion::metadata {
@@ -42,7 +42,7 @@ task<StateHost::Checkpoint> StateHost::make_checkpoint() {
     if (storage_.room(drive) == Room::none) {
       return Error(Errc::exhausted, "the drive of the metadata state has no space for a flush");
     }
-    if (!mutated(Mutation::truncate_log_early)) TRY_OK(store->flush());
+    if (!planted(Bug::truncate_log_early)) TRY_OK(store->flush());
     return storage_.advance(drive, index);
   };
   checkpoint.flushed = co_await run_for(checkpoint.primary, options_.background, std::move(flush));

@@ -4,7 +4,6 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "metadata/mutation.h"
 #include "metadata/raft/node.h"
 
 namespace gabion::metadata {

@@ -41,7 +41,6 @@ ClusterNode::ClusterNode(ClusterShared& shared, NodeId self, MemoryMetadata* loc
               shards_);
   keys_ = std::make_unique<KeyStore>(shared_.master_key, *metadata_, world.clock(), world.rng());
   Options data;
-  data.sabotage = shared_.sabotage;
   data.fetch_bytes = 4 * kSegmentBytes;
   store_ = std::make_unique<BlockStore>(Dependencies{placement_, *metadata_, *keys_, memory_, world.clock(), world.rng()}, data);
   repairer_ = std::make_unique<Repairer>(*store_, Repairer::RepairOptions{.interval = seconds(5)});

@@ -31,7 +31,6 @@ struct ClusterShared {
   sim::SimWorld& world;
   sim::SimNetwork& network;
   SecretKey master_key;
-  gateway::data::Sabotage sabotage;
   bool finish_early = false;
   bool recode_unfenced = false;
   Duration out_after = std::chrono::seconds(60);

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "common/text.h"
 #include "tests/sim/cluster/cluster_simulation.h"
 
@@ -42,7 +43,8 @@ TEST_CASE("no acknowledged object is lost while nodes come, go and fail, and eve
 }
 
 TEST_CASE("a stray that is removed before its copy is verified is caught") {
-  CHECK(catch_with_seeds({.sabotage = {.remove_unverified = true}}) != "nothing");
+  const PlantedBug bug(Bug::remove_unverified);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("a job that ends, and drops its rings, with its first worker is caught") {
   CHECK(catch_with_seeds({.finish_early = true}) != "nothing");
@@ -51,7 +53,8 @@ TEST_CASE("shards of one block that come together on a node are caught") {
   CHECK(catch_with_seeds({.crowd = true}).ends_with("a node has more shards of a block than it must"));
 }
 TEST_CASE("a collector that ignores readers at other gateways is caught") {
-  CHECK(catch_with_seeds({.sabotage = {.collect_pinned_elsewhere = true}}) != "nothing");
+  const PlantedBug bug(Bug::collect_pinned_elsewhere);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("coding anew while wider blocks may still be committed is caught") {
   CHECK(catch_with_seeds({.recode_unfenced = true}) != "nothing");

@@ -30,7 +30,6 @@ class Simulation {
         shared_(world_, network_),
         outages_(simulation.outages),
         crowds_(simulation.crowd) {
-    shared_.sabotage = simulation.sabotage;
     shared_.finish_early = simulation.finish_early;
     shared_.recode_unfenced = simulation.recode_unfenced;
     found();

@@ -23,7 +23,6 @@ namespace gabion::test {
 struct ClusterSimulation {
   std::uint64_t seed = 1;
   bool outages = true;  // nodes lose their power, and drives are full
-  gateway::data::Sabotage sabotage = {};
   bool finish_early = false;  // jobs end, and rings are dropped, with the first worker
   bool crowd = false;            // new rings are made without a look at who is on which node
   bool recode_unfenced = false;  // what is wide is coded anew while wider blocks may still be committed

@@ -5,13 +5,12 @@
 #include <cstdlib>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "common/text.h"
 #include "tests/sim/data/data_simulation.h"
 
 namespace gabion::test {
 namespace {
-
-using gateway::data::Sabotage;
 
 std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
   const char* value = std::getenv(name);
@@ -30,22 +29,23 @@ TEST_CASE("no acknowledged write is lost or changed under random faults, repair 
 }
 
 // How many seeds it takes to catch a deliberate bug; 0: not caught.
-std::uint64_t seeds_to_catch(const Sabotage& sabotage) {
+std::uint64_t seeds_to_catch(Bug bug) {
+  const PlantedBug planted_bug(bug);
   log::set_level(log::Level::error);
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    if (run_data_simulation({seed, sabotage})) return seed;
+    if (run_data_simulation({seed})) return seed;
   }
   return 0;
 }
 
 TEST_CASE("an acknowledgement when the block is merely readable is caught") {
-  CHECK(seeds_to_catch({.acknowledge_early = true}) != 0);
+  CHECK(seeds_to_catch(Bug::acknowledge_early) != 0);
 }
-TEST_CASE("a repair that is not queued is caught") { CHECK(seeds_to_catch({.forget_repairs = true}) != 0); }
-TEST_CASE("a collector that ignores readers is caught") { CHECK(seeds_to_catch({.collect_pinned = true}) != 0); }
-TEST_CASE("a collector that does not look twice is caught") { CHECK(seeds_to_catch({.collect_unconfirmed = true}) != 0); }
-TEST_CASE("a nonce used twice is caught") { CHECK(seeds_to_catch({.reuse_nonces = true}) != 0); }
-TEST_CASE("a tag that is not checked is caught") { CHECK(seeds_to_catch({.trust_tags = true}) != 0); }
+TEST_CASE("a repair that is not queued is caught") { CHECK(seeds_to_catch(Bug::forget_repairs) != 0); }
+TEST_CASE("a collector that ignores readers is caught") { CHECK(seeds_to_catch(Bug::collect_pinned) != 0); }
+TEST_CASE("a collector that does not look twice is caught") { CHECK(seeds_to_catch(Bug::collect_unconfirmed) != 0); }
+TEST_CASE("a nonce used twice is caught") { CHECK(seeds_to_catch(Bug::reuse_nonces) != 0); }
+TEST_CASE("a tag that is not checked is caught") { CHECK(seeds_to_catch(Bug::trust_tags) != 0); }
 
 }  // namespace
 }  // namespace gabion::test

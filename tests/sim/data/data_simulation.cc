@@ -27,7 +27,6 @@ DataWorldOptions world_options(const DataSimulation& simulation) {
   options.profile = shape.profile;
   options.drives = shape.drives;
   options.memory = 192 * MiB;
-  options.data.sabotage = simulation.sabotage;
   options.data.fetch_bytes = kSegmentBytes << (simulation.seed / 2 % 5);
   options.data.readahead = static_cast<unsigned>(simulation.seed % 3);
   return options;

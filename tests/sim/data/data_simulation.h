@@ -18,7 +18,6 @@ namespace gabion::test {
 
 struct DataSimulation {
   std::uint64_t seed = 1;
-  gateway::data::Sabotage sabotage;
 };
 
 // The first broken promise, or nothing.

@@ -1,3 +1,3 @@
 gabion_test(drive_sim sim
   SOURCES bit_flip_test.cc crash_test.cc drive_life.cc mutation_test.cc
-  LINK chunkserver)
+  LINK chunkserver_planted)

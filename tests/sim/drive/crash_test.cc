@@ -12,7 +12,6 @@
 namespace gabion::sim {
 namespace {
 
-using chunkserver::Mutation;
 
 #if defined(__has_feature) && (__has_feature(address_sanitizer) || __has_feature(thread_sanitizer))
 constexpr std::uint64_t kStates = 5'000;
@@ -32,12 +31,12 @@ std::uint64_t crash_everywhere(std::uint64_t seed, Coverage& coverage) {
   for (std::uint64_t cut = 0;; ++cut) {
     bool reached = false;
     for (const Crash how : kCrashes) {
-      DriveLife life(seed, Mutation::none);
+      DriveLife life(seed);
       reached = life.run_script(kScriptSteps, cut, how, std::nullopt);
       INFO("cut at operation " << cut << ", crash mode " << static_cast<int>(how));
       REQUIRE(life.failure().value_or("") == "");
       states += life.states();
-      DriveLife again(seed, Mutation::none);
+      DriveLife again(seed);
       again.run_script(kScriptSteps, cut, how, cut % 5);
       INFO("and recovery cut at operation " << cut % 5);
       REQUIRE(again.failure().value_or("") == "");
@@ -57,7 +56,7 @@ TEST_CASE("no crash at any write boundary, nor in recovery, loses or changes any
   Coverage coverage;
   while (states < wanted / 2) states += crash_everywhere(seed++, coverage);
   while (states < wanted) {
-    DriveLife life(seed++, Mutation::none);
+    DriveLife life(seed++);
     while (life.states() < 40 && !life.failure()) life.live_until_crash();
     REQUIRE(life.failure().value_or("") == "");
     states += life.states();
@@ -75,8 +74,8 @@ TEST_CASE("no crash at any write boundary, nor in recovery, loses or changes any
 TEST_CASE("the same seed gives the same life") {
   log::set_level(log::Level::off);
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    DriveLife a(seed, Mutation::none);
-    DriveLife b(seed, Mutation::none);
+    DriveLife a(seed);
+    DriveLife b(seed);
     for (int i = 0; i < 20; ++i) {
       a.live_until_crash();
       b.live_until_crash();

@@ -8,14 +8,13 @@ namespace {
 using chunkserver::DriveHealth;
 using chunkserver::DriveOptions;
 using chunkserver::kCellBytes;
-using chunkserver::Mutation;
 using chunkserver::ShardKey;
 
 constexpr std::uint64_t kKeys = 10;
 constexpr std::uint64_t kOperationsPerPower = 60;
 constexpr int kOperationsMax = 200;
 
-DriveOptions random_options(SeededRng& rng, Mutation mutation) {
+DriveOptions random_options(SeededRng& rng) {
   DriveOptions options;
   options.segment_bytes = 2 * KiB << rng.below(4);
   options.batch_bytes = 1 * KiB << rng.below(4);
@@ -28,7 +27,6 @@ DriveOptions random_options(SeededRng& rng, Mutation mutation) {
   options.reserve_share = 0;
   options.reserve_segments = rng.below(3);
   if (rng.below(3) == 0) options.erase_within = std::chrono::microseconds(rng.below(1000));
-  options.mutation = mutation;
   return options;
 }
 
@@ -43,8 +41,8 @@ task<Result<void>> compact_meanwhile(chunkserver::DriveStore& engine) {
 
 }  // namespace
 
-DriveLife::DriveLife(std::uint64_t seed, Mutation mutation)
-    : seed_(seed), world_(seed), rng_(seed * 2 + 1), drive_(world_, random_options(rng_, mutation)) {
+DriveLife::DriveLife(std::uint64_t seed)
+    : seed_(seed), world_(seed), rng_(seed * 2 + 1), drive_(world_, random_options(rng_)) {
   if (rng_.below(4) == 0) {
     const std::uint64_t segments = drive_.options.reserve_segments + 3 + rng_.below(6);
     drive_.disk.set_capacity(segments * drive_.options.segment_bytes);

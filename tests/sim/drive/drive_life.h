@@ -2,7 +2,7 @@
 // and compares. The model knows for every shard what may be read: one value once an operation was acknowledged, several
 // while the outcome of an operation is open. Everything follows from the seed.
 //
-//   DriveLife life(seed, Mutation::none);
+//   DriveLife life(seed);
 //   while (life.states() < 100 && !life.failure()) life.live_until_crash();
 #pragma once
 
@@ -20,7 +20,7 @@ using Coverage = std::map<std::string, std::uint64_t>;
 
 class DriveLife {
  public:
-  DriveLife(std::uint64_t seed, chunkserver::Mutation mutation);
+  explicit DriveLife(std::uint64_t seed);
 
   // Random operations until the power fails at a random one of the disk's operations, then recovery, which may be cut
   // short too, then a check of everything.

@@ -6,7 +6,7 @@
 #include <deque>
 #include <map>
 
-#include "metadata/mutation.h"
+#include "common/planted_bugs.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
@@ -111,27 +111,26 @@ class Clients {
   std::string failure_;
 };
 
-std::string caught(Mutation mutation) {
+std::string caught(Bug mutation) {
   be_quiet();
-  active_mutation = mutation;
+  const PlantedBug planted_bug(mutation);
   std::string failure;
   for (std::uint64_t seed = 1; seed <= 20 && failure.empty(); ++seed) failure = Clients(seed).live(200);
-  active_mutation = Mutation::none;
   return failure;
 }
 
 }  // namespace
 
 TEST_CASE("what was acknowledged last is there, whatever the gateways' clocks say and however often commands are sent") {
-  CHECK(caught(Mutation::none).empty());
+  CHECK(caught(Bug::none).empty());
 }
 TEST_CASE("a command that happens again when it is sent again is noticed") {
-  CHECK_FALSE(caught(Mutation::forget_commands).empty());
+  CHECK_FALSE(caught(Bug::forget_commands).empty());
 }
-TEST_CASE("writes that are ordered by clocks are noticed") { CHECK_FALSE(caught(Mutation::order_by_clock).empty()); }
+TEST_CASE("writes that are ordered by clocks are noticed") { CHECK_FALSE(caught(Bug::order_by_clock).empty()); }
 TEST_CASE("an upload that is completed before all its parts are there is noticed") {
-  CHECK_FALSE(caught(Mutation::complete_without_parts).empty());
+  CHECK_FALSE(caught(Bug::complete_without_parts).empty());
 }
-TEST_CASE("a listing that skips a key between two pages is noticed") { CHECK_FALSE(caught(Mutation::skip_at_page_edge).empty()); }
+TEST_CASE("a listing that skips a key between two pages is noticed") { CHECK_FALSE(caught(Bug::skip_at_page_edge).empty()); }
 
 }  // namespace gabion::metadata::test

@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "common/planted_bugs.h"
 #include "tests/sim/metadata/quiet.h"
 #include "tests/sim/metadata/scenario.h"
 
@@ -76,14 +77,13 @@ TEST_CASE("all faults together lose nothing acknowledged") { check_all(all_fault
 
 TEST_CASE("every deliberate mistake is noticed") {
   be_quiet();
-  for (const Mutation mutation : {Mutation::skip_log_sync, Mutation::skip_applied_index, Mutation::acknowledge_after_one,
-                                  Mutation::stale_replica_wins, Mutation::keep_failed_replica, Mutation::truncate_log_early}) {
-    active_mutation = mutation;
+  for (const Bug mutation : {Bug::skip_log_sync, Bug::skip_applied_index, Bug::acknowledge_after_one,
+                                  Bug::stale_replica_wins, Bug::keep_failed_replica, Bug::truncate_log_early}) {
+    const PlantedBug planted_bug(mutation);
     std::uint64_t noticed = 0;
     for (std::uint64_t seed = 1; seed <= 300 && noticed == 0; ++seed) {
       if (live(seed, all_faults(), 3)) noticed = seed;
     }
-    active_mutation = Mutation::none;
     INFO("mutation " << static_cast<int>(mutation));
     CHECK(noticed != 0);
   }
@@ -91,9 +91,8 @@ TEST_CASE("every deliberate mistake is noticed") {
 
 TEST_CASE("the same seed lives the same life") {
   be_quiet();
-  active_mutation = Mutation::skip_log_sync;
+  const PlantedBug planted_bug(Bug::skip_log_sync);
   for (std::uint64_t seed = 1; seed <= 20; ++seed) CHECK(live(seed, all_faults(), 3) == live(seed, all_faults(), 3));
-  active_mutation = Mutation::none;
 }
 
 }  // namespace gabion::metadata::test

@@ -7,7 +7,6 @@
 #include <string>
 
 #include "metadata/local/local_metadata.h"
-#include "metadata/mutation.h"
 #include "tests/support/memory_kv.h"
 #include "tests/support/sim.h"
 #include "tests/unit/metadata/random_commands.h"

@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "common/text.h"
 #include "tests/sim/orphans/orphan_simulation.h"
 
@@ -51,19 +52,24 @@ TEST_CASE("no live block loses a shard while orphans are removed, and none is le
 }
 
 TEST_CASE("orphans that are looked for without a fence are caught") {
-  CHECK(catch_with_seeds({.sabotage = {.orphans_without_fence = true}}) != "nothing");
+  const PlantedBug bug(Bug::orphans_without_fence);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("a walk before the fence stands is caught") {
-  CHECK(catch_with_seeds({.sabotage = {.orphans_before_fence = true}}) != "nothing");
+  const PlantedBug bug(Bug::orphans_before_fence);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("a moment that is noted after the fence was made is caught") {
-  CHECK(catch_with_seeds({.sabotage = {.orphans_late_note = true}}) != "nothing");
+  const PlantedBug bug(Bug::orphans_late_note);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("a walk that leaves groups out is caught") {
-  CHECK(catch_with_seeds({.sabotage = {.orphans_of_one_group = true}}) != "nothing");
+  const PlantedBug bug(Bug::orphans_of_one_group);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("a walk that does not look at what was deleted meanwhile is caught") {
-  CHECK(catch_with_seeds({.sabotage = {.orphans_deleted = true}}) != "nothing");
+  const PlantedBug bug(Bug::orphans_deleted);
+  CHECK(catch_with_seeds({}) != "nothing");
 }
 TEST_CASE("a collector that forgets, during the walk, what lives on in another group is caught") {
   CHECK(catch_with_seeds({.forget_deleted = true}) != "nothing");

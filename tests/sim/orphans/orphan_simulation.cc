@@ -101,7 +101,6 @@ class Simulation {
 
   Options options() const {
     Options out;
-    out.sabotage = given_.sabotage;
     return out;
   }
   std::unique_ptr<OrphanSweeper> make_sweeper(std::size_t number) {

@@ -19,7 +19,6 @@ namespace gabion::test {
 
 struct OrphanSimulation {
   std::uint64_t seed = 1;
-  gateway::data::Sabotage sabotage = {};
   bool forget_deleted = false;  // what lives on in another group is taken off the list of what is to be erased at any time
 };
 

@@ -2,6 +2,7 @@
 // more, and not before.
 #include <set>
 
+#include "common/planted_bugs.h"
 #include "tests/unit/routed/copy_world.h"
 
 namespace gabion::metadata::test {
@@ -65,9 +66,8 @@ TEST_CASE("a part can be copied out of an object in another group") {
 
 TEST_CASE("what a split leaves in both groups is erased by the last of them") {
   for (const bool sabotaged : {false, true}) {
-    Sabotage sabotage;
-    sabotage.collect_shared = sabotaged;
-    CopyWorld w(sabotage);
+    const PlantedBug bug(sabotaged ? Bug::collect_shared : Bug::none);
+    CopyWorld w;
     const std::string content = w.text_of(kSize);
     w.put_bytes("a", content);
     w.put_bytes("z", content);
@@ -259,7 +259,7 @@ TEST_CASE("a copy whose source is gone says so, and owes nothing") {
 TEST_CASE("blocks are there exactly as long as some key of some group has them") {
   for (std::uint64_t seed = 1; seed <= 15; ++seed) {
     INFO("seed " << seed);
-    CopyWorld w({}, seed);
+    CopyWorld w(seed);
     std::map<std::string, std::string> model;
     const auto key = [&w] { return std::string(1, static_cast<char>('a' + w.world.rng().below(26))); };
     for (int step = 0; step < 120; ++step) {

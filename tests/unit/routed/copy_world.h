@@ -15,12 +15,12 @@ using gabion::test::FakeShardStore;
 inline constexpr erasure::Profile kProfile{4, 2};
 
 struct CopyWorld : RoutedWorld {
-  explicit CopyWorld(Sabotage sabotage = {}, std::uint64_t seed = 1)
+  explicit CopyWorld(std::uint64_t seed = 1)
       : RoutedWorld(seed),
         placement(make_ring(), &epochs),
         keys(SecretKey::random(world.rng()), gateway.metadata(), world.clock(), world.rng()),
         memory(world.clock(), 512 * MiB),
-        store({placement, gateway.metadata(), keys, memory, world.clock(), world.rng()}, options(sabotage)),
+        store({placement, gateway.metadata(), keys, memory, world.clock(), world.rng()}, options()),
         collector(store, {}) {
     for (const ring::Drive& drive : placement.view()->ring->drives()) {
       drives.push_back(std::make_unique<FakeShardStore>());
@@ -38,10 +38,9 @@ struct CopyWorld : RoutedWorld {
     for (ring::Drive& drive : list) drive = {.id = DriveId::random(rng), .domain = {"region", "zone", "node"}};
     return *ring::build(ring::Ring(), std::move(list), kProfile.total(), 4);
   }
-  static Options options(Sabotage sabotage) {
+  static Options options() {
     Options options;
     options.profile = kProfile;
-    options.sabotage = sabotage;
     return options;
   }
 
