@@ -45,6 +45,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kKeepBlock: return apply::keep_block(tx, step, *command.mutable_keep_block());
     case Command::kEndWrite: return apply::end_write(tx, step, *command.mutable_end_write());
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
+    case Command::kRaiseLevel:
     case Command::OP_NOT_SET: break;
   }
   return Error(Errc::invalid, fmt::format("command {} of the metadata log was written by a newer version", step.index));

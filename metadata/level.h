@@ -1,0 +1,18 @@
+// The feature level: one integer that says which commands and formats a cluster may use. Each group raises it through its log,
+// so that all replicas switch at the same command. ClusterState.level follows once every group has it, and gateways offer a
+// feature only from then on. Code for old levels is never removed. See docs/operate/upgrade.md.
+#pragma once
+
+#include <cstdint>
+
+namespace gabion::metadata {
+
+using Level = std::uint32_t;
+
+// Level 0 is release 0.1.0.
+// Level 1: rows are bound to their keys, deep scrub, and re-encoding of old data into a safer class.
+inline constexpr Level kLevelBoundRows = 1;
+
+inline constexpr Level kNewestLevel = 1;
+
+}  // namespace gabion::metadata
