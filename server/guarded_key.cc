@@ -26,7 +26,7 @@ class OperatorsPlace final : public MasterKeyPlace {
       if (!names || std::any_of(keys.begin(), keys.end(), is_named)) return {};
       return Error(Errc::denied, "this is not the master key of this cluster");
     };
-    TRY(known_, seal_.wait(root, "its master key is given by hand: gabion admin unseal", accept));
+    TRY(known_, seal_.wait(root, "its master key must be supplied manually: gabion admin unseal", accept));
     return known_;
   }
 
@@ -36,13 +36,13 @@ class OperatorsPlace final : public MasterKeyPlace {
     known_ = keys;
     if (!is_new) return {};
     TRY_OK(keep_text(drives, kKeyNameFile, names_of(keys)));
-    return Error(Errc::denied, "operators give this node its master key by hand");
+    return Error(Errc::denied, "this node's master key is supplied manually by an operator");
   }
 
   void proven(const std::vector<Disk*>& drives, const Keys& keys) override {
     auto kept = keep_text(drives, kKeyNameFile, names_of(keys));
     if (kept) kept = forget_text(drives, kMasterKeyFile);  // whoever has given it has it
-    if (!kept) LOG(warn, "serve", "the drives do not know where the master key is", field("error", kept.error().message));
+    if (!kept) LOG(warn, "serve", "the drives do not record the master key source", field("error", kept.error().message));
   }
 
   Custody custody(const std::string&) const override {

@@ -207,7 +207,7 @@ Result<void> raise_limits(std::size_t drives) {
   if (limit.rlim_cur < least) {
     return Error(
         Errc::invalid,
-        fmt::format("{} open files are allowed, {} drives need {}: raise the limit (ulimit -n, LimitNOFILE)",
+        fmt::format("the open file limit is {}, but {} drives need {}: raise the limit (ulimit -n, LimitNOFILE)",
                     limit.rlim_cur, drives, least));
   }
   std::signal(SIGPIPE, SIG_IGN);
@@ -234,11 +234,11 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
         field("may_be_lost", storage.profile().parity));
   }
   if (storage.secrets().credentials_on_drives) {
-    LOG(info, "serve", "the root credentials are kept on the drives", field("file", kCredentialsFile),
+    LOG(info, "serve", "the root credentials are stored on the drives", field("file", kCredentialsFile),
         field("access_key", storage.secrets().access_key));
   }
   if (storage.secrets().place->where() == MasterKeyPlace::Where::drives) {
-    LOG(info, "serve", "the master key is kept on the drives it protects; give GABION_MASTER_KEY_FILE to keep it elsewhere");
+    LOG(info, "serve", "the master key is stored on the drives it protects; set GABION_MASTER_KEY_FILE to store it elsewhere");
   }
   LOG(info, "serve", "serving", field("endpoint", fmt::format("{}://{}", scheme, config.listen)), field("port", front.port()),
       field("admin_port", front.admin_port()), field("class", erasure::to_string(storage.profile())),

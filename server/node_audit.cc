@@ -194,11 +194,11 @@ void NodeAudit::stop() {
 
 void NodeAudit::register_metrics() {
   MetricsRegistry& registry = options_.registry;
-  registry.add("gabion_audit_records_total", "Records that the audit log was given.", "", log_->records());
-  registry.add("gabion_audit_lost_total", "Records that the audit log had no room for.", "", log_->lost());
+  registry.add("gabion_audit_records_total", "Records submitted to the audit log.", "", log_->records());
+  registry.add("gabion_audit_lost_total", "Audit records dropped for lack of space.", "", log_->lost());
   registry.add("gabion_audit_works", "Whether the audit log can be written.", "", [this] { return log_->works() ? 1.0 : 0.0; });
   for (const auto& shipper : shippers_) {
-    registry.add("gabion_audit_unsent_bytes", "Bytes of records that a receiver does not have yet.",
+    registry.add("gabion_audit_unsent_bytes", "Bytes of audit records not yet delivered to a receiver.",
                  fmt::format("receiver=\"{}\"", shipper->name()),
                  [this, s = shipper.get()] { return static_cast<double>(log_->bytes_behind(s->position())); });
   }
@@ -231,7 +231,7 @@ task<Result<boost::json::object>> NodeAudit::answer(Context, boost::json::object
   CO_TRY(const Selection wanted, selection_in(question));
   const std::string text = text_or_none(question, "cursor");
   const auto cursor = text.empty() ? log_->find(wanted.since.value_or(0)) : audit::parse_cursor(text);
-  if (!cursor) co_return Error(Errc::invalid, "\"cursor\" must be what \"next\" was");
+  if (!cursor) co_return Error(Errc::invalid, "\"cursor\" must be the \"next\" value of a previous response");
   auto read = [this, from = *cursor] { return log_->read(from, kPageBytes); };
   CO_TRY(const audit::Page page, co_await offload(options_.readers, std::move(read)));
   co_return page_json(page, wanted);

@@ -58,7 +58,7 @@ task<Result<void>> NodeEvents::send(const Webhook& webhook, std::string message)
   request.body = std::move(message);
   request.answer_max = 0;  // the status says it all
   CO_TRY(const auto answer, co_await client_->ask(webhook.target.address, std::move(request)));
-  if (answer.status >= 300) co_return Error(Errc::unavailable, fmt::format("it answered {}", answer.status));
+  if (answer.status >= 300) co_return Error(Errc::unavailable, fmt::format("the webhook returned status {}", answer.status));
   co_return Result<void>();
 }
 

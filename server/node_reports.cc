@@ -38,7 +38,7 @@ NodeReports::NodeReports(const ReportsNeeds& needs, gateway::reports::Deliver de
       thread_("reports", kReportsNiceness) {}
 
 void NodeReports::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_access_log_lost_total", "Requests that are missing in access logs, as too many waited to be written.", "",
+  registry.add("gabion_access_log_lost_total", "Requests dropped from access logs because the write queue was full.", "",
                access_log_.lost());
   carrier_.add_to(registry);
   inventories_.add_to(registry);

@@ -37,7 +37,7 @@ double open_descriptors() {
 }  // namespace
 
 void register_process_metrics(MetricsRegistry& registry) {
-  registry.add("gabion_build_info", "The version that runs.", fmt::format("version=\"{}\"", GABION_VERSION), [] { return 1.0; });
+  registry.add("gabion_build_info", "The running version.", fmt::format("version=\"{}\"", GABION_VERSION), [] { return 1.0; });
   registry.add("process_cpu_seconds_total", "User and system CPU time spent.", "", cpu_seconds);
   registry.add("process_virtual_memory_bytes", "Virtual memory.", "", [] { return memory_pages(0); });
   registry.add("process_resident_memory_bytes", "Resident memory.", "", [] { return memory_pages(1); });

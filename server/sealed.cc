@@ -154,13 +154,13 @@ class Ports {
 }  // namespace
 
 Seal::Seal(Options options) : options_(std::move(options)) {
-  options_.metrics.add("gabion_sealed", "1: this node waits for its master key and serves nobody.", "",
+  options_.metrics.add("gabion_sealed", "1 while this node is sealed and waits for its master key.", "",
                        [this] { return sealed_ ? 1.0 : 0.0; });
 }
 
 Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, std::function<Result<void>(const Keys&)> accept,
                               std::function<task<Result<Keys>>()> attempt) {
-  LOG(warn, "serve", "this node is sealed until it has its master key: gabion admin unseal", field("reason", reason));
+  LOG(warn, "serve", "this node is sealed; supply its master key with: gabion admin unseal", field("reason", reason));
   Unsealing seal(std::move(reason), std::move(accept));
   const RootAlone credentials(root);
   AdminFront front(seal, credentials, options_.config.region, options_.clock);
@@ -179,7 +179,7 @@ Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, s
     tried = options_.clock.now();
   }
   sealed_ = false;
-  LOG(info, "serve", "this node has its master key");
+  LOG(info, "serve", "this node is unsealed");
   return *seal.keys();
 }
 

@@ -95,7 +95,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   open_books();
   // A wrong master key must be found out now, not at the first read.
   auto key = block_on(background_.executor(), keys_->tenant_key(Context{}, kTenant));
-  if (!key) return Error(Errc::invalid, "the master key is not the one this cluster was made with: " + key.error().message);
+  if (!key) return Error(Errc::invalid, "the master key is not the one this cluster was created with: " + key.error().message);
   secrets_.place->proven(drives_.metadata_disks(), secrets_.master_key.all());
   TRY(const SecretKey ids, block_on(background_.executor(), keys_->ids_secret(Context{})));
   version_ids_ = OpaqueIds(ids);
@@ -158,7 +158,7 @@ Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
       return current;
     }
     if (current.error().code != Errc::unavailable) return current.error();
-    LOG(warn, "serve", "waiting for the metadata of the cluster", field("reason", current.error().message));
+    LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message));
     block_on(background_.executor(), clock_.sleep(kWaitInterval));
   }
 }
@@ -190,7 +190,7 @@ Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fres
 
 void Storage::mark_cluster_complete() {
   if (auto marked = mark_complete(drives_.disks()); !marked) {
-    LOG(warn, "serve", "a drive could not be marked as part of a complete cluster", field("error", marked.error().message));
+    LOG(warn, "serve", "cannot mark a drive as initialized", field("error", marked.error().message));
   }
 }
 
@@ -224,7 +224,7 @@ Result<metadata::DriveInfo> Storage::choose_lost(const metadata::ClusterState& s
     (drive.out() ? given_up : lost).push_back(drive);
   }
   if (lost.empty()) lost = std::move(given_up);
-  if (lost.empty()) return Error(Errc::invalid, path + ": no drive is lost that it could replace");
+  if (lost.empty()) return Error(Errc::invalid, path + ": there is no lost drive to replace");
   if (lost.size() == 1) return lost.front();
   return Error(Errc::invalid, fmt::format("{}: {} drives are missing, among them {}; mount the new disk where the lost one was",
                                           path, lost.size(), lost.front().path()));
@@ -241,7 +241,7 @@ Result<void> Storage::place_replacements() {
     TRY(const metadata::DriveInfo lost, choose_lost(current.state, path));
     const auto lost_id = DriveId::from_raw(lost.id());
     if (!lost_id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");
-    LOG(info, "serve", "a new drive takes the place of a lost one", field("drive", path),
+    LOG(info, "serve", "replacing a lost drive with a new one", field("drive", path),
         field("lost", metadata::cluster::drive_name(lost)), field("new", drive->id().to_hex()));
     TRY_OK(block_on(background_.executor(), replace_drive(metadata(), *lost_id, describe_drive(drive->open, self()), clock_)));
   }
@@ -294,7 +294,7 @@ void Storage::open_data_path() {
 void Storage::open_books() {
   auto sheets = gateway::usage::open_shared_sheets(fmt::format("{}-{}", cluster_.to_hex(), to_string(self())));
   if (sheets) meter_.keep_in(*std::move(sheets));
-  else LOG(warn, "usage", "a crash would lose the last seconds of the count of traffic", field("error", sheets.error().message));
+  else LOG(warn, "usage", "a crash would lose the last seconds of traffic metering", field("error", sheets.error().message));
   gateway::usage::Bookkeeper::Options options;
   options.metadata = &metadata();
   options.data = blocks_.get();
@@ -344,7 +344,7 @@ void Storage::stop() {
   const Executor executor = background_.executor();
   if (drives_.hangs()) {
     block_on(executor, metadata_->hand_over());
-    LOG(warn, "serve", "a drive hangs, and cannot be closed: the node ends as if it were killed, which loses nothing");
+    LOG(warn, "serve", "a drive is hung and cannot be closed: exiting without a clean shutdown; no data is lost");
     std::_Exit(EXIT_SUCCESS);
   }
   stopping_ = true;
@@ -418,7 +418,7 @@ task<void> Storage::lose_drive(LocalDrive& drive, std::string why) {
   const auto moved = co_await metadata_->member()->fail_drive(drive.id(), std::move(why));
   // not_found: it came while the node served, and got no part of the metadata yet.
   if (!moved && moved.error().code != Errc::not_found) {
-    LOG(error, "serve", "metadata cannot go on without the drive", field("error", moved.error().message));
+    LOG(error, "serve", "the metadata service cannot continue without the drive", field("error", moved.error().message));
   }
 }
 

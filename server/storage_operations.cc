@@ -126,7 +126,7 @@ void Storage::open_administration() {
 
 task<Result<void>> Storage::init(std::string listen) {
   if (!started_) co_return Error(Errc::unavailable, "this node is still starting");
-  if (std::exchange(opening_to_others_, true)) co_return Error(Errc::conflict, "this is being done already");
+  if (std::exchange(opening_to_others_, true)) co_return Error(Errc::conflict, "this operation is already in progress");
   const auto done = co_await open_to_others(std::move(listen));
   opening_to_others_ = false;
   co_return done;
@@ -134,11 +134,11 @@ task<Result<void>> Storage::init(std::string listen) {
 
 // Each step can be repeated, should a later one fail.
 task<Result<void>> Storage::open_to_others(std::string listen) {
-  if (port_->port() != 0) co_return Error(Errc::already_exists, "this node is in a cluster already");
+  if (port_->port() != 0) co_return Error(Errc::already_exists, "this node is already in a cluster");
   if (listen.empty()) listen = config_.cluster_listen;
   if (listen.empty()) {
-    co_return Error(Errc::invalid, "say where this node is to listen for others: --listen ADDRESS:PORT, or cluster.listen in its "
-                                   "configuration");
+    co_return Error(Errc::invalid,
+                    "specify the cluster port: --listen ADDRESS:PORT, or cluster.listen in the node's configuration");
   }
   CO_TRY(const net::ListenAddress address, listen_address(listen));
   const std::string reached = config_.cluster_advertise.empty() ? listen : config_.cluster_advertise;
@@ -147,7 +147,7 @@ task<Result<void>> Storage::open_to_others(std::string listen) {
   CO_CHECK(co_await write_membership_up(membership_));
   if (!port_->connected()) CO_CHECK(port_->connect({cluster_, self()}, credentials_of(membership_)));
   CO_CHECK(port_->listen(address));
-  LOG(info, "serve", "other nodes may join", field("address", reached));
+  LOG(info, "serve", "accepting join requests from other nodes", field("address", reached));
   co_return Result<void>();
 }
 
@@ -176,7 +176,7 @@ task<Result<LocalDriveView>> Storage::local_drive(std::string path, ClusterContr
   }
   CO_TRY(view.id, co_await open_new_drive(std::move(drive), metadata));
   if (metadata) {
-    LOG(warn, "serve", "the metadata of this node has one copy less until the node starts again", field("drive", path));
+    LOG(warn, "serve", "this node's metadata has one copy fewer until the node restarts", field("drive", path));
   }
   LOG(info, "serve", "a drive was added", field("drive", path), field("id", view.id.to_hex()));
   co_return view;
@@ -196,7 +196,7 @@ task<Result<DriveId>> Storage::open_new_drive(OpenDrive drive, bool metadata) {
   if (std::find(added.begin(), added.end(), path) == added.end()) membership_.add_added_drives(path);
   CO_CHECK(co_await write_membership_up(membership_));
   const LocalDrive* const opened = co_await drives_.add(std::move(drive));
-  if (!opened->up) co_return Error(Errc::unavailable, path + " could not be opened as a drive; the log of its node says why");
+  if (!opened->up) co_return Error(Errc::unavailable, path + " could not be opened as a drive; see the node's log");
   layout_->serve_local_drives();
   co_return opened->id();
 }
@@ -220,7 +220,7 @@ task<void> Storage::keep_membership() {
   while (!stopping_) {
     co_await membership_changed_.wait();
     const auto written = co_await write_membership_up(membership_);
-    if (!written) LOG(error, "cluster", "the cluster's state was not kept on any drive", field("error", written.error().message));
+    if (!written) LOG(error, "cluster", "cannot save the cluster state on any drive", field("error", written.error().message));
   }
 }
 
@@ -236,7 +236,7 @@ task<void> Storage::follow_authority() {
     ctx.deadline = clock_.now() + kStepTime;
     const auto take = [&](metadata::ClusterState& state) { return take_step(state, heard, self()); };
     const auto taken = co_await metadata::cluster::edit_state(metadata(), ctx, take);
-    if (taken) LOG(info, "cluster", "follows the change of the authority", field("over", !taken->state.has_authority_change()));
+    if (taken) LOG(info, "cluster", "applied a step of the CA rotation", field("over", !taken->state.has_authority_change()));
   }
 }
 

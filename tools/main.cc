@@ -31,7 +31,7 @@ struct ConfigFlags {
       command.add_option_function<std::string>(
           std::string(option.flag), [this, key](const std::string& text) { texts[key] = text; }, std::string(option.help));
     }
-    command.add_option("DRIVE", drives, "directories that hold the data, one a drive; /disk{1...6} expands");
+    command.add_option("DRIVE", drives, "data directories, one per drive; /disk{1...6} expands");
   }
 
   gabion::Result<gabion::serve::Loaded> load() {
@@ -71,7 +71,7 @@ int show_config(ConfigFlags& flags) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app("Gabion, a distributed object store: S3 in front, erasure-coded encrypted drives behind", "gabion");
+  CLI::App app("Gabion, an S3-compatible distributed object store with erasure coding and encryption", "gabion");
   app.set_version_flag("--version", GABION_VERSION);
   app.require_subcommand(1);
   app.failure_message(CLI::FailureMessage::help);

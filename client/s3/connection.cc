@@ -96,13 +96,13 @@ task<Result<void>> Connection::secure() {
   const char* host = security_->host.c_str();
   const bool known = no_address ? SSL_set1_host(ssl, host) == 1 && SSL_set_tlsext_host_name(ssl, host) == 1
                                 : X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1;
-  if (!known) co_return Error(Errc::invalid, fmt::format("'{}' is no host name for TLS", security_->host));
+  if (!known) co_return Error(Errc::invalid, fmt::format("'{}' is not a valid TLS host name", security_->host));
   auto [code] = co_await tls_->async_handshake(asio::ssl::stream_base::client, kNothrow);
   if (!code) co_return Result<void>();
   const long verdict = SSL_get_verify_result(ssl);
   close();
   if (verdict == X509_V_OK) co_return network_error("TLS", code);
-  co_return Error(Errc::denied, fmt::format("the server's certificate is not good: {}", X509_verify_cert_error_string(verdict)));
+  co_return Error(Errc::denied, fmt::format("the server's certificate is not valid: {}", X509_verify_cert_error_string(verdict)));
 }
 
 task<Result<ResponseHead>> Connection::request(std::string head, std::span<const asio::const_buffer> body) {
@@ -145,7 +145,7 @@ task<Result<void>> Connection::receive() {
     end_ -= begin_;
     begin_ = 0;
   }
-  if (end_ == buffer_.size()) co_return malformed("a line has no end");
+  if (end_ == buffer_.size()) co_return malformed("a response line is not terminated");
   const auto room = asio::buffer(buffer_.data() + end_, buffer_.size() - end_);
   auto [code, count] = tls_ ? co_await tls_->async_read_some(room, kNothrow) : co_await socket_.async_receive(room, kNothrow);
   if (code) co_return network_error("receive", code);
@@ -159,7 +159,7 @@ task<Result<ResponseHead>> Connection::read_head() {
     const std::string_view received = as_text(ByteView(buffer_).subspan(begin_, end_ - begin_));
     const std::size_t end = received.find("\r\n\r\n");
     if (end == received.npos) {
-      if (received.size() > kHeadBytesMax) co_return malformed("the head is too long");
+      if (received.size() > kHeadBytesMax) co_return malformed("the response headers are too long");
       CO_CHECK(co_await receive());
       continue;
     }

@@ -8,7 +8,7 @@
 namespace gabion::bench {
 
 Result<Endpoint> parse_endpoint(std::string_view url) {
-  const Error malformed(Errc::invalid, fmt::format("'{}' is not an endpoint; write http://HOST:PORT", url));
+  const Error malformed(Errc::invalid, fmt::format("'{}' is not an endpoint; use http://HOST:PORT", url));
   Endpoint endpoint;
   endpoint.secure = url.starts_with("https://");
   if (!endpoint.secure && !url.starts_with("http://")) return malformed;
@@ -38,7 +38,7 @@ Result<Sizes> Sizes::parse(std::string_view text) {
   constexpr std::uint64_t kMost = 5 * TiB;
   if (!least || !most || *least > *most || *most > kMost) {
     return Error(Errc::invalid,
-                 fmt::format("'{}' is not a size; write one, as 64MiB, or a range, as 4KiB-8MiB", text));
+                 fmt::format("'{}' is not a size such as 64MiB or a range such as 4KiB-8MiB", text));
   }
   Sizes sizes;
   sizes.least_ = *least;

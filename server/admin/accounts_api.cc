@@ -245,7 +245,7 @@ task<Result<object>> create_access_key(AccountsCall& call) {
   CO_TRY(const std::string user, text_in(call.body, "user"));
   const auto* root = call.body.if_contains("root");
   const bool of_root = root != nullptr && root->is_bool() && root->get_bool();
-  if (user.empty() != of_root) co_return Error(Errc::invalid, "say whose the key is: \"user\" with a name, or \"root\": true");
+  if (user.empty() != of_root) co_return Error(Errc::invalid, "specify the key's owner: \"user\" with a name, or \"root\": true");
   CO_TRY(const std::string policy, text_in(call.body, "policy"));
   CO_TRY(const std::string description, text_in(call.body, "description"));
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_key(call.ctx, call.actor(), user, policy, description));
@@ -317,7 +317,7 @@ Result<iam::Holder> holder_in(const object& body) {
                                    std::pair("role", iam::Holder::Kind::role)}) {
     TRY(const std::string given, text_in(body, name));
     if (given.empty()) continue;
-    if (holder) return Error(Errc::invalid, "name one of \"user\", \"group\" and \"role\"");
+    if (holder) return Error(Errc::invalid, "specify exactly one of \"user\", \"group\" and \"role\"");
     holder = iam::Holder{kind, given};
   }
   if (!holder) return Error(Errc::invalid, "\"user\", \"group\" or \"role\" is missing");
@@ -486,7 +486,7 @@ task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::s
     AccountsCall call{accounts_, directory_, ctx, *std::move(names), std::move(body), std::move(by), limiter_};
     co_return co_await route.run(call);
   }
-  if (other_method) co_return Error(Errc::invalid, fmt::format("{} is not what {} is for", method, path));
+  if (other_method) co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
   co_return Error(Errc::not_found, fmt::format("there is no {}", path));
 }
 

@@ -79,7 +79,7 @@ Result<Routed> route(const AdminRequest& request) {
     TRY(routed.call.body, body_of(request));
     return routed;
   }
-  if (other_method) return Error(Errc::invalid, fmt::format("{} is not what {} is for", request.method, path));
+  if (other_method) return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", request.method, path));
   return unknown;
 }
 

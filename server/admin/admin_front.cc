@@ -75,10 +75,10 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
   if (who->anonymous) co_return Error(Errc::denied, "the request is not signed");
   exchange.set_tenant(who->identity->tenant);
   if (!may_ask(*who->identity, exchange.head().path())) {
-    co_return Error(Errc::denied, "only the root user of the default tenant operates the cluster");
+    co_return Error(Errc::denied, "only the root user of the default tenant may operate the cluster");
   }
   if (who->presigned || who->payload != gateway::s3::PayloadMode::signed_hash) {
-    co_return Error(Errc::denied, "the admin API takes requests signed in their headers, with the hash of the body");
+    co_return Error(Errc::denied, "the admin API requires a signature in the headers that covers the body's hash");
   }
   std::string body;
   for (;;) {
@@ -88,7 +88,7 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
     body += as_text(piece);
   }
   if (!equal_in_constant_time(hex_encode(as_bytes(sha256(as_bytes(body)))), who->payload_hash)) {
-    co_return Error(Errc::denied, "the body is not the one that was signed");
+    co_return Error(Errc::denied, "the body does not match its signed hash");
   }
   if (changes_something(exchange.head())) CO_CHECK(replays_.take(*who->identity, who->seed_signature, clock_.now()));
   co_return body;
@@ -97,8 +97,8 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
 task<AdminAnswer> AdminFront::answer(gateway::http::Exchange& exchange, AdminRequest request) {
   const bool changes = changes_something(exchange.head());
   if (changes && audit_ != nullptr && audit_->is_strict() && !audit_->works()) {
-    co_return admin_error(Error(Errc::unavailable, "the audit log of this node cannot be written, so nothing may be changed "
-                                                   "through it; audit.on_failure = \"continue\" and a restart allow it"));
+    co_return admin_error(Error(Errc::unavailable, "this node cannot write its audit log, so it rejects changes; to allow them, "
+                                                   "set audit.on_failure = \"continue\" and restart"));
   }
   AdminAnswer answer = co_await api_.answer(exchange.context(), request);
   if (changes) {
@@ -151,7 +151,8 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
     answered = co_await answer(exchange, request);
   }
   const auto recorded = co_await record(exchange, who, request.body, answered);
-  if (!recorded) answered = admin_error(Error(Errc::unknown_outcome, "this was carried out, but could not be recorded"));
+  if (!recorded) answered = admin_error(Error(Errc::unknown_outcome,
+                                              "the request was executed but could not be recorded in the audit log"));
   exchange.set_header("Content-Type", "application/json");
   auto sent = co_await exchange.respond(answered.status, std::move(answered.body));
   (void)sent;  // the peer went away: nothing is left to do

@@ -124,7 +124,7 @@ object layout_json(const LayoutView& layout) {
 Result<std::string> text_of(const object& request, std::string_view name) {
   const auto* value = request.if_contains(name);
   if (value == nullptr || !value->is_string() || value->get_string().empty()) {
-    return Error(Errc::invalid, fmt::format("\"{}\" must be a text that is not empty", name));
+    return Error(Errc::invalid, fmt::format("\"{}\" must be a non-empty string", name));
   }
   return std::string(value->get_string());
 }
@@ -378,21 +378,21 @@ object plan_json(const Plan& plan) {
 Result<NodeId> node_of(std::string_view name) {
   const auto number = name.starts_with('n') ? parse_u64(name.substr(1)) : std::nullopt;
   if (!number || *number == 0 || *number > UINT32_MAX) {
-    return Error(Errc::invalid, fmt::format("'{}' is not the name of a node, as n3 is", name));
+    return Error(Errc::invalid, fmt::format("'{}' is not a node name such as n3", name));
   }
   return NodeId{static_cast<std::uint32_t>(*number)};
 }
 
 Result<std::uint64_t> job_of(std::string_view name) {
   const auto number = parse_u64(name.starts_with("J-") ? name.substr(2) : name);
-  if (!number || *number == 0) return Error(Errc::invalid, fmt::format("'{}' is not the name of a job, as J-12 is", name));
+  if (!number || *number == 0) return Error(Errc::invalid, fmt::format("'{}' is not a job ID such as J-12", name));
   return *number;
 }
 
 Result<Change> change_of(const object& request) {
   TRY(const std::string kind, text_of(request, "kind"));
   const auto known = std::find_if(kChanges.begin(), kChanges.end(), [&](const NamedKind& k) { return k.name == kind; });
-  if (known == kChanges.end()) return Error(Errc::invalid, fmt::format("'{}' is no kind of change", kind));
+  if (known == kChanges.end()) return Error(Errc::invalid, fmt::format("unknown change type '{}'", kind));
   Change change;
   change.kind = known->kind;
   if (names_node(change.kind)) {

@@ -11,7 +11,7 @@ namespace {
 Result<boost::json::object> object_in(const std::string& header) {
   boost::system::error_code code;
   auto parsed = boost::json::parse(header, code);
-  if (code || !parsed.is_object()) return Error(Errc::invalid, "not a message of the admin API");
+  if (code || !parsed.is_object()) return Error(Errc::invalid, "malformed admin API message");
   return std::move(parsed.get_object());
 }
 
@@ -19,7 +19,7 @@ Result<boost::json::object> object_in(const std::string& header) {
 
 task<Result<AdminAnswer>> ask_node(rpc::Peers& peers, Context ctx, NodeId node, AdminRequest request) {
   rpc::Channel* channel = peers.find(node);
-  if (channel == nullptr) co_return Error(Errc::unavailable, fmt::format("{} is not known here", to_string(node)));
+  if (channel == nullptr) co_return Error(Errc::unavailable, fmt::format("{} is unknown to this node", to_string(node)));
   boost::json::object message;
   message["method"] = request.method;
   message["path"] = request.path;
@@ -29,7 +29,7 @@ task<Result<AdminAnswer>> ask_node(rpc::Peers& peers, Context ctx, NodeId node, 
   CO_TRY(const rpc::Reply reply, co_await channel->call(ctx, rpc::Method::admin, std::move(header), std::move(nothing)));
   CO_TRY(const boost::json::object answered, object_in(reply.header));
   const auto* status = answered.if_contains("status");
-  if (status == nullptr || !status->is_int64()) co_return Error(Errc::invalid, "an answer without a status");
+  if (status == nullptr || !status->is_int64()) co_return Error(Errc::invalid, "the response has no status");
   AdminAnswer answer;
   answer.status = static_cast<int>(status->get_int64());
   answer.body = text_or_none(answered, "body");
@@ -37,7 +37,7 @@ task<Result<AdminAnswer>> ask_node(rpc::Peers& peers, Context ctx, NodeId node, 
 }
 
 task<Result<rpc::Reply>> answer_node(AdminApi& api, Context ctx, rpc::Peer peer, std::string header) {
-  if (peer.node == NodeId{}) co_return Error(Errc::denied, "only nodes of the cluster may ask this");
+  if (peer.node == NodeId{}) co_return Error(Errc::denied, "only cluster nodes may make this request");
   CO_TRY(const boost::json::object message, object_in(header));
   AdminRequest request;
   request.method = text_or_none(message, "method");

@@ -7,7 +7,7 @@ namespace {
 constexpr Duration kAnswerTime = std::chrono::seconds(20);
 
 task<Result<AdminAnswer>> ask(rpc::Peers* peers, TimePoint latest, Context ctx, NodeId node, AdminRequest request) {
-  if (peers == nullptr) co_return Error(Errc::unavailable, "this node is alone");
+  if (peers == nullptr) co_return Error(Errc::unavailable, "this node is standalone");
   ctx.deadline = std::min(ctx.deadline, latest);
   co_return co_await ask_node(*peers, ctx, node, std::move(request));
 }

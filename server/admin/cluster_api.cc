@@ -130,8 +130,8 @@ task<Result<object>> set_repair(ClusterControl& control, Context ctx, Call call)
   if (call.body.contains("bytesPerSecond")) {
     CO_TRY(wish.bytes_per_second, number_in(call.body, "bytesPerSecond", 0, kRateMax));
     if (*wish.bytes_per_second != 0 && *wish.bytes_per_second < kRateMin) {
-      co_return Error(Errc::invalid, fmt::format("\"bytesPerSecond\" must be 0, for what the nodes' configurations say, or at "
-                                                 "least {}", kRateMin));
+      co_return Error(Errc::invalid, fmt::format("\"bytesPerSecond\" must be 0 (use each node's configuration) or at least {}",
+                                                 kRateMin));
     }
   }
   CO_CHECK(co_await control.set_repair(ctx, wish));
@@ -240,7 +240,7 @@ struct Handover {
 Result<Handover> handover_in(const object& body) {
   TRY(const std::uint64_t group, number_in(body, "group", 0, UINT32_MAX));
   const auto* to = body.if_contains("to");
-  if (to == nullptr || !to->is_string()) return Error(Errc::invalid, "\"to\" must be a node, as n3 is");
+  if (to == nullptr || !to->is_string()) return Error(Errc::invalid, "\"to\" must be a node name such as n3");
   TRY(const NodeId node, node_of(to->get_string()));
   return Handover{static_cast<std::uint32_t>(group), node};
 }
@@ -272,7 +272,7 @@ task<Result<object>> ranges(ClusterControl& control, Context ctx, Call) {
 task<Result<object>> split(ClusterControl& control, Context ctx, Call call) {
   const auto group = parse_u64(call.argument);
   if (!group || *group > UINT32_MAX) {
-    co_return Error(Errc::invalid, fmt::format("'{}' is not the number of a group", call.argument));
+    co_return Error(Errc::invalid, fmt::format("'{}' is not a group number", call.argument));
   }
   CO_TRY(const SplitView view, co_await control.split(ctx, static_cast<std::uint32_t>(*group)));
   co_return split_json(view);
@@ -338,7 +338,7 @@ task<Result<object>> tell_audit(ClusterControl& control, Context ctx, Call) {
 
 task<Result<object>> audit_records(ClusterControl& control, Context ctx, Call call) {
   const auto* node = call.body.if_contains("node");
-  if (node == nullptr || !node->is_string()) co_return Error(Errc::invalid, "\"node\" must be a node, as n3 is");
+  if (node == nullptr || !node->is_string()) co_return Error(Errc::invalid, "\"node\" must be a node name such as n3");
   CO_TRY(const NodeId id, node_of(node->get_string()));
   if (!call.body.contains("cursor")) call.body["cursor"] = "";
   co_return co_await control.audit(ctx, id, std::move(call.body));

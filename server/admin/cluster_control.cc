@@ -38,7 +38,7 @@ void drop_expired(ClusterState& state, WallMicros now) {
 }
 
 Error malformed_answer(NodeId node) {
-  return {Errc::unavailable, fmt::format("{} gave an answer that is none", gabion::to_string(node))};
+  return {Errc::unavailable, fmt::format("{} sent an invalid response", gabion::to_string(node))};
 }
 
 // What another node answered, or the error that it gave.
@@ -128,9 +128,9 @@ task<std::string> NodeClusterControl::why_no_leader(Context ctx) {
   for (const NodeId member : known) {
     if (member == self() || (next < answers.size() && answers[next++].has_value())) reached.push_back(gabion::to_string(member));
   }
-  co_return fmt::format("the cluster has no leader, so nothing can be read or written: most members of its metadata must be up. "
-                        "This node knows {} and reaches {}. Start the others; if they are lost for good, see \"When metadata is "
-                        "lost\" in docs/operations.md",
+  co_return fmt::format("the cluster has no leader, so reads and writes fail: a quorum of metadata members must be up. This node "
+                        "knows {} and reaches {}. Start the others; if they are permanently lost, see \"When metadata is lost\" "
+                        "in docs/operations.md",
                         fmt::join(members, ", "), reached.empty() ? "none" : fmt::format("{}", fmt::join(reached, ", ")));
 }
 
@@ -143,7 +143,7 @@ task<Result<bool>> NodeClusterControl::commit(Context ctx, ClusterState state, s
   set->set_expected_version(version);
   CO_TRY(const metadata::CommandResult result, co_await options_.metadata->commit(ctx, std::move(command)));
   if (result.outcome() == metadata::STALE) co_return false;
-  if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the cluster's state was refused");
+  if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the cluster state update was rejected");
   co_return true;
 }
 
@@ -154,7 +154,7 @@ task<Result<void>> NodeClusterControl::init(Context ctx, std::string listen) {
 task<Result<JoinGrant>> NodeClusterControl::grant_join(Context ctx, Duration valid) {
   CO_TRY(const auto current, co_await options_.metadata->cluster_state(ctx));
   if (current.state.authority_certificate().empty()) {
-    co_return Error(Errc::denied, "this node is alone and lets nobody join; make it a cluster first: gabion admin cluster init");
+    co_return Error(Errc::denied, "this node is standalone; create a cluster first: gabion admin cluster init");
   }
   CO_TRY(const std::string fingerprint, pki::fingerprint(current.state.authority_certificate()));
   const pki::JoinToken token = pki::make_join_token(fingerprint, *options_.rng);
@@ -288,7 +288,7 @@ task<Result<Plan>> NodeClusterControl::plan(Context ctx, Change change) {
 }
 
 task<Result<Applied>> NodeClusterControl::apply(Context ctx, Change change, std::string plan_id) {
-  const Error stale(Errc::conflict, "the plan is stale: the cluster has changed since; look at the change again");
+  const Error stale(Errc::conflict, "the plan is stale: the cluster has changed; review the change again");
   CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
   const std::uint64_t version = current.version, jobs = current.state.last_job();
   CO_TRY(const PlannedChange looked, co_await planned(ctx, current, change, Drive::look));
@@ -311,7 +311,7 @@ task<Result<std::uint64_t>> NodeClusterControl::start_job(Context ctx, JobKind k
     for (const metadata::Job& other : state.jobs()) {
       if (other.kind() != wanted || !cluster::active(other)) continue;
       return Error(Errc::conflict,
-                   fmt::format("J-{0} does that already; watch it with: gabion admin job watch J-{0}", other.id()));
+                   fmt::format("J-{0} is already doing that; watch it with: gabion admin job watch J-{0}", other.id()));
     }
     job = cluster::start_job(state, wanted, "asked for", facts(state, 0).facts);
     return {};
@@ -365,7 +365,7 @@ task<Result<void>> NodeClusterControl::transfer(Context ctx, std::uint32_t group
   const auto& members = known.members;
   const auto member = std::find_if(members.begin(), members.end(), [to](const RaftMemberView& m) { return m.node == to; });
   if (member == members.end() || member->role != RaftRole::voter) {
-    co_return Error(Errc::denied, fmt::format("{} is no voting member of group {}; see: gabion admin raft status",
+    co_return Error(Errc::denied, fmt::format("{} is not a voting member of group {}; see: gabion admin raft status",
                                               gabion::to_string(to), group));
   }
   if (known.leader == self()) co_return co_await hand_over(ctx, group, to);
@@ -385,7 +385,7 @@ metadata::raft::RaftGroup* NodeClusterControl::own_group(std::uint32_t group) co
 
 task<Result<void>> NodeClusterControl::hand_over(Context ctx, std::uint32_t group, NodeId to) {
   metadata::raft::RaftGroup* const own = own_group(group);
-  if (own == nullptr) co_return Error(Errc::not_found, fmt::format("this node has no part in group {}", group));
+  if (own == nullptr) co_return Error(Errc::not_found, fmt::format("this node is not a member of group {}", group));
   co_return co_await own->transfer(ctx, to);
 }
 
@@ -428,7 +428,7 @@ task<Result<SplitView>> NodeClusterControl::begin_split(Context ctx, SplitWish w
   const auto begin = [&](ClusterState& state) -> Result<void> {
     TRY(PlannedSplit planned_split, serve::plan_split(state, wish, facts));
     if (planned_split.plan.id != plan_id) {
-      return Error(Errc::conflict, "the plan is stale: the ranges have changed since; look at the split again");
+      return Error(Errc::conflict, "the plan is stale: the ranges have changed; review the split again");
     }
     split = std::move(planned_split.plan.split);
     state = std::move(planned_split.state);

@@ -32,7 +32,7 @@ void leader_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const RaftGroupView& group : view.groups) {
     if (!group.lost) continue;
     out.push_back({Health::error, "GROUP_WITHOUT_LEADER",
-                   fmt::format("group {} of the metadata has no leader: its keys can neither be read nor written", group.group),
+                   fmt::format("metadata group {} has no leader: its keys cannot be read or written", group.group),
                    "start the members that are down"});
   }
 }
@@ -80,8 +80,8 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
   const auto members = std::count_if(view.nodes.begin(), view.nodes.end(), [](const NodeView& n) { return n.metadata; });
   if (members == 2) {
-    out.push_back({Health::warn, "METADATA_TWO_MEMBERS", "with two metadata members neither may fail",
-                   "let a third node with the role metadata join: gabion admin node add"});
+    out.push_back({Health::warn, "METADATA_TWO_MEMBERS", "with two metadata members, a single failure loses quorum",
+                   "add a third node with the metadata role: gabion admin node add"});
   }
 }
 
@@ -89,7 +89,7 @@ void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.out || node.up) continue;
     out.push_back({Health::warn, "NODE_DOWN", fmt::format("{} is down for {}", to_string(node.id), span_text(node.down_seconds)),
-                   fmt::format("start it; if it is lost for good: gabion admin node give-up {}", to_string(node.id))});
+                   fmt::format("start it; if it is permanently lost: gabion admin node give-up {}", to_string(node.id))});
   }
 }
 
@@ -97,7 +97,7 @@ void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.audit_failing) {
       out.push_back({Health::warn, "AUDIT_FAILING", fmt::format("{} cannot write its audit log", to_string(node.id)),
-                     "its log says why; make space, or set audit.directory"});
+                     "check the node's log; free disk space, or set audit.directory"});
     }
     if (node.audit_lost != 0) {
       out.push_back({Health::warn, "AUDIT_LOST",
@@ -112,9 +112,9 @@ void clock_problems(const ClusterView& view, std::vector<Problem>& out) {
     if (node.clock_ahead == 0) continue;
     const auto seconds = static_cast<std::uint64_t>(std::abs(node.clock_ahead) / 1'000'000);
     out.push_back({Health::warn, "CLOCK_WRONG",
-                   fmt::format("the clock of {} is {} {}; it goes by that of the other nodes", to_string(node.id),
+                   fmt::format("the clock of {} is {} {}; the node uses cluster time instead", to_string(node.id),
                                span_text(seconds), node.clock_ahead > 0 ? "fast" : "slow"),
-                   "set it, and let it be kept: systemctl enable --now systemd-timesyncd"});
+                   "enable time synchronization: systemctl enable --now systemd-timesyncd"});
   }
 }
 
@@ -136,12 +136,12 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
 
 void job_problems(const ClusterView& view, std::vector<Problem>& out) {
   if (view.repair.paused) {
-    out.push_back({Health::warn, "REPAIR_PAUSED", "nothing is repaired, moved or verified until somebody says so",
-                   "go on: gabion admin repair resume"});
+    out.push_back({Health::warn, "REPAIR_PAUSED", "repair, rebalance and scrub are paused by an operator",
+                   "resume them: gabion admin repair resume"});
   }
   for (const JobView& job : view.jobs) {
     if (job.failed_blocks == 0) continue;
-    out.push_back({Health::warn, "JOB_FAILED_BLOCKS", fmt::format("J-{} could not do {} blocks", job.id, job.failed_blocks),
+    out.push_back({Health::warn, "JOB_FAILED_BLOCKS", fmt::format("J-{} failed on {} blocks", job.id, job.failed_blocks),
                    fmt::format("see: gabion admin job show J-{}", job.id)});
   }
   if (view.repair.waiting_blocks != 0) {
@@ -151,8 +151,8 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
 
 void authority_problems(const ClusterView& view, std::vector<Problem>& out) {
   if (!view.authority.due || view.authority.changing) return;
-  out.push_back({Health::warn, "AUTHORITY_EXPIRES", "two thirds of the time of the cluster's authority are over",
-                 "replace it: gabion admin cluster rotate-authority"});
+  out.push_back({Health::warn, "AUTHORITY_EXPIRES", "the cluster CA has passed two thirds of its lifetime",
+                 "rotate it: gabion admin cluster rotate-authority"});
 }
 
 }  // namespace

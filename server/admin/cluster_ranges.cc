@@ -81,7 +81,7 @@ Result<SplitView> split_view(const ClusterState& state, GroupId child, const Ran
     return SplitView{boundary_view(ranges[i].start, facts), ranges[i - 1].group, child,
                      removing ? SplitState::removing : SplitState::done};
   }
-  return Error(Errc::not_found, fmt::format("no split makes a group {}; see: gabion admin range ls", child));
+  return Error(Errc::not_found, fmt::format("no split is creating group {}; see: gabion admin range ls", child));
 }
 
 Result<PlannedSplit> plan_split(const ClusterState& state, const SplitWish& wish, const RangeFacts& facts) {
@@ -89,7 +89,7 @@ Result<PlannedSplit> plan_split(const ClusterState& state, const SplitWish& wish
                                    [&](const metadata::Bucket& b) { return b.name() == wish.bucket; });
   if (bucket == facts.buckets.end()) return Error(Errc::not_found, fmt::format("there is no bucket '{}'", wish.bucket));
   if (wish.key.size() > gateway::s3::kKeyBytesMax || wish.key.find('\0') != wish.key.npos) {
-    return Error(Errc::invalid, fmt::format("no object has such a key: it has {} bytes at most, and none of them is 0",
+    return Error(Errc::invalid, fmt::format("invalid object key: a key has at most {} bytes and no NUL byte",
                                             gateway::s3::kKeyBytesMax));
   }
   PlannedSplit out;

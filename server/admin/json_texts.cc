@@ -12,7 +12,7 @@ std::string text_or_none(const boost::json::object& from, std::string_view name)
 Result<std::string> text_in(const boost::json::object& from, std::string_view name) {
   const auto* value = from.if_contains(name);
   if (value == nullptr) return std::string();
-  if (!value->is_string()) return Error(Errc::invalid, fmt::format("\"{}\" must be a text", name));
+  if (!value->is_string()) return Error(Errc::invalid, fmt::format("\"{}\" must be a string", name));
   return std::string(value->get_string());
 }
 

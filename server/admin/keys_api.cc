@@ -156,7 +156,7 @@ Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants
   TRY(const std::string bucket, text_in(body, "bucket"));
   TRY(const std::string name, text_in(body, "object"));
   if (tenant.empty() || (bucket.empty() && !name.empty())) {
-    return Error(Errc::invalid, "name a \"tenant\", or with it a \"bucket\", or with that an \"object\"");
+    return Error(Errc::invalid, "specify \"tenant\", \"tenant\" and \"bucket\", or \"tenant\", \"bucket\" and \"object\"");
   }
   what.set_tenant(tenant);
   if (!bucket.empty()) what.set_bucket(gateway::s3::bucket_record(tenants, bucket, tenant));
@@ -216,7 +216,7 @@ task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(KeysCall
   const auto id = data::KeyId::from_hex(call.names[0]);
   const auto found = id ? known->destructions.find(*id) : known->destructions.end();
   if (found != known->destructions.end()) co_return found->second;
-  co_return Error(Errc::not_found, fmt::format("nothing was destroyed by the order '{}'", call.names[0]));
+  co_return Error(Errc::not_found, fmt::format("there is no destruction order '{}'", call.names[0]));
 }
 
 task<Result<object>> show_destruction(KeysCall& call) {
@@ -282,7 +282,7 @@ task<Result<object>> KeysApi::answer(Context ctx, std::string method, std::strin
     KeysCall call{options_, ctx, *std::move(names), std::move(body)};
     co_return co_await route.run(call);
   }
-  if (other_method) co_return Error(Errc::invalid, fmt::format("{} is not what {} is for", method, path));
+  if (other_method) co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
   co_return Error(Errc::not_found, fmt::format("there is no {}", path));
 }
 

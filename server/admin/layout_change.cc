@@ -27,13 +27,13 @@ constexpr std::uint64_t kFillPercentTold = 75;
 // A node that drains keeps the role, so that it takes it up again when it is taken back; what counts are the groups.
 Result<cluster::Change> without_node(ClusterState state, NodeId node, const PlanFacts& known) {
   if (!known.unknown_groups.empty()) {
-    return Error(Errc::denied, fmt::format("nobody tells who the members of group {} are, and {} may be one of them; see: gabion "
+    return Error(Errc::denied, fmt::format("cannot determine the members of group {}, and {} may be one of them; see: gabion "
                                            "admin raft status", known.unknown_groups.front(), to_string(node)));
   }
   if (std::find(known.members.begin(), known.members.end(), node) != known.members.end()) {
     const metadata::NodeInfo* info = cluster::find_node(state, node);
     if (info != nullptr && (info->draining() || info->out())) {
-      return Error(Errc::denied, fmt::format("{} is still leaving the metadata's groups; see: gabion admin raft status",
+      return Error(Errc::denied, fmt::format("{} is still leaving the metadata groups; see: gabion admin raft status",
                                              to_string(node)));
     }
   } else {
@@ -49,7 +49,7 @@ Result<cluster::Change> give_up_node(const ClusterState& state, NodeId node, con
   if (std::find(known.up.begin(), known.up.end(), node) == known.up.end()) {
     return cluster::mark_node_out(state, node, known.facts);
   }
-  return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago: take it out with: gabion admin node drain {0}",
+  return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago; drain it instead: gabion admin node drain {0}",
                                          to_string(node)));
 }
 
@@ -62,7 +62,7 @@ Result<void> check_replaceable(const ClusterState& state, const DriveId& id, con
   if (empty) return {};
   const std::string name = cluster::drive_name(*drive);
   return Error(Errc::denied,
-               fmt::format("{0} works and has data: bring that elsewhere first, with: gabion admin drive drain {0}", name));
+               fmt::format("{0} is healthy and holds data; drain it first: gabion admin drive drain {0}", name));
 }
 
 Result<cluster::Change> without_class(const ClusterState& state, const std::string& name, const PlanFacts& known) {
@@ -71,7 +71,7 @@ Result<cluster::Change> without_class(const ClusterState& state, const std::stri
   if (name == kReducedClass || std::find(used.begin(), used.end(), name) == used.end()) {
     return cluster::remove_class(state, name, known.facts);
   }
-  return Error(Errc::denied, fmt::format("objects are stored in {0}, or uploaded to it; see: gabion admin class ls", name));
+  return Error(Errc::denied, fmt::format("{0} has objects or uploads in progress; see: gabion admin class ls", name));
 }
 
 Result<cluster::Change> changed(const ClusterState& state, const Change& change, std::optional<metadata::DriveInfo> fresh,
@@ -89,7 +89,7 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
       return cluster::set_class(state, change.storage_class, profile, facts);
     }
     case ChangeKind::add_drive: {
-      GABION_CHECK(fresh.has_value(), "a drive is added with what is known of it");
+      GABION_CHECK(fresh.has_value(), "adding a drive requires its description");
       std::vector<metadata::DriveInfo> drives;
       drives.push_back(std::move(*fresh));
       return cluster::add_drives(state, change.node, std::move(drives), facts);
@@ -102,10 +102,10 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
     case ChangeKind::undrain_drive: return cluster::undrain_drive(state, drive, facts);
     case ChangeKind::remove_drive: return cluster::remove_drive(state, drive, facts);
     case ChangeKind::replace_drive:
-      GABION_CHECK(fresh.has_value(), "a drive is replaced by one that is known");
+      GABION_CHECK(fresh.has_value(), "replacing a drive requires the new drive's description");
       TRY_OK(check_replaceable(state, drive, known));
       return cluster::replace_drive(state, drive, std::move(*fresh), facts);
-    default: return Error(Errc::internal, "a change without a meaning");
+    default: return Error(Errc::internal, "unknown change type");
   }
 }
 
@@ -121,7 +121,7 @@ void warn_of_few_nodes(const ClusterState& state, erasure::Profile profile, std:
   const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
   const auto on_one = erasure::most_in_one(nodes, profile.total());
   if (nodes.size() < 2 || !on_one || *on_one <= profile.parity) return;
-  warnings.push_back(fmt::format("{} nodes take data: one that is lost takes {} of the {} shards of a block, and {} may be lost",
+  warnings.push_back(fmt::format("{} nodes store data: one node holds {} of the {} shards of a block, and only {} may be lost",
                                  nodes.size(), *on_one, profile.total(), profile.parity));
 }
 
@@ -130,8 +130,8 @@ void warn_of_new_class(const ClusterState& state, const std::string& name, std::
   warn_of_few_nodes(state, profile, warnings);
   const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
   if (std::accumulate(nodes.begin(), nodes.end(), std::size_t{0}) != profile.total()) return;
-  warnings.push_back(fmt::format("every block of {} needs all {} drives: when one is lost, nothing is made whole before another "
-                                 "takes its place", name, profile.total()));
+  warnings.push_back(fmt::format("every block of {} needs all {} drives: a lost drive cannot be rebuilt until it is replaced",
+                                 name, profile.total()));
 }
 
 // What all that is stored takes when it is coded as the class is after the change.
@@ -147,12 +147,12 @@ Result<void> check_room(const cluster::Plan& plan, const ClusterState& after, co
   const std::uint64_t stored = stored_after(plan, facts.facts.stored_bytes);
   if (capacity == 0) return {};
   if (stored > capacity / 100 * kFillPercentMax) {
-    return Error(Errc::denied, fmt::format("{} are stored then and the drives that stay have {}: add drives first",
+    return Error(Errc::denied, fmt::format("{} would be stored, but the remaining drives have {}: add drives first",
                                            format_size(stored), format_size(capacity)));
   }
   if (stored > capacity / 100 * kFillPercentTold) {
     const std::uint64_t percent = stored / std::max<std::uint64_t>(1, capacity / 100);
-    warnings.push_back(fmt::format("the drives that stay will be {}% full", percent));
+    warnings.push_back(fmt::format("the remaining drives will be {}% full", percent));
   }
   return {};
 }
@@ -160,13 +160,13 @@ Result<void> check_room(const cluster::Plan& plan, const ClusterState& after, co
 void warn_of_class(const cluster::Plan& plan, const PlanFacts& facts, std::uint64_t capacity,
                    std::vector<std::string>& warnings) {
   const unsigned before = plan.profile_before.parity, after = plan.profile_after.parity;
-  if (after < before) warnings.push_back(fmt::format("{} instead of {} shards of a block may be lost then", after, before));
+  if (after < before) warnings.push_back(fmt::format("a block will tolerate the loss of {} shards instead of {}", after, before));
   if (plan.profile_after.total() >= plan.profile_before.total()) return;
   // What was coded before goes when its grace period is over.
   const std::uint64_t most = facts.facts.stored_bytes + stored_after(plan, facts.facts.stored_bytes);
   if (most <= capacity / 100 * kFillPercentMax) return;
-  warnings.push_back(fmt::format("old and new blocks together take up to {} for a while, and the drives have {}: it goes on as "
-                                 "room is made",
+  warnings.push_back(fmt::format("old and new blocks temporarily need up to {}, and the drives have {}: re-encoding continues as "
+                                 "space is freed",
                                  format_size(most), format_size(capacity)));
 }
 
@@ -210,7 +210,7 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   plan.bytes_to_move = next.plan.bytes_to_move;
   const std::uint64_t rate = facts.bytes_per_second * std::max<std::size_t>(1, facts.facts.workers.size());
   plan.seconds = rate == 0 ? 0 : plan.bytes_to_move / rate;
-  if (plan.changes_nothing && plan.summary.empty()) plan.summary = "it is so already";
+  if (plan.changes_nothing && plan.summary.empty()) plan.summary = "already in the requested state";
   out.state = std::move(next.state);
   return out;
 }

@@ -87,7 +87,7 @@ Result<LimitsChange> read_limits_change(const object& body) {
     const bool is_user = given.key() == "user";
     if (is_user || given.key() == "bucket") {
       if (!given.value().is_string() || given.value().get_string().empty() || !out.what.name.empty()) {
-        return Error(Errc::invalid, "name one of \"user\" and \"bucket\", or none for the tenant");
+        return Error(Errc::invalid, "specify either \"user\" or \"bucket\", or neither for the tenant");
       }
       out.what = {is_user ? iam::Limited::Kind::user : iam::Limited::Kind::bucket, std::string(given.value().get_string())};
       continue;
@@ -105,7 +105,7 @@ Result<LimitsChange> read_limits_change(const object& body) {
     if (code) return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number or null", member->name));
     changes.emplace_back(*member, given.value().is_null() ? std::nullopt : std::optional(number));
   }
-  if (changes.empty() && !deduplicate) return Error(Errc::invalid, "no limit is named");
+  if (changes.empty() && !deduplicate) return Error(Errc::invalid, "no limit is specified");
   out.edit = [changes = std::move(changes), deduplicate](Limits& edited) {
     if (deduplicate && deduplicate->is_null()) edited.clear_deduplicate();
     if (deduplicate && deduplicate->is_bool()) edited.set_deduplicate(deduplicate->get_bool());

@@ -95,7 +95,7 @@ Result<SplitWish> split_wish_of(const object& request) {
   }
   out.bucket = bucket->get_string();
   const auto* key = request.if_contains("key");
-  if (key != nullptr && !key->is_string()) return Error(Errc::invalid, "\"key\" must be a text");
+  if (key != nullptr && !key->is_string()) return Error(Errc::invalid, "\"key\" must be a string");
   if (key != nullptr) out.key = key->get_string();
   return out;
 }

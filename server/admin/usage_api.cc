@@ -22,7 +22,7 @@ Result<WallMicros> time_in(const object& body, std::string_view name, WallMicros
   TRY(const std::string text, text_in(body, name));
   if (text.empty()) return absent;
   const auto time = parse_iso_date(text);
-  if (!time) return Error(Errc::invalid, fmt::format("\"{}\" must be a time, as 2026-12-18T21:00:00Z", name));
+  if (!time) return Error(Errc::invalid, fmt::format("\"{}\" must be a time such as 2026-12-18T21:00:00Z", name));
   return *time;
 }
 
@@ -85,7 +85,7 @@ std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
 }
 
 task<Result<object>> UsageApi::answer(Context ctx, std::string method, std::string path, object body) {
-  if (method != "POST") co_return Error(Errc::invalid, fmt::format("{} is not what {} is for", method, path));
+  if (method != "POST") co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
   usage::Books* const books = books_ ? books_() : nullptr;
   if (books == nullptr) co_return Error(Errc::unavailable, "this node is still starting");
   const WallMicros now = clock_.wall();

@@ -39,7 +39,7 @@ std::string trusted_authorities(const ClusterState& state) {
 
 Result<void> begin_authority_change(ClusterState& state, const MasterKeys& master, Clock& clock, Rng& rng) {
   TRY_OK(open_authority(state, master));
-  if (state.has_authority_change()) return Error(Errc::conflict, "the authority is being replaced already");
+  if (state.has_authority_change()) return Error(Errc::conflict, "the cluster CA is already being rotated");
   const auto id = ClusterId::from_raw(state.cluster_id());
   if (!id) return Error(Errc::corrupt, "the cluster's state has no cluster id");
   ClusterState next;
@@ -62,7 +62,7 @@ bool has_step_to_take(const ClusterState& heard, NodeId self) {
 }
 
 Result<void> take_step(ClusterState& state, const ClusterState& heard, NodeId self) {
-  const Error over(Errc::already_exists, "the step is over");
+  const Error over(Errc::already_exists, "the step has already finished");
   AuthorityChange& change = *state.mutable_authority_change();
   if (change.certificate() != heard.authority_change().certificate()) return over;
   const auto node = static_cast<std::uint32_t>(self);

@@ -98,7 +98,7 @@ std::vector<metadata::GroupId> ClusterDuties::trimming(const metadata::ClusterSt
 }
 
 task<Result<std::vector<metadata::ManifestId>>> ClusterDuties::pinned_elsewhere(Context ctx) {
-  GABION_CHECK(controller_ != nullptr, "only a member of the metadata collects");
+  GABION_CHECK(controller_ != nullptr, "only metadata members run garbage collection");
   return controller_->pinned(ctx);
 }
 
@@ -168,7 +168,7 @@ task<Result<void>> ClusterDuties::hand_over(Context ctx, Handover step) {
   for (metadata::raft::RaftGroup* const group : options_.metadata.groups()) {
     if (group->status().group == step.group) co_return co_await group->transfer(ctx, step.to);
   }
-  co_return Error(Errc::not_found, "this node has no part in the group any more");
+  co_return Error(Errc::not_found, "this node is no longer a member of the group");
 }
 
 void ClusterDuties::report_groups(Heartbeat& heartbeat) const {
@@ -192,7 +192,7 @@ void ClusterDuties::report_groups(Heartbeat& heartbeat) const {
 task<void> ClusterDuties::follow(metadata::Metadata::VersionedClusterState current) {
   const auto before = options_.layout.placement().view()->epoch();
   if (auto applied = options_.layout.apply(current.state); !applied) {
-    LOG(error, "cluster", "the cluster's state cannot be used; staying with the one before",
+    LOG(error, "cluster", "cannot apply the new cluster state, keeping the previous one",
         field("error", applied.error().message));
     co_return;
   }
@@ -202,7 +202,7 @@ task<void> ClusterDuties::follow(metadata::Metadata::VersionedClusterState curre
   if (members_) members_->follow(current.state);
   if (spread_) spread_->follow(current.state);
   const auto epoch = options_.layout.placement().view()->epoch();
-  if (epoch != before) LOG(info, "cluster", "follows a new ring", field("epoch", epoch), field("before", before));
+  if (epoch != before) LOG(info, "cluster", "switched to a new ring", field("epoch", epoch), field("before", before));
   hand_drives_over();
   co_await keep_(current);
 }

@@ -18,7 +18,7 @@ Result<void> Gatekeeper::check(NodeId node) const {
   const std::lock_guard lock(mutex_);
   if (node == NodeId{} || nodes_.empty() || nodes_.contains(node)) return {};
   // One that has just joined is newer than all that this node has heard of: it comes again.
-  if (node > newest_) return Error(Errc::unavailable, to_string(node) + " is not known here yet");
+  if (node > newest_) return Error(Errc::unavailable, to_string(node) + " is not yet known to this node");
   return Error(Errc::denied, to_string(node) + " was removed from the cluster");
 }
 
@@ -59,7 +59,7 @@ Result<void> ClusterPort::connect(rpc::Identity self, net::NodeCredentials crede
 
 Result<void> ClusterPort::listen(const net::ListenAddress& address) {
   GABION_CHECK(connected(), "a node listens after it knows who it is");
-  if (server_) return Error(Errc::already_exists, "this node listens for others already");
+  if (server_) return Error(Errc::already_exists, "this node is already listening on its cluster port");
   rpc::ServerOptions options;
   options.address = address;
   options.self = self_;
@@ -72,7 +72,7 @@ Result<void> ClusterPort::listen(const net::ListenAddress& address) {
 }
 
 Result<void> ClusterPort::replace(net::NodeCredentials credentials) {
-  GABION_CHECK(tls_ != nullptr, "a node that is alone has no certificate");
+  GABION_CHECK(tls_ != nullptr, "a standalone node has no certificate");
   return tls_->replace(std::move(credentials));
 }
 
@@ -86,7 +86,7 @@ void ClusterPort::set_peers(const metadata::ClusterState& state) {
     if (address) {
       addresses.push_back(*std::move(address));
     } else {
-      LOG(error, "cluster", "a node has no address that makes sense", field("node", node.id()),
+      LOG(error, "cluster", "a node has an invalid address", field("node", node.id()),
           field("error", address.error().message));
     }
   }

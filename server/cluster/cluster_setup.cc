@@ -56,7 +56,7 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
   };
   auto done = co_await cluster::edit_state(metadata, Context{}, found);
   if (!done) co_return done.error();
-  LOG(info, "serve", "made a new cluster", field("cluster", id.to_hex()), field("drives", drives.size()),
+  LOG(info, "serve", "created a new cluster", field("cluster", id.to_hex()), field("drives", drives.size()),
       field("class", erasure::to_string(profile)));
   co_return Result<void>();
 }

@@ -104,7 +104,7 @@ Result<void> check_one_cluster(const Found& found) {
       return about(drive.path, fmt::format("belongs to cluster {}, but {} belongs to cluster {}", drive.identity.cluster.to_hex(),
                                            first.path, first.identity.cluster.to_hex()));
     }
-    if (!seen.insert(drive.identity.drive).second) return about(drive.path, "is a copy of another drive given");
+    if (!seen.insert(drive.identity.drive).second) return about(drive.path, "is a copy of another listed drive");
   }
   return {};
 }
@@ -120,7 +120,7 @@ bool is_incomplete(const Found& found) {
 // From empty directories, or from what an interrupted attempt left: then the drives it formatted stay as they are.
 Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const ClusterOfNew& cluster_of_new, Clock& clock, Rng& rng) {
   if (!found.strange.empty()) {
-    return about(found.strange.front(), "is not a Gabion drive and not empty; give an empty directory");
+    return about(found.strange.front(), "is not a Gabion drive and not empty; use an empty directory");
   }
   if (!found.missing.empty()) return about(found.missing.front(), "a new cluster needs all its directories: create it first");
   DriveSet set;
@@ -131,7 +131,8 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
   for (const OpenDrive& drive : found.blank) drives.push_back(drive.disk.get());
   TRY(set.cluster, cluster_of_new(begun, drives));
   if (begun && *begun != set.cluster) {
-    return about(found.identified.front().path, fmt::format("was begun for cluster {}, and this is cluster {}; empty it first",
+    return about(found.identified.front().path, fmt::format("was partly initialized for cluster {}, but this is cluster {}; "
+                                                            "empty it first",
                                                             begun->to_hex(), set.cluster.to_hex()));
   }
   set.fresh = true;
@@ -172,7 +173,7 @@ Result<void> format_replacement(OpenDrive& drive, const ClusterId& cluster, bool
 
 Result<OpenDrive> find_new_drive(const std::string& path, std::uint32_t position, const ClusterId& cluster) {
   auto disk = PosixDisk::open_root(path);
-  if (!disk) return about(path, "is no directory that can be used: " + disk.error().message);
+  if (!disk) return about(path, "is not a usable directory: " + disk.error().message);
   OpenDrive drive{.path = path, .position = position, .disk = std::move(*disk), .identity = {}};
   const auto identity = chunkserver::read_identity(*drive.disk);
   if (identity) {
@@ -186,7 +187,7 @@ Result<OpenDrive> find_new_drive(const std::string& path, std::uint32_t position
   if (identity.error().code != Errc::not_found) return about(path, identity.error().message);
   // A node that has not noticed yet that its drive was wiped goes on keeping that file there.
   TRY(const bool blank, is_blank(*drive.disk, kMembershipFile));
-  if (!blank) return about(path, "is not empty; give an empty directory");
+  if (!blank) return about(path, "is not empty; use an empty directory");
   return drive;
 }
 
@@ -215,8 +216,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
   for (const std::string& path : found.strange) {
     // A drive that was wiped while it was in use may hold what was written to it afterwards.
     LOG(error, "serve",
-        "directory has no identity of a drive; serving without it. To use it again, empty it and name it "
-        "with --replace",
+        "directory has no drive identity; serving without it. To reuse it, empty it and pass it with --replace",
         field("drive", path));
   }
   DriveSet set;
@@ -225,8 +225,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
   for (OpenDrive& drive : found.blank) {
     if (std::find(config.replace.begin(), config.replace.end(), drive.path) == config.replace.end()) {
       LOG(error, "serve",
-          "directory is empty: is its disk mounted? To put a new disk in place of a lost one, name it with "
-          "--replace",
+          "directory is empty: is its disk mounted? To replace a lost disk with a new one, pass it with --replace",
           field("drive", drive.path));
       continue;
     }

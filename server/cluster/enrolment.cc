@@ -50,17 +50,17 @@ Result<void> check_drives(erasure::Profile profile, const Config& config) {
 Result<void> check_founder(const Config& config) {
   const metadata::NodeInfo node = describe_node(config);
   if (node.metadata() && node.chunkserver()) return {};
-  return Error(Errc::invalid, "the first node of a cluster needs the roles metadata and chunkserver; one with other roles joins "
-                              "a cluster: cluster.join and cluster.token");
+  return Error(Errc::invalid, "the first node of a cluster needs the metadata and chunkserver roles; to join an existing cluster "
+                              "instead, set cluster.join and cluster.token");
 }
 
 Result<void> check_secrets(const Joined& joined, const Secrets& secrets) {
   if (secrets.access_key != joined.reply.access_key() || secrets.secret_key != joined.reply.secret_key()) {
     return Error(Errc::invalid,
-                 "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY are not those of the cluster; leave them unset");
+                 "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY do not match the cluster's; leave them unset");
   }
   if (as_text(secrets.master_key.current().view()) != joined.reply.master_key()) {
-    return Error(Errc::invalid, "GABION_MASTER_KEY is not the one of the cluster; leave it unset");
+    return Error(Errc::invalid, "GABION_MASTER_KEY does not match the cluster's; leave it unset");
   }
   return {};
 }
@@ -117,7 +117,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     TRY(JoinKey key, keep_join_key(drives));
     TRY(joined, block_on(executor, join_cluster(config, std::move(key), clock)));
     const auto cluster = ClusterId::from_raw(joined->reply.state().cluster_id());
-    if (!cluster) return Error(Errc::corrupt, "the cluster that let this node join has no id");
+    if (!cluster) return Error(Errc::corrupt, "the join response has no cluster ID");
     return *cluster;
   };
   TRY(DriveSet set, open_drives(with_added_drives(config), profile, cluster_of_new, clock, rng));
@@ -132,7 +132,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   else if (known) out.membership = *std::move(known);
   else if (out.fresh) out.membership = first_of(out.cluster);
   else return Error(Errc::corrupt,
-                    fmt::format("the file '{}' is on none of the drives: this node does not know who it is in its cluster",
+                    fmt::format("the file '{}' is missing from all drives: this node has lost its cluster identity",
                                 kMembershipFile));
   if (out.membership.cluster() != out.cluster.raw()) {
     return Error(Errc::invalid, "the drives given belong to two clusters");

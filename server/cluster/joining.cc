@@ -23,7 +23,8 @@ constexpr Duration kLookInterval = std::chrono::seconds(1);  // for tokens that 
 constexpr std::size_t kJoinKeyMax = 16 * KiB;
 constexpr std::string_view kRequestBegins = "-----BEGIN CERTIFICATE REQUEST-----";
 
-Error refused() { return {Errc::denied, "the token is not valid: it was used already, has expired, or is of another cluster"}; }
+Error refused() { return {Errc::denied,
+                          "the token is not valid: it was already used, has expired, or belongs to another cluster"}; }
 
 Error too_many() { return {Errc::exhausted, "too many nodes are joining at once; try again in a moment"}; }
 
@@ -57,7 +58,7 @@ void set_authority(metadata::ClusterState& state, const pki::Authority& authorit
 
 Result<pki::Authority> open_authority(const metadata::ClusterState& state, const MasterKeys& master) {
   if (state.authority_certificate().empty()) {
-    return Error(Errc::not_found, "this node is alone: `gabion admin cluster init` lets others join it");
+    return Error(Errc::not_found, "this node is standalone: run `gabion admin cluster init` to let other nodes join");
   }
   TRY(const std::string key, unwrap(master, state.authority_key(), kAuthorityPurpose));
   return pki::Authority::load(state.authority_certificate(), key);
@@ -117,7 +118,7 @@ task<Result<Joined>> join_cluster(const Config& config, JoinKey key, Clock& cloc
   request.set_token(token.secret);
   request.set_signing_request(key.signing_request);
   *request.mutable_node() = describe_node(config);
-  Error last(Errc::unavailable, "cluster.join names no node");
+  Error last(Errc::unavailable, "cluster.join lists no node");
   for (const std::string& at : config.cluster_join) {
     CO_TRY(const rpc::PeerAddress address, peer_address(NodeId{}, at));
     Context ctx;
@@ -125,11 +126,11 @@ task<Result<Joined>> join_cluster(const Config& config, JoinKey key, Clock& cloc
     auto reply = co_await rpc::ask_to_join(ctx, address, token.authority, request.SerializeAsString(), clock);
     if (!reply) {
       // It may have been admitted all the same: any node tells it so when it asks again.
-      last = Error(reply.error().code, fmt::format("{} did not let this node join: {}", at, reply.error().message));
+      last = Error(reply.error().code, fmt::format("{} rejected the join request: {}", at, reply.error().message));
       continue;
     }
     if (!joined.reply.ParseFromString(reply->header)) {
-      co_return Error(Errc::corrupt, at + " gave an answer that cannot be decoded");
+      co_return Error(Errc::corrupt, at + " sent a response that cannot be decoded");
     }
     co_return joined;
   }
@@ -153,7 +154,7 @@ bool JoinService::worth_a_look(std::string_view token) {
 
 task<Result<rpc::Reply>> JoinService::handle(Context ctx, rpc::Peer, rpc::Method, std::string header, Bytes) {
   JoinRequest request;
-  if (!request.ParseFromString(header)) co_return Error(Errc::invalid, "a request to join cannot be decoded");
+  if (!request.ParseFromString(header)) co_return Error(Errc::invalid, "cannot decode the join request");
   if (!worth_a_look(request.token())) co_return too_many();
   if (under_way_.fetch_add(1) >= kJoinsAtOnce) {
     under_way_.fetch_sub(1);
@@ -168,7 +169,7 @@ task<Result<rpc::Reply>> JoinService::handle(Context ctx, rpc::Peer, rpc::Method
 
 task<Result<JoinReply>> JoinService::admit(Context ctx, JoinRequest request) {
   const std::vector<SecretKey> master = secrets_.master_key.all();
-  if (master.size() != 1) co_return Error(Errc::unavailable, "the cluster's master key is being replaced; try again later");
+  if (master.size() != 1) co_return Error(Errc::unavailable, "the cluster's master key is being rotated; try again later");
   JoinReply reply;
   const auto admit_one = [&](metadata::ClusterState& state) -> Result<void> {
     metadata::JoinToken* const token = find_token(state, request.token(), clock_.wall());

@@ -74,10 +74,10 @@ task<void> LeaderSpread::look() {
   ctx.deadline = options_.clock->now() + kHandoverTime;
   const auto done = co_await options_.hand_over(ctx, *next);
   if (done) {
-    LOG(info, "cluster", "a group was handed over to a node that leads fewer", field("group", next->group),
+    LOG(info, "cluster", "transferred group leadership to a node that leads fewer groups", field("group", next->group),
         field("node", to_string(next->to)));
   } else {
-    LOG(debug, "cluster", "a group was not handed over", field("group", next->group), field("error", done.error().message));
+    LOG(debug, "cluster", "cannot transfer group leadership", field("group", next->group), field("error", done.error().message));
   }
 }
 

@@ -20,7 +20,7 @@ Result<void> check_room(const OpenDrive& drive) {
   TRY(const DiskSpace space, drive.disk->space());
   if (space.available_bytes >= kOpeningBytes) return {};
   return Error(Errc::exhausted,
-               fmt::format("it is full: {} bytes are left, {} are needed", space.available_bytes, kOpeningBytes));
+               fmt::format("the drive is full: {} bytes are free, {} are needed", space.available_bytes, kOpeningBytes));
 }
 
 std::string label_of(const LocalDrive& drive) { return fmt::format("drive=\"{}\"", label_value(drive.open.path)); }
@@ -115,7 +115,7 @@ task<void> LocalDrives::let_go(LocalDrive& drive) {
   if (std::exchange(drive.let_go, true)) co_return;
   registry_.remove(label_of(drive));
   if (drive.calls.given_up()) co_return;  // it is not what is at its path now
-  if (drive.store) co_await drive.store->give_up("another drive takes its place");
+  if (drive.store) co_await drive.store->give_up("replaced by another drive");
   auto close = [&drive] {
     if (drive.index) drive.index->close();
     drive.open.disk->unlock();
@@ -143,7 +143,7 @@ void LocalDrives::give_up_hanging() {
   const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
   for (const auto& drive : drives_) {
     if (!drive->calls.overdue(patience)) continue;
-    drive->calls.give_up(Error(Errc::unavailable, fmt::format("it has not answered for {} s", config_.drive_timeout_seconds)));
+    drive->calls.give_up(Error(Errc::unavailable, fmt::format("no response for {} s", config_.drive_timeout_seconds)));
   }
 }
 
@@ -208,8 +208,10 @@ void LocalDrives::register_metrics(LocalDrive& drive) {
     registry_.add(name, help, label, [d = &drive, read] { return static_cast<double>(read(*d)); });
   };
   add("gabion_drive_up", "1 while the drive is in use.", [](const LocalDrive& d) { return d.up ? 1 : 0; });
-  add("gabion_drive_total_bytes", "Size of the drive's file system.", [](const LocalDrive& d) { return d.total_bytes.load(); });
-  add("gabion_drive_available_bytes", "Free for new shards.", [](const LocalDrive& d) { return d.available_bytes.load(); });
+  add("gabion_drive_total_bytes", "Size of the drive's file system, in bytes.",
+      [](const LocalDrive& d) { return d.total_bytes.load(); });
+  add("gabion_drive_available_bytes", "Bytes available for new shards.",
+      [](const LocalDrive& d) { return d.available_bytes.load(); });
   add("gabion_drive_shards", "Live shards.", [](const LocalDrive& d) { return d.shards.load(); });
   add("gabion_drive_shard_bytes", "Bytes of live shards.", [](const LocalDrive& d) { return d.shard_bytes.load(); });
   drive.metrics.register_in(registry_, label);

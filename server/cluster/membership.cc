@@ -54,13 +54,13 @@ Result<std::optional<Membership>> read_membership(const std::vector<Disk*>& driv
 
 Result<void> write_membership(const std::vector<Disk*>& drives, const Membership& membership) {
   const std::string content = encode(membership);
-  Result<void> last = Error(Errc::unavailable, "no drive can take the membership of this node");
+  Result<void> last = Error(Errc::unavailable, "cannot store this node's membership on any drive");
   bool written = false;
   for (Disk* drive : drives) {
     if (auto done = replace_file(*drive, kMembershipFile, content); done) {
       written = true;
     } else {
-      LOG(warn, "serve", "the membership was not written to a drive", field("error", done.error().message));
+      LOG(warn, "serve", "cannot write the membership to a drive", field("error", done.error().message));
       last = done.error();
     }
   }

@@ -127,10 +127,10 @@ task<void> MetadataMembers::take_step(metadata::raft::RaftGroup& group) {
     case MemberStep::Kind::transfer: what = "to lead"; done = co_await group.transfer(ctx, step.node); break;
   }
   if (done) {
-    LOG(info, "cluster", "a member of the metadata has changed", field("group", status.group),
+    LOG(info, "cluster", "metadata membership changed", field("group", status.group),
         field("node", to_string(step.node)), field("change", what));
   } else {
-    LOG(warn, "cluster", "a member of the metadata could not be changed yet", field("group", status.group),
+    LOG(warn, "cluster", "cannot change metadata membership, will retry", field("group", status.group),
         field("node", to_string(step.node)), field("change", what), field("error", done.error().message));
   }
 }

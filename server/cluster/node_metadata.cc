@@ -34,7 +34,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
     options.drives.emplace_back(drive->id(), drive->open.disk.get(), drive->open.path, drive->log->executor(),
                                 metadata::WatchedDrive{&drive->calls, drive->readers.get_executor(), drive->asking->executor()});
   }
-  if (options.drives.empty()) return Error(Errc::unavailable, "none of the drives that hold the metadata is here");
+  if (options.drives.empty()) return Error(Errc::unavailable, "none of the metadata drives is present");
   options.self = self;
   options.cluster = cluster;
   options.founders.clear();
@@ -145,7 +145,7 @@ std::vector<metadata::raft::RaftGroup*> NodeMetadata::groups() const {
 }
 
 task<Result<metadata::PinnedState>> NodeMetadata::pin(metadata::GroupId group) {
-  if (!member_) co_return Error(Errc::not_found, "this node has no state of the group");
+  if (!member_) co_return Error(Errc::not_found, "this node has no state for the group");
   co_return co_await member_->pin(group);
 }
 

@@ -16,7 +16,7 @@ Result<HostPort> parse(std::string_view text) {
   const auto colon = text.rfind(':');
   const auto port = colon == std::string_view::npos ? std::nullopt : parse_u64(text.substr(colon + 1));
   if (!port || *port > 65535) {
-    return Error(Errc::invalid, fmt::format("'{}' is not ADDRESS:PORT, as in 0.0.0.0:9000 or [::]:9000", text));
+    return Error(Errc::invalid, fmt::format("'{}' is not ADDRESS:PORT, such as 0.0.0.0:9000 or [::]:9000", text));
   }
   std::string_view host = text.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
@@ -32,7 +32,7 @@ Result<net::ListenAddress> listen_address(std::string_view text) {
 
 Result<rpc::PeerAddress> peer_address(NodeId node, std::string_view text) {
   TRY(HostPort parsed, parse(text));
-  if (parsed.host.empty()) return Error(Errc::invalid, fmt::format("'{}' names no host", text));
+  if (parsed.host.empty()) return Error(Errc::invalid, fmt::format("'{}' has no host", text));
   return rpc::PeerAddress{node, std::move(parsed.host), parsed.port};
 }
 

@@ -19,7 +19,7 @@ Result<std::string> read_authorization(const std::string& file) {
   TRY(std::string text, read_file(*disk, slash == std::string::npos ? file : file.substr(slash + 1), kAuthorizationMax));
   while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.pop_back();
   const bool clean = std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c < 0x7f; });
-  if (text.empty() || !clean) return Error(Errc::invalid, file + " is not the value of a header");
+  if (text.empty() || !clean) return Error(Errc::invalid, file + " is not a valid header value");
   return text;
 }
 

@@ -19,7 +19,7 @@ Result<Named> named(std::string_view setting, const std::string& text) {
   const std::string name = text.substr(0, end);
   const bool is_name = !name.empty() && name.size() <= kNameMax && name.find_first_not_of(kLetters) == std::string::npos;
   if (end != std::string::npos && is_name) return Named{name, text.substr(end + 1)};
-  return Error(Errc::invalid, fmt::format("{}: '{}' does not begin with a name and '='", setting, text));
+  return Error(Errc::invalid, fmt::format("{}: '{}' does not begin with NAME=", setting, text));
 }
 
 }  // namespace
@@ -32,7 +32,7 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
   for (const std::string& text : config.events_webhooks) {
     TRY(const Named webhook, named("events.webhooks", text));
     if (find(webhook.name) != out.end()) {
-      return Error(Errc::invalid, fmt::format("events.webhooks: '{}' is there twice", webhook.name));
+      return Error(Errc::invalid, fmt::format("events.webhooks: '{}' is listed twice", webhook.name));
     }
     EventTarget target;
     target.name = webhook.name;

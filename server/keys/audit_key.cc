@@ -14,7 +14,7 @@ Result<std::optional<std::string>> read_wrapped(const std::vector<Disk*>& drives
   const auto text = read_kept(drives, kAuditKeyFile);
   if (!text) return std::optional<std::string>();
   auto wrapped = hex_decode(*text);
-  if (!wrapped) return Error(Errc::corrupt, "the key of the audit log is damaged");
+  if (!wrapped) return Error(Errc::corrupt, "the audit log key is corrupt");
   return wrapped;
 }
 
@@ -24,7 +24,7 @@ Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const MasterK
   TRY(auto wrapped, read_wrapped(drives));
   if (!wrapped) wrapped = wrap_key(master, gateway::audit::signing_seed(master.current(), cluster), kPurpose, rng);
   const auto key = unwrap_key(master, *wrapped, kPurpose);
-  if (!key) return Error(Errc::invalid, "the master key is not the one this node had: " + key.error().message);
+  if (!key) return Error(Errc::invalid, "the master key is not the one this node used before: " + key.error().message);
   TRY_OK(keep_text(drives, kAuditKeyFile, hex_encode(as_bytes(*wrapped))));
   return *key;
 }

@@ -35,7 +35,7 @@ class PlainPlace final : public MasterKeyPlace {
     const auto known = parse_master_keys(*given);
     if (known && same(*known, keys)) return {};
     const char* file = getenv_(kFileVariable);
-    if (file == nullptr) return Error(Errc::denied, "GABION_MASTER_KEY is in this node's environment: give it the new one");
+    if (file == nullptr) return Error(Errc::denied, "GABION_MASTER_KEY is set on this node: update it to the new key");
     const std::filesystem::path path(file);
     TRY(const auto folder, PosixDisk::open_root(path.parent_path().empty() ? "." : path.parent_path().string()));
     return replace_file(*folder, path.filename().string(), text_of(keys) + "\n");

@@ -94,9 +94,9 @@ void note_end(MasterKeyChange& change, WallMicros now) {
 }
 
 Result<std::uint32_t> oldest_needed(const MasterKeyChange& change) {
-  if (change.step() != MasterKeyChange::DONE) return Error(Errc::conflict, "the master key is being replaced");
+  if (change.step() != MasterKeyChange::DONE) return Error(Errc::conflict, "the master key is being rotated");
   const std::uint32_t needed = change.lives().empty() ? 0 : change.lives().rbegin()->vault_needed();
-  if (needed == 0) return Error(Errc::conflict, "nodes tell which version of Vault's key they need when the master key changes");
+  if (needed == 0) return Error(Errc::conflict, "nodes report which Vault key version they need when the master key is rotated");
   return needed;
 }
 

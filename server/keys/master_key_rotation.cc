@@ -39,7 +39,7 @@ std::string_view name_of(MasterKeyChange::Step step) {
 }
 
 Result<VaultTransit*> vault_of(const MasterKeyPlace& place) {
-  if (place.vault() == nullptr) return Error(Errc::invalid, "this node does not have its master key from Vault");
+  if (place.vault() == nullptr) return Error(Errc::invalid, "this node does not get its master key from Vault");
   return place.vault();
 }
 
@@ -57,7 +57,7 @@ void MasterKeyRotation::hear(const metadata::Record& record) {
   Heard heard;
   heard.revision = record.revision();
   if (!heard.change.ParseFromString(record.value())) {
-    LOG(error, "serve", "the record of the master key is damaged");
+    LOG(error, "serve", "the master key record is corrupt");
     return;
   }
   const std::lock_guard lock(mutex_);
@@ -74,7 +74,7 @@ task<void> MasterKeyRotation::follow() {
     const auto done = co_await go_on(soon());
     const std::string problem = done ? "" : done.error().message;
     if (std::exchange(said, problem) == problem || problem.empty()) continue;
-    LOG(warn, "serve", "the change of the master key waits", field("reason", problem));
+    LOG(warn, "serve", "master key rotation is waiting", field("reason", problem));
   }
 }
 
@@ -104,7 +104,7 @@ task<Result<void>> MasterKeyRotation::go_on(Context ctx) {
   CO_TRY(const auto all, co_await nodes(ctx));
   const bool over = std::all_of(all.begin(), all.end(), [&](std::uint32_t node) { return has_taken(change, node); });
   if (known && !over) co_return Result<void>();
-  LOG(info, "serve", "a step of the change of the master key", field("step", name_of(change.step())), field("over", over));
+  LOG(info, "serve", "master key rotation advanced", field("step", name_of(change.step())), field("over", over));
   if (over && change.step() == MasterKeyChange::FORGET) note_end(change, options_.clock->wall());
   CO_CHECK(co_await commit(ctx, over ? next_step(std::move(change)) : std::move(change), now.revision));
   co_return Result<void>();
@@ -129,7 +129,7 @@ Context MasterKeyRotation::soon() const {
 task<Result<void>> MasterKeyRotation::wrap_everything_anew() {
   for (const auto& wrap_anew : options_.wrap_anew) CO_CHECK(co_await wrap_anew(soon()));
   co_await pause(kOnTheWay);
-  if (stopping_) co_return Error(Errc::cancelled, "the node stops");
+  if (stopping_) co_return Error(Errc::cancelled, "the node is stopping");
   for (const auto& wrap_anew : options_.wrap_anew) CO_CHECK(co_await wrap_anew(soon()));
   co_return Result<void>();
 }
@@ -182,7 +182,7 @@ task<Result<SecretKey>> MasterKeyRotation::fetch(Context ctx, std::string name) 
     const auto keys = parse_master_keys(text_or_none(told.get_object(), "masterKey"));
     if (keys && fingerprint(keys->front()) == name) co_return keys->front();
   }
-  co_return Error(Errc::unavailable, "no node that is up has the next master key");
+  co_return Error(Errc::unavailable, "no running node has the next master key");
 }
 
 task<Result<bool>> MasterKeyRotation::commit(Context ctx, MasterKeyChange change, std::uint64_t revision) {
@@ -210,7 +210,7 @@ task<Result<boost::json::object>> MasterKeyRotation::answer(Context ctx, boost::
   if (what == "rotateVault") CO_CHECK(co_await rotate_vault());
   if (what == "trimVault") CO_CHECK(co_await trim_vault());
   if (what != "begin") co_return co_await status(ctx);
-  if (beginning_.exchange(true)) co_return Error(Errc::conflict, "the master key is being replaced already");
+  if (beginning_.exchange(true)) co_return Error(Errc::conflict, "the master key is already being rotated");
   auto begun = co_await begin(ctx, std::move(question));
   beginning_ = false;
   co_return begun;
@@ -221,7 +221,7 @@ task<Result<boost::json::object>> MasterKeyRotation::backups(Context ctx, gatewa
   VaultTransit* const vault = options_.place->vault();
   if (vault != nullptr && backups_json(heard().change, what).contains("vaultVersionsUpTo")) {
     const auto seen = co_await look_at_vault(ctx, *vault);
-    if (!seen) LOG(warn, "serve", "it is not known which versions Vault has of its key", field("error", seen.error().message));
+    if (!seen) LOG(warn, "serve", "the versions of the Vault key are unknown", field("error", seen.error().message));
   }
   co_return backups_json(heard().change, what);
 }
@@ -252,7 +252,7 @@ task<Result<void>> MasterKeyRotation::trim_vault() {
 
 task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::json::object question) {
   const Heard now = heard();
-  if (now.change.step() != MasterKeyChange::DONE) co_return Error(Errc::conflict, "the master key is being replaced already");
+  if (now.change.step() != MasterKeyChange::DONE) co_return Error(Errc::conflict, "the master key is already being rotated");
   MasterKeyChange change = with_custody(now.change);
   change.set_given(question.contains("masterKey"));
   SecretKey next = SecretKey::random(*options_.rng);
@@ -261,14 +261,14 @@ task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::j
     next = given.front();
   }
   const SecretKey current = options_.keys.current();
-  if (fingerprint(next) == fingerprint(current)) co_return Error(Errc::invalid, "this is the master key that the cluster has");
+  if (fingerprint(next) == fingerprint(current)) co_return Error(Errc::invalid, "this is already the cluster's master key");
   for (const MasterKeyLife& life : change.lives()) {
-    if (life.name() == fingerprint(next)) co_return Error(Errc::invalid, "the cluster has had this master key before");
+    if (life.name() == fingerprint(next)) co_return Error(Errc::invalid, "the cluster has used this master key before");
   }
   change.set_step(MasterKeyChange::LEARN);
   change.set_next(fingerprint(next));
   // An earlier beginning whose outcome is not known must not land once its key is dropped here.
-  const Error changed(Errc::conflict, "the record of the master key has just changed; try again");
+  const Error changed(Errc::conflict, "the master key record changed concurrently; try again");
   CO_TRY(const bool fenced, co_await commit(ctx, with_custody(now.change), now.revision));
   const Heard fence = heard();
   if (!fenced || fence.change.SerializeAsString() != with_custody(now.change).SerializeAsString()) co_return changed;
@@ -281,7 +281,7 @@ task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::j
     CO_CHECK(co_await take(std::move(one), change.given()));
     co_return changed;
   }
-  LOG(info, "serve", "the master key is being replaced", field("next", change.next()));
+  LOG(info, "serve", "the master key is being rotated", field("next", change.next()));
   co_return co_await status(ctx);
 }
 

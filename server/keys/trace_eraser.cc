@@ -27,12 +27,13 @@ task<void> TraceEraser::cycle() {
   if (known->erased <= clean) co_return;
   if (!has_reached_(known->erased)) co_return;
   const auto erased = co_await erase(clean, known->erased);
-  if (!erased) LOG(warn, "keys", "traces of destroyed keys are removed later", field("error", erased.error().message));
+  if (!erased) LOG(warn, "keys", "cannot purge destroyed keys from the metadata, will retry",
+                   field("error", erased.error().message));
 }
 
 task<Result<void>> TraceEraser::erase(std::uint64_t clean, std::uint64_t revision) {
   CO_CHECK(co_await rewrite_(keys_.known()->manifests_erased_after(clean)));
-  LOG(info, "keys", "nothing is left of destroyed keys in this node's metadata");
+  LOG(info, "keys", "purged destroyed keys from this node's metadata");
   co_return co_await keys_.write(Context{}, gateway::data::clean_record(self_), std::to_string(revision));
 }
 

@@ -69,7 +69,7 @@ task<Result<std::string>> VaultTransit::ask(std::string path, std::string body, 
   const auto* found = parsed.is_object() ? parsed.get_object().if_contains(section) : nullptr;
   found = found != nullptr && found->is_object() ? found->get_object().if_contains(member) : nullptr;
   if (found != nullptr && found->is_int64()) co_return std::to_string(found->get_int64());
-  if (found == nullptr || !found->is_string()) co_return away(fmt::format("the answer of {} has no {}", path, member));
+  if (found == nullptr || !found->is_string()) co_return away(fmt::format("the response from {} has no {}", path, member));
   co_return std::string(found->get_string());
 }
 
@@ -99,7 +99,7 @@ task<Result<std::string>> VaultTransit::unwrap(std::string wrapped) {
   std::string path = fmt::format("{}/decrypt/{}", options_.mount, options_.key);
   CO_TRY(const std::string text, co_await ask(std::move(path), std::move(body), std::move(who), "data", "plaintext"));
   auto secret = base64_decode(text);
-  if (!secret) co_return away("what it decrypted is not in base64");
+  if (!secret) co_return away("the decrypted value is not base64");
   co_return *std::move(secret);
 }
 

@@ -22,7 +22,7 @@ Result<void> Certificates::open(MetricsRegistry& registry) {
   if (!loaded) return Error(Errc::invalid, loaded.error().message);
   tls_ = std::move(*loaded);
   for (std::size_t i = 0; i < files.size(); ++i) {
-    registry.add("gabion_tls_certificate_expires_seconds", "When the certificate shown to clients ends, in seconds since 1970.",
+    registry.add("gabion_tls_certificate_expires_seconds", "Expiry time of the certificate served to clients, in Unix seconds.",
                  "file=\"" + label_value(files[i].chain) + "\"", [tls = tls_, i] {
                    const auto validity = pki::read_validity(tls->chains()[i]);
                    return validity ? static_cast<double>(validity->not_after) / 1e6 : 0;
@@ -56,7 +56,7 @@ void Certificates::stop() {
 void Certificates::reload() {
   if (!tls_) return;
   if (auto done = tls_->reload(); done) LOG(info, "serve", "certificates reloaded");
-  else LOG(error, "serve", "the certificates were not reloaded; the old ones stay", field("error", done.error().message));
+  else LOG(error, "serve", "cannot reload certificates, keeping the old ones", field("error", done.error().message));
 }
 
 task<void> Certificates::watch() {
@@ -70,7 +70,7 @@ void Certificates::look() {
   if (renewal_ && renewal_->is_due()) renew();
   const auto changed = tls_->refresh();
   if (!changed) {
-    LOG(error, "serve", "new certificates cannot be used; the old ones stay", field("error", changed.error().message));
+    LOG(error, "serve", "cannot use the new certificates, keeping the old ones", field("error", changed.error().message));
   } else if (*changed) {
     LOG(info, "serve", "new certificates are in use");
   }
@@ -78,9 +78,9 @@ void Certificates::look() {
 
 void Certificates::renew() {
   const auto done = renewal_->renew(*transport_, challenges_, [this](Duration duration) { return pause(duration); });
-  if (done) LOG(info, "serve", "got a certificate", field("from", config_.acme_directory));
+  if (done) LOG(info, "serve", "obtained a certificate", field("from", config_.acme_directory));
   else if (!stopping_) {
-    LOG(error, "serve", "no certificate was to be had; the old one stays", field("from", config_.acme_directory),
+    LOG(error, "serve", "cannot obtain a certificate, keeping the old one", field("from", config_.acme_directory),
         field("error", done.error().message));
   }
 }

@@ -29,7 +29,7 @@ task<void> RedirectHandler::handle(gateway::http::Exchange& exchange) {
   const auto& head = exchange.head();
   const bool reads = head.method == "GET" || head.method == "HEAD";
   int status = 403;
-  std::string body = "this server takes requests over https alone\n";
+  std::string body = "this server accepts only https requests\n";
   const std::string location = https_location(head.get("host"), port_, head.target);
   if (reads && head.path().starts_with(acme::kChallengePath)) {
     auto answer = challenges_.find(head.path().substr(acme::kChallengePath.size()));
@@ -37,7 +37,7 @@ task<void> RedirectHandler::handle(gateway::http::Exchange& exchange) {
     body = answer ? std::move(*answer) : "no such challenge\n";
   } else if (reads && !is_signed(head) && !location.empty()) {
     status = 301;
-    body = "it is at " + location + "\n";
+    body = "moved to " + location + "\n";
     exchange.set_header("Location", location);
   }
   if (status == 403 && refusals_ != nullptr) {

@@ -81,7 +81,7 @@ def body(directory):
         check_sweep(ledger, client, "all drives full, after many deletes")
         server.kill()
         server.start(wait=False)
-        server.wait_log("it is full")
+        server.wait_log("the drive is full: ")
         server.kill()
         for point in disks.points:
             disks.free(point)

@@ -93,7 +93,7 @@ def body(directory):
             check_equal(served(server.admin_port), second, "the admin port has it too")
     with server:  # and no authority
         check_equal(served(server.port), second, "the certificate after a restart")
-        server.wait_log("no certificate was to be had", 30)
+        server.wait_log("cannot obtain a certificate", 30)
         check_equal(served(server.port), second, "the certificate while the authority is away")
     say("certificates by ACME")
 

@@ -51,7 +51,7 @@ def body(directory):
         check("SignatureDoesNotMatch" in bench(server, "--op", "put", code=77, secret="not-the-secret-key-0123456789"),
               "a wrong secret is named")
         check("is not a duration" in bench(server, "--op", "put", "--warmup", "5x", code=64, warmup=()), "a wrong duration is named")
-        check("is none of" in bench(server, "--op", "append", code=64), "a wrong operation is named")
+        check("is not put, get" in bench(server, "--op", "append", code=64), "a wrong operation is named")
     say("bench")
 
 

@@ -53,7 +53,7 @@ def check_admin(server, directory):
     check(good.returncode == 0 and not good.stderr, f"gabion admin with --ca-file: {good.returncode} {good.stderr}")
     check_equal(admin(server, server.admin_endpoint, GABION_ADMIN_CA_FILE=authority).returncode, 0, "GABION_ADMIN_CA_FILE")
     unknown = admin(server, server.admin_endpoint)
-    check(unknown.returncode == 9 and "certificate is not good" in unknown.stderr and "--ca-file" in unknown.stderr,
+    check(unknown.returncode == 9 and "certificate is not valid" in unknown.stderr and "--ca-file" in unknown.stderr,
           f"an authority that nobody vouches for: {unknown.returncode} {unknown.stderr}")
     elsewhere = admin(server, f"https://localhost:{port}", "--ca-file", authority)
     check(elsewhere.returncode == 9 and "mismatch" in elsewhere.stderr,

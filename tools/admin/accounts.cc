@@ -30,13 +30,13 @@ Table table_of(const boost::json::object& body, std::vector<std::string> columns
 int show_lines(Session& session, const Answer& answer) { return session.show(answer, lines_of); }
 
 int show_key(Session& session, const Answer& answer) {
-  if (answer.exit == Exit::ok) session.note("the secret key is shown this once\n");
+  if (answer.exit == Exit::ok) session.note("the secret key is shown only once\n");
   return show_lines(session, answer);
 }
 
 int remove(Session& session, const std::string& path, const std::string& what) {
   if (!session.options.yes && !session.terminal.confirm(fmt::format("Delete {}? This cannot be undone.", what))) {
-    return session.fail(Exit::no_change, "nothing was deleted; give --yes where nobody can be asked");
+    return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
   }
   return session.show(session.client.post(path, {}), [](const boost::json::object&) { return std::string(); });
 }
@@ -113,7 +113,7 @@ int user_show(Session& session, const std::string& tenant, const std::string& na
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
   const std::string path = account_path(tenant, "users", name, action);
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
-  if (action == "passwd") session.note("the password is shown this once\n");
+  if (action == "passwd") session.note("the password is shown only once\n");
   return show_lines(session, session.client.post(path, {}));
 }
 
@@ -204,7 +204,7 @@ int key_act(Session& session, const std::string& tenant, const std::string& key,
   if (action != "rotate") return show_lines(session, session.client.post(path, {}));
   const int ended = show_key(session, session.client.post(path, {}));
   if (ended == static_cast<int>(Exit::ok)) {
-    session.note(fmt::format("{} is still good. Once nobody uses it any more: gabion admin key delete --tenant {} {}\n", key,
+    session.note(fmt::format("{} is still valid. When it is no longer in use, run: gabion admin key delete --tenant {} {}\n", key,
                              tenant, key));
   }
   return ended;

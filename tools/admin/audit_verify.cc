@@ -85,7 +85,8 @@ int show(Session& session, const Verdicts& verdicts) {
 }
 
 int verify_files(Session& session, const std::vector<std::string>& files, const std::string& key, Checkpoints known) {
-  if (key.empty()) return session.fail(Exit::usage, "files need --key: the public key that `gabion admin audit status` shows");
+  if (key.empty()) return session.fail(Exit::usage,
+                                       "verifying files requires --key: the public key that `gabion admin audit status` shows");
   std::map<std::string, std::unique_ptr<Verifier>> nodes;
   const auto verifier = [&](const std::string& node) -> Verifier& {
     auto& found = nodes[node];
@@ -128,7 +129,7 @@ int verify_nodes(Session& session, const std::string& key, Checkpoints known) {
     }
     verdicts.emplace_back(node, verifier.finish());
   }
-  if (key.empty()) session.note("the key was told by the cluster itself; give the one that you know with --key\n");
+  if (key.empty()) session.note("the public key came from the cluster itself; pass a trusted copy with --key\n");
   const int shown = show(session, verdicts);
   return shown == 0 ? failed : shown;
 }

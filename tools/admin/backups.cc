@@ -16,7 +16,7 @@ constexpr const char* kMasterKeyPath = "cluster/master-key";
 std::optional<int> have_master_key_replaced(Session& session, const std::string& name, std::string& progress) {
   Answer key = session.client.get(kMasterKeyPath);
   if (key.exit == Exit::ok && !flag_of(key.body, "changing") && text_of(key.body, "name") == name) {
-    if (flag_of(key.body, "byHand")) return session.fail(Exit::job_failed, "operators have to bring the next master key");
+    if (flag_of(key.body, "byHand")) return session.fail(Exit::job_failed, "an operator must supply the next master key");
     key = session.client.post(kMasterKeyPath, {});
   }
   if (key.exit == Exit::conflict || key.exit == Exit::unavailable) return std::nullopt;
@@ -27,16 +27,17 @@ std::optional<int> have_master_key_replaced(Session& session, const std::string&
 
 std::string remains_text(const boost::json::object& backups) {
   const std::string state = text_of(backups, "state");
-  if (state == "unreadable") return "cannot be opened since " + text_of(backups, "unreadableSince");
-  if (state == "keyOnDrives") return "have the master key in them: they stay readable until they are destroyed themselves";
+  if (state == "unreadable") return "are unreadable since " + text_of(backups, "unreadableSince");
+  if (state == "keyOnDrives") return "contain the master key: they stay readable until they are destroyed";
   if (state == "keyWithOperators") {
-    return "open with these master keys, which you have to discard: " + joined(list_of(backups, "masterKeysToDiscard"), ", ");
+    return "are readable with these master keys, which you must discard: " +
+           joined(list_of(backups, "masterKeysToDiscard"), ", ");
   }
   if (state == "keyInVault") {
-    return "open as long as Vault has the older versions of its key. If nobody else uses that key: "
-           "gabion admin cluster rotate-master-key --trim-vault (docs/operations.md, \"Backups of the drives\")";
+    return "are readable while Vault keeps the older versions of its key. If nothing else uses that key, run: gabion admin "
+           "cluster rotate-master-key --trim-vault (docs/operations.md, \"Backups of the drives\")";
   }
-  return fmt::format("still open with the master key. To end that{}: gabion admin cluster rotate-master-key",
+  return fmt::format("are still readable with the master key. To revoke them{}: gabion admin cluster rotate-master-key",
                      state == "keyInUse" ? "" : ", once the receipt says keyInUse");
 }
 
@@ -56,9 +57,9 @@ int check_backups(Session& session, BackupsWish wish) {
     session.terminal.err(fmt::format("with --backups {}\n", kBackupsWarning));
     return static_cast<int>(Exit::ok);
   }
-  return session.fail(Exit::refused, "nothing was destroyed: a node has kept this master key on its drives, so their copies have "
-                                     "it. For copies to come, keep it elsewhere on all nodes (GABION_MASTER_KEY_FILE, Vault), "
-                                     "and then: gabion admin cluster rotate-master-key");
+  return session.fail(Exit::refused, "nothing was destroyed: a node has stored this master key on its drives, so backups of them "
+                                     "contain it. To protect future backups, store it elsewhere on all nodes "
+                                     "(GABION_MASTER_KEY_FILE, Vault), then run: gabion admin cluster rotate-master-key");
 }
 
 int trim_vault(Session& session) {
@@ -68,7 +69,7 @@ int trim_vault(Session& session) {
   }
   Followed followed;
   followed.path = kMasterKeyPath;
-  followed.what = "Vault's key is not trimmed: the change of the master key";
+  followed.what = "Vault's key is not trimmed: the master key rotation";
   followed.command = "gabion admin cluster master-key";
   followed.line = master_key_line;
   followed.end = [&session](const boost::json::object& body) -> std::optional<int> {
@@ -80,7 +81,7 @@ int trim_vault(Session& session) {
 }
 
 int revoke_backups(Session& session, const std::string& order, BackupsWish wish) {
-  std::string progress = "what else was under its keys is wrapped anew, before they are destroyed";
+  std::string progress = "rewrapping other data under the same keys before they are destroyed";
   Followed followed;
   followed.path = "kms/receipts/" + order;
   followed.what = "the destruction";
@@ -105,7 +106,7 @@ std::string backups_text(const boost::json::object& receipt) {
   const auto& backups = object_of(receipt, "backups");
   const std::string text = "older copies of the drives " + remains_text(backups) + "\n";
   const std::string plain = text_of(backups, "exceptWithCopiesFromBefore");
-  return plain.empty() ? text : fmt::format("{}but those from before {} have their master key in them\n", text, plain);
+  return plain.empty() ? text : fmt::format("{}but copies made before {} contain their master key\n", text, plain);
 }
 
 }  // namespace gabion::admin

@@ -8,9 +8,9 @@
 namespace gabion::admin {
 
 inline constexpr std::string_view kBackupsWarning =
-    "the master key is replaced: ALL older copies of the drives become useless, and temporary credentials (STS) end";
+    "the master key is rotated: ALL older copies of the drives become unreadable, and temporary credentials (STS) expire";
 inline constexpr const char* kTrimVaultHelp =
-    "rotate Vault's key and destroy its older versions: whatever ANYBODY ELSE has under that key is lost, another cluster too";
+    "rotate the Vault key and destroy its older versions: ALL OTHER DATA under that key is lost, even another cluster's";
 
 struct BackupsWish {
   bool revoke = false;      // older copies of the drives are made useless, too

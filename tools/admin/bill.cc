@@ -58,7 +58,7 @@ std::string describe(const Charge& charge) {
 
 Result<Month> parse_month(const std::string& text) {
   const auto begins = parse_iso_date(text + "-01T00:00:00Z");
-  if (!begins) return Error(Errc::invalid, fmt::format("'{}' is no month; write it as 2026-12", text));
+  if (!begins) return Error(Errc::invalid, fmt::format("'{}' is not a month; use the form 2026-12", text));
   return Month{*begins, beginning_of_next_month(*begins)};
 }
 
@@ -88,7 +88,7 @@ Result<Bill> make_bill(const std::string& tenant, Month month, const boost::json
       const auto& used = entry.as_object();
       const auto priced = storage.find(text_of(used, "class"));
       if (priced == storage.end()) {
-        return Error(Errc::invalid, fmt::format("the price list has no price of storage class {}", text_of(used, "class")));
+        return Error(Errc::invalid, fmt::format("the price list has no price for storage class {}", text_of(used, "class")));
       }
       charge(bill.charges, priced->second, bucket, real_of(used, "byteHours"));
     }

@@ -36,8 +36,8 @@ std::string text_at(const boost::json::object& object, std::string_view outer, s
 }
 
 std::string_view advice(const Error& error) {
-  if (error.code == Errc::denied) return "name the authority that signed it with --ca-file";
-  return "name the admin port of a node that is up with --endpoint, with https:// if the node has a TLS certificate";
+  if (error.code == Errc::denied) return "pass the CA certificate that signed it with --ca-file";
+  return "set --endpoint to the admin port of a running node, with https:// if the node has a TLS certificate";
 }
 
 // A change is taken once. Two that are the same but for this are two, even within the second that a signature tells.
@@ -47,7 +47,7 @@ std::string nonce_query(const Clock& clock) { return fmt::format("nonce={:x}", c
 
 Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, std::shared_ptr<asio::ssl::context> tls)
     : endpoint_(std::move(endpoint)), tls_(std::move(tls)), clock_(clock), credentials_(std::move(credentials)) {
-  GABION_CHECK(!endpoint_.secure || tls_, "https needs to know whom to trust");
+  GABION_CHECK(!endpoint_.secure || tls_, "https requires trusted CA certificates");
 }
 
 std::string Client::url() const { return (endpoint_.secure ? "https://" : "http://") + endpoint_.authority; }
@@ -100,7 +100,7 @@ task<Result<Client::Received>> Client::exchange(bench::Connection& connection, s
     CO_TRY(const ByteView piece, co_await connection.read_some());
     if (piece.empty()) break;
     received.body += as_text(piece);
-    if (received.body.size() > kBodyBytesMax) co_return Error(Errc::too_large, "the answer is too long");
+    if (received.body.size() > kBodyBytesMax) co_return Error(Errc::too_large, "the response is too long");
   }
   co_return received;
 }
@@ -129,7 +129,7 @@ Result<Client::Received> Client::send(std::string head, const std::string& body)
   io_.restart();
   io_.poll();
   if (!answered && !interrupted_) {
-    return Error(Errc::deadline, fmt::format("no answer within {} s", kAnswerTime / std::chrono::seconds(1)));
+    return Error(Errc::deadline, fmt::format("no response within {} s", kAnswerTime / std::chrono::seconds(1)));
   }
   return received;
 }
@@ -154,7 +154,7 @@ std::optional<Answer> Client::unanswered(const Result<Received>& received) const
   if (interrupted_) return Answer{Exit::interrupted, "interrupted", {}};
   if (received) return std::nullopt;
   const Error error = received.error();
-  return Answer{Exit::unavailable, fmt::format("no answer from {}: {}; {}", url(), error.message, advice(error)), {}};
+  return Answer{Exit::unavailable, fmt::format("no response from {}: {}; {}", url(), error.message, advice(error)), {}};
 }
 
 Answer Client::query(std::string_view service, std::string_view action, const QueryParameters& parameters) {
@@ -171,7 +171,7 @@ Answer Client::query(std::string_view service, std::string_view action, const Qu
   const auto received = send(head + "\r\n", form);
   if (auto failure = unanswered(received)) return *std::move(failure);
   auto body = received->status < 300 ? query_result(action, received->body) : query_error(received->body);
-  if (!body) return {Exit::unavailable, fmt::format("{} does not serve IAM (it answered {})", url(), received->status), {}};
+  if (!body) return {Exit::unavailable, fmt::format("{} does not serve IAM (status {})", url(), received->status), {}};
   if (received->status < 300) return {Exit::ok, {}, *std::move(body)};
   return {received->status == 409 ? Exit::conflict : exit_of(received->status, {}), text_at(*body, "error", "message"), *body};
 }
@@ -184,8 +184,8 @@ Answer Client::ask(std::string_view method, std::string_view path, const std::st
   const auto parsed = boost::json::parse(received->body, code);
   if (code || !parsed.is_object() || !parsed.get_object().contains("apiVersion")) {
     answer.exit = received->status == 404 ? Exit::not_found : Exit::unavailable;
-    answer.message = fmt::format("{} is not a Gabion admin port (it answered {}){}", url(), received->status,
-                                 endpoint_.secure ? "" : "; if its node has a TLS certificate, write https://");
+    answer.message = fmt::format("{} is not a Gabion admin port (status {}){}", url(), received->status,
+                                 endpoint_.secure ? "" : "; if the node has a TLS certificate, use https://");
     return answer;
   }
   answer.body = parsed.get_object();

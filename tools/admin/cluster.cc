@@ -13,8 +13,8 @@ std::string health_word(const std::string& health) {
 
 std::string authority_line(const boost::json::object& body) {
   const auto& authority = object_of(body, "authority");
-  if (!flag_of(authority, "changing")) return "the cluster has its new authority";
-  return "the cluster's authority is being replaced; waits for " + joined(list_of(authority, "waitsFor"), ", ");
+  if (!flag_of(authority, "changing")) return "the cluster CA has been rotated";
+  return "the cluster CA is being rotated; waiting for " + joined(list_of(authority, "waitsFor"), ", ");
 }
 
 std::string status_text(const Session& session, const boost::json::object& body) {
@@ -73,7 +73,7 @@ int cluster_init(Session& session, const std::string& listen) {
   boost::json::object body;
   if (!listen.empty()) body["listen"] = listen;
   const Answer answer = session.client.post("cluster/init", body);
-  if (answer.exit == Exit::ok) session.note("this node is a cluster now; let others join with: gabion admin node add\n");
+  if (answer.exit == Exit::ok) session.note("cluster initialized; add nodes with: gabion admin node add\n");
   return show_status(session, answer);
 }
 
@@ -82,7 +82,7 @@ int cluster_rotate_authority(Session& session) {
   if (answer.exit != Exit::ok || !session.options.wait) return show_status(session, answer);
   Followed followed;
   followed.path = "cluster";
-  followed.what = "the change of the authority";
+  followed.what = "the CA rotation";
   followed.command = "gabion admin cluster status";
   followed.line = authority_line;
   followed.end = [&session](const boost::json::object& body) -> std::optional<int> {

@@ -22,74 +22,77 @@ CLI::App* noun(CLI::App& app, const char* name, const char* help) {
 }
 
 void add_kms(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
-  CLI::App* parent = noun(app, "kms", "The keys that data is encrypted under");
-  verb(parent, "ls", "List them", kms_list);
+  CLI::App* parent = noun(app, "kms", "Manage encryption keys");
+  verb(parent, "ls", "List encryption keys", kms_list);
   const auto named = [&](const char* name, const char* help, std::function<int(Session&, const KeysGiven&)> command) {
     CLI::App* added = verb(parent, name, help, [given, command](Session& session) { return command(session, *given); });
-    added->add_option("KEY", given->name, "its id, or TENANT or TENANT/NAME")->required();
+    added->add_option("KEY", given->name, "key ID, TENANT or TENANT/NAME")->required();
     return added;
   };
-  CLI::App* create = verb(parent, "create", "Make one", [given](Session& session) {
+  CLI::App* create = verb(parent, "create", "Create an encryption key", [given](Session& session) {
     return kms_create(session, given->tenant, given->name);
   });
-  create->add_option("NAME", given->name, "without one the tenant's own, in place of one that was destroyed");
-  create->add_option("--tenant", given->tenant, "whose")->capture_default_str();
-  for (const auto& [action, help] : {std::pair("rotate", "Use a new version from now on, and wrap anew what is under older ones"),
-                                     std::pair("disable", "Let nobody read or write what is under it"),
-                                     std::pair("enable", "Let them again"),
-                                     std::pair("cancel-deletion", "Keep one after all; it is disabled then")}) {
+  create->add_option("NAME", given->name, "key name; omit to replace the tenant's destroyed default key");
+  create->add_option("--tenant", given->tenant, "tenant name")->capture_default_str();
+  for (const auto& [action, help] : {std::pair("rotate", "Rotate a key and rewrap the data keys under its older versions"),
+                                     std::pair("disable", "Disable a key: deny reads and writes of its data"),
+                                     std::pair("enable", "Enable a key"),
+                                     std::pair("cancel-deletion", "Cancel a scheduled deletion; the key stays disabled")}) {
     named(action, help, [action](Session& session, const KeysGiven& wanted) {
       return kms_act(session, wanted.name, action);
     });
   }
-  CLI::App* remove = named("delete", "Disable one now, and destroy it when the time is over",
+  CLI::App* remove = named("delete", "Disable a key now and destroy it after a waiting period",
                            [](Session& session, const KeysGiven& wanted) {
                              return kms_delete(session, wanted.name, wanted.days);
                            });
-  remove->add_option("--days", given->days, "7 to 30")->capture_default_str();
-  CLI::App* destroy = named("destroy", "Destroy one at once; prints the receipt", [](Session& session, const KeysGiven& wanted) {
+  remove->add_option("--days", given->days, "waiting period in days, 7 to 30")->capture_default_str();
+  CLI::App* destroy = named("destroy", "Destroy a key immediately; prints a receipt",
+                            [](Session& session, const KeysGiven& wanted) {
     return kms_destroy(session, wanted.name, wanted.wish.confirm, wanted.wish.backups);
   });
-  destroy->add_option("--confirm", given->wish.confirm, "the key's name once more, where nobody can be asked");
+  destroy->add_option("--confirm", given->wish.confirm, "repeat the key name to confirm without a terminal");
   add_backups_flags(*destroy, given->wish.backups);
 }
 
 void add_destroy(CLI::App& app, Options& options, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
-  CLI::App* parent = noun(app, "destroy", "Destroy data so that nobody can read it again; prints the receipt");
+  CLI::App* parent = noun(app, "destroy", "Permanently destroy data; prints a receipt");
   const auto command = [&](const char* name, const char* help) {
     CLI::App* added = verb(parent, name, help, [given](Session& session) { return destroy(session, given->wish); });
-    added->add_option("--confirm", given->wish.confirm, "its name once more, where nobody can be asked");
+    added->add_option("--confirm", given->wish.confirm, "repeat the name to confirm without a terminal");
     add_backups_flags(*added, given->wish.backups);
-    added->add_flag("--dry-run", options.dry_run, "show what would go and change nothing");
+    added->add_flag("--dry-run", options.dry_run, "show what would be destroyed and change nothing");
     return added;
   };
-  command("tenant", "Its keys at once, then its buckets")->add_option("TENANT", given->wish.tenant)->required();
-  CLI::App* bucket = command("bucket", "A bucket with all it has");
-  CLI::App* object = command("object", "All versions of an object");
+  command("tenant", "Destroy a tenant: its keys immediately, then its buckets")
+      ->add_option("TENANT", given->wish.tenant)->required();
+  CLI::App* bucket = command("bucket", "Destroy a bucket and all its contents");
+  CLI::App* object = command("object", "Destroy all versions of an object");
   for (CLI::App* each : {bucket, object}) {
     each->add_option("BUCKET", given->wish.bucket)->required();
-    each->add_option("--tenant", given->wish.tenant, "whose bucket")->default_val("default");
+    each->add_option("--tenant", given->wish.tenant, "tenant that owns the bucket")->default_val("default");
   }
   object->add_option("OBJECT", given->wish.object)->required();
 }
 
 void add_receipt(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVerb& verb) {
-  CLI::App* parent = noun(app, "receipt", "What proves that something was destroyed");
-  verb(parent, "key", "Print the public key that receipts are verified with", receipt_key);
-  verb(parent, "show", "Print the receipt of an order as it is now", [given](Session& session) {
+  CLI::App* parent = noun(app, "receipt", "Show and verify destruction receipts");
+  verb(parent, "key", "Print the public key that verifies receipts", receipt_key);
+  verb(parent, "show", "Print the current receipt of a destruction order", [given](Session& session) {
     return receipt_show(session, given->name);
-  })->add_option("ID", given->name, "as the first receipt has it")->required();
-  CLI::App* verify = verb(parent, "verify", "Find out whether a receipt is genuine; asks nobody", [given](Session& session) {
+  })->add_option("ID", given->name, "order ID from the first receipt")->required();
+  CLI::App* verify = verb(parent, "verify", "Verify a receipt's signature offline", [given](Session& session) {
     return receipt_verify(session, given->name, given->key);
   });
   verify->add_option("FILE", given->name)->required();
-  verify->add_option("--key", given->key, "the public key that `receipt key` has printed")->required();
+  verify->add_option("--key", given->key, "public key printed by `receipt key`")->required();
 }
 
 }  // namespace
 
 CLI::Option* add_backups_flags(CLI::App& command, BackupsWish& wish) {
-  CLI::Option* backups = command.add_flag("--backups", wish.revoke, "also in backups: " + std::string(kBackupsWarning));
+  CLI::Option* backups = command.add_flag("--backups", wish.revoke,
+                                          "also destroy it in backups: " + std::string(kBackupsWarning));
   command.add_flag("--trim-vault", wish.trim_vault, kTrimVaultHelp)->needs(backups);
   return backups;
 }

@@ -21,7 +21,7 @@ int tell_result(Session& session, Query query) { return session.show(query.ask(s
 
 int delete_by_query(Session& session, Query query) {
   if (!session.options.yes && !session.terminal.confirm("Delete it? This cannot be undone.")) {
-    return session.fail(Exit::no_change, "nothing was deleted; give --yes where nobody can be asked");
+    return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
   }
   return tell_result(session, std::move(query));
 }
@@ -61,7 +61,7 @@ int tell_new_device(Session& session, Query query) {
   if (answer.exit != Exit::ok) return session.fail(answer);
   answer.body["seed"] = base64_decode(text_of(answer.body, "base32StringSeed")).value_or("");
   answer.body.erase("base32StringSeed");
-  session.note("the seed is shown this once\n");
+  session.note("the seed is shown only once\n");
   return session.show(answer, lines_of);
 }
 
@@ -78,7 +78,7 @@ class QueryNoun {
     noun_->require_subcommand(1);
     noun_->fallthrough();
     if (std::string_view(service) != "iam") return;
-    noun_->add_option("--tenant", (*given_)["Tenant"], "whose, for operators; without it that of the credentials");
+    noun_->add_option("--tenant", (*given_)["Tenant"], "tenant name (operators only); default: the caller's tenant");
   }
 
   CLI::App* add(const char* name, const char* help, const char* action, std::initializer_list<QueryOption> options,
@@ -100,46 +100,50 @@ class QueryNoun {
 };
 
 void add_device_verbs(QueryNoun noun, Options& options) {
-  const QueryOption serial{"SERIAL", "SerialNumber", "as `ls` shows it"}, user{"USER", "UserName", "whose"};
-  const QueryOption first{"CODE", "AuthenticationCode1", "that it shows"}, next{"NEXT", "AuthenticationCode2", "the one after"};
-  noun.add("ls", "List them", "ListVirtualMFADevices", {}, tell_devices);
-  noun.add("create", "Make one; prints its seed, once", "CreateVirtualMFADevice", {{"NAME", "VirtualMFADeviceName", ""}},
+  const QueryOption serial{"SERIAL", "SerialNumber", "identifier shown by `ls`"}, user{"USER", "UserName", "user name"};
+  const QueryOption first{"CODE", "AuthenticationCode1", "current code of the device"},
+      next{"NEXT", "AuthenticationCode2", "next code of the device"};
+  noun.add("ls", "List MFA devices", "ListVirtualMFADevices", {}, tell_devices);
+  noun.add("create", "Create an MFA device; prints its seed once",
+           "CreateVirtualMFADevice", {{"NAME", "VirtualMFADeviceName", ""}},
            tell_new_device);
-  noun.add("enable", "Give it to a user", "EnableMFADevice", {serial, user, first, next});
-  noun.add("disable", "Take it from him, as when it is lost", "DeactivateMFADevice", {serial, user});
-  noun.add("delete", "Delete one that nobody has", "DeleteVirtualMFADevice", {serial}, delete_by_query)
-      ->add_flag("-y,--yes", options.yes, "without asking");
+  noun.add("enable", "Assign an MFA device to a user", "EnableMFADevice", {serial, user, first, next});
+  noun.add("disable", "Deactivate a user's MFA device, e.g. when it is lost", "DeactivateMFADevice", {serial, user});
+  noun.add("delete", "Delete an unassigned MFA device", "DeleteVirtualMFADevice", {serial}, delete_by_query)
+      ->add_flag("-y,--yes", options.yes, "do not ask for confirmation");
 }
 
 void add_provider_verbs(QueryNoun noun, Options& options) {
-  const QueryOption arn{"ARN", "OpenIDConnectProviderArn", "as `ls` shows it"}, client{"CLIENT", "ClientID", "its id"};
-  noun.add("ls", "List them", "ListOpenIDConnectProviders", {}, tell_providers);
-  noun.add("create", "Make one known, so that roles can trust it", "CreateOpenIDConnectProvider",
-           {{"URL", "Url", "the issuer of its tokens"}, {"CLIENT", "ClientIDList.member.1", "the id that they are for"}});
-  noun.add("show", "Show one", "GetOpenIDConnectProvider", {arn});
-  noun.add("add-client", "Take its tokens for another client, too", "AddClientIDToOpenIDConnectProvider", {arn, client});
-  noun.add("remove-client", "Take them no more", "RemoveClientIDFromOpenIDConnectProvider", {arn, client});
-  noun.add("delete", "Delete one", "DeleteOpenIDConnectProvider", {arn}, delete_by_query)
-      ->add_flag("-y,--yes", options.yes, "without asking");
+  const QueryOption arn{"ARN", "OpenIDConnectProviderArn", "identifier shown by `ls`"}, client{"CLIENT", "ClientID", "client ID"};
+  noun.add("ls", "List OIDC providers", "ListOpenIDConnectProviders", {}, tell_providers);
+  noun.add("create", "Register an OIDC provider so that roles can trust it", "CreateOpenIDConnectProvider",
+           {{"URL", "Url", "issuer URL"}, {"CLIENT", "ClientIDList.member.1", "client ID (token audience)"}});
+  noun.add("show", "Show an OIDC provider", "GetOpenIDConnectProvider", {arn});
+  noun.add("add-client", "Add a client ID to an OIDC provider", "AddClientIDToOpenIDConnectProvider", {arn, client});
+  noun.add("remove-client", "Remove a client ID from an OIDC provider", "RemoveClientIDFromOpenIDConnectProvider", {arn, client});
+  noun.add("delete", "Delete an OIDC provider", "DeleteOpenIDConnectProvider", {arn}, delete_by_query)
+      ->add_flag("-y,--yes", options.yes, "do not ask for confirmation");
 }
 
 void add_session_verbs(QueryNoun noun) {
-  const QueryOption role{"ROLE", "RoleArn", "its ARN"}, name{"NAME", "RoleSessionName", "of the session, for the audit log"};
-  const QueryOption seconds{"--seconds", "DurationSeconds", "how long it lasts"};
-  const QueryOption serial{"--mfa", "SerialNumber", "the serial of a second factor"}, code{"--code", "TokenCode", "its code"};
-  const QueryOption policy{"--policy", "Policy", "a document that narrows what the session may do"};
-  const QueryOption external{"--external-id", "ExternalId", "if the role asks for one"};
-  noun.add("whoami", "Show whose the credentials are", "GetCallerIdentity", {});
-  noun.add("token", "Get temporary credentials of one's own", "GetSessionToken", {seconds, serial, code});
-  noun.add("assume-role", "Get those of a role", "AssumeRole", {role, name, seconds, serial, code, policy, external});
+  const QueryOption role{"ROLE", "RoleArn", "role ARN"}, name{"NAME", "RoleSessionName", "session name for the audit log"};
+  const QueryOption seconds{"--seconds", "DurationSeconds", "session duration"};
+  const QueryOption serial{"--mfa", "SerialNumber", "serial number of an MFA device"},
+      code{"--code", "TokenCode", "current MFA code"};
+  const QueryOption policy{"--policy", "Policy", "policy document that restricts the session"};
+  const QueryOption external{"--external-id", "ExternalId", "external ID, if the role requires one"};
+  noun.add("whoami", "Show the identity of the current credentials", "GetCallerIdentity", {});
+  noun.add("token", "Get temporary credentials for the caller", "GetSessionToken", {seconds, serial, code});
+  noun.add("assume-role", "Get temporary credentials for a role",
+           "AssumeRole", {role, name, seconds, serial, code, policy, external});
 }
 
 }  // namespace
 
 void add_query_commands(CLI::App& app, Options& options, const AddVerb& verb) {
-  add_device_verbs({app, verb, "iam", "mfa", "The second factors (TOTP) of a tenant's users"}, options);
-  add_provider_verbs({app, verb, "iam", "oidc", "The OpenID Connect providers of a tenant"}, options);
-  add_session_verbs({app, verb, "sts", "session", "Temporary credentials, for anybody who has credentials"});
+  add_device_verbs({app, verb, "iam", "mfa", "Manage the MFA devices (TOTP) of a tenant's users"}, options);
+  add_provider_verbs({app, verb, "iam", "oidc", "Manage a tenant's OpenID Connect providers"}, options);
+  add_session_verbs({app, verb, "sts", "session", "Get temporary credentials (STS); available to all users"});
 }
 
 }  // namespace gabion::admin

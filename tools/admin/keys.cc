@@ -32,7 +32,7 @@ std::string key_lines(const boost::json::object& key) {
 // What cannot be undone wants its name typed.
 bool is_meant(const std::string& name, const std::string& confirm) {
   if (!confirm.empty() || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return confirm == name;
-  fmt::print(stderr, "Type {} to destroy it for good: ", name);
+  fmt::print(stderr, "Type {} to destroy it permanently: ", name);
   std::fflush(stderr);
   std::string typed;
   for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) typed.push_back(static_cast<char>(c));
@@ -40,7 +40,8 @@ bool is_meant(const std::string& name, const std::string& confirm) {
 }
 
 int not_meant(Session& session, const std::string& name) {
-  return session.fail(Exit::no_change, fmt::format("nothing was destroyed; give --confirm {} where nobody can be asked", name));
+  return session.fail(Exit::no_change, fmt::format("nothing was destroyed; pass --confirm {} to confirm without a terminal",
+                                                   name));
 }
 
 // Waits until all is removed and no node has traces of the keys, and prints the receipt.
@@ -52,7 +53,8 @@ int follow_order(Session& session, Answer order, BackupsWish backups) {
     session.note(fmt::format("{}: {} objects removed, {}{}\n", id, number_of(order.body, "objects"),
                              session.size(number_of(order.body, "bytes")), problem.empty() ? "" : "; waits: " + problem));
     if (!session.client.pause(4 * kPoll)) {
-      session.note(fmt::format("it goes on; the receipt: gabion admin receipt show {}\n", id));
+      session.note(fmt::format("destruction continues in the background; get the receipt with: gabion admin receipt show {}\n",
+                               id));
       return static_cast<int>(Exit::interrupted);
     }
     order = session.client.get("kms/destructions/" + id);
@@ -98,7 +100,7 @@ int kms_list(Session& session) {
   });
   const auto& progress = object_of(answer.body, "rewrapping");
   if (!progress.empty() && !flag_of(progress, "ended")) {
-    session.note(fmt::format("wrapping anew: {} of {} data keys so far\n", number_of(progress, "rewrapped"),
+    session.note(fmt::format("rewrapping: {} of {} data keys so far\n", number_of(progress, "rewrapped"),
                              number_of(progress, "seen")));
   }
   return shown;
@@ -178,7 +180,7 @@ int receipt_verify(Session& session, const std::string& file, const std::string&
   const auto parsed = boost::json::parse(line, code);
   const bool receipt = !code && parsed.is_object() && text_of(parsed.get_object(), "kind") == "DestructionReceipt";
   if (!receipt || !gateway::audit::is_signed(line, key)) {
-    return session.fail(Exit::no_change, "this is no receipt that the cluster with that key has signed");
+    return session.fail(Exit::no_change, "the receipt is not valid or was not signed with that key");
   }
   session.terminal.out("genuine\n");
   return static_cast<int>(Exit::ok);

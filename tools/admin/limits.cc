@@ -12,17 +12,17 @@ namespace gabion::admin {
 namespace {
 
 constexpr std::array kQuotas = {
-    LimitField{"--bytes", "bytes", "stored, as 10GiB", true},
-    LimitField{"--soft-bytes", "softBytes", "the same, for a warning alone", true},
-    LimitField{"--objects", "objects", "stored", false},
-    LimitField{"--soft-objects", "softObjects", "the same, for a warning alone", false},
-    LimitField{"--buckets", "buckets", "of the tenant, or made by the user", false},
-    LimitField{"--soft-buckets", "softBuckets", "the same, for a warning alone", false},
+    LimitField{"--bytes", "bytes", "maximum bytes stored, e.g. 10GiB", true},
+    LimitField{"--soft-bytes", "softBytes", "soft limit: only warns when exceeded", true},
+    LimitField{"--objects", "objects", "maximum objects stored", false},
+    LimitField{"--soft-objects", "softObjects", "soft limit: only warns when exceeded", false},
+    LimitField{"--buckets", "buckets", "maximum buckets owned by the tenant or created by the user", false},
+    LimitField{"--soft-buckets", "softBuckets", "soft limit: only warns when exceeded", false},
 };
 constexpr std::array kRates = {
-    LimitField{"--requests", "requestsPerSecond", "a second", false},
-    LimitField{"--in", "bytesInPerSecond", "bytes a second that clients send, as 50MiB", true},
-    LimitField{"--out", "bytesOutPerSecond", "bytes a second that clients get", true},
+    LimitField{"--requests", "requestsPerSecond", "requests per second", false},
+    LimitField{"--in", "bytesInPerSecond", "upload bytes per second, e.g. 50MiB", true},
+    LimitField{"--out", "bytesOutPerSecond", "download bytes per second", true},
 };
 
 std::string limits_path(const std::string& tenant) {
@@ -123,7 +123,7 @@ int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const
       continue;
     }
     const auto number = field.is_size ? parse_size(given->second) : parse_u64(given->second);
-    if (!number) return session.fail(Exit::usage, fmt::format("{} {}: write a number, or none", field.option, given->second));
+    if (!number) return session.fail(Exit::usage, fmt::format("{} {}: expected a number or none", field.option, given->second));
     body[field.name] = *number;
   }
   return session.show_table(session.client.post(limits_path(tenant), body),

@@ -59,13 +59,13 @@ int show_change(Session& session, const Answer& answer) {
 std::string master_key_line(const boost::json::object& body) {
   if (!flag_of(body, "changing")) return "the cluster has the master key " + text_of(body, "name");
   const std::string waits = joined(list_of(body, "waitsFor"), ", ");
-  const std::string who = waits.empty() ? "" : ", waits for " + waits;
-  return fmt::format("the master key is being replaced: {}{}", text_of(body, "step"), who);
+  const std::string who = waits.empty() ? "" : ", waiting for " + waits;
+  return fmt::format("the master key is being rotated: {}{}", text_of(body, "step"), who);
 }
 
 int unseal(Session& session, const std::string& key_file) {
   if (!session.client.is_private()) {
-    return session.fail(Exit::refused, "the key would travel in the clear; name an https:// endpoint, or run this on the node");
+    return session.fail(Exit::refused, "the key would be sent unencrypted; use an https:// endpoint, or run this on the node");
   }
   const auto key = read_key(session, key_file);
   if (!key) return session.fail(Exit::usage, key.error().message);
@@ -73,7 +73,7 @@ int unseal(Session& session, const std::string& key_file) {
   body["masterKey"] = *key;
   const Answer answer = session.client.post("unseal", body);
   if (answer.exit == Exit::not_found) return session.fail(Exit::no_change, "this node is not sealed");
-  return session.show(answer, [](const boost::json::object&) { return "the node has its master key and starts\n"; });
+  return session.show(answer, [](const boost::json::object&) { return "the node is unsealed and starting\n"; });
 }
 
 int cluster_master_key(Session& session) { return show_change(session, session.client.get("cluster/master-key")); }
@@ -82,7 +82,7 @@ int cluster_rotate_master_key(Session& session, const std::string& key_file) {
   boost::json::object wish;
   if (!key_file.empty()) {
     if (!session.client.is_private()) {
-      return session.fail(Exit::refused, "the key would travel in the clear; name an https:// endpoint, or run this on a node");
+      return session.fail(Exit::refused, "the key would be sent unencrypted; use an https:// endpoint, or run this on a node");
     }
     const auto key = read_key(session, key_file);
     if (!key) return session.fail(Exit::usage, key.error().message);
@@ -92,7 +92,7 @@ int cluster_rotate_master_key(Session& session, const std::string& key_file) {
   if (answer.exit != Exit::ok || !session.options.wait) return show_change(session, answer);
   Followed followed;
   followed.path = "cluster/master-key";
-  followed.what = "the change of the master key";
+  followed.what = "the master key rotation";
   followed.command = "gabion admin cluster master-key";
   followed.line = master_key_line;
   followed.end = [&session](const boost::json::object& body) -> std::optional<int> {

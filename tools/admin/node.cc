@@ -42,10 +42,10 @@ std::size_t groups_with(const boost::json::object& body, const std::string& node
 int wait_until_it_left(Session& session, const std::string& node) {
   Followed followed;
   followed.path = "raft";
-  followed.what = node + "'s leaving of the metadata's groups";
+  followed.what = node + "'s removal from the metadata groups";
   followed.command = "gabion admin raft status";
   followed.line = [node](const boost::json::object& body) {
-    return fmt::format("{} is a member of {} groups of the metadata", node, groups_with(body, node));
+    return fmt::format("{} is a member of {} metadata groups", node, groups_with(body, node));
   };
   followed.end = [node](const boost::json::object& body) -> std::optional<int> {
     if (groups_with(body, node) != 0) return std::nullopt;
@@ -65,7 +65,7 @@ int node_add(Session& session, std::uint64_t valid_seconds) {
   body["validSeconds"] = valid_seconds;
   const Answer answer = session.client.post("cluster/tokens", body);
   if (answer.exit == Exit::ok) {
-    session.note(fmt::format("Run this on the new machine within {}, with its address and its drives; it joins one node, once:\n",
+    session.note(fmt::format("Run this on the new machine within {}, with its address and drives; the token works once:\n",
                              span_text(valid_seconds)));
   }
   return session.show(answer, [](const boost::json::object& grant) {

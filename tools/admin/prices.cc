@@ -13,7 +13,7 @@ Error wrong(std::string_view name, std::string_view why) { return {Errc::invalid
 Result<double> amount_of(const toml::node* node, std::string_view name) {
   const auto amount = node == nullptr ? std::nullopt : node->value<double>();
   if (!amount || !(*amount >= 0) || *amount == std::numeric_limits<double>::infinity()) {
-    return wrong(name, "this must be a number that is not negative");
+    return wrong(name, "must be a non-negative number");
   }
   return *amount;
 }
@@ -28,17 +28,17 @@ Result<Price> price_of(const toml::node& node, std::string_view name) {
   Price price;
   for (const toml::node& entry : *node.as_array()) {
     const toml::table* const given = entry.as_table();
-    if (given == nullptr) return wrong(name, "each tier must be as { up_to = 1000, price = 0.02 }");
+    if (given == nullptr) return wrong(name, "each tier must have the form { up_to = 1000, price = 0.02 }");
     Tier tier;
     TRY(tier.price, amount_of(given->get("price"), name));
     if (const toml::node* up_to = given->get("up_to")) {
       TRY(tier.up_to, amount_of(up_to, name));
     }
-    if (!price.empty() && tier.up_to <= price.back().up_to) return wrong(name, "each tier must go further than the one before");
+    if (!price.empty() && tier.up_to <= price.back().up_to) return wrong(name, "up_to must increase from tier to tier");
     price.push_back(tier);
   }
   if (price.empty() || price.back().up_to != std::numeric_limits<double>::infinity()) {
-    return wrong(name, "the last tier must be without up_to");
+    return wrong(name, "the last tier must not have up_to");
   }
   return price;
 }
@@ -48,12 +48,12 @@ template <class Put>
 Result<void> read_table(const toml::table& list, std::string_view name, Put put) {
   const toml::node* const found = list.get(name);
   if (found == nullptr) return {};
-  if (!found->is_table()) return wrong(name, "this must be a table");
+  if (!found->is_table()) return wrong(name, "must be a table");
   for (const auto& [key, node] : *found->as_table()) {
     const std::string full = fmt::format("{}.{}", name, key.str());
     TRY(Price price, price_of(node, full));
     Price* const place = put(std::string(key.str()));
-    if (place == nullptr) return wrong(full, "there is nothing of this name to have a price");
+    if (place == nullptr) return wrong(full, "unknown price item");
     *place = std::move(price);
   }
   return {};
@@ -61,7 +61,7 @@ Result<void> read_table(const toml::table& list, std::string_view name, Put put)
 
 Result<std::string> setting_text(const toml::table& list, std::string_view name) {
   const auto text = list[name].value<std::string>();
-  if (!text || text->empty()) return wrong(name, "this must be there, as a text");
+  if (!text || text->empty()) return wrong(name, "a string is required");
   return *text;
 }
 
@@ -77,7 +77,7 @@ Result<Prices> parse_prices(std::string_view text) {
   for (const auto& [key, node] : list) {
     static constexpr std::string_view kKnown[] = {"currency", "issuer", "storage", "requests", "traffic"};
     const bool known = std::find(std::begin(kKnown), std::end(kKnown), key.str()) != std::end(kKnown);
-    if (!known) return wrong(key.str(), "no price list has this");
+    if (!known) return wrong(key.str(), "unknown price list key");
   }
   Prices prices;
   TRY(prices.currency, setting_text(list, "currency"));

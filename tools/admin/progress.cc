@@ -17,7 +17,7 @@ constexpr Duration kPatience = std::chrono::seconds(60);
 bool frees(const boost::json::object& job) { return text_of(job, "type") == "orphans"; }
 
 std::string what_failed(const boost::json::object& job) {
-  return fmt::format("{} {}", number_of(job, "failedBlocks"), frees(job) ? "drives were left out" : "blocks failed");
+  return fmt::format("{} {}", number_of(job, "failedBlocks"), frees(job) ? "drives were skipped" : "blocks failed");
 }
 
 // How a job that has come to its end ends the command.
@@ -61,7 +61,7 @@ int follow_job(Session& session, const std::string& job) {
     if (state != "done" && state != "cancelled") return std::nullopt;
     const std::string next = text_of(body, "next");
     if (state == "cancelled" || number_of(body, "failedBlocks") != 0 || next.empty()) return end_of(session, body);
-    session.note(fmt::format("{} is done, {} carries on\n", text_of(body, "name"), next));
+    session.note(fmt::format("{} is done, {} continues it\n", text_of(body, "name"), next));
     return follow_job(session, next);
   };
   return follow(session, followed);
@@ -100,7 +100,7 @@ int follow(Session& session, const Followed& followed) {
     if (!session.client.pause(kRefresh)) break;
   }
   erase();
-  return session.fail(Exit::interrupted, fmt::format("{} goes on; watch it with: {}", followed.what, followed.command));
+  return session.fail(Exit::interrupted, fmt::format("{} continues; watch it with: {}", followed.what, followed.command));
 }
 
 }  // namespace gabion::admin

@@ -68,8 +68,9 @@ std::string split_text(const boost::json::object& plan) {
 
 std::string split_line(const boost::json::object& split) {
   const auto group = number_of(split, "group");
-  if (text_of(split, "state") == "pending") return fmt::format("group {} is being made", group);
-  return fmt::format("group {} has its keys; group {} and it remove what is not their own", group, number_of(split, "from"));
+  if (text_of(split, "state") == "pending") return fmt::format("group {} is being created", group);
+  return fmt::format("group {} owns its range; group {} and the new group are removing keys they no longer own",
+                     group, number_of(split, "from"));
 }
 
 int follow_split(Session& session, std::uint64_t group) {
@@ -81,7 +82,7 @@ int follow_split(Session& session, std::uint64_t group) {
   followed.end = [&session, group](const boost::json::object& split) -> std::optional<int> {
     if (text_of(split, "state") != "done") return std::nullopt;
     if (session.options.json) session.terminal.out(boost::json::serialize(split) + "\n");
-    session.note(fmt::format("group {} has its keys\n", group));
+    session.note(fmt::format("group {} owns its range\n", group));
     return static_cast<int>(Exit::ok);
   };
   return follow(session, followed);
@@ -90,7 +91,7 @@ int follow_split(Session& session, std::uint64_t group) {
 int begun(Session& session, const Answer& answer) {
   const auto group = number_of(answer.body, "group");
   if (session.options.wait) return follow_split(session, group);
-  session.note(fmt::format("group {} is being made; look at it with: gabion admin range ls\n", group));
+  session.note(fmt::format("group {} is being created; check it with: gabion admin range ls\n", group));
   session.terminal.out(session.options.json ? boost::json::serialize(answer.body) + "\n" : std::to_string(group) + "\n");
   return static_cast<int>(Exit::ok);
 }

@@ -18,10 +18,10 @@ int show_repair(Session& session, const Answer& answer) {
       }
       return out;
     }
-    std::string out = waiting == 0 ? "no block is known to miss a shard\n"
-                                   : fmt::format("{} blocks are known to miss shards and wait for repair\n", waiting);
-    if (paused) out += "nothing is repaired, moved or verified until: gabion admin repair resume\n";
-    if (rate != 0) out += fmt::format("each node takes at most {}/s\n", session.size_of(body, "bytesPerSecond"));
+    std::string out = waiting == 0 ? "no blocks are waiting for repair\n"
+                                   : fmt::format("{} blocks have missing shards and are waiting for repair\n", waiting);
+    if (paused) out += "repair, rebalance and scrub are paused; resume with: gabion admin repair resume\n";
+    if (rate != 0) out += fmt::format("each node is limited to {}/s\n", session.size_of(body, "bytesPerSecond"));
     for (const auto& item : list_of(body, "jobs")) {
       if (item.is_object()) out += job_line(session, item.get_object()) + "   " + text_of(item.get_object(), "reason") + "\n";
     }
@@ -42,7 +42,7 @@ int repair_pause(Session& session, bool paused) {
 int repair_rate(Session& session, const std::string& rate) {
   const auto bytes = rate == "auto" ? std::optional<std::uint64_t>(0) : parse_size(rate);
   if (!bytes || (*bytes == 0 && rate != "auto")) {
-    session.terminal.err(fmt::format("gabion admin: '{}' is not a rate, as 50MiB is, nor auto\n", rate));
+    session.terminal.err(fmt::format("gabion admin: '{}' is not a rate; use a size such as 50MiB, or auto\n", rate));
     return static_cast<int>(Exit::usage);
   }
   boost::json::object body;

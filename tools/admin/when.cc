@@ -19,7 +19,7 @@ Result<std::string> time_of(const std::string& text, WallMicros now) {
     if (count && text.back() == unit && *count <= now / kSecond / seconds) return iso_date(now - *count * seconds * kSecond);
   }
   return Error(Errc::invalid,
-               fmt::format("'{}' is no time; write 2026-12-18T21:15:44Z, 2026-12-18, or 2h for two hours ago", text));
+               fmt::format("'{}' is not a time; use 2026-12-18T21:15:44Z, 2026-12-18, or 2h for two hours ago", text));
 }
 
 }  // namespace gabion::admin

@@ -20,7 +20,7 @@ Operation operation_named(const std::string& name) {
        {Operation::put, Operation::get, Operation::mixed, Operation::list, Operation::multipart}) {
     if (name == to_string(operation)) return operation;
   }
-  throw CLI::ValidationError("--op", "'" + name + "' is none of put, get, mixed, list and multipart");
+  throw CLI::ValidationError("--op", "'" + name + "' is not put, get, mixed, list or multipart");
 }
 
 // A number of seconds, or one with its unit: 90, 200ms, 90s, 2m, 1h.
@@ -37,21 +37,21 @@ std::chrono::milliseconds duration_of(const char* option, const std::string& tex
   const auto count = parse_u64(number);
   constexpr std::uint64_t kMost = std::uint64_t{365} * 24 * 3600 * 1000;
   if (!count || *count > kMost / unit) {
-    throw CLI::ValidationError(option, "'" + text + "' is not a duration; write one, as 30s, 5m or 1h");
+    throw CLI::ValidationError(option, "'" + text + "' is not a duration such as 30s, 5m or 1h");
   }
   return std::chrono::milliseconds(*count * unit);
 }
 
 void add_target_options(CLI::App& command, BenchOptions& options) {
   command.add_option("--endpoint", options.endpoint, "server, http://HOST:PORT")->capture_default_str();
-  command.add_option("--bucket", options.bucket, "bucket; created if it is not there")->capture_default_str();
-  command.add_option("--prefix", options.prefix, "what all keys begin with")->capture_default_str();
-  command.add_option("--region", options.region, "region of the signature")
+  command.add_option("--bucket", options.bucket, "bucket; created if it does not exist")->capture_default_str();
+  command.add_option("--prefix", options.prefix, "prefix of all object keys")->capture_default_str();
+  command.add_option("--region", options.region, "region for request signatures")
       ->envname("AWS_REGION")
       ->capture_default_str();
   command.add_option(
       "--metrics", options.metrics,
-      "the server's metrics page, as http://127.0.0.1:9001/metrics: reports work per server CPU-second");
+      "the server's metrics URL, e.g. http://127.0.0.1:9001/metrics: reports work per server CPU-second");
 }
 
 void add_load_options(CLI::App& command, BenchOptions& options) {
@@ -60,14 +60,14 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
           "--op", [&options](const std::string& name) { options.operation = operation_named(name); },
           "put, get, mixed, list or multipart")
       ->required();
-  command.add_option("--size", options.size, "object size, as 64MiB, or a range, as 4KiB-8MiB")
+  command.add_option("--size", options.size, "object size, e.g. 64MiB, or a range, e.g. 4KiB-8MiB")
       ->capture_default_str();
   command.add_option_function<std::string>(
       "--part-size",
       [&options](const std::string& text) {
         const auto size = parse_size(text);
         if (!size)
-          throw CLI::ValidationError("--part-size", "'" + text + "' is not a size; write one, as 8MiB");
+          throw CLI::ValidationError("--part-size", "'" + text + "' is not a size such as 8MiB");
         options.part_size = *size;
       },
       "part size of --op multipart [8MiB]");
@@ -89,11 +89,11 @@ void add_run_options(CLI::App& command, BenchOptions& options) {
     command.add_option_function<std::string>(
         name, [name, &value](const std::string& given) { value = duration_of(name, given); }, text);
   };
-  duration("--duration", options.duration, "time to measure, as 30s or 5m [10s]");
-  duration("--warmup", options.warmup, "time before measuring [2s]");
-  command.add_flag("--verify", options.verify, "compare what GET returns with what was put");
+  duration("--duration", options.duration, "measurement time, e.g. 30s or 5m [10s]");
+  duration("--warmup", options.warmup, "warm-up time before measuring [2s]");
+  command.add_flag("--verify", options.verify, "verify that GET returns the data that was written");
   command.add_flag("!--no-prefill", options.prefill,
-                   "get, mixed, list: the objects are there from an earlier run");
+                   "get, mixed, list: reuse the objects of an earlier run");
   command.add_flag("--json", options.json, "print the result as JSON");
   auto* presigned = command.add_flag_callback(
       "--presigned", [&options] { options.signing = Signing::presigned; },

@@ -127,7 +127,7 @@ std::string as_table(const BenchOptions& options, const Outcome& outcome) {
   fmt::format_to(line, "\nerrors: {}\n", outcome.errors());
   for (const auto& [code, count] : outcome.by_code) fmt::format_to(line, "  {:>8}  {}\n", count, code);
   if (outcome.unfinished > 0)
-    fmt::format_to(line, "{} connections never got an answer\n", outcome.unfinished);
+    fmt::format_to(line, "{} connections received no response\n", outcome.unfinished);
   return out;
 }
 

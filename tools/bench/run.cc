@@ -100,7 +100,7 @@ bool Run::fail(int code, std::string text) {
 std::string advice(const BenchOptions& options, const Error& error) {
   if (error.code == Errc::denied) {
     return fmt::format(
-        "{} refused the credentials ({}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the server's",
+        "{} rejected the credentials ({}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the server's",
         options.endpoint, error.message);
   }
   return fmt::format("{} is not available: {}; is the server running there? Name another with --endpoint",
@@ -285,7 +285,7 @@ int run_bench(const BenchOptions& options) {
   if (options.concurrency < 1 || options.threads < 1 || options.duration.count() < 1) {
     return usage("--concurrency, --threads and --duration must be more than 0");
   }
-  if (options.part_size < 5 * MiB) return usage("--part-size must be at least 5MiB, as S3 demands");
+  if (options.part_size < 5 * MiB) return usage("--part-size must be at least 5MiB, as S3 requires");
   RealClock clock;
   asio::io_context control(1);
   Run run(options, clock, control);

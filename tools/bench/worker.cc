@@ -107,7 +107,7 @@ task<Result<std::string>> Worker::read_text() {
     CO_TRY(const ByteView piece, co_await connection_.read_some());
     if (piece.empty()) co_return text;
     text += as_text(piece);
-    if (text.size() > kTextBytesMax) co_return Error(Errc::too_large, "the answer is too long");
+    if (text.size() > kTextBytesMax) co_return Error(Errc::too_large, "the response is too long");
   }
 }
 

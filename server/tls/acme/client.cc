@@ -21,7 +21,7 @@ constexpr std::size_t kTokenMax = 256;
 
 Result<std::string> need_text(const object& from, std::string_view name) {
   std::string text = text_or_none(from, name);
-  if (text.empty()) return Error(Errc::invalid, fmt::format("the ACME server's answer has no \"{}\"", name));
+  if (text.empty()) return Error(Errc::invalid, fmt::format("the ACME response has no \"{}\"", name));
   return text;
 }
 
@@ -34,7 +34,7 @@ const array& list_in(const object& from, std::string_view name) {
 Result<object> parse(const std::string& body) {
   boost::system::error_code code;
   auto parsed = boost::json::parse(body, code);
-  if (code || !parsed.is_object()) return Error(Errc::invalid, "the ACME server's answer is no JSON object");
+  if (code || !parsed.is_object()) return Error(Errc::invalid, "the ACME response is not a JSON object");
   return std::move(parsed.get_object());
 }
 
@@ -84,7 +84,7 @@ Result<Answer> AcmeClient::post_once(const std::string& url, std::string_view pa
   if (nonce_.empty()) {
     TRY(const Answer fresh, transport_.ask("HEAD", new_nonce_, ""));
     nonce_ = fresh.nonce;
-    if (nonce_.empty()) return Error(Errc::unavailable, "the ACME server gives no nonces");
+    if (nonce_.empty()) return Error(Errc::unavailable, "the ACME server returned no nonce");
   }
   Address to;
   to.url = url;
@@ -118,12 +118,12 @@ Result<object> AcmeClient::wait_for(const std::string& url, std::string_view wan
     const std::string status = text_or_none(now, "status");
     if (status == wanted || status == "valid") return now;
     if (status != "pending" && status != "processing" && status != "ready") {
-      return Error(Errc::denied, fmt::format("the authority says {}: {}", status, reason_in(now)));
+      return Error(Errc::denied, fmt::format("the ACME server returned {}: {}", status, reason_in(now)));
     }
     if (!pause_(pause)) return Error(Errc::cancelled, "the server is stopping");
     pause = std::min(2 * pause, kLongestPause);
   }
-  return Error(Errc::deadline, "the authority does not come to an end with " + url);
+  return Error(Errc::deadline, "timed out waiting for the ACME server to process " + url);
 }
 
 // --- The steps ---
@@ -142,7 +142,7 @@ Result<void> AcmeClient::enter(const Wish& wish) {
   account_.clear();
   // The same account when there is one for the key.
   TRY(const Answer entered, post(new_account, boost::json::serialize(account)));
-  if (entered.location.empty()) return Error(Errc::invalid, "the ACME server does not say where the account is");
+  if (entered.location.empty()) return Error(Errc::invalid, "the ACME server returned no account URL");
   account_ = entered.location;
   return {};
 }
@@ -153,14 +153,14 @@ Result<void> AcmeClient::answer_for(const std::string& authorization) {
   for (const auto& item : list_in(asked, "challenges")) {
     if (!item.is_object() || text_or_none(item.get_object(), "type") != "http-01") continue;
     const std::string token = text_or_none(item.get_object(), "token");
-    if (!is_token(token)) return Error(Errc::invalid, "the ACME server gives a token that is none");
+    if (!is_token(token)) return Error(Errc::invalid, "the ACME server returned an invalid token");
     TRY(const std::string url, need_text(item.get_object(), "url"));
     challenges_.add(token, key_authorization(key_, token));
     TRY_OK(post(url, "{}"));
     TRY_OK(wait_for(authorization, "valid"));
     return {};
   }
-  return Error(Errc::denied, "the authority offers no challenge over http");
+  return Error(Errc::denied, "the ACME server offers no http-01 challenge");
 }
 
 Result<std::string> AcmeClient::obtain(const Wish& wish, const std::string& key) {
@@ -170,11 +170,11 @@ Result<std::string> AcmeClient::obtain(const Wish& wish, const std::string& key)
   } const cleanup{challenges_};
   TRY_OK(enter(wish));
   TRY(const Answer ordered, post(new_order_, boost::json::serialize(new_order(wish.hosts))));
-  if (ordered.location.empty()) return Error(Errc::invalid, "the ACME server does not say where the order is");
+  if (ordered.location.empty()) return Error(Errc::invalid, "the ACME server returned no order URL");
   TRY(const object order, parse(ordered.body));
   const array& authorizations = list_in(order, "authorizations");
   if (authorizations.size() > wish.hosts.size()) {
-    return Error(Errc::invalid, "the ACME server asks for more hosts than were named");
+    return Error(Errc::invalid, "the ACME server wants to validate more hosts than were requested");
   }
   for (const auto& url : authorizations) {
     if (url.is_string()) TRY_OK(answer_for(std::string(url.get_string())));
@@ -189,7 +189,7 @@ Result<std::string> AcmeClient::obtain(const Wish& wish, const std::string& key)
   TRY(const std::string certificate, need_text(done, "certificate"));
   TRY(const Answer chain, post(certificate, ""));
   if (!pki::is_issued_for(chain.body, wish.hosts) || !pki::belongs_to(chain.body, key)) {
-    return Error(Errc::invalid, "the authority gave a certificate that is not the one asked for");
+    return Error(Errc::invalid, "the ACME server issued a certificate that does not match the request");
   }
   return chain.body;
 }

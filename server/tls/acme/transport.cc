@@ -30,7 +30,7 @@ Result<std::unique_ptr<HttpsTransport>> HttpsTransport::make(const std::string& 
 Result<Answer> HttpsTransport::ask(std::string_view method, const std::string& url, const std::string& body) {
   TRY(http::Address to, http::Address::parse(url));
   if (!to.secure && !to.is_loopback()) {
-    return Error(Errc::invalid, fmt::format("{}: an ACME server is asked over https alone", url));
+    return Error(Errc::invalid, fmt::format("{}: an ACME server must use https", url));
   }
   http::Request request;
   request.method = method;

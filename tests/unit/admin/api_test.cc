@@ -131,15 +131,15 @@ TEST_CASE("wrong requests are told what is wrong") {
   CHECK(invalid("plans", "[]") == "the body is not a JSON object");
   CHECK(invalid("plans", std::string(2000, '[')) == "the body is not a JSON object");
   CHECK(invalid("plans", "") == "\"change\" must be an object");
-  CHECK(invalid("plans", R"({"change":{"kind":"explode"}})") == "'explode' is no kind of change");
-  CHECK(invalid("plans", R"({"change":{"kind":"drain-node"}})") == "\"node\" must be a text that is not empty");
-  CHECK(invalid("plans", R"({"change":{"kind":"drain-node","node":"four"}})") == "'four' is not the name of a node, as n3 is");
-  CHECK(invalid("plans", R"({"change":{"kind":"drain-node","node":"n0"}})") == "'n0' is not the name of a node, as n3 is");
+  CHECK(invalid("plans", R"({"change":{"kind":"explode"}})") == "unknown change type 'explode'");
+  CHECK(invalid("plans", R"({"change":{"kind":"drain-node"}})") == "\"node\" must be a non-empty string");
+  CHECK(invalid("plans", R"({"change":{"kind":"drain-node","node":"four"}})") == "'four' is not a node name such as n3");
+  CHECK(invalid("plans", R"({"change":{"kind":"drain-node","node":"n0"}})") == "'n0' is not a node name such as n3");
   CHECK(invalid("changes", R"({"change":{"kind":"rebalance"}})") == "\"planId\" must be the id of a plan of this change");
-  CHECK(invalid("raft/transfer", R"({"to":3})") == "\"to\" must be a node, as n3 is");
+  CHECK(invalid("raft/transfer", R"({"to":3})") == "\"to\" must be a node name such as n3");
   CHECK(invalid("raft/transfer", R"({"group":-1,"to":"n3"})") == "\"group\" must be a number up to 4294967295");
   CHECK(invalid("cluster/tokens", R"({"validSeconds":99999999})") == "\"validSeconds\" must be a number up to 604800");
-  CHECK(invalid("nodes", "") == "POST is not what /admin/v1/nodes is for");
+  CHECK(invalid("nodes", "") == "method POST is not allowed for /admin/v1/nodes");
   CHECK(rig.ask("GET", "nothing").status == 404);
   CHECK(rig.ask("GET", "no\xfftext").message() == "there is no /admin/v1/no?text");
   CHECK(rig.ask("GET", "jobs/J-7/x/y").status == 404);
@@ -255,7 +255,7 @@ TEST_CASE("an audit log that fails or has lost records is a warning, and so is a
     if (problem.code.starts_with("AUDIT") || problem.code == "CLOCK_WRONG") found.push_back(problem.message);
   }
   CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records since it started",
-                                          "the clock of n4 is 2h slow; it goes by that of the other nodes"});
+                                          "the clock of n4 is 2h slow; the node uses cluster time instead"});
 }
 
 TEST_CASE("more drives down than parity is an error, not a warning") {

@@ -125,7 +125,7 @@ TEST_CASE("what would not fit, or what is not there, is refused") {
   const auto full = rig.plan(of_node(ChangeKind::drain_node, 6));
   REQUIRE(full.has_error());
   CHECK(full.error().code == Errc::denied);
-  CHECK(full.error().message == "1020.0 GiB are stored then and the drives that stay have 1000.0 GiB: add drives first");
+  CHECK(full.error().message == "1020.0 GiB would be stored, but the remaining drives have 1000.0 GiB: add drives first");
   CHECK(rig.plan(of_node(ChangeKind::drain_node, 9)).error().code == Errc::not_found);
   CHECK(rig.plan(of_drive(ChangeKind::drain_drive, "n9/disk1")).error().code == Errc::not_found);
   CHECK(rig.plan(of_drive(ChangeKind::drain_drive, drive_id(3, 1).to_hex())).error().code == Errc::denied);
@@ -191,7 +191,7 @@ TEST_CASE("a node that is lost for good is given up at once, and one that is up 
   const Change give_up = of_node(ChangeKind::give_up_node, 5);
   const auto refused = rig.plan(give_up);
   REQUIRE(refused.has_error());
-  CHECK(refused.error().message == "n5 is up, or was a moment ago: take it out with: gabion admin node drain n5");
+  CHECK(refused.error().message == "n5 is up, or was a moment ago; drain it instead: gabion admin node drain n5");
   rig.reports[4].up = false;
   const auto plan = rig.plan(give_up);
   REQUIRE(plan.has_value());

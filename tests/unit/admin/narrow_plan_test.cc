@@ -86,14 +86,14 @@ TEST_CASE("what would fit as it is coded now and not in the narrower class is re
   const auto refused = at_the_edge(50).drain(6);
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().code == Errc::denied);
-  CHECK(refused.error().message.find("466.7 GiB are stored then and the drives that stay have 500.0 GiB") != std::string::npos);
+  CHECK(refused.error().message.find("466.7 GiB would be stored, but the remaining drives have 500.0 GiB") != std::string::npos);
 }
 
 TEST_CASE("room for old and new blocks together is warned of when there is none") {
   const auto planned = at_the_edge(42).drain(6);
   REQUIRE(planned.has_value());
-  CHECK(warns(planned->plan, "old and new blocks together take up to 686.0 GiB for a while"));
-  CHECK(warns(planned->plan, "the drives that stay will be 78% full"));
+  CHECK(warns(planned->plan, "old and new blocks temporarily need up to 686.0 GiB,"));
+  CHECK(warns(planned->plan, "the remaining drives will be 78% full"));
 }
 
 TEST_CASE("fewer shards that may be lost are warned of, and a node whose loss is that of data") {
@@ -104,13 +104,13 @@ TEST_CASE("fewer shards that may be lost are warned of, and a node whose loss is
   wide.state = wide.drain(5)->state;
   const auto narrower = wide.drain(4);
   REQUIRE(narrower.has_value());
-  CHECK(warns(narrower->plan, "1 instead of 2 shards of a block may be lost then"));
+  CHECK(warns(narrower->plan, "a block will tolerate the loss of 1 shards instead of 2"));
   Cluster configured(4, 4, 10);
   configured.state.set_automatic_class(false);
   REQUIRE(configured.state.data_shards() == 8);
   const auto fatal = configured.drain(4);
   REQUIRE(fatal.has_value());
-  CHECK(warns(fatal->plan, "3 nodes take data: one that is lost takes 4 of the 11 shards of a block, and 3 may be lost"));
+  CHECK(warns(fatal->plan, "3 nodes store data: one node holds 4 of the 11 shards of a block, and only 3 may be lost"));
 }
 
 }  // namespace gabion::test

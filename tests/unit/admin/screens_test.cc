@@ -99,7 +99,7 @@ TEST_CASE("the status of a cluster for people") {
         "cluster   00112233   HEALTH_WARN   5/6 nodes   5/6 drives   leader n2\n"
         "metadata  3/3 members   3 buckets   about 1204 objects\n"
         "data      60.0 GiB used of 600.0 GiB raw (10.0%)   4+2   ring epoch 9\n"
-        "warn      NODE_DOWN  n5 is down for 12m  → start it; if it is lost for good: gabion admin node give-up n5\n"
+        "warn      NODE_DOWN  n5 is down for 12m  → start it; if it is permanently lost: gabion admin node give-up n5\n"
         "warn      REPAIR_WAITING  12 blocks wait for repair\n"
         "job       J-7 rebalance  ███████████░░░░░░░░░ 57.3%  3.0 GiB moved  128.0 MiB/s  ETA 2m   node n4 added\n");
 }
@@ -282,7 +282,7 @@ TEST_CASE("a drain that is waited for ends when the node can be removed: it has 
   rig.control.leaving = NodeId{4};
   rig.control.looks_until_left = 1;
   CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::ok);
-  CHECK(rig.err.find("n4 is a member of 1 groups of the metadata") != std::string::npos);
+  CHECK(rig.err.find("n4 is a member of 1 metadata groups") != std::string::npos);
   CHECK(rig.control.looks_until_left < 0);
 }
 
@@ -320,9 +320,10 @@ TEST_CASE("a split is shown, decided and followed") {
   rig.options.wait = true;
   rig.terminal.err_is_terminal = true;
   CHECK(rig.admin(admin::range_split, "photos", "a") == Exit::ok);
-  CHECK(rig.err.find("group 3 is being made") != std::string::npos);
-  CHECK(rig.err.find("group 3 has its keys; group 0 and it remove what is not their own") != std::string::npos);
-  CHECK(rig.err.ends_with("group 3 has its keys\n"));
+  CHECK(rig.err.find("group 3 is being created") != std::string::npos);
+  CHECK(rig.err.find("group 3 owns its range; group 0 and the new group are removing keys they no longer own") !=
+        std::string::npos);
+  CHECK(rig.err.ends_with("group 3 owns its range\n"));
   rig.control.split_state = serve::SplitState::pending;
   rig.options.yes = false;
   rig.options.plan_id = "older";
@@ -350,7 +351,7 @@ TEST_CASE("jobs, scrub and repair") {
   CHECK(rig.out == "J-8\n");
   CHECK(rig.admin(admin::scrub_start) == Exit::conflict);
   CHECK(rig.admin(admin::repair_status) == Exit::ok);
-  CHECK(rig.out.starts_with("12 blocks are known to miss shards and wait for repair\nJ-7 rebalance"));
+  CHECK(rig.out.starts_with("12 blocks have missing shards and are waiting for repair\nJ-7 rebalance"));
 }
 
 TEST_CASE("storage classes are shown with what is in them") {

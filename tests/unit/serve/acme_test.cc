@@ -140,7 +140,7 @@ TEST_CASE("a certificate is got by answering for the host, also when nonces are 
 TEST_CASE("what the authority says is told, and a certificate for another key is refused") {
   World w;
   w.server.chain = w.issue(*pki::make_request(pki::make_key()));
-  CHECK_THAT(w.obtain().error().message, ContainsSubstring("not the one asked for"));
+  CHECK_THAT(w.obtain().error().message, ContainsSubstring("does not match the request"));
   World other;
   other.server.refuses = true;
   CHECK_THAT(other.obtain().error().message, ContainsSubstring("connection refused"));

@@ -84,7 +84,7 @@ TEST_CASE("what is wrong is refused with where it is and what to write instead")
   CHECK_THAT(problem("[memory]\nbudget = \"lots\"\n"), ContainsSubstring("64MiB"));
   CHECK_THAT(problem("[limits]\nidle_timeout = \"soon\"\n"), ContainsSubstring("30s"));
   CHECK_THAT(problem("[tls]\ncertificate = \"a.pem\"\n"), ContainsSubstring("together"));
-  CHECK_THAT(problem("[tls]\ncertificate = [\"a.pem\", \"b.pem\"]\nkey = \"a.key\"\n"), ContainsSubstring("as many"));
+  CHECK_THAT(problem("[tls]\ncertificate = [\"a.pem\", \"b.pem\"]\nkey = \"a.key\"\n"), ContainsSubstring("the same number"));
   CHECK_THAT(problem("[tls]\nhsts = \"1d\"\n"), ContainsSubstring("needs a certificate"));
   CHECK_THAT(problem("[acme]\ndirectory = \"https://a.example/dir\"\n"), ContainsSubstring("terms of service"));
   const std::string agreed = "[acme]\ndirectory = \"https://a.example/dir\"\nterms_agreed = \"yes\"\n";
@@ -111,9 +111,9 @@ TEST_CASE("webhooks for events have a name each, and secrets are for those that 
     return loaded ? std::string() : loaded.error().message;
   };
   CHECK(refusal("a=https://a.example/x,b=http://b.example", "b=/etc/b").empty());
-  CHECK_THAT(refusal("https://a.example", ""), ContainsSubstring("does not begin with a name"));
+  CHECK_THAT(refusal("https://a.example", ""), ContainsSubstring("does not begin with NAME="));
   CHECK_THAT(refusal("a=ftp://a.example", ""), ContainsSubstring("ftp"));
-  CHECK_THAT(refusal("a=http://a.example,a=http://b.example", ""), ContainsSubstring("there twice"));
+  CHECK_THAT(refusal("a=http://a.example,a=http://b.example", ""), ContainsSubstring("listed twice"));
   CHECK_THAT(refusal("a=http://a.example", "b=/etc/b"), ContainsSubstring("there is no webhook 'b'"));
 }
 
