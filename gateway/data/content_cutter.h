@@ -15,7 +15,7 @@ namespace gabion::gateway::data {
 
 class ContentCutter {
  public:
-  // Of a piece, in bytes. Smaller ones would save a little more, and cost more records and more writes: docs/performance.md.
+  // Of a piece, in bytes. Smaller pieces save a little more but cost more records and writes: docs/design/deduplication.md.
   static constexpr std::size_t kLeast = 256 * KiB;
   static constexpr std::size_t kUsual = 1 * MiB;
   static constexpr std::size_t kMost = 4 * MiB;

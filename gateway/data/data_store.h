@@ -23,7 +23,7 @@ namespace gabion::gateway::data {
 inline constexpr std::size_t kBlockBytes = 8 * MiB;     // plaintext of a full block
 inline constexpr std::size_t kSegmentBytes = 64 * KiB;  // plaintext of an encrypted segment
 // Objects up to this size live in the metadata; blocks up to kCopiesMax are stored as m+1 copies. By measurement:
-// docs/performance.md.
+// docs/design/write-and-read-path.md.
 inline constexpr std::size_t kInlineMax = 8 * KiB;
 inline constexpr std::size_t kCopiesMax = 128 * KiB;
 

@@ -1,5 +1,5 @@
 // The table of every action of IAM and STS: what it is about, which decides what it takes to be allowed, and what runs it. Those
-// without a function are answered with NotImplemented. The table is data, and docs/iam-compatibility.md is written from it.
+// without a function are answered with NotImplemented. The table is data, and docs/reference/iam.md is written from it.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct Action {
 std::span<const Action> actions();
 const Action* find_action(std::string_view name);  // nullptr: AWS has none of that name
 
-// The generated part of docs/iam-compatibility.md.
+// The generated part of docs/reference/iam.md.
 std::string compatibility_markdown();
 
 }  // namespace gabion::gateway::iam::api

@@ -11,7 +11,7 @@ namespace gabion::gateway::s3 {
 // NotImplemented (with the header's name) or InvalidArgument for the first header that cannot be honoured.
 S3Result<> check_headers(const Request& request);
 
-// The table of the rules, for docs/s3-compatibility.md.
+// The table of the rules, for docs/reference/s3.md.
 std::string header_rules_markdown();
 
 }  // namespace gabion::gateway::s3

@@ -1,5 +1,5 @@
 // The table of every operation that S3 knows: how a request selects it, and what runs it. Those without a function are
-// answered with NotImplemented. The table is data, and docs/s3-compatibility.md is written from it. Immutable.
+// answered with NotImplemented. The table is data, and docs/reference/s3.md is written from it. Immutable.
 #pragma once
 
 #include <span>
@@ -46,7 +46,7 @@ const Route& route_of(Operation operation);
 // That MethodNotAllowed, also for an operation that exists but not for its sender. `sub_resource` as in the query, or empty.
 S3Error method_not_allowed(const Request& request, std::string_view sub_resource);
 
-// The generated part of docs/s3-compatibility.md.
+// The generated part of docs/reference/s3.md.
 std::string compatibility_markdown();
 
 }  // namespace gabion::gateway::s3

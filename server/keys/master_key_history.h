@@ -21,7 +21,7 @@ Result<std::uint32_t> oldest_needed(const MasterKeyChange& change);
 // Vault has no versions of this key any more that are older than `oldest`.
 void note_trimmed(MasterKeyChange& change, const std::string& vault_key, std::uint32_t oldest, WallMicros now);
 
-// What a receipt says of copies of the drives from before the destruction: docs/operations.md, "Backups of the drives".
+// What a receipt says of copies of the drives from before the destruction: docs/operate/secure-deletion.md.
 boost::json::object backups_json(const MasterKeyChange& change, const gateway::data::Destruction& what);
 
 }  // namespace gabion::serve

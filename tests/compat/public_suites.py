@@ -1,4 +1,4 @@
-"""The accounts that public test suites expect, made by the very commands of docs/s3-compatibility.md, as boto3 sees them; and what
+"""The accounts that public test suites expect, made by the very commands of docs/reference/s3.md, as boto3 sees them; and what
 RenameObject and appends do for clients."""
 
 import json
@@ -21,7 +21,7 @@ try:
 except ImportError:
     boto3 = None
 
-DOCUMENT = Path(__file__).resolve().parents[2] / "docs" / "s3-compatibility.md"
+DOCUMENT = Path(__file__).resolve().parents[2] / "docs" / "reference" / "s3.md"
 
 
 def documented_commands():

@@ -1,4 +1,4 @@
-"""The scoreboard in docs/s3-compatibility.md: how many cases each test has seen pass, by area. A test that ctest runs compares its line
+"""The scoreboard in docs/reference/s3.md: how many cases each test has seen pass, by area. A test that ctest runs compares its line
 with what it did, so that the page stays true; with GABION_WRITE_DOCS=1 it writes the line."""
 
 import fcntl
@@ -10,7 +10,7 @@ from pathlib import Path
 from outcome import check, say
 
 AREAS = ("objects", "multipart", "listings", "versions", "locks", "access", "identities", "encryption", "settings", "files")
-PAGE = Path(__file__).parents[2] / "docs/s3-compatibility.md"
+PAGE = Path(__file__).parents[2] / "docs/reference/s3.md"
 BEGIN, END = "<!-- scoreboard: begin -->\n", "<!-- scoreboard: end -->"
 cases = set()
 

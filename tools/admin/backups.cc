@@ -35,7 +35,7 @@ std::string remains_text(const boost::json::object& backups) {
   }
   if (state == "keyInVault") {
     return "are readable while Vault keeps the older versions of its key. If nothing else uses that key, run: gabion admin "
-           "cluster rotate-master-key --trim-vault (docs/operations.md, \"Backups of the drives\")";
+           "cluster rotate-master-key --trim-vault (docs/operate/secure-deletion.md)";
   }
   return fmt::format("are still readable with the master key. To revoke them{}: gabion admin cluster rotate-master-key",
                      state == "keyInUse" ? "" : ", once the receipt says keyInUse");

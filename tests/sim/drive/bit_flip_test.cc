@@ -1,5 +1,5 @@
 // A flipped bit anywhere in the segments never yields a wrong byte, and harms no other shard.
-// Invariants (docs/testing.md): D3.
+// Invariants (docs/develop/simulation.md): D3.
 
 #include <catch2/catch_test_macros.hpp>
 

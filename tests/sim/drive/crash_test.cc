@@ -1,7 +1,7 @@
 // No power cut loses what was acknowledged, brings back what was removed, or changes a byte.
 // GABION_CRASH_STATES sets how many crash states are checked (50,000 unless set, a tenth of it under a
 // sanitizer); GABION_SEED the first seed.
-// Invariants (docs/testing.md): D1, D3, D6, C3, G5.
+// Invariants (docs/develop/simulation.md): D1, D3, D6, C3, G5.
 
 #include <catch2/catch_test_macros.hpp>
 #include <cstdlib>

@@ -1,6 +1,6 @@
 // The crash test is only worth something if it notices a drive engine that breaks its promises. Each deliberate fault of
 // the mutation list must be found within a number of seeds.
-// Invariants (docs/testing.md): D1, D3, C3, G5.
+// Invariants (docs/develop/simulation.md): D1, D3, C3, G5.
 
 #include <catch2/catch_test_macros.hpp>
 

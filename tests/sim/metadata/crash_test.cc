@@ -1,6 +1,6 @@
 // Nothing acknowledged is lost while one replica of the log that has it is left, and the state always is what the log says.
 // GABION_SIM_SEEDS sets how many lives each case lives.
-// Invariants (docs/testing.md): D1, D2, D6, O4.
+// Invariants (docs/develop/simulation.md): D1, D2, D6, O4.
 #include <catch2/catch_test_macros.hpp>
 
 #include <cstdlib>

@@ -1,6 +1,6 @@
 // Drives of the mirrored log that are here at one time and away at another: what one of them acknowledged is in the log whenever
 // it is here, or the log is refused because others went on without it.
-// Invariants (docs/testing.md): D1, R4.
+// Invariants (docs/develop/simulation.md): D1, R4.
 #include <catch2/catch_test_macros.hpp>
 #include <fmt/ranges.h>
 

@@ -1,5 +1,5 @@
 // The mirrored log by itself: what the scenarios cannot arrange.
-// Invariants (docs/testing.md): D1, D2, R4, O4.
+// Invariants (docs/develop/simulation.md): D1, D2, R4, O4.
 #include <catch2/catch_test_macros.hpp>
 
 #include "metadata/log/log.h"

@@ -1,6 +1,6 @@
 // Nothing that a manifest refers to, or will, is ever removed as an orphan, and in the end no orphan is left; and the mutations
 // that the simulation must catch. GABION_SIM_SEEDS runs that many seeds, from GABION_SIM_FIRST on.
-// Invariants (docs/testing.md): G2, R4 all along; G3, L1 once the troubles end.
+// Invariants (docs/develop/simulation.md): G2, R4 all along; G3, L1 once the troubles end.
 #include <catch2/catch_test_macros.hpp>
 
 #include <cstdlib>

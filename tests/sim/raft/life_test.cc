@@ -1,5 +1,5 @@
 // Lives of a group with real Raft in it: whatever the nemesis does, no promise is broken, and when it stops the group serves.
-// Invariants (docs/testing.md): D1, D2, C1, C7 (oracle.h) all along; L1 once the troubles end.
+// Invariants (docs/develop/simulation.md): D1, D2, C1, C7 (oracle.h) all along; L1 once the troubles end.
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/sim/metadata/quiet.h"

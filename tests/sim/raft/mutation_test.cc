@@ -1,6 +1,6 @@
 // The lives are only worth something if they notice a group that breaks its promises: each deliberate mistake must be found
 // within a number of seeds.
-// Invariants (docs/testing.md): D1, D2, C1.
+// Invariants (docs/develop/simulation.md): D1, D2, C1.
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/planted_bugs.h"

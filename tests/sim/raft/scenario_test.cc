@@ -1,6 +1,6 @@
 // What went wrong in other systems, and what the study of the library found, arranged on purpose. The oracle watches each
 // scenario as it watches the lives, and each ends with a group that serves and members that are equal.
-// Invariants (docs/testing.md): D1, D2, C1; L1 at the end.
+// Invariants (docs/develop/simulation.md): D1, D2, C1; L1 at the end.
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/sim/metadata/quiet.h"

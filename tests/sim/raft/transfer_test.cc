@@ -1,6 +1,6 @@
 // The real metadata on several nodes: a member that is new, or was away for too long, gets the state of the leader over RPC,
 // through a network that loses calls, and then is as good as any other.
-// Invariants (docs/testing.md): D1, L1.
+// Invariants (docs/develop/simulation.md): D1, L1.
 #include <catch2/catch_test_macros.hpp>
 
 #include "metadata/local/local_metadata.h"

@@ -71,7 +71,7 @@ TEST_CASE("actions that are not supported are told from those that never were") 
 }
 
 TEST_CASE("the documentation of the IAM API is what the table says") {
-  check_generated(GABION_DOCS "/iam-compatibility.md", api::compatibility_markdown());
+  check_generated(GABION_DOCS "/reference/iam.md", api::compatibility_markdown());
 }
 
 }  // namespace

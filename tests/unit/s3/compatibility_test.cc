@@ -2,5 +2,5 @@
 #include "tests/support/generated_page.h"
 
 TEST_CASE("the documentation of compatibility is what the table says") {
-  gabion::test::check_generated(GABION_DOCS "/s3-compatibility.md", gabion::gateway::s3::compatibility_markdown());
+  gabion::test::check_generated(GABION_DOCS "/reference/s3.md", gabion::gateway::s3::compatibility_markdown());
 }
