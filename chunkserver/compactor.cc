@@ -73,7 +73,7 @@ task<Result<bool>> Compactor::run_once() {
     looked_at_[number] = {garbage_at_most(table_.get(number)), removals_, clock_.now()};
     if (!compacted && compacted.error().code == Errc::unavailable) co_return std::move(compacted).error();
     if (!compacted) {
-      LOG(warn, "chunkserver", "a segment is left as it is", field("segment", number), field("why", compacted.error().message));
+      LOG(warn, "chunkserver", "cannot compact a segment", field("segment", number), field("why", compacted.error().message));
     }
   }
   co_return false;

@@ -12,13 +12,13 @@ void DriveMetrics::register_in(MetricsRegistry& registry, const std::string& lab
   add("read_bytes_total", "Bytes of shards returned.", read_bytes);
   add("written_bytes_total", "Bytes appended to segments.", written_bytes);
   add("batches_total", "Group commits.", batches);
-  add("sliced_batches_total", "Group commits written in slices, as tenants share the drive.", sliced_batches);
+  add("sliced_batches_total", "Group commits written in slices because tenants share the drive.", sliced_batches);
   add("passing_batches_total", "Group commits written between two slices of another.", passing_batches);
   add("syncs_total", "Syncs of segments.", syncs);
   add("sync_seconds", "Latency of syncs.", sync_latency);
-  add("corrupt_reads_total", "Reads that met a bad checksum or an unreadable sector.", corrupt_reads);
+  add("corrupt_reads_total", "Reads that hit a bad checksum or an unreadable sector.", corrupt_reads);
   add("refused_full_total", "Puts refused because the drive is full.", refused_full);
-  add("index_rebuilds_total", "Times the index was found damaged and made anew.", index_rebuilds);
+  add("index_rebuilds_total", "Times the index was found damaged and rebuilt.", index_rebuilds);
   add("compacted_segments_total", "Segments rewritten and removed.", compacted_segments);
   add("compacted_bytes_total", "Bytes of live records copied by compaction.", compacted_bytes);
   add("freed_bytes_total", "Bytes of segments removed by compaction.", freed_bytes);
@@ -42,11 +42,11 @@ void DriveCondition::set_index_damaged(bool damaged) {
   if (index_damaged_.exchange(damaged) == damaged) return;
   if (!damaged) return;
   metrics_.index_rebuilds.add();
-  LOG(warn, "chunkserver", "the index of a drive is damaged and is made anew");
+  LOG(warn, "chunkserver", "the index of a drive is damaged, rebuilding it");
 }
 
 std::string DriveCondition::reason() const {
-  if (!failed() && index_damaged()) return "its index is damaged and is being made anew";
+  if (!failed() && index_damaged()) return "its index is damaged and is being rebuilt";
   const std::lock_guard lock(mutex_);
   return reason_;
 }

@@ -80,7 +80,7 @@ Result<void> DriveStore::usable(const Context& ctx) const {
   if (!condition_.usable()) return condition_.error();
   if (calls_.given_up()) return calls_.error();
   const bool late = ctx.deadline != TimePoint::max() && clock_.now() >= ctx.deadline;
-  if (late) return Error(Errc::deadline, "no time left for the drive");
+  if (late) return Error(Errc::deadline, "the deadline passed before the drive operation started");
   return {};
 }
 

@@ -42,7 +42,7 @@ task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work) {
   }
   if (full) {
     calls_.end(*work);
-    co_return Error(Errc::exhausted, "too many operations wait for the drive");
+    co_return Error(Errc::exhausted, "too many operations are queued for the drive");
   }
   if (start) asio::post(executor_, [this] { drain(); });
   co_await work->done.wait();

@@ -86,7 +86,7 @@ Result<void> format_drive(Disk& disk, const Identity& identity) {
   TRY_OK(disk.make_dir(kSegmentsDir));
   TRY(const auto segments, disk.list(kSegmentsDir));
   if (!segments.empty()) {
-    return Error(Errc::conflict, fmt::format("the drive has {} segment files but no identity file: it is not formatted over",
+    return Error(Errc::conflict, fmt::format("the drive has {} segment files but no identity file: refusing to format it",
                                              segments.size()));
   }
   TRY_OK(disk.sync_dir(""));

@@ -50,7 +50,7 @@ Result<std::vector<SegmentNumber>> Recovery::find_segments() {
     if (const auto number = parse_segment_file(name)) {
       segments.push_back(*number);
     } else {
-      LOG(warn, "chunkserver", "unknown file among the segments is left alone", field("name", name));
+      LOG(warn, "chunkserver", "ignoring an unknown file among the segments", field("name", name));
     }
   }
   std::sort(segments.begin(), segments.end());
@@ -86,7 +86,7 @@ Result<void> Recovery::load_index(const std::vector<SegmentNumber>& segments) {
       result_.position = (*loaded)->position;
       known = std::move((*loaded)->segments);
     } else {
-      LOG(warn, "chunkserver", "the index does not fit the segments and is made anew");
+      LOG(warn, "chunkserver", "the index does not match the segments, rebuilding it");
       TRY_OK(start_over());
     }
   } else {
@@ -123,7 +123,7 @@ Result<void> Recovery::read_segment(SegmentNumber number, std::uint64_t from) {
   const HeaderCheck check = check_segment_header(name, ByteView(header).first(got));
   if (check == HeaderCheck::newer) return Error(Errc::invalid, segment_path(number) + " has a newer format: use a newer gabion");
   if (check == HeaderCheck::damaged) {
-    LOG(warn, "chunkserver", "a segment has a damaged header; its records are read nevertheless", field("segment", number));
+    LOG(warn, "chunkserver", "a segment has a damaged header; reading its records anyway", field("segment", number));
   }
   TRY(const bool sealed, is_sealed(*file, name, size));
   SegmentScanner scanner(*file, name, size, from, sealed ? Payloads::skip : Payloads::verify);

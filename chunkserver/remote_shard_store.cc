@@ -37,7 +37,7 @@ Error RemoteShardStore::explain(const Context& ctx, const Error& error) const {
   switch (error.code) {
     case Errc::deadline:
       if (clock_.now() >= ctx.deadline) return error;
-      return {Errc::unavailable, fmt::format("node {} did not answer in time", node)};
+      return {Errc::unavailable, fmt::format("node {} did not respond in time", node)};
     case Errc::unavailable:
     case Errc::unknown_outcome:
     case Errc::end_of_stream:
@@ -54,7 +54,7 @@ task<Result<RemoteShardStore::Answer>> RemoteShardStore::ask(Context ctx, rpc::M
   if (!got) co_return explain(ctx, got.error());
   Answer answer;
   if (!answer.reply.ParseFromString(got->header)) {
-    co_return Error(Errc::unavailable, fmt::format("node {} gave an answer that cannot be decoded", to_string(node_)));
+    co_return Error(Errc::unavailable, fmt::format("node {} sent a response that cannot be decoded", to_string(node_)));
   }
   epochs_.hear(answer.reply.ring_epoch());
   if (answer.reply.error() != 0) co_return Error(wire::error_code(answer.reply.error()), answer.reply.message());
@@ -76,7 +76,7 @@ task<Result<Bytes>> RemoteShardStore::read(Context ctx, ShardKey key, std::uint3
   question.set_length(length);
   CO_TRY(auto answer, co_await ask(ctx, rpc::Method::shard_read, patience_.data, question.SerializeAsString(), {}));
   if (length != 0 && answer.payload.size() != length) {
-    co_return Error(Errc::unavailable, fmt::format("node {} gave {} bytes of a shard instead of {}", to_string(node_),
+    co_return Error(Errc::unavailable, fmt::format("node {} returned {} bytes of a shard instead of {}", to_string(node_),
                                                    answer.payload.size(), length));
   }
   co_return std::move(answer.payload);

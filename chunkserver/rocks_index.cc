@@ -159,13 +159,13 @@ rocksdb::Options RocksShared::options() const {
 Result<std::unique_ptr<RocksIndex>> RocksIndex::open(const std::string& path, const DriveId& drive, const RocksShared& shared) {
   std::unique_ptr<RocksIndex> index(new RocksIndex(path, drive, shared));
   if (rocksdb::Env::Default()->FileExists(damage_mark(path)).ok()) {
-    LOG(warn, "chunkserver", "the index was found damaged and is made anew", field("path", path));
+    LOG(warn, "chunkserver", "the index was found damaged and is being rebuilt", field("path", path));
     TRY_OK(index->clear());
     return index;
   }
   auto opened = index->open_db();
   if (!opened && opened.error().code == Errc::corrupt) {
-    LOG(warn, "chunkserver", "the index is damaged and is made anew", field("path", path),
+    LOG(warn, "chunkserver", "the index is damaged and is being rebuilt", field("path", path),
         field("error", opened.error().message));
     TRY_OK(index->clear());
     return index;

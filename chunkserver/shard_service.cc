@@ -69,7 +69,7 @@ task<Result<rpc::Reply>> ShardService::answer(Context ctx, rpc::Method method, S
     case rpc::Method::shard_remove: co_return co_await erase(ctx, *store, std::move(request));
     case rpc::Method::shard_list: co_return co_await list(ctx, *store, std::move(request));
     case rpc::Method::drive_status: co_return co_await status(ctx, *store);
-    default: co_return Error(Errc::invalid, "a request that drives do not answer");
+    default: co_return Error(Errc::invalid, "unknown shard request type");
   }
 }
 

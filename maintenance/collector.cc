@@ -54,22 +54,24 @@ void Collector::start(const Executor& executor) {
 }
 
 void Collector::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_gc_entries_total", "Doomed manifests whose blocks were erased.", "", erased_entries_);
+  registry.add("gabion_gc_entries_total", "Deleted manifests whose blocks were erased by garbage collection.",
+               "", erased_entries_);
   registry.add("gabion_gc_discarded_blocks_total", "Blocks of abandoned writes that were erased.", "", erased_blocks_);
-  registry.add("gabion_gc_postponed_total", "Times an entry had to wait for a reader or a drive.", "", postponed_);
+  registry.add("gabion_gc_postponed_total", "Times garbage collection of an entry had to wait for a reader or a drive.",
+               "", postponed_);
 }
 
 task<void> Collector::cycle() {
   Context ctx;
   ctx.priority = Priority::background;
   const auto result = co_await run_once(ctx);
-  if (!result) LOG(warn, "gc", "collection was interrupted", field("error", result.error().message));
+  if (!result) LOG(warn, "gc", "garbage collection was interrupted", field("error", result.error().message));
 }
 
 task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
   const std::uint64_t discarded = co_await collect_discards(ctx);
   const auto ended = co_await end_abandoned(ctx);
-  if (!ended) LOG(info, "gc", "what was kept for writes that were given up stays longer", field("error", ended.error().message));
+  if (!ended) LOG(info, "gc", "cannot release the blocks of abandoned writes, will retry", field("error", ended.error().message));
   if (options_.collects_here && !options_.collects_here()) co_return discarded;
   CO_CHECK(co_await drop_slices(ctx));
   std::uint64_t erased = discarded;
@@ -145,7 +147,7 @@ task<Result<std::uint64_t>> Collector::collect_batch(Context ctx, metadata::Grou
   CO_TRY(const auto others, co_await others_have(ctx, group, confirmed));
   // What went from a group that was asked late to one that was asked early is forgotten by the former after the grace period.
   if (core_.deps.clock.wall() - asked > micros(grace) / 2) {
-    co_return Error(Errc::unavailable, "the groups of the metadata took too long to tell what they have");
+    co_return Error(Errc::unavailable, "the metadata groups took too long to report their references");
   }
   const auto pinned = [&](metadata::ManifestId id) {
     return core_.pins.pinned(id) || std::binary_search(elsewhere.begin(), elsewhere.end(), id);
@@ -167,7 +169,7 @@ task<Result<std::uint64_t>> Collector::collect_batch(Context ctx, metadata::Grou
       continue;
     }
     if (!add_keys(keys, entry)) {
-      LOG(error, "gc", "a doomed entry is malformed and stays", field("manifest", entry.manifest()));
+      LOG(error, "gc", "skipping a malformed garbage collection entry", field("manifest", entry.manifest()));
       continue;
     }
     finish.mutable_finish_doomed()->add_manifests(entry.manifest());

@@ -146,7 +146,7 @@ task<void> Destroyer::cycle() {
   Context ctx;
   ctx.priority = Priority::background;
   const auto done = co_await run_once(ctx);
-  if (!done) LOG(warn, "keys", "data is destroyed later", field("error", done.error().message));
+  if (!done) LOG(warn, "keys", "cannot finish destroying data, will retry", field("error", done.error().message));
 }
 
 task<Result<bool>> Destroyer::run_once(Context ctx) {

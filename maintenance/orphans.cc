@@ -28,7 +28,7 @@ Error interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
 Result<void> mark_all(OrphanCandidates& candidates, const google::protobuf::RepeatedPtrField<metadata::Block>& blocks) {
   for (const metadata::Block& block : blocks) {
     const auto id = BlockId::from_raw(block.id());
-    if (!id) return Error(Errc::corrupt, "the metadata has a block whose id is none");
+    if (!id) return Error(Errc::corrupt, "the metadata has a block with an invalid ID");
     candidates.mark_live(*id);
   }
   return {};
@@ -56,8 +56,8 @@ void OrphanSweeper::assign(std::optional<Assignment> assignment) {
 }
 
 void OrphanSweeper::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_orphans_shards_total", "Shards removed that nothing referred to.", "", shards_);
-  registry.add("gabion_orphans_bytes_total", "Bytes of those shards.", "", bytes_);
+  registry.add("gabion_orphans_shards_total", "Orphaned shards removed.", "", shards_);
+  registry.add("gabion_orphans_bytes_total", "Bytes of orphaned shards removed.", "", bytes_);
 }
 
 bool OrphanSweeper::goes_on(std::uint64_t job) const {
@@ -93,7 +93,7 @@ task<void> OrphanSweeper::cycle() {
   if (begun->fence == 0 || (planted(Bug::orphans_late_note) && !stands)) done = co_await note(ctx, begun->job);
   if (done && stands) done = co_await sweep(ctx, begun->job);
   if (done || !goes_on(begun->job)) co_return;
-  LOG(warn, "orphans", "looking for orphans goes on later", field("job", begun->job), field("error", done.error().message));
+  LOG(warn, "orphans", "orphan scan interrupted, will retry", field("job", begun->job), field("error", done.error().message));
 }
 
 task<Result<metadata::Job>> OrphanSweeper::open_job(Context ctx, std::uint64_t job) {
@@ -102,7 +102,7 @@ task<Result<metadata::Job>> OrphanSweeper::open_job(Context ctx, std::uint64_t j
     const bool open = other.state() == metadata::JOB_RUNNING || other.state() == metadata::JOB_PAUSED;
     if (other.id() == job && open) co_return other;
   }
-  co_return Error(Errc::not_found, "the job is over");
+  co_return Error(Errc::not_found, "the job has ended");
 }
 
 // --- The moment ---
@@ -129,7 +129,7 @@ task<Result<void>> OrphanSweeper::note(Context ctx, std::uint64_t job) {
 // --- The sweep ---
 
 void OrphanSweeper::leave_out(const DriveId& drive, const Error& why) {
-  LOG(warn, "orphans", "orphans on a drive are left for another time", field("drive", drive.to_hex()), field("why", why.message));
+  LOG(warn, "orphans", "orphan scan skipped a drive", field("drive", drive.to_hex()), field("why", why.message));
   ++work_.edit()->drives_left_out;
 }
 
@@ -147,12 +147,12 @@ task<Result<OrphanSweeper::Drives>> OrphanSweeper::drives_to_sweep(Context ctx, 
   }
   for (const LocalDrive& drive : here) {
     const bool known = std::any_of(noted.begin(), noted.end(), [&](const auto& n) { return n.drive.id == drive.id; });
-    if (!known) leave_out(drive.id, Error(Errc::conflict, "it was not here, or this node started, after the job had begun"));
+    if (!known) leave_out(drive.id, Error(Errc::conflict, "the drive was attached, or this node started, after the job began"));
   }
   for (NotedDrive& each : noted) {
     const auto status = co_await each.drive.store->status(ctx);
     if (!status || status->health != chunkserver::DriveHealth::up) {
-      leave_out(each.drive.id, Error(Errc::unavailable, "it does not work"));
+      leave_out(each.drive.id, Error(Errc::unavailable, "the drive is not up"));
       continue;
     }
     const auto progress = work_.edit();
@@ -173,7 +173,7 @@ task<Result<void>> OrphanSweeper::sweep(Context ctx, std::uint64_t job) {
   const auto progress = work_.edit();
   if (progress->job != job) co_return interrupted();
   progress->finished = true;
-  LOG(info, "orphans", "the drives of this node are swept", field("job", job), field("removed_shards", progress->removed_shards),
+  LOG(info, "orphans", "orphan scan finished on this node", field("job", job), field("removed_shards", progress->removed_shards),
       field("removed_bytes", progress->removed_bytes), field("drives_left_out", progress->drives_left_out));
   co_return Result<void>();
 }

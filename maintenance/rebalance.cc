@@ -34,10 +34,10 @@ void Rebalancer::assign(std::optional<Assignment> assignment) {
 }
 
 void Rebalancer::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_rebalance_shards_total", "Shards copied to their homes by the current ring.", "", moved_shards_);
-  registry.add("gabion_rebalance_bytes_total", "Bytes of those shards.", "", moved_bytes_);
-  registry.add("gabion_rebalance_strays_total", "Shards removed from where they belonged before.", "", strays_);
-  registry.add("gabion_rebalance_rebuilt_blocks_total", "Blocks of which a shard was nowhere and was reconstructed.", "",
+  registry.add("gabion_rebalance_shards_total", "Shards copied to the drives that the current ring assigns.", "", moved_shards_);
+  registry.add("gabion_rebalance_bytes_total", "Bytes of shards copied by rebalancing.", "", moved_bytes_);
+  registry.add("gabion_rebalance_strays_total", "Shards removed from their previous drives.", "", strays_);
+  registry.add("gabion_rebalance_rebuilt_blocks_total", "Blocks with a missing shard that was reconstructed.", "",
                rebuilt_blocks_);
 }
 
@@ -72,7 +72,7 @@ task<void> Rebalancer::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await carry_out(ctx, *begun);
   if (done || !goes_on(*begun)) co_return;
-  LOG(warn, "rebalance", "the rebalance goes on later", field("job", begun->job), field("error", done.error().message));
+  LOG(warn, "rebalance", "rebalance interrupted, will retry", field("job", begun->job), field("error", done.error().message));
 }
 
 task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun) {
@@ -331,7 +331,7 @@ task<Result<bool>> Rebalancer::gone(Context ctx, Item item) {
 task<Result<bool>> Rebalancer::at_home(Context ctx, std::shared_ptr<const Placement::View> view, BlockRef block,
                                        unsigned shard) {
   const auto home = view->home(block.id, shard);
-  if (!home || !view->up(*home)) co_return Error(Errc::unavailable, "the home of a shard does not work");
+  if (!home || !view->up(*home)) co_return Error(Errc::unavailable, "the target drive of a shard is down");
   const auto info = co_await view->drives[*home].store->stat(ctx, key_of(block, shard));
   if (info) co_return info->length == BlockLayout(block).shard_bytes();
   if (info.error().code == Errc::not_found || info.error().code == Errc::corrupt) co_return false;
@@ -383,7 +383,7 @@ task<Result<void>> Rebalancer::remove_strays(Context ctx, std::shared_ptr<const 
                                              unsigned shard, bool verified) {
   const chunkserver::ShardKey key = key_of(block, shard);
   for (const std::size_t drive : view->former_homes(block.id, shard)) {
-    if (!view->up(drive)) co_return Error(Errc::unavailable, "a drive that a shard is to leave does not work");
+    if (!view->up(drive)) co_return Error(Errc::unavailable, "the source drive of a shard is down");
     chunkserver::ShardStore& store = *view->drives[drive].store;
     const auto info = co_await store.stat(ctx, key);
     if (!info && info.error().code == Errc::not_found) continue;
@@ -394,7 +394,7 @@ task<Result<void>> Rebalancer::remove_strays(Context ctx, std::shared_ptr<const 
     if (!verified) {
       CO_TRY(verified, co_await copy_home(ctx, view, block, shard));
     }
-    if (!verified) co_return Error(Errc::unavailable, "a shard is good neither at home nor where it was before");
+    if (!verified) co_return Error(Errc::unavailable, "a shard has no valid copy on its target drive or its previous drive");
     // Whoever works by a newer ring may have taken the shard from home since it was read: its node would say so now.
     CO_TRY(const bool still, co_await at_home(ctx, view, block, shard));
     if (!still || !core_.deps.placement.current(*view)) co_return ring_changed_in_move();

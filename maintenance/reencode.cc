@@ -103,10 +103,10 @@ void Reencoder::assign(std::optional<Assignment> assignment) {
 }
 
 void Reencoder::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_reencode_blocks_total", "Blocks coded anew for a narrower storage class.", "", blocks_);
-  registry.add("gabion_reencode_bytes_total", "Plaintext bytes of those blocks.", "", bytes_);
-  registry.add("gabion_reencode_failures_total", "Attempts to code a manifest's blocks anew that failed.", "", failures_);
-  registry.add("gabion_reencode_doubtful_blocks_total", "New blocks of which it is not known whether they are in use.", "",
+  registry.add("gabion_reencode_blocks_total", "Blocks re-encoded for a smaller k+m.", "", blocks_);
+  registry.add("gabion_reencode_bytes_total", "Plaintext bytes of re-encoded blocks.", "", bytes_);
+  registry.add("gabion_reencode_failures_total", "Failed attempts to re-encode a manifest's blocks.", "", failures_);
+  registry.add("gabion_reencode_doubtful_blocks_total", "Re-encoded blocks whose commit had an unknown outcome.", "",
                in_doubt_);
 }
 
@@ -123,7 +123,7 @@ task<void> Reencoder::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await carry_out(ctx, *begun);
   if (done || !goes_on(*begun)) co_return;
-  LOG(warn, "reencode", "coding anew goes on later", field("job", begun->job), field("error", done.error().message));
+  LOG(warn, "reencode", "re-encoding interrupted, will retry", field("job", begun->job), field("error", done.error().message));
 }
 
 task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
@@ -224,7 +224,7 @@ task<std::uint64_t> Reencoder::recode_one(Context ctx, Assignment begun, Item it
   if (!goes_on(begun)) co_return item.blocks;
   failures_.add();
   const bool lost = done.error().code == Errc::corrupt;
-  LOG(warn, "reencode", lost ? "blocks that are beyond repair cannot be coded anew" : "blocks cannot be coded anew now",
+  LOG(warn, "reencode", lost ? "blocks that are beyond repair cannot be re-encoded" : "cannot re-encode blocks, will retry",
       field("manifest", item.manifest), field("error", done.error().message));
   co_return item.blocks;
 }
@@ -274,7 +274,7 @@ task<Result<void>> Reencoder::commit(Context ctx, Item item, std::uint64_t conte
   // A command that came twice without being recognised is refused the second time: these are the manifest's blocks then.
   const auto now = co_await core_.deps.metadata.manifest(ctx, item.group, item.manifest);
   if (now && !attempt->is(*now)) {
-    co_return Error(Errc::conflict, "the manifest, or the ring that its new blocks were placed by, changed meanwhile");
+    co_return Error(Errc::conflict, "the manifest or the ring changed during re-encoding");
   }
   attempt->keep();
   if (now) co_return Result<void>();

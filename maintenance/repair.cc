@@ -52,12 +52,13 @@ Repairer::Progress Repairer::progress() const {
 }
 
 void Repairer::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_repair_shards_total", "Shards brought back to their home drives.", "", shards_);
+  registry.add("gabion_repair_shards_total", "Shards restored to their assigned drives.", "", shards_);
   registry.add("gabion_repair_bytes_total", "Plaintext bytes of the blocks that were repaired.", "", bytes_);
   registry.add("gabion_repair_failures_total", "Attempts to repair a block that failed.", "", failures_);
-  registry.add("gabion_repair_waiting_blocks", "Blocks that wait for repair, as of the last look.", "",
+  registry.add("gabion_repair_waiting_blocks", "Blocks waiting for repair, as of the last scan.", "",
                [this] { return static_cast<double>(waiting_.load()); });
-  registry.add("gabion_moving_blocks_at_once", "Blocks that may be repaired or moved at once; below 1 the share of the time.", "",
+  registry.add("gabion_moving_blocks_at_once",
+               "Blocks that may be repaired or moved concurrently; below 1, the fraction of time spent working.", "",
                [this] { return core_.pace.level(); });
 }
 
@@ -214,7 +215,7 @@ task<Result<bool>> Repairer::make_whole(Context ctx, metadata::GroupId group, me
   intent.set_block(std::string(block.raw()));
   for (const unsigned shard : shards) intent.add_shards(shard);
   CO_TRY(const Outcome outcome, co_await repair(ctx, group, std::move(intent), Strays::leave));
-  if (outcome == Outcome::kept) co_return Error(Errc::unavailable, "a drive that the block belongs to does not work");
+  if (outcome == Outcome::kept) co_return Error(Errc::unavailable, "a drive that the block belongs to is down");
   co_return outcome == Outcome::done;
 }
 
@@ -354,7 +355,7 @@ task<Result<Repairer::Outcome>> Repairer::keep_away_from_home(Context ctx, Block
     best = drive;
     fewest = here;
   }
-  if (!best) co_return Error(Errc::unavailable, "no drive is up to take a shard whose home drive is not");
+  if (!best) co_return Error(Errc::unavailable, "a shard's assigned drive is down and no other drive can take it");
   if (!core_.deps.placement.current(*view)) co_return ring_changed_in_repair();
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   CO_CHECK(co_await view->drives[*best].store->put(ctx, key, std::vector<Bytes>(1, bytes)));

@@ -14,7 +14,7 @@ constexpr Duration kTellInterval = std::chrono::seconds(5);
 constexpr Duration kAbandonedInterval = std::chrono::hours(1);
 constexpr std::size_t kAbandonedMax = 1000;  // that wait until there is another reason to go through everything
 
-Error rewrapping_interrupted() { return {Errc::cancelled, "wrapping keys anew was interrupted"}; }
+Error rewrapping_interrupted() { return {Errc::cancelled, "rewrapping was interrupted"}; }
 
 }  // namespace
 
@@ -26,8 +26,8 @@ void Rewrapper::start(const Executor& executor) {
 }
 
 void Rewrapper::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_keys_rewrapped_total", "Data keys wrapped by a newer version of their key.", "", rewrapped_);
-  registry.add("gabion_key_versions_destroyed_total", "Versions of keys that were destroyed as nothing was under them.", "",
+  registry.add("gabion_keys_rewrapped_total", "Data keys rewrapped with a newer version of their key.", "", rewrapped_);
+  registry.add("gabion_key_versions_destroyed_total", "Key versions destroyed because they were no longer in use.", "",
                versions_destroyed_);
 }
 
@@ -40,7 +40,7 @@ task<void> Rewrapper::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await run_once(ctx);
   if (done || background_.stopping()) co_return;
-  LOG(warn, "keys", "the rotation of keys goes on later", field("error", done.error().message));
+  LOG(warn, "keys", "key rotation interrupted, will retry", field("error", done.error().message));
 }
 
 task<Result<void>> Rewrapper::run_once(Context ctx) {
@@ -107,13 +107,14 @@ task<Result<void>> Rewrapper::destroy_due(Context ctx) {
     };
     if (!due(key->record)) continue;
     if (const auto allowed = co_await check_locks(ctx, metadata_, key->record.tenant()); !allowed) {
-      LOG(warn, "keys", "a key is not destroyed yet", field("key", name_of(key->record)), field("why", allowed.error().message));
+      LOG(warn, "keys", "key destruction is postponed",
+          field("key", name_of(key->record)), field("why", allowed.error().message));
       continue;
     }
     // Unless the deletion was cancelled in the last moment.
     const auto edit = [this, due](KeyRecord& record) { return due(record) ? destroy(record, clock_.wall()) : Result<void>(); };
     CO_CHECK(co_await keys_.change(ctx, id, edit));
-    LOG(info, "keys", "a key was destroyed, as its time had come", field("key", name_of(key->record)));
+    LOG(info, "keys", "a key was destroyed at the end of its waiting period", field("key", name_of(key->record)));
   }
   co_return Result<void>();
 }
@@ -154,7 +155,7 @@ void Rewrapper::add(const metadata::Metadata::ListedManifest& entry, Keys& keys,
   if (anew && anew->empty()) return;
   if (by) met.insert(*by);
   if (!anew) {
-    LOG(warn, "keys", "a data key cannot be wrapped anew", field("manifest", entry.id), field("error", anew.error().message));
+    LOG(warn, "keys", "cannot rewrap a data key", field("manifest", entry.id), field("error", anew.error().message));
     return;
   }
   auto& key = *keys.Add();
@@ -213,7 +214,7 @@ task<Result<void>> Rewrapper::commit_everywhere(Context ctx, metadata::Command c
     if (!group) co_return Result<void>();
     command.set_group(*group);
     CO_TRY(const auto result, co_await metadata_.commit(ctx, command));
-    if (result.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "a group does not take the fence of a key");
+    if (result.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "a group rejected the fence of a key");
   }
 }
 

@@ -50,7 +50,7 @@ task<void> Scrubber::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await carry_out(ctx, begun->job);
   if (done || !goes_on(begun->job)) co_return;
-  LOG(warn, "scrub", "the scrub begins anew later", field("job", begun->job), field("error", done.error().message));
+  LOG(warn, "scrub", "scrub interrupted, will restart", field("job", begun->job), field("error", done.error().message));
 }
 
 task<Result<void>> Scrubber::carry_out(Context ctx, std::uint64_t job) {

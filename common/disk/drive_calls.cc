@@ -56,7 +56,7 @@ bool DriveCalls::given_up() const {
 
 Error DriveCalls::error() const {
   const std::lock_guard lock(mutex_);
-  return error_.value_or(Error(Errc::internal, "the drive was not given up"));
+  return error_.value_or(Error(Errc::internal, "the drive was not marked as failed"));
 }
 
 }  // namespace gabion

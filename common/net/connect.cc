@@ -60,7 +60,7 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
   Error last(Errc::unavailable, host + " has no address");
   for (const auto& entry : addresses) {
     if (reach == Reach::internet && !is_public(entry.endpoint().address())) {
-      last = Error(Errc::denied, host + " is not on the internet");
+      last = Error(Errc::denied, host + " is not a public address");
       continue;
     }
     if (clock.now() >= deadline) co_return Error(Errc::deadline, "no connection to " + host + " in time");

@@ -154,7 +154,7 @@ task<Result<SocketHandle>> Listener::accept() {
                                             asio::redirect_error(asio::use_awaitable, error));
     } else if (is_starvation(errno)) {
       if (!starved_)
-        LOG(warn, "net", "cannot accept connections for now", field("error", std::strerror(errno)));
+        LOG(warn, "net", "cannot accept connections, will retry", field("error", std::strerror(errno)));
       starved_ = true;
       co_await clock_.sleep(kStarvedPause);
     } else if (!is_of_one_connection(errno)) {

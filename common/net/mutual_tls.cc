@@ -56,10 +56,10 @@ Result<void> trust(SSL_CTX* context, const std::string& authority) {
   const std::unique_ptr<BIO, int (*)(BIO*)> bio(BIO_new_mem_buf(authority.data(), static_cast<int>(authority.size())), BIO_free);
   for (int count = 0;; ++count) {
     const std::unique_ptr<X509, void (*)(X509*)> certificate(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr), X509_free);
-    if (!certificate && count == 0) return tls_error("no certificate of the authority");
+    if (!certificate && count == 0) return tls_error("no CA certificate");
     if (!certificate) break;
     if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate.get()) != 1) {
-      return tls_error("the authority cannot be trusted");
+      return tls_error("the CA certificate cannot be trusted");
     }
   }
   ERR_clear_error();  // running out of certificates is how the loop ends
@@ -113,7 +113,7 @@ Result<std::shared_ptr<MutualTls>> MutualTls::for_stranger(std::string authority
 
 Result<void> MutualTls::replace(NodeCredentials credentials) {
   if (credentials.authority.empty() || credentials.certificate.empty()) {
-    return Error(Errc::invalid, "a node needs the certificate of its authority and its own");
+    return Error(Errc::invalid, "a node needs the CA certificate and its own");
   }
   auto material = std::make_shared<Material>();
   material->credentials = std::move(credentials);

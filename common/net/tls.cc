@@ -121,7 +121,7 @@ class TlsStream final : public SocketStream {
       const long verdict = SSL_get_verify_result(ssl_.get());
       if (verdict == X509_V_OK) co_return more.error();
       co_return Error(Errc::denied,
-                      std::string("the peer's certificate is not good: ") + X509_verify_cert_error_string(verdict));
+                      std::string("the peer's certificate is not valid: ") + X509_verify_cert_error_string(verdict));
     }
     // The context has verified it, or the handshake would have failed.
     const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
@@ -212,7 +212,7 @@ Result<std::shared_ptr<SSL_CTX>> make_web_context(const std::string& ca_file) {
   if (!context) return tls_error("no TLS context");
   apply_common_settings(context.get());
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  if (SSL_CTX_set_default_verify_paths(context.get()) != 1) return tls_error("the system's authorities cannot be read");
+  if (SSL_CTX_set_default_verify_paths(context.get()) != 1) return tls_error("the system's CA certificates cannot be read");
   if (!ca_file.empty() && SSL_CTX_load_verify_file(context.get(), ca_file.c_str()) != 1) {
     return tls_error("the certificates in '" + ca_file + "' cannot be read");
   }

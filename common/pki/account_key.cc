@@ -42,7 +42,7 @@ Result<AccountKey> AccountKey::load(const std::string& pem) {
   auto material = std::make_unique<Material>();
   TRY(material->key, key_from_pem(pem));
   const EVP_PKEY* key = material->key.get();
-  if (!is_p256(material->key.get())) return Error(Errc::invalid, "the key of an account must be of P-256");
+  if (!is_p256(material->key.get())) return Error(Errc::invalid, "the account key must be a P-256 key");
   std::string x = coordinate(key, OSSL_PKEY_PARAM_EC_PUB_X), y = coordinate(key, OSSL_PKEY_PARAM_EC_PUB_Y);
   return AccountKey(std::move(material), std::move(x), std::move(y));
 }

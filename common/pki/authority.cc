@@ -15,7 +15,7 @@ Result<ClusterId> cluster_of(X509* authority) {
   char text[64] = "";
   const int length = X509_NAME_get_text_by_NID(const_cast<X509_NAME*>(name), NID_organizationName, text, sizeof text);
   const auto cluster = ClusterId::from_hex(std::string_view(text, length < 0 ? 0 : static_cast<std::size_t>(length)));
-  if (!cluster) return Error(Errc::invalid, "the certificate is not of the authority of a cluster");
+  if (!cluster) return Error(Errc::invalid, "the certificate is not a cluster CA certificate");
   return *cluster;
 }
 
@@ -56,7 +56,7 @@ Result<Authority> Authority::load(const std::string& certificate, const std::str
   TRY(material->certificate, certificate_from_pem(certificate));
   TRY(material->key, key_from_pem(key));
   if (X509_check_private_key(material->certificate.get(), material->key.get()) != 1) {
-    return openssl_error("the authority's key does not belong to its certificate");
+    return openssl_error("the CA key does not belong to its certificate");
   }
   TRY(const ClusterId cluster, cluster_of(material->certificate.get()));
   return Authority(std::move(material), cluster);
@@ -65,7 +65,7 @@ Result<Authority> Authority::load(const std::string& certificate, const std::str
 Result<std::string> Authority::issue(const std::string& request, NodeId node, Clock& clock, Rng& rng) const {
   TRY(const auto parsed, request_from_pem(request));
   EVP_PKEY* key = X509_REQ_get0_pubkey(parsed.get());
-  if (key == nullptr || !is_p256(key)) return Error(Errc::invalid, "the key of a certificate request must be of P-256");
+  if (key == nullptr || !is_p256(key)) return Error(Errc::invalid, "the key of a certificate request must be a P-256 key");
   if (X509_REQ_verify(parsed.get(), key) != 1) return openssl_error("a certificate request must be signed by its key");
 
   const std::string name = to_string(node);

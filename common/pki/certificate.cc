@@ -43,7 +43,7 @@ std::optional<NodeId> parse_node_name(std::string_view name) {
 Result<Subject> parse_subject(std::string_view organization, std::string_view common_name) {
   const auto cluster = ClusterId::from_hex(organization);
   const auto node = parse_node_name(common_name);
-  if (!cluster || !node) return Error(Errc::denied, "the certificate is not of a node of a cluster");
+  if (!cluster || !node) return Error(Errc::denied, "the certificate is not a cluster node certificate");
   return Subject{*cluster, *node};
 }
 
@@ -64,7 +64,7 @@ Result<Certificate> check_certificate(std::string_view chain, std::string_view a
   X509_STORE_CTX_set_time(context.get(), 0, static_cast<std::time_t>(now / 1'000'000));
   if (X509_verify_cert(context.get()) != 1) {
     const int reason = X509_STORE_CTX_get_error(context.get());
-    return Error(Errc::denied, std::string("the certificate is not good: ") + X509_verify_cert_error_string(reason));
+    return Error(Errc::denied, std::string("the certificate is not valid: ") + X509_verify_cert_error_string(reason));
   }
   return describe(certificate.get());
 }

@@ -63,7 +63,7 @@ Result<JoinToken> parse_join_token(std::string_view text) {
   if (!word.starts_with(kPrefix)) return Error(Errc::invalid, "a join token begins with \"" + std::string(kPrefix) + "\"");
   const auto bytes = base32_decode(std::string_view(word).substr(kPrefix.size()));
   if (!bytes || bytes->size() != kBytes || word.size() != kPrefix.size() + kBytes * 8 / 5) {
-    return Error(Errc::invalid, "a join token is one word of 59 characters, of which this is not one");
+    return Error(Errc::invalid, "malformed join token: expected one word of 59 characters");
   }
   const std::string_view body = std::string_view(*bytes).substr(0, kBytes - kChecksumBytes);
   if (checksum(body) != std::string_view(*bytes).substr(body.size())) {

@@ -51,7 +51,7 @@ Result<std::string> make_server_request(const std::string& key, const std::vecto
                "out of memory for a certificate request");
   const std::string names = alternative_names(hosts);
   Owned<X509_EXTENSION> extension(X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_alt_name, names.c_str()));
-  if (!extension) return openssl_error("no certificate can be for " + names);
+  if (!extension) return openssl_error("cannot issue a certificate for " + names);
   const std::unique_ptr<STACK_OF(X509_EXTENSION), void (*)(STACK_OF(X509_EXTENSION)*)> extensions(
       sk_X509_EXTENSION_new_null(), [](STACK_OF(X509_EXTENSION)* all) { sk_X509_EXTENSION_pop_free(all, X509_EXTENSION_free); });
   GABION_CHECK(extensions != nullptr && sk_X509_EXTENSION_push(extensions.get(), extension.get()) == 1,

@@ -24,7 +24,7 @@ struct Connection::PendingCall final : net::DeadlineTarget {
     start_deadline(deadline);
   }
   void expire() override {
-    if (!result) connection.settle(*this, Error(Errc::deadline, connection.name_ + " has not answered in time"));
+    if (!result) connection.settle(*this, Error(Errc::deadline, connection.name_ + " did not respond in time"));
   }
   Connection& connection;
   const std::uint64_t id;
@@ -109,13 +109,13 @@ Result<void> Connection::may_call(std::size_t bytes) const {
                     (pending_bytes_ != 0 && pending_bytes_ + bytes > host_.limits.bytes);
   if (!full) return {};
   host_.metrics.exhausted.add();
-  return Error(Errc::exhausted, "too much is under way to " + name_);
+  return Error(Errc::exhausted, "too many requests in flight to " + name_);
 }
 
 task<Result<Reply>> Connection::call(Context ctx, Method method, std::string header, std::vector<Bytes> payload) {
   CO_TRY(auto frame, make_question(FrameKind::call, ctx, method, std::move(header), std::move(payload)));
   frame.head.id = ++last_id_;
-  if (ctx.deadline <= host_.clock.now()) co_return Error(Errc::deadline, "no time was left to ask " + name_);
+  if (ctx.deadline <= host_.clock.now()) co_return Error(Errc::deadline, "the deadline passed before calling " + name_);
   CO_CHECK(may_call(frame.size()));
 
   PendingCall pending(*this, frame.head.id, frame.size(), ctx.deadline);
@@ -161,7 +161,7 @@ void Connection::settle(PendingCall& call, Result<Reply> result) {
 // --- Serving ---
 
 Result<void> Connection::accept_question(Frame frame) {
-  if (handler_ == nullptr) return Error(Errc::invalid, "the peer calls where nothing is served");
+  if (handler_ == nullptr) return Error(Errc::invalid, "the peer sent a request on a connection that serves none");
   const FrameHead head = frame.head;
   TRY(auto question, read_question(std::move(frame), host_.clock.now()));
   const auto refused = may_be_served(question);
@@ -189,7 +189,7 @@ Result<void> Connection::may_be_served(const Question& question) const {
                     writer_.queued_bytes() > host_.limits.bytes;
   if (!full) return {};
   host_.metrics.exhausted.add();
-  return Error(Errc::exhausted, "the node has too much under way for this peer");
+  return Error(Errc::exhausted, "the node has too many requests in flight from this peer");
 }
 
 task<void> Connection::serve(FrameHead head, Question question) {
@@ -225,7 +225,7 @@ void Connection::end(Error why) {
   while (!pending_.empty()) {
     PendingCall& call = *pending_.begin()->second;
     if (call.sent) {
-      settle(call, Error(Errc::unknown_outcome, name_ + ": the connection broke before the answer: " + why_.message));
+      settle(call, Error(Errc::unknown_outcome, name_ + ": the connection broke before the response: " + why_.message));
     } else {
       settle(call, Error(Errc::unavailable, name_ + ": " + why_.message));
     }
@@ -242,7 +242,7 @@ void Connection::expire() {
   silent_looks_ = std::exchange(heard_, false) ? 0 : silent_looks_ + 1;
   if (silent_looks_ >= host_.limits.silent_intervals) {
     silent_ = true;
-    end(Error(Errc::unavailable, "nothing was heard from it for too long"));
+    end(Error(Errc::unavailable, "the peer was silent for too long"));
     return;
   }
   writer_.ping();
@@ -254,12 +254,12 @@ void Connection::expire() {
 void RpcMetrics::register_with(MetricsRegistry& registry, const std::string& labels) const {
   registry.add("gabion_rpc_connections", "Open connections between nodes.", labels, connections);
   registry.add("gabion_rpc_accepted_total", "Connections accepted from nodes.", labels, accepted);
-  registry.add("gabion_rpc_refused_total", "Connections refused: wrong cluster, wrong certificate or no greeting.", labels,
+  registry.add("gabion_rpc_refused_total", "Connections rejected: wrong cluster, wrong certificate or no handshake.", labels,
                refused);
-  registry.add("gabion_rpc_calls_total", "Calls asked of other nodes.", labels, calls);
-  registry.add("gabion_rpc_served_total", "Calls and posts of other nodes that were handled.", labels, served);
+  registry.add("gabion_rpc_calls_total", "RPC calls sent to other nodes.", labels, calls);
+  registry.add("gabion_rpc_served_total", "RPC calls and one-way messages handled for other nodes.", labels, served);
   registry.add("gabion_rpc_posts_dropped_total", "One-way messages dropped.", labels, posts_dropped);
-  registry.add("gabion_rpc_exhausted_total", "Calls refused because too much was under way.", labels, exhausted);
+  registry.add("gabion_rpc_exhausted_total", "RPC calls rejected because too many were in flight.", labels, exhausted);
   registry.add("gabion_rpc_broken_total", "Connections that broke.", labels, broken);
   registry.add("gabion_rpc_received_bytes_total", "Bytes received from nodes, without TLS.", labels, bytes_in);
   registry.add("gabion_rpc_sent_bytes_total", "Bytes sent to nodes, without TLS.", labels, bytes_out);

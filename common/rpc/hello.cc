@@ -27,7 +27,7 @@ task<Result<Hello>> receive(net::ByteStream& stream) {
     if (!complete) continue;
     const Frame frame = decoder.take();
     if (frame.head.kind == FrameKind::refusal) co_return decode_error(frame.meta);
-    if (frame.head.kind != FrameKind::hello) co_return Error(Errc::invalid, "the peer does not greet");
+    if (frame.head.kind != FrameKind::hello) co_return Error(Errc::invalid, "the peer sent no handshake");
     co_return decode_hello(frame.meta);
   }
 }
@@ -47,8 +47,8 @@ Result<Peer> check_caller(const Hello& hello, Identity self, Identity certified)
   TRY_OK(check_version(hello));
   const Identity& said = hello.identity;
   if (said.node != certified.node) {
-    return Error(Errc::denied, "the peer says that it is " + to_string(said.node) + ", and its certificate " +
-                                   (certified.is_stranger() ? "is missing" : "that it is " + to_string(certified.node)));
+    return Error(Errc::denied, "the peer says that it is " + to_string(said.node) + ", but its certificate " +
+                                   (certified.is_stranger() ? "is missing" : "says that it is " + to_string(certified.node)));
   }
   if (said.is_stranger()) return Peer{};
   if (said.cluster != self.cluster || certified.cluster != self.cluster) {

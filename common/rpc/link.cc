@@ -64,7 +64,7 @@ bool Link::is_unreachable() const {
 
 task<Result<std::shared_ptr<Connection>>> Link::connected(Context ctx) {
   if (open_connection() != nullptr) co_return connection_;
-  if (!address_.get()) co_return Error(Errc::unavailable, to_string(node_) + " is not a node of the cluster any more");
+  if (!address_.get()) co_return Error(Errc::unavailable, to_string(node_) + " is no longer a node of the cluster");
   const bool hopeless = is_unreachable();
   attempt();
   if (hopeless || !attempting_) co_return unreachable_error();
@@ -118,7 +118,7 @@ task<void> Link::live(CurrentAddress::Pointer address) {
   living_.erase(connection.get());
   if (connection_ == connection) connection_.reset();
   if (connection->peer_was_silent()) {
-    note_failure(Error(Errc::unavailable, to_string(*address) + " does not answer any more"));
+    note_failure(Error(Errc::unavailable, to_string(*address) + " stopped responding"));
     failed_at_address_ = std::move(address);
   }
 }

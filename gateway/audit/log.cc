@@ -38,7 +38,8 @@ void Log::go_on_from_end() {
     hash_ = (*end)->hash;
     if ((*end)->torn_bytes != 0) start += fmt::format(",\"tornBytes\":{}", (*end)->torn_bytes);
   } else {
-    if (!end) LOG(error, "audit", "the log's end cannot be read; it begins anew", field("error", end.error().message));
+    if (!end) LOG(error, "audit", "cannot read the end of the audit log, starting a new chain",
+                  field("error", end.error().message));
     last_ = segments.empty() ? 0 : segments.back().first;
     hash_ = kNoHash;
   }
@@ -221,7 +222,7 @@ void Log::write() {
     if (works_.exchange(false)) LOG(error, "audit", "the audit log cannot be written", field("error", written.error().message));
     return;
   }
-  if (!works_.exchange(true)) LOG(info, "audit", "the audit log is written again", field("lost", lost_.value()));
+  if (!works_.exchange(true)) LOG(info, "audit", "the audit log is writable again", field("lost", lost_.value()));
   durable_ = behind_ = last_;
   kept_count_ = taken_count_;
   lines_.clear();

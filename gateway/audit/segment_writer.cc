@@ -63,7 +63,7 @@ void SegmentWriter::give_up() {
 
 Result<void> SegmentWriter::begin(std::uint64_t behind, const Place& opening) {
   file_.reset();
-  Error last(Errc::unavailable, "there is no disk for it");
+  Error last(Errc::unavailable, "no disk is available for the audit log");
   for (std::size_t tried = 0; tried < disks_.size(); ++tried) {
     Segment segment;
     segment.disk = disks_[disk_];

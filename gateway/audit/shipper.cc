@@ -45,7 +45,7 @@ task<void> Shipper::run() {
   while (!stopping_) {
     auto read = [this, cursor] { return log_.read(cursor, options_.batch_bytes); };
     auto page = co_await offload(readers_, std::move(read));
-    if (!page) LOG(warn, "audit", "the log cannot be read to be sent", field("error", page.error().message));
+    if (!page) LOG(warn, "audit", "cannot read the audit log for delivery", field("error", page.error().message));
     if (!page || page->lines.empty()) {
       co_await nap(options_.idle);
       continue;
@@ -64,11 +64,12 @@ task<Result<void>> Shipper::send(std::string lines) {
   for (Duration pause = options_.first_pause; !stopping_; pause = std::min(2 * pause, options_.longest_pause)) {
     const auto sent = co_await receiver_.send(lines);
     if (sent) {
-      if (!works_.exchange(true)) LOG(info, "audit", "a receiver takes records again", field("receiver", options_.name));
+      if (!works_.exchange(true)) LOG(info, "audit", "an audit receiver is accepting records again",
+                                      field("receiver", options_.name));
       co_return sent;
     }
     if (works_.exchange(false)) {
-      LOG(warn, "audit", "a receiver takes no records; they wait in the log", field("receiver", options_.name),
+      LOG(warn, "audit", "cannot deliver records to an audit receiver, will retry", field("receiver", options_.name),
           field("error", sent.error().message));
     }
     co_await nap(pause);

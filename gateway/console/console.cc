@@ -92,7 +92,8 @@ task<void> Console::handle(http::Exchange& exchange) {
   if (is_style) answered.body = style_sheet();
   else answered = co_await answer(visit);
   if (!is_style && !co_await record(visit, answered)) {
-    answered = Answer(503, message_page("Not recorded", "This may have been carried out, but could not be recorded."));
+    answered = Answer(503, message_page("Not recorded",
+                                        "The request may have been executed, but could not be recorded in the audit log."));
   }
   exchange.set_header("Content-Type", is_style ? "text/css; charset=utf-8" : "text/html; charset=utf-8");
   exchange.set_header("Content-Security-Policy", kPolicy);
@@ -112,11 +113,12 @@ task<void> Console::handle(http::Exchange& exchange) {
 
 task<Answer> Console::answer(Visit& visit) {
   if (!visit.head.encrypted && !is_of_this_machine(visit.head.peer)) {
-    co_return Answer(403, message_page("Not over plain http", "The console is served over https, or on the server itself."),
+    co_return Answer(403, message_page("HTTPS required",
+                                       "The console is available only over HTTPS, or from the server itself."),
                      "AccessDenied");
   }
   if (!backend_.sessions.current() && !co_await backend_.sessions.catch_up(visit.exchange.context())) {
-    co_return Answer(503, message_page("Not now", "It is not known who may use this service just now."),
+    co_return Answer(503, message_page("Service unavailable", "Account data is temporarily unavailable. Please try again."),
                      "ServiceUnavailable");
   }
   if (auto found = sign_in_.find(cookie_in(visit.head))) {
@@ -125,7 +127,8 @@ task<Answer> Console::answer(Visit& visit) {
   }
   if (visit.head.method == "POST") co_return co_await answer_form(visit);
   if (visit.head.method != "GET" && visit.head.method != "HEAD") {
-    co_return Answer(405, message_page("Not possible", "Pages can be read, and forms sent."), "MethodNotAllowed");
+    co_return Answer(405, message_page("Method not allowed",
+                                       "The console accepts only page requests and form submissions."), "MethodNotAllowed");
   }
   if (visit.path == "/console/password" && visit.visitor) {
     co_return Answer(200, password_page(visit.frame(), visit.visitor->must_change_password, {}));
@@ -143,11 +146,12 @@ task<Answer> Console::answer_form(Visit& visit) {
                        (!visit.visitor || visit.path == "/console/sign-in" ||
                         equal_in_constant_time(form->get("key"), form_key_of(*visit.visitor)));
   if (!is_ours) {
-    co_return Answer(403, message_page("Not accepted", "This form did not come from a page of the console, or is too old."),
+    co_return Answer(403, message_page("Form rejected", "This form has expired or did not come from the console."),
                      "AccessDenied");
   }
   if (audit_ != nullptr && audit_->is_strict() && !audit_->works()) {
-    co_return Answer(503, message_page("Not now", "The audit log of this server cannot be written."), "ServiceUnavailable");
+    co_return Answer(503, message_page("Service unavailable",
+                                       "The audit log of this server cannot be written."), "ServiceUnavailable");
   }
   visit.form = *std::move(form);
   if (visit.path == "/console/sign-in") co_return co_await enter(visit);
@@ -159,7 +163,8 @@ task<Answer> Console::answer_form(Visit& visit) {
 task<Answer> Console::leave(const Visit& visit) {
   Answer out = go_to("/console");
   if (visit.visitor && !co_await sign_in_.leave(visit.exchange.context(), visit.visitor->identity)) {
-    out = Answer(503, message_page("Signed out here alone", "To end your sessions elsewhere, please sign in and out again."),
+    out = Answer(503, message_page("Signed out of this browser only",
+                                   "To end your other sessions, please sign in and out again."),
                  "ServiceUnavailable");
   }
   out.cookie = "";
@@ -178,13 +183,14 @@ task<Answer> Console::enter(Visit& visit) {
   if (tenant && tenant->data().users.find(form.user) != nullptr) visit.claimed = form.tenant + "/" + form.user;
   const http::Shares::Share share(entering_, visit.head.peer);
   if (share.held() > kEnteringMax) {
-    co_return Answer(503, sign_in_page(form.tenant, form.user, "Too many sign in from your address just now."), "SlowDown");
+    co_return Answer(503, sign_in_page(form.tenant, form.user,
+                                       "Too many sign-in attempts from your address. Please try again later."), "SlowDown");
   }
   const auto session = co_await sign_in_.enter(visit.exchange.context(), form);
   if (!session) {
     const Errc error = session.error().code;
     const bool is_theirs = error == Errc::denied || error == Errc::exhausted;
-    const std::string why = is_theirs ? session.error().message : "That did not work. Please try again.";
+    const std::string why = is_theirs ? session.error().message : "The request failed. Please try again.";
     co_return Answer(is_theirs ? 403 : 503, sign_in_page(form.tenant, form.user, why), code_of(error));
   }
   if (auto found = sign_in_.find(*session)) visit.visitor = *std::move(found);
@@ -205,7 +211,7 @@ task<Answer> Console::change_password(Visit& visit) {
   const bool allowed = must || decision == policy::Decision::allowed ||
                        (is_free_to_all && decision == policy::Decision::no_identity_policy);
   if (!allowed) co_return refuse("You may not change your password.", "AccessDenied");
-  if (visit.form.get("new") != visit.form.get("again")) co_return refuse("The new passwords differ.", "ValidationError");
+  if (visit.form.get("new") != visit.form.get("again")) co_return refuse("The new passwords do not match.", "ValidationError");
   const auto changed = co_await backend_.accounts.change_password(visit.exchange.context(), iam::Actor(visit.visitor->identity),
                                                                   visit.form.get("old"), visit.form.get("new"));
   if (!changed) co_return refuse(changed.error().message, code_of(changed.error().code));

@@ -114,7 +114,7 @@ std::string tiles_of(const Overview& overview) {
   const std::string count = overview.buckets ? number_text(overview.buckets->size()) : "–";
   return R"(<div class="tiles">)" + tile("Stored", known ? format_size(bytes) : "–") +
          tile("Objects", known ? number_text(objects) : "–") + tile("Buckets", overview.more_buckets ? count + "+" : count) +
-         tile("Second factor", overview.second_factor ? "shown" : "none") + "</div>";
+         tile("MFA device", overview.second_factor ? "shown" : "none") + "</div>";
 }
 
 }  // namespace
@@ -128,7 +128,7 @@ std::string sign_in_page(std::string_view tenant, std::string_view user, std::st
                              field_of("Tenant", "tenant", value(tenant) + R"( autocomplete="organization")"),
                              field_of("User", "user", value(user) + R"( autocomplete="username" autofocus)"),
                              field_of("Password", "password", R"(type="password" required autocomplete="current-password")"),
-                             field_of("Code <small>of your second factor, if you have one</small>", "code",
+                             field_of("Code <small>from your MFA device, if you have one</small>", "code",
                                       R"(inputmode="numeric" pattern="[0-9]{6}" autocomplete="one-time-code")")));
 }
 
@@ -149,7 +149,7 @@ std::string password_page(const Frame& frame, bool must, std::string_view proble
                              field_of("Old password", "old",
                                       R"(type="password" required autofocus autocomplete="current-password")"),
                              field_of("New password", "new", R"(type="password" required autocomplete="new-password")"),
-                             field_of("Once more", "again", R"(type="password" required autocomplete="new-password")"),
+                             field_of("Repeat new password", "again", R"(type="password" required autocomplete="new-password")"),
                              escaped_html(frame.form_key)));
 }
 

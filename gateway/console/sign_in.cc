@@ -10,7 +10,7 @@ constexpr WallMicros kSessionTime = 12 * 3600 * kSecond;
 constexpr WallMicros kDay = 24 * 3600 * kSecond;
 constexpr char kBetween = '.';  // the access key and the token, neither of which has one
 
-Error wrong() { return {Errc::denied, "That is not right. Please check what you have entered."}; }
+Error wrong() { return {Errc::denied, "Sign-in failed. Please check what you have entered."}; }
 
 bool must_change(const iam::Tenant& tenant, const iam::Password& password, WallMicros now) {
   const std::uint64_t days = tenant.password_policy().days_max();

@@ -94,7 +94,7 @@ task<Result<std::vector<Bytes>>> read_without_suspects(std::shared_ptr<SegmentRe
       if (!fetched && fetched.error().code != Errc::corrupt) unanswered = true;
       if (!fetched || !fetched->verified) continue;
       for (const unsigned shard : suspects) {
-        LOG(error, "data", "shard holds bytes that do not verify", field("block", read->block.id.to_hex()),
+        LOG(error, "data", "shard failed authentication", field("block", read->block.id.to_hex()),
             field("shard", shard));
         if (!planted(Bug::forget_repairs)) read->core.repairs.add(read->block, shard);
       }
@@ -103,7 +103,7 @@ task<Result<std::vector<Bytes>>> read_without_suspects(std::shared_ptr<SegmentRe
   }
   co_return Error(unanswered ? Errc::unavailable : Errc::corrupt,
                   fmt::format("block {} does not match its authentication tags: it was changed or exchanged{}",
-                              read->block.id.to_hex(), unanswered ? ", and not all of its drives answer" : ""));
+                              read->block.id.to_hex(), unanswered ? ", and not all of its drives respond" : ""));
 }
 
 // Reads the range at once; when too few shards are good over all of it, segment by segment: many small faults may be

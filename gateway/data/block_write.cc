@@ -177,15 +177,15 @@ std::vector<unsigned> BlockWrite::not_at_home() const {
 Error BlockWrite::refusal() const {
   core_.metrics.writes_refused.add();
   if (full_drives_) return {Errc::exhausted, "too many drives are full or busy to store the data safely"};
-  if (stale_) return {Errc::unavailable, "drives know a newer ring, which has not come to this node yet"};
+  if (stale_) return {Errc::unavailable, "the drives use a newer ring that this node has not received yet"};
   const auto view = core_.deps.placement.view();
   if (view->domain_count >= 3 && view->up_count() * 2 < view->drives.size()) {
-    return {Errc::unavailable, "most drives are out of reach: this node may be cut off from the others"};
+    return {Errc::unavailable, "most drives are unreachable: this node may be cut off from the others"};
   }
   const std::string what = layout_.copies() ? fmt::format("{} copies", layout_.shards())
                                             : erasure::to_string(block_.profile);
   return {Errc::unavailable,
-          fmt::format("too few drives work: to store a block safely as {} takes {}, and {} of {} are up", what,
+          fmt::format("too few drives are up: storing a block safely as {} needs {}, and {} of {} are up", what,
                       Targets::drives_needed(layout_, view->drives.size()), view->up_count(), view->drives.size())};
 }
 
@@ -203,7 +203,7 @@ task<Result<std::vector<unsigned>>> BlockWrite::wait() {
     if (over && !enough) co_return refusal();
     if (over || (enough && now >= late)) break;
     if (now >= ctx_.deadline) co_return Error(Errc::deadline, "the drives did not store the data in the time allowed");
-    if (now >= give_up) co_return Error(Errc::unavailable, "too many drives do not answer to store the data safely");
+    if (now >= give_up) co_return Error(Errc::unavailable, "too many drives are unresponsive to store the data safely");
     if (stale_ && (pending() == 0 || now >= late)) {
       co_await core_.deps.clock.sleep(kRingPoll);
       continue;

@@ -39,28 +39,28 @@ void DataMetrics::add_to(MetricsRegistry& registry, const MemoryBudget& memory) 
   };
   counter("blocks_written_total", "Blocks made durable.", blocks_written);
   counter("written_bytes_total", "Plaintext bytes in blocks made durable.", bytes_written);
-  counter("blocks_known_total", "Blocks that were not written, as the tenant had them already.", blocks_known);
-  counter("known_bytes_total", "Plaintext bytes in blocks that were not written.", bytes_known);
-  counter("shards_displaced_total", "Shards written to a drive that is not their home.", shards_displaced);
-  counter("shards_unwritten_total", "Shards that no drive had taken when their block was acknowledged.", shards_unwritten);
+  counter("blocks_known_total", "Blocks not written because they were deduplicated.", blocks_known);
+  counter("known_bytes_total", "Plaintext bytes in deduplicated blocks.", bytes_known);
+  counter("shards_displaced_total", "Shards written to a drive other than the one the ring assigns.", shards_displaced);
+  counter("shards_unwritten_total", "Shards not yet stored when their block was acknowledged.", shards_unwritten);
   counter("shard_put_errors_total", "Shard writes that failed.", put_errors);
-  counter("writes_refused_total", "Blocks that too few drives took.", writes_refused);
-  counter("rings_followed_total", "Blocks that went on by a newer ring that a drive knew of.", rings_followed);
-  counter("fetches_total", "Ranges of sealed blocks fetched from drives.", fetches);
+  counter("writes_refused_total", "Block writes that failed to reach a quorum of drives.", writes_refused);
+  counter("rings_followed_total", "Block writes that switched to a newer ring reported by a drive.", rings_followed);
+  counter("fetches_total", "Ranges of encrypted blocks fetched from drives.", fetches);
   counter("read_bytes_total", "Plaintext bytes read from blocks.", bytes_read);
-  counter("reconstructions_total", "Shard ranges computed from other shards.", reconstructions);
-  counter("hedged_reads_total", "Reads that asked other shards because one was late.", hedges);
+  counter("reconstructions_total", "Shard ranges reconstructed from other shards.", reconstructions);
+  counter("hedged_reads_total", "Hedged reads: other shards were requested because one was slow.", hedges);
   counter("bad_shards_total", "Shards found missing or corrupt by reads.", bad_shards);
-  counter("searches_total", "Reads that had to look for shards away from home.", searches);
-  counter("reads_failed_total", "Ranges that too few shards were left for.", reads_failed);
-  counter("tag_failures_total", "Sealed segments with good checksums that did not verify.", tag_failures);
-  registry.add("gabion_data_block_write_seconds", "Time from a full block to its durability.", "", block_write_latency);
-  registry.add("gabion_data_shard_read_seconds", "Time of one shard read.", "", shard_read_latency);
+  counter("searches_total", "Reads that had to search for misplaced shards.", searches);
+  counter("reads_failed_total", "Ranges that could not be read because too few shards were left.", reads_failed);
+  counter("tag_failures_total", "Encrypted segments with valid checksums that failed authentication.", tag_failures);
+  registry.add("gabion_data_block_write_seconds", "Latency from a full block until it is durable.", "", block_write_latency);
+  registry.add("gabion_data_shard_read_seconds", "Latency of one shard read.", "", shard_read_latency);
   registry.add("gabion_data_memory_used_bytes", "Memory held for request data.", "",
                [&memory] { return static_cast<double>(memory.used()); });
-  registry.add("gabion_data_memory_waiting", "Requests that wait for memory.", "",
+  registry.add("gabion_data_memory_waiting", "Requests waiting for memory.", "",
                [&memory] { return static_cast<double>(memory.waiting()); });
-  registry.add("gabion_data_memory_refused", "Requests that waited for memory in vain, since the start.", "",
+  registry.add("gabion_data_memory_refused", "Requests that timed out waiting for memory, since the start.", "",
                [&memory] { return static_cast<double>(memory.refused()); });
 }
 

@@ -166,13 +166,13 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::find_or_store(Write& wri
   keep.set_domain(write.scope.domain);
   keep.set_length(piece.length);
   CO_TRY(const auto known, co_await write.core.deps.metadata.commit(write.ctx, command));
-  if (known.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "a block cannot be kept for this object now");
+  if (known.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "cannot pin a block for this object now");
   if (known.manifest() != 0) {
     write.core.metrics.blocks_known.add();
     write.core.metrics.bytes_known.add(piece.length);
     co_return known.manifest();
   }
-  if (write.given_up) co_return Error(Errc::cancelled, "the write was given up");
+  if (write.given_up) co_return Error(Errc::cancelled, "the write was aborted");
   co_return co_await store(write, piece, std::move(command));
 }
 
@@ -195,7 +195,7 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::store(Write& write, Piec
   const bool in_use = kept ? kept->outcome() == metadata::APPLIED && !kept->known() : kept.error().code == Errc::unknown_outcome;
   if (in_use) writer.release();
   if (!kept) co_return kept.error();
-  if (kept->outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "a block cannot be kept for this object now");
+  if (kept->outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "cannot pin a block for this object now");
   co_return kept->manifest();
 }
 

@@ -77,7 +77,8 @@ task<void> ShardFetch::read_shard(std::shared_ptr<ShardFetch> self, std::size_t 
   auto bytes = co_await store->read(self->ctx_, key, read.begin, read.end - read.begin);
   --self->pending_;
   ++self->events_;
-  if (bytes && bytes->size() != read.end - read.begin) bytes = Error(Errc::corrupt, "a drive gave fewer bytes than asked for");
+  if (bytes && bytes->size() != read.end - read.begin) bytes = Error(Errc::corrupt,
+                                                                     "a drive returned fewer bytes than requested");
   if (bytes) {
     read.bytes = std::move(*bytes);
     read.state = Read::State::done;
@@ -302,8 +303,8 @@ Error ShardFetch::failure() const {
   // By a ring that was replaced meanwhile, shards were looked for where they may have just left.
   const bool moved = !core_.deps.placement.current(*view_);
   return {unanswered_ || moved ? Errc::unavailable : Errc::corrupt,
-          fmt::format("block {} cannot be read: {} of the {} shards it takes are {}", request_.block.id.to_hex(),
-                      good.size(), layout_.needed(), unanswered_ || moved ? "within reach" : "left")};
+          fmt::format("block {} cannot be read: {} of the {} shards it needs are {}", request_.block.id.to_hex(),
+                      good.size(), layout_.needed(), unanswered_ || moved ? "reachable" : "left")};
 }
 
 task<Result<std::vector<Bytes>>> ShardFetch::run() {
@@ -330,7 +331,7 @@ task<Result<std::vector<Bytes>>> ShardFetch::run() {
     if (pending_ == 0 && events_ != events) continue;
     if (pending_ == 0) co_return failure();
     if (core_.deps.clock.now() >= give_up) {
-      co_return Error(Errc::deadline, "the drives did not give the data in the time allowed");
+      co_return Error(Errc::deadline, "the drives did not return the data in the time allowed");
     }
     co_await changed_->wait();
   }

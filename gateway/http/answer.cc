@@ -14,7 +14,7 @@ constexpr std::size_t kHeadBytesMax = 16 * KiB;
 constexpr std::string_view kBegin = "HTTP/1.";
 constexpr ParserLimits kLimits;
 
-Error malformed(std::string_view what) { return Error(Errc::invalid, fmt::format("the answer is not HTTP/1.1: {}", what)); }
+Error malformed(std::string_view what) { return Error(Errc::invalid, fmt::format("the response is not HTTP/1.1: {}", what)); }
 
 }  // namespace
 
@@ -59,7 +59,7 @@ Result<void> AnswerReader::read_head(std::string_view head) {
   }
   has_body_ = body_max_ != 0 && answer_.status != 204 && answer_.status != 304;
   if (!has_body_ || answer_.status < 200) return {};
-  if (!answer_.get("content-encoding").empty()) return malformed("its body is encoded, which was not asked for");
+  if (!answer_.get("content-encoding").empty()) return malformed("the response body has an encoding that was not requested");
   const std::string_view coding = answer_.get("transfer-encoding"), length = answer_.get("content-length");
   chunked_ = equals_ignoring_case(coding, "chunked");
   if (!chunked_ && !coding.empty()) return malformed("Transfer-Encoding");
@@ -93,7 +93,7 @@ Result<bool> AnswerReader::read_chunks() {
 
 Result<void> AnswerReader::end() const {
   if (in_body_ && !chunked_ && !length_) return {};
-  return Error(Errc::unavailable, "the server closed the connection before the end of its answer");
+  return Error(Errc::unavailable, "the server closed the connection before the end of its response");
 }
 
 }  // namespace gabion::gateway::http

@@ -208,7 +208,7 @@ task<void> HttpServer::stop(Duration grace) {
   for (auto& thread : threads_) co_await run_on(thread->executor, drain(*thread));
   co_await wait_for_sessions(grace);
   if (connections_.load() != 0)
-    LOG(warn, "http", "requests are cut off", field("connections", connections_.load()));
+    LOG(warn, "http", "aborting unfinished requests", field("connections", connections_.load()));
   for (auto& thread : threads_) co_await run_on(thread->executor, drop(*thread));
   co_await sessions_.close();
   for (auto& thread : threads_) {

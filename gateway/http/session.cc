@@ -59,7 +59,7 @@ void HttpMetrics::register_with(MetricsRegistry& registry, const std::string& la
   registry.add("gabion_http_requests_total", "HTTP requests handed to a handler.", labels, requests);
   registry.add("gabion_http_malformed_total", "HTTP requests refused before a handler saw them.", labels,
                malformed);
-  registry.add("gabion_http_timeouts_total", "HTTP reads and writes that a client was too slow for.", labels,
+  registry.add("gabion_http_timeouts_total", "HTTP reads and writes that timed out because the client was too slow.", labels,
                timeouts);
   registry.add("gabion_http_received_bytes_total", "Bytes received, without TLS.", labels, bytes_in);
   registry.add("gabion_http_sent_bytes_total", "Bytes sent, without TLS.", labels, bytes_out);

@@ -15,7 +15,7 @@ constexpr std::size_t kWritePiece = 128 * KiB;
 constexpr std::size_t kUsualHeaders = 24;
 constexpr std::uint64_t kUsualBytesPerSecond = 1 * MiB;
 constexpr std::size_t kUsualText = 2 * KiB;
-constexpr std::string_view kNeeded = "the connection is needed for others";
+constexpr std::string_view kNeeded = "the connection was evicted at the connection limit";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 void append_clean(std::string& out, std::string_view text, char replacement) {
@@ -135,7 +135,7 @@ task<Result<void>> SessionExchange::receive() {
     pace_ = BodyPace();
   } else if (pace_.waited >= limits.body_grace) {
     host_.metrics().timeouts.add();
-    co_return fail_body(Errc::deadline, "the body of the request came too slowly");
+    co_return fail_body(Errc::deadline, "the request body arrived too slowly");
   }
   co_return Result<void>();
 }

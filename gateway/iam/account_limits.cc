@@ -9,13 +9,13 @@ constexpr std::size_t kBucketNameMax = 63;
 
 Result<void> check_limits(const Limits& limits, Limited::Kind kind) {
   if ((limits.has_buckets() || limits.has_soft_buckets()) && kind == Limited::Kind::bucket) {
-    return Error(Errc::invalid, "how many buckets there may be is a limit of tenants and users");
+    return Error(Errc::invalid, "a bucket count limit applies only to tenants and users");
   }
   if (limits.has_deduplicate() && kind == Limited::Kind::user) {
-    return Error(Errc::invalid, "what is deduplicated is decided for tenants and buckets, not for users");
+    return Error(Errc::invalid, "deduplication is set for tenants and buckets, not for users");
   }
   for (const std::uint64_t rate : {limits.bytes_in_per_second(), limits.bytes_out_per_second()}) {
-    if (rate != 0 && rate < kBandwidthMin) return Error(Errc::invalid, "the least bandwidth is 64 KiB a second");
+    if (rate != 0 && rate < kBandwidthMin) return Error(Errc::invalid, "the minimum bandwidth limit is 64 KiB per second");
   }
   return {};
 }
@@ -31,7 +31,7 @@ Result<void> edit_limits(T& of, const Accounts::LimitsEdit& edit, Limited::Kind 
 
 Result<void> edit_bucket(TenantData& data, const std::string& name, const Accounts::LimitsEdit& edit) {
   if (name.empty() || name.size() > kBucketNameMax || name != to_lower(name) || name.find('/') != std::string::npos) {
-    return Error(Errc::invalid, fmt::format("'{}' is no name of a bucket", name));
+    return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", name));
   }
   const BucketLimits* const known = data.buckets.find(name);
   if (known == nullptr) TRY_OK(check_room(data.buckets));

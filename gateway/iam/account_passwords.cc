@@ -8,7 +8,7 @@
 namespace gabion::gateway::iam {
 namespace {
 
-Error no_passwords() { return {Errc::unavailable, "this node keeps no passwords"}; }
+Error no_passwords() { return {Errc::unavailable, "this node does not store passwords"}; }
 Error wrong_old_password() { return {Errc::denied, "The old password was incorrect."}; }
 
 Result<void> check_profile(const User& user, NewPassword::Is wanted) {

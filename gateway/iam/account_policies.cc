@@ -133,7 +133,7 @@ task<Result<void>> Accounts::delete_policy_version(Context ctx, Actor actor, std
     TRY(ManagedPolicy* const policy, edit_policy(data, arn));
     const auto found = find_version(*policy, version);
     if (found == policy->mutable_versions()->end()) return Error(Errc::not_found, "the policy has no such version");
-    if (version == policy->current()) return Error(Errc::conflict, "it is the version that counts: use another one first");
+    if (version == policy->current()) return Error(Errc::conflict, "this is the default version: set another default first");
     policy->mutable_versions()->erase(found);
     return {};
   });
@@ -144,7 +144,7 @@ task<Result<void>> Accounts::delete_policy(Context ctx, Actor actor, std::string
     const ManagedPolicy* const policy = find_policy(data, arn);
     if (policy == nullptr) return no_such_policy(arn);
     if (is_used_by(data.users, arn) || is_used_by(data.groups, arn) || is_used_by(data.roles, arn)) {
-      return Error(Errc::conflict, "the policy is attached to somebody, or somebody's boundary: change that first");
+      return Error(Errc::conflict, "the policy is attached or used as a permissions boundary: detach it first");
     }
     data.policies.erase(std::string(policy->name()));
     return {};

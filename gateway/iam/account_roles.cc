@@ -20,7 +20,7 @@ task<Result<Role>> Accounts::create_role(Context ctx, Actor actor, NewEntity wan
   CO_CHECK(check_entity(wanted, kUserNameMax));
   CO_CHECK(check_trust(trust));
   if (session_seconds_max < kSessionSecondsMin || session_seconds_max > kSessionSecondsMax) {
-    co_return Error(Errc::invalid, "sessions of a role last at most 3600 to 43200 seconds");
+    co_return Error(Errc::invalid, "a role's maximum session duration must be 3600 to 43200 seconds");
   }
   Role role = make_entity<Role>(wanted, "AROA", options_);
   role.set_trust(std::move(trust));

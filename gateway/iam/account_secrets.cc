@@ -19,7 +19,7 @@ class Resealing {
   bool reseal(std::string& sealed, const std::string& owner) {
     const auto changed = box_.seal_anew(sealed, owner, rng_);
     // It was of no use before either, and must not keep the others.
-    if (!changed) LOG(warn, "iam", "a secret cannot be opened by any master key", field("owner", owner));
+    if (!changed) LOG(warn, "iam", "a secret cannot be decrypted with any master key", field("owner", owner));
     return changed && *changed;
   }
 

@@ -52,10 +52,10 @@ Result<void> check_email(const Directory& directory, std::string_view tenant, st
   const auto at = email.find('@');
   const bool sound = email.size() <= kEmailMax && at != 0 && at != std::string_view::npos && at + 1 != email.size() &&
                      std::none_of(email.begin(), email.end(), [](char c) { return c <= ' ' || c == ',' || c == '"' || c > '~'; });
-  if (!sound) return Error(Errc::invalid, fmt::format("'{}' is no address of email", email));
+  if (!sound) return Error(Errc::invalid, fmt::format("'{}' is not a valid email address", email));
   const std::string known = directory.tenant_of_email(email);
   if (known.empty() || known == tenant) return {};
-  return Error(Errc::already_exists, fmt::format("tenant '{}' has this address of email", known));
+  return Error(Errc::already_exists, fmt::format("tenant '{}' already has this email address", known));
 }
 
 // Empty: STANDARD.
@@ -97,10 +97,10 @@ task<Result<NewKey>> Accounts::create_tenant(Context ctx, IdentityPtr by, std::s
   *tenant.add_keys() = make_key(secret);
   for (int attempt = 0; attempt < kTenantAttempts; ++attempt) {
     CO_CHECK(co_await options_.directory->catch_up(ctx));
-    if (options_.directory->tenant(name)) co_return Error(Errc::already_exists, fmt::format("there is a tenant '{}'", name));
+    if (options_.directory->tenant(name)) co_return Error(Errc::already_exists, fmt::format("tenant '{}' already exists", name));
     // Others may have granted something to the former one, by the name.
     if (options_.directory->was_deleted(name)) {
-      co_return Error(Errc::already_exists, fmt::format("there was a tenant '{}': names are not given again", name));
+      co_return Error(Errc::already_exists, fmt::format("there was a tenant '{}': names cannot be reused", name));
     }
     CO_CHECK(check_email(*options_.directory, name, more.email));
     CO_TRY(std::string names_of, find_names(*options_.directory, more.names_of));
@@ -115,7 +115,7 @@ task<Result<NewKey>> Accounts::create_tenant(Context ctx, IdentityPtr by, std::s
     CO_CHECK(co_await options_.directory->catch_up(ctx));
     co_return NewKey{tenant.keys(0).id(), secret, "", tenant.created_us()};
   }
-  co_return Error(Errc::unavailable, "tenants come and go too fast");
+  co_return Error(Errc::unavailable, "too many concurrent tenant changes; try again");
 }
 
 task<Result<void>> Accounts::change_tenant(Context ctx, IdentityPtr by, std::string name, TenantChange wanted) {
@@ -180,7 +180,7 @@ task<Result<void>> Accounts::delete_tenant(Context ctx, IdentityPtr by, std::str
     CO_TRY(const bool gone, co_await delete_some(ctx, *now));
     if (gone) co_return co_await options_.directory->catch_up(ctx);
   }
-  co_return Error(Errc::unavailable, "the tenant has so much that it is not gone yet: delete it again");
+  co_return Error(Errc::unavailable, "the tenant is only partly deleted because of its size: delete it again");
 }
 
 }  // namespace gabion::gateway::iam

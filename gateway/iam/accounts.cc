@@ -108,10 +108,10 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
     if (!won) continue;
     // It has happened. Should it not be known here in time, then a little later.
     const auto known = co_await options_.directory->catch_up(ctx);
-    if (!known) LOG(warn, "iam", "a change of accounts is not known here yet", field("error", known.error().message));
+    if (!known) LOG(warn, "iam", "an account change has not reached this node yet", field("error", known.error().message));
     co_return Result<void>();
   }
-  co_return Error(Errc::unavailable, "the tenant's accounts change too fast");
+  co_return Error(Errc::unavailable, "too many concurrent changes to the tenant's accounts");
 }
 
 }  // namespace gabion::gateway::iam

@@ -56,7 +56,7 @@ class BoundActor {
       return check_device(now);
     }));
     TRY_OK(for_each_changed(before_.providers, after.providers, [](const OpenIdProvider*, const OpenIdProvider*) {
-      return Result<void>(denied("whoever a permissions boundary binds cannot change identity providers: roles may trust them"));
+      return Result<void>(denied("a caller with a permissions boundary cannot change identity providers: roles may trust them"));
     }));
     return for_each_changed(before_.policies, after.policies, [this](const ManagedPolicy* old, const ManagedPolicy*) {
       return old == nullptr ? Result<void>()
@@ -69,7 +69,7 @@ class BoundActor {
   Result<void> check_bound(const T* old, const T* now) const {
     const bool bound = (old == nullptr || old->boundary() == boundary_) && (now == nullptr || now->boundary() == boundary_);
     if (bound) return {};
-    return denied("whoever a permissions boundary binds can change only users and roles that the same one binds");
+    return denied("a caller with a permissions boundary can change only users and roles with the same boundary");
   }
   // A second factor may be changed whose owner may be.
   Result<void> check_device(const MfaDevice* device) const {
@@ -97,9 +97,10 @@ class BoundActor {
   }
   template <class T>
   Result<void> check_felt(const T& entity, bool felt, const std::string& policy) const {
-    if (!policy.empty() && entity.boundary() == policy) return denied("a permissions boundary binds you: none can be changed");
+    if (!policy.empty() && entity.boundary() == policy) return denied(
+        "a caller with a permissions boundary cannot change a boundary policy");
     if (felt && entity.boundary() != boundary_) {
-      return denied("it would change what others may do whom your permissions boundary does not bind");
+      return denied("the change would affect principals outside your permissions boundary");
     }
     return {};
   }
@@ -113,10 +114,10 @@ std::string limits_of(const User* user) { return user == nullptr ? std::string()
 Result<void> check_limits(const Identity& by, const TenantData& before, const TenantData& after) {
   if (by.operates) return {};
   if (before.tenant.limits().SerializeAsString() != after.tenant.limits().SerializeAsString()) {
-    return denied("only who operates the cluster sets the limits of a tenant");
+    return denied("only a cluster operator may set the limits of a tenant");
   }
   if (by.kind == Identity::Kind::root) return {};
-  const Error reason = denied("only the root user sets the limits of users and buckets");
+  const Error reason = denied("only the root user may set the limits of users and buckets");
   TRY_OK(for_each_changed(before.users, after.users, [&](const User* old, const User* now) {
     // A deleted user takes his with him, and whoever may make users may make them without.
     return old != nullptr && now != nullptr && limits_of(old) != limits_of(now) ? Result<void>(reason) : Result<void>();
@@ -128,9 +129,9 @@ Result<void> check_limits(const Identity& by, const TenantData& before, const Te
 }  // namespace
 
 Result<void> check_authority(const Identity& by, const TenantData& before, const TenantData& after) {
-  if (by.account != before.tenant.id() && !by.operates) return denied("it is another tenant's");
+  if (by.account != before.tenant.id() && !by.operates) return denied("the resource belongs to another tenant");
   if (!by.session.empty() || by.kind == Identity::Kind::federated || by.kind == Identity::Kind::service) {
-    return denied("a key or session that a policy narrows cannot change accounts");
+    return denied("a key or session that is restricted by a policy cannot change accounts");
   }
   TRY_OK(check_limits(by, before, after));
   if (by.kind == Identity::Kind::root) return {};
@@ -143,13 +144,13 @@ Result<void> check_authority(const Identity& by, const TenantData& before, const
   TRY_OK(for_each_changed(before.devices, after.devices, [&before](const MfaDevice* old, const MfaDevice* now) {
     const std::string& root = before.tenant.id();
     const bool of_root = (old != nullptr && old->user() == root) || (now != nullptr && now->user() == root);
-    return of_root ? Result<void>(denied("only the root user may change the second factors of root")) : Result<void>();
+    return of_root ? Result<void>(denied("only the root user may change the MFA devices of root")) : Result<void>();
   }));
   const auto boundary = boundary_of(by, before);
-  if (!boundary) return denied("you do not exist any more");
+  if (!boundary) return denied("the caller no longer exists");
   if (boundary->empty()) return {};
   if (before.tenant.password_policy().SerializeAsString() != after.tenant.password_policy().SerializeAsString()) {
-    return denied("whoever a permissions boundary binds cannot change what is wanted of everybody's passwords");
+    return denied("a caller with a permissions boundary cannot change the password policy");
   }
   return BoundActor(*boundary, before).check(after);
 }

@@ -60,7 +60,7 @@ task<void> Directory::follow() {
     }
     const std::string problem = followed ? "" : followed.error().message;
     if (std::exchange(said, problem) == problem || problem.empty()) continue;
-    LOG(warn, "iam", "changes of accounts cannot be followed", field("error", problem));
+    LOG(warn, "iam", "cannot refresh the accounts", field("error", problem));
   }
 }
 

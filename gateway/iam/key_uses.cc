@@ -87,7 +87,7 @@ task<void> Directory::write_uses(Context ctx, WallMicros grain) {
     *command.mutable_change_records() = std::move(change);
     const auto written = co_await options_.metadata->commit(ctx, std::move(command));
     if (written) continue;
-    LOG(warn, "iam", "the last uses of access keys were not written down", field("error", written.error().message));
+    LOG(warn, "iam", "cannot save the last-used times of access keys", field("error", written.error().message));
     co_return;
   }
 }

@@ -24,7 +24,7 @@ Result<void> check_tenant_name(std::string_view name) {
   const bool good = name.size() >= 3 && name.size() <= 63 && std::all_of(name.begin(), name.end(), fits) &&
                     name.front() != '-' && name.back() != '-';
   if (good) return {};
-  return Error(Errc::invalid, "a tenant's name has 3 to 63 lower-case letters, digits and hyphens, none of these at its ends");
+  return Error(Errc::invalid, "a tenant's name has 3 to 63 lower-case letters, digits and hyphens, and no hyphen at either end");
 }
 
 Result<void> check_name(std::string_view name, std::size_t length_max, std::string_view what) {

@@ -84,7 +84,7 @@ task<Result<std::string>> Passwords::derive(std::string tenant, std::string pass
   {
     const std::lock_guard lock(mutex_);
     if (waiting_.size() >= kWaitingMax || waiting_.count(tenant) >= kWaitingMax / 2) {
-      co_return Error(Errc::exhausted, "too many passwords are to be checked just now");
+      co_return Error(Errc::exhausted, "too many password checks are in progress");
     }
     waiting_.insert(tenant);
   }
@@ -104,7 +104,7 @@ task<Result<std::string>> Passwords::make_verifier(std::string tenant, std::stri
 
 task<Result<bool>> Passwords::check(std::string tenant, std::string user, std::string password, std::string verifier) {
   const std::string whose = sha256(as_bytes(tenant + "/" + to_lower(user)));  // strangers choose how long names are
-  const Error guessing(Errc::exhausted, "there were too many wrong passwords; please wait a few minutes");
+  const Error guessing(Errc::exhausted, "too many failed password attempts; please wait a few minutes");
   if (must_wait(whose)) co_return guessing;
   const bool known = verifier.size() == kVerifierBytes && static_cast<unsigned char>(verifier.front()) <= kCostMax;
   if (!known) verifier.assign(kVerifierBytes, static_cast<char>(cost_));

@@ -44,7 +44,7 @@ void TenantView::add_keys(Parsed& out, const google::protobuf::RepeatedPtrField<
     bool sound = secret.has_value();
     PolicyPtr narrowing = key.policy().empty() ? nullptr : parse_document(key.policy(), sound);
     if (sound) out.keys.push_back({key.id(), *std::move(secret), std::move(narrowing)});
-    else LOG(error, "iam", "an access key cannot be read, and is refused", field("access_key", key.id()));
+    else LOG(error, "iam", "rejecting an access key that cannot be read", field("access_key", key.id()));
   }
 }
 
@@ -58,7 +58,7 @@ TenantView::Parsed TenantView::parse(const T& entity, const SecretBox& box) {
   }
   if constexpr (std::is_same_v<T, User>) add_keys(out, entity.keys(), box);
   if (!out.sound) {
-    LOG(error, "iam", "a policy cannot be read: whoever it is for is shut out", field("of", entity.name()));
+    LOG(error, "iam", "cannot parse a policy: denying all access for its principals", field("of", entity.name()));
   }
   return out;
 }
@@ -155,7 +155,7 @@ IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std:
     sound = sound && identity->boundary != nullptr;
   }
   if (sound) return identity;
-  LOG(error, "iam", "somebody is shut out, as a policy of his cannot be read", field("arn", identity->arn));
+  LOG(error, "iam", "denying all access for principal: cannot parse its policy", field("arn", identity->arn));
   return nullptr;
 }
 

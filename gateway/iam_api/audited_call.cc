@@ -32,7 +32,7 @@ bool AuditedCall::changes_something() const {
 
 ApiResult<> AuditedCall::check(const audit::Trail* trail) const {
   if (trail == nullptr || !trail->is_strict() || trail->works() || !changes_something()) return {};
-  return ApiError(kServiceUnavailable, "The audit log of this server cannot be written, so nothing may be changed through it.");
+  return ApiError(kServiceUnavailable, "The audit log of this server cannot be written, so it rejects changes.");
 }
 
 task<bool> AuditedCall::record(audit::Trail* trail, http::Exchange& exchange, int status, std::string_view error,

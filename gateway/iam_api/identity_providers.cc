@@ -25,13 +25,13 @@ Result<std::string> keys_address(const std::string& document, const std::string&
     const auto* member = !error && value.is_object() ? value.get_object().if_contains(name) : nullptr;
     return member != nullptr && member->is_string() ? std::string(member->get_string()) : std::string();
   };
-  if (text("issuer") != issuer) return Error(Errc::unavailable, "the provider's configuration is of another issuer");
+  if (text("issuer") != issuer) return Error(Errc::unavailable, "the provider's configuration is for another issuer");
   std::string address = text("jwks_uri");
   if (address.empty()) return Error(Errc::unavailable, "the provider's configuration names no keys");
   return address;
 }
 
-Error not_reached() { return Error(Errc::unavailable, "the identity provider does not answer as it should"); }
+Error not_reached() { return Error(Errc::unavailable, "the identity provider is unreachable or sent an invalid response"); }
 
 }  // namespace
 
@@ -66,7 +66,7 @@ task<Result<std::shared_ptr<const WebKeys>>> IdentityProviders::keys_for(Identit
   const auto answer = co_await ask(std::move(provider));
   // What the other side said is for those who run this server: a tenant could explore its network with it.
   if (!answer) {
-    LOG(warn, "iam", "an identity provider gives no keys", field("provider", place.first),
+    LOG(warn, "iam", "cannot fetch the keys of an identity provider", field("provider", place.first),
         field("error", answer.error().message));
   }
   const std::lock_guard lock(mutex_);
@@ -80,7 +80,7 @@ task<Result<std::shared_ptr<const WebKeys>>> IdentityProviders::keys_for(Identit
 
 task<Result<WebToken>> IdentityProviders::check(std::string text, IdentityProvider provider) {
   CO_TRY(WebToken token, WebToken::parse(text));
-  if (token.issuer != provider.url) co_return Error(Errc::denied, "the token is of another issuer");
+  if (token.issuer != provider.url) co_return Error(Errc::denied, "the token is from another issuer");
   CO_TRY(const auto keys, co_await keys_for(provider, token.key_id));
   CO_CHECK(keys->verify(token));
   const WallMicros now = clock_.wall();

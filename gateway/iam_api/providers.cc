@@ -31,7 +31,7 @@ ApiResult<OpenIdProvider> new_provider(const Backend& backend, const Call& call)
   TRY(const std::string url, call.require("Url"));
   TRY(const WebAddress address, for_api(WebAddress::parse(url)));
   if (!address.secure && call.tenant->name() != kDefaultTenant) {
-    return ApiError(kValidationError, "Identity providers are reached by https alone.");
+    return ApiError(kValidationError, "Identity providers must use https.");
   }
   provider.set_url(url);
   provider.set_name(provider_name(url));

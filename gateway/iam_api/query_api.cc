@@ -47,7 +47,7 @@ ApiResult<const Action*> choose(const Parameters& parameters) {
 ApiResult<> check_session(const Action& action, const s3::Authentication& caller, bool temporary) {
   if (!temporary || action.service != Service::iam || caller.identity->kind == Identity::Kind::role) return {};
   if (caller.identity->kind != Identity::Kind::federated && caller.identity->mfa_us) return {};
-  return ApiError(kAccessDenied, "This session cannot call IAM: only sessions of roles, and of users with a second factor, can.");
+  return ApiError(kAccessDenied, "This session cannot call IAM: only role sessions and MFA-authenticated user sessions can.");
 }
 
 std::string error_document(const Action* action, const ApiError& error, std::string_view request_id) {
@@ -87,7 +87,8 @@ task<ApiResult<s3::Authentication>> QueryApi::identify(http::Exchange& exchange,
 // On the port of S3 two calls of an SDK may be the same, as with AWS: it refuses only what the admin port has taken.
 ApiResult<> QueryApi::take_once(const s3::Authentication& caller) {
   // It may be valid for longer than it is remembered.
-  if (port_ == Port::admin && caller.presigned) return ApiError(kAccessDenied, "A presigned URL changes nothing on this port.");
+  if (port_ == Port::admin && caller.presigned) return ApiError(kAccessDenied,
+                                                                "A presigned URL cannot make changes on this port.");
   const auto taken = port_ == Port::admin ? replays_.take(*caller.identity, caller.seed_signature, backend_.clock.now())
                                           : replays_.check(caller.seed_signature);
   if (!taken && taken.error().code == Errc::conflict) return ApiError(kConcurrentModification, taken.error().message);
@@ -99,7 +100,7 @@ task<ApiResult<IdentityPtr>> QueryApi::root_for(Context ctx, const Action& actio
                                                 std::string tenant) {
   const bool is_lent = caller.presigned || caller.access_key.starts_with(kTemporaryKeyPrefix);
   if (port_ != Port::admin || action.service != Service::iam || !caller.identity || !caller.identity->operates || is_lent) {
-    co_return ApiError(kAccessDenied, "Only who operates the cluster may name a tenant, for IAM on the admin port.");
+    co_return ApiError(kAccessDenied, "Only a cluster operator may specify a tenant, for IAM on the admin port.");
   }
   CO_TRY(const TenantPtr found, for_api(co_await backend_.accounts.tenant(ctx, std::move(tenant))));
   co_return root_of(found->name(), found->data().tenant.id());
@@ -156,7 +157,8 @@ task<void> QueryApi::answer(http::Exchange& exchange) {
   const std::string_view refusal = document ? std::string_view() : document.error().code->name;
   const bool recorded = co_await audited.record(audit_, exchange, document ? 200 : document.error().code->status, refusal,
                                                 document ? document->size() : 0);
-  if (!recorded) document = ApiError(kServiceUnavailable, "The request may have been carried out, but not recorded.");
+  if (!recorded) document = ApiError(kServiceUnavailable,
+                                     "The request may have been executed, but could not be recorded in the audit log.");
   exchange.set_header("Content-Type", "text/xml");
   const int status = document ? 200 : document.error().code->status;
   if (!document) document = error_document(action, document.error(), exchange.request_id());

@@ -25,10 +25,10 @@ Result<std::string> seal_session(const SecretKey& key, const SessionClaims& clai
 
 Result<SessionClaims> open_session(const SecretKey& key, std::string_view token) {
   const auto sealed = token.size() <= kSessionTokenBytesMax ? base64_decode(token) : std::nullopt;
-  if (!sealed) return Error(Errc::denied, "this is no session token");
+  if (!sealed) return Error(Errc::denied, "malformed session token");
   TRY(const std::string plain, unwrap(key, *sealed, kPurpose));
   SessionClaims claims;
-  if (!claims.ParseFromString(plain)) return Error(Errc::denied, "this is no session token");
+  if (!claims.ParseFromString(plain)) return Error(Errc::denied, "malformed session token");
   return claims;
 }
 

@@ -77,7 +77,8 @@ IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& te
 
 Result<IdentityPtr> Sessions::make_identity(const SessionClaims& claims, const TenantView& tenant) const {
   const IdentityPtr owner = owner_of(claims, tenant);
-  if (!owner || owner->account != claims.account()) return Error(Errc::denied, "whose session this is, is not let in");
+  if (!owner || owner->account != claims.account()) return Error(Errc::denied,
+                                                                 "the session's owner is disabled or no longer exists");
   TRY(const PolicyPtr narrowing, narrowing_of(claims, tenant));
   auto identity = std::make_shared<Identity>(*owner);
   identity->asker_tenant = owner->tenant;
@@ -133,7 +134,7 @@ std::optional<Credential> Sessions::find(std::string_view access_key, std::strin
 
 Result<Sessions::Issued> Sessions::issue(SessionClaims claims) const {
   const TenantPtr tenant = directory_.tenant(claims.tenant());
-  if (!tenant) return Error(Errc::denied, "whose session this is, is not let in");
+  if (!tenant) return Error(Errc::denied, "the session's owner is disabled or no longer exists");
   claims.set_access_key(make_id(kTemporaryKeyPrefix, rng_));
   claims.set_secret_key(make_secret(rng_));
   Issued out;

@@ -41,7 +41,7 @@ ApiResult<Identity> identity_in(const Call& call) {
   const User* const user = arn.starts_with(account + ":user/") ? data.users.find(name) : nullptr;
   const Role* const role = arn.starts_with(account + ":role/") ? data.roles.find(name) : nullptr;
   const IdentityPtr found = user ? call.tenant->identity(user->id()) : role ? call.tenant->identity(role->id()) : nullptr;
-  if (!found) return ApiError(kNoSuchEntity, fmt::format("{} is no user or role that is let in.", arn));
+  if (!found) return ApiError(kNoSuchEntity, fmt::format("{} is not an enabled user or role.", arn));
   return *found;
 }
 
@@ -67,7 +67,8 @@ ApiResult<> simulate(Call& call, Identity identity, WallMicros now) {
   auto resources = call.parameters.list("ResourceArns");
   if (resources.empty()) resources.push_back("*");
   if (actions.empty()) return ApiError(kValidationError, "The parameter ActionNames is required.");
-  if (actions.size() * resources.size() > kQuestionsMax) return ApiError(kValidationError, "There are too many questions.");
+  if (actions.size() * resources.size() > kQuestionsMax) return ApiError(kValidationError,
+      "There are too many combinations of actions and resources.");
 
   const CallerFacts own(identity, now);
   MoreFacts facts(own);

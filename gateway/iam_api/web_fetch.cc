@@ -15,7 +15,7 @@ Result<WebAddress> WebAddress::parse(std::string_view url) {
   WebAddress out;
   TRY(static_cast<http::Address&>(out), http::Address::parse(url));
   if (out.secure || out.is_loopback()) return out;
-  return Error(Errc::invalid, "identity providers are reached by https alone");
+  return Error(Errc::invalid, "identity providers must use https");
 }
 
 NetworkFetch::NetworkFetch(Clock& clock) : client_(clock, net::make_web_context(), kTimeMax) {}

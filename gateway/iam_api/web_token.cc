@@ -98,7 +98,7 @@ Result<void> read_claims(const json::object& claims, WebToken& token) {
   token.authorized_party = text_of(claims, "azp");
   const auto expires = time_of(claims, "exp");
   if (token.issuer.empty() || token.subject.empty() || token.audiences.empty() || !expires) {
-    return Error(Errc::invalid, "the token must say iss, sub, aud and exp");
+    return Error(Errc::invalid, "the token must contain iss, sub, aud and exp");
   }
   token.expires_us = *expires;
   token.not_before_us = time_of(claims, "nbf");
@@ -199,7 +199,7 @@ Result<WebToken> WebToken::parse(std::string_view text) {
 Result<WebKeys> WebKeys::parse(std::string_view text) {
   const auto set = parse_object(text);
   const json::value* keys = set ? set->if_contains("keys") : nullptr;
-  if (keys == nullptr || !keys->is_array()) return Error(Errc::invalid, "this is no set of keys");
+  if (keys == nullptr || !keys->is_array()) return Error(Errc::invalid, "malformed key set");
   WebKeys out;
   for (const json::value& value : keys->get_array()) {
     if (!value.is_object()) continue;

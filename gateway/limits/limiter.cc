@@ -67,9 +67,9 @@ void Limiter::follow(const std::vector<iam::TenantPtr>& tenants) {
 void Limiter::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_limits_refused_total", "Requests refused by limits.", "limit=\"quota\"", over_quota_);
   registry.add("gabion_limits_refused_total", "Requests refused by limits.", "limit=\"rate\"", over_rate_);
-  registry.add("gabion_turns_under_way", "Requests that are worked on, but for those that wait for their clients.", "",
+  registry.add("gabion_turns_under_way", "Requests in progress, excluding those waiting for their clients.", "",
                [this] { return double(turns_.under_way()); });
-  registry.add("gabion_turns_waiting", "Requests that wait for their turn, as their tenant has more under way than others.", "",
+  registry.add("gabion_turns_waiting", "Requests queued for admission because their tenant has more in progress than others.", "",
                [this] { return double(turns_.waiting()); });
 }
 
@@ -93,7 +93,7 @@ task<Result<void>> Permit::begin(Context ctx, Claim claim) {
     const std::uint64_t limit = subject->limits.requests_per_second();
     if (limit == 0 || subject->counters->requests.take(now, share(limit))) continue;
     limiter_->over_rate_.add();
-    co_return Error(Errc::exhausted, fmt::format("the rate of requests of {} is over its limit", subject->name));
+    co_return Error(Errc::exhausted, fmt::format("the request rate of {} is over its limit", subject->name));
   }
   ctx.tenant = tenant_number(claim.sender);
   CO_TRY(turn_, co_await limiter_->turns_.take(ctx));
@@ -127,7 +127,7 @@ task<Result<void>> Permit::grow(Context ctx, Growth growth) {
   if (hold(wanted, limiter_->gateways_.load(std::memory_order_relaxed)) == nullptr) co_return Result<void>();
   CO_TRY(wanted, co_await without_replaced(ctx));
   const auto read = co_await limiter_->readings_.read();
-  if (!read) co_return Error(Errc::unavailable, "nobody knows what is stored: " + read.error().message);
+  if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
   for (const Held& held : std::exchange(held_, {})) held.subject->counters->stored.cancel(held.amount);
   const Subject* const full = hold(wanted, 1);
   if (full != nullptr) co_return refuse(*full);
@@ -166,7 +166,7 @@ task<Result<void>> Permit::confirm() {
   };
   if (full() == nullptr) co_return Result<void>();
   const auto read = co_await limiter_->readings_.read();
-  if (!read) co_return Error(Errc::unavailable, "nobody knows what is stored: " + read.error().message);
+  if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
   if (const Subject* const subject = full()) co_return refuse(*subject);
   co_return Result<void>();
 }

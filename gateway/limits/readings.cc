@@ -45,7 +45,7 @@ task<void> Readings::follow() {
     if (due && !options_.subjects()->with_quota().empty()) {
       const auto read = co_await read_here();
       std::string problem = read ? "" : read.error().message;
-      if (problem != said && !problem.empty()) LOG(warn, "limits", "what is stored cannot be followed", field("error", problem));
+      if (problem != said && !problem.empty()) LOG(warn, "limits", "cannot refresh storage usage", field("error", problem));
       said = std::move(problem);
     }
     co_await options_.clock->sleep(kStep);

@@ -103,7 +103,7 @@ task<Result<Turns::Turn>> Turns::take(Context ctx) {
       co_return Turn(state, ctx.tenant, state->sharing.is_shared(now) ? Began::beside_others : Began::alone);
     }
     if (state->line.waiting(ctx.tenant) >= kWaitingMax) {
-      co_return Error(Errc::exhausted, "too many requests of the tenant wait for their turn");
+      co_return Error(Errc::exhausted, "too many of the tenant's requests are queued for admission");
     }
     waiter = std::make_shared<Waiter>();
     waiter->tenant = ctx.tenant;

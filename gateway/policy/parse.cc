@@ -274,19 +274,20 @@ Result<Statement> read_statement(const json::value& value, std::string_view plac
   TRY_OK(read_actions(*actions.value, actions.place, out.actions));
 
   TRY(const Chosen resources, choose(*object, place, "Resource"));
-  if (rules.kind == Kind::trust && resources.value) return invalid(resources.place, "a trust policy is about its role alone");
+  if (rules.kind == Kind::trust && resources.value) return invalid(resources.place,
+      "not allowed in a trust policy, which applies only to its role");
   if (rules.kind != Kind::trust && !resources.value) return invalid(place, "Resource is missing");
   out.resources.inverted = resources.inverted;
   if (resources.value) TRY_OK(read_resources(*resources.value, resources.place, rules, out.resources));
 
   TRY(const Chosen principals, choose(*object, place, "Principal"));
   if (rules.kind == Kind::identity && principals.value) {
-    return invalid(principals.place, "a policy of an identity is about whoever has it");
+    return invalid(principals.place, "not allowed in an identity-based policy");
   }
   if (rules.kind != Kind::identity && !principals.value) return invalid(place, "Principal is missing");
   out.principals_inverted = principals.inverted;
   if (principals.value) TRY_OK(read_principals(*principals.value, principals.place, out));
-  if (principals.inverted && !out.denies) return invalid(principals.place, "this can only be denied something, not allowed");
+  if (principals.inverted && !out.denies) return invalid(principals.place, "this can be used only with Deny");
 
   if (const json::value* conditions = object->if_contains("Condition")) {
     TRY_OK(read_conditions(*conditions, inside(place, "Condition"), rules, out));

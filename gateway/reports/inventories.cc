@@ -44,8 +44,8 @@ void Inventories::start(const Executor& executor) {
 }
 
 void Inventories::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_inventories_total", "Inventories of buckets that were written.", "", lists_);
-  registry.add("gabion_inventories_failed_total", "Attempts to write one that failed.", "", failures_);
+  registry.add("gabion_inventories_total", "Bucket inventories written.", "", lists_);
+  registry.add("gabion_inventories_failed_total", "Failed attempts to write a bucket inventory.", "", failures_);
 }
 
 task<void> Inventories::cycle() {
@@ -53,7 +53,7 @@ task<void> Inventories::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await look_for_lists(ctx);
   if (done || background_.stopping()) co_return;
-  LOG(warn, "reports", "inventories are written later", field("error", done.error().message));
+  LOG(warn, "reports", "cannot write inventories, will retry", field("error", done.error().message));
 }
 
 task<Result<void>> Inventories::look_for_lists(Context ctx) {
@@ -75,7 +75,8 @@ task<Result<void>> Inventories::look_for_lists(Context ctx) {
     // conflict: another node was faster.
     if (written || written.error().code == Errc::conflict || background_.stopping()) continue;
     failures_.add();
-    LOG(warn, "reports", "an inventory is written later", field("bucket", one.bucket.name()), field("id", one.inventory.id()),
+    LOG(warn, "reports", "cannot write an inventory, will retry",
+        field("bucket", one.bucket.name()), field("id", one.inventory.id()),
         field("error", written.error().message));
   }
   co_return Result<void>();
@@ -132,7 +133,7 @@ task<Result<void>> Inventories::write_list(Context ctx, std::string name, Wanted
 
 // Tells the others now and then that this node is at it, and always what has not to be done again.
 task<Result<void>> Inventories::keep(Context ctx, std::string name, const ListProgress& progress, bool advanced) {
-  if (background_.stopping()) co_return Error(Errc::cancelled, "the list is interrupted");
+  if (background_.stopping()) co_return Error(Errc::cancelled, "the inventory was interrupted");
   const upkeep::Claims::Claim claim = claims_.find(name);
   if (!advanced && clock_.now() - claim.heard < upkeep::Claims::kRenewal) co_return Result<void>();
   co_return co_await claims_.write(ctx, std::move(name), claim.revision, progress.SerializeAsString());

@@ -81,7 +81,7 @@ task<void> LogCarrier::stop() {
 }
 
 void LogCarrier::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_access_logs_delivered_total", "Objects with access logs that buckets have got.", "", delivered_);
+  registry.add("gabion_access_logs_delivered_total", "Access log objects delivered to buckets.", "", delivered_);
   registry.add("gabion_access_logs_dropped_total", "Pages of access logs that were undeliverable for a day.", "", dropped_);
 }
 
@@ -90,7 +90,7 @@ task<void> LogCarrier::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await carry(ctx);
   if (done || background_.stopping()) co_return;
-  LOG(warn, "reports", "access logs are delivered later", field("error", done.error().message));
+  LOG(warn, "reports", "cannot deliver access logs, will retry", field("error", done.error().message));
 }
 
 task<Result<void>> LogCarrier::carry(Context ctx) {
@@ -122,11 +122,11 @@ task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
       if (error.code != Errc::denied && error.code != Errc::exhausted && error.code != Errc::corrupt) co_return error;
       if (error.code == Errc::corrupt) names.resize(1);
       if (period_of(names.front()) + kRefusalPatience > clock_.wall()) {
-        LOG(debug, "reports", "an access log waits", field("pages", folder), field("error", error.message));
+        LOG(debug, "reports", "access log delivery is postponed", field("pages", folder), field("error", error.message));
         after = names.back();  // it holds up no other
         continue;
       }
-      LOG(warn, "reports", "an access log is lost, as it could not be delivered for a day", field("error", error.message));
+      LOG(warn, "reports", "dropped an access log that could not be delivered for a day", field("error", error.message));
       dropped_.add(names.size());
     }
     CO_CHECK(co_await books_.erase(ctx, std::move(names)));

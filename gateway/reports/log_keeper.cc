@@ -50,7 +50,7 @@ task<void> LogKeeper::cycle(Duration patience) {
   ctx.deadline = clock_.now() + patience;
   ctx.priority = Priority::background;
   const auto written = co_await write(ctx);
-  if (!written) LOG(warn, "reports", "access logs are written down later", field("error", written.error().message));
+  if (!written) LOG(warn, "reports", "cannot save access logs, will retry", field("error", written.error().message));
 }
 
 task<Result<void>> LogKeeper::write(Context ctx) {

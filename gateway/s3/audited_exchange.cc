@@ -53,7 +53,7 @@ audit::Event event_of(audit::Event request, const Request::Item& item) {
 
 S3Result<> check_audit(const audit::Trail* trail, const Request& request) {
   if (trail == nullptr || !trail->is_strict() || trail->works() || !changes_something(request)) return {};
-  return S3Error(kServiceUnavailable, "The audit log of this server cannot be written, so nothing may be changed through it.");
+  return S3Error(kServiceUnavailable, "The audit log of this server cannot be written, so it rejects changes.");
 }
 
 void AuditedExchange::follow(Request& request) {
@@ -127,7 +127,8 @@ task<Result<void>> AuditedExchange::begin_when_kept(int status, std::uint64_t co
 
 task<Result<void>> AuditedExchange::refuse() {
   headers_.clear();
-  co_await respond_error(*request_, S3Error(kServiceUnavailable, "The request may have been carried out, but not recorded."));
+  co_await respond_error(*request_, S3Error(kServiceUnavailable,
+                                            "The request may have been executed, but could not be recorded in the audit log."));
   co_return Error(Errc::unavailable, "the audit log cannot be written");
 }
 

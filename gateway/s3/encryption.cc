@@ -152,7 +152,7 @@ S3Result<Encryption> encryption_of_part(const Service& service, const Request& r
   const Complaints complaints{
       "The multipart upload initiate requested encryption. Subsequent part requests must include the appropriate encryption "
       "parameters.",
-      "The multipart upload initiate did not request encryption with a key of yours.",
+      "The multipart upload initiate did not request encryption with a customer-provided key.",
       S3Error(kInvalidRequest, "The provided encryption parameters did not match the ones used originally.")};
   TRY(auto customer, read_customer_key(request, KeyOf::target, service.options.customer_keys_in_clear));
   TRY(Encryption out, with_customer_key(service, request.bucket.record.owner(), upload.attributes().encryption(),

@@ -39,7 +39,7 @@ S3Result<> check_acl(const KnownBucket& bucket, const Acl& acl) {
   // What holds anyway may be asked for, as many tools do.
   if (!has_acls && !acl.is_private_to(bucket.record.owner())) return S3Error(kAclNotSupported);
   if (!bucket.block.block_public_acls || !acl.is_public()) return {};
-  return S3Error(kAccessDenied, "The ACL is public, which the public access block of the bucket does not let in.");
+  return S3Error(kAccessDenied, "The ACL is public, which the public access block of the bucket does not allow.");
 }
 
 S3Result<> check_bucket_acl(Ownership ownership, const Acl& acl, std::string_view owner) {

@@ -98,7 +98,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
     co_return S3Result<>();
   }
   if (!service_.credentials.current() && !co_await service_.credentials.catch_up(request.context)) {
-    co_return S3Error(kServiceUnavailable, "It is not known who may use this service just now. Please try again.");
+    co_return S3Error(kServiceUnavailable, "Account data is temporarily unavailable. Please try again.");
   }
   if (form) {
     CO_CHECK(co_await form->open(options_.domains));

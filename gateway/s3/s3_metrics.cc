@@ -32,7 +32,7 @@ void S3Metrics::register_in(MetricsRegistry& registry) const {
     }
   }
   for (const auto& operation : operations_) {
-    registry.add("gabion_s3_request_seconds", "Time from the head of a request to the end of its answer.",
+    registry.add("gabion_s3_request_seconds", "Latency from the request headers to the end of the response.",
                  label(*operation), operation->latency);
   }
   for (const auto& operation : operations_) {

@@ -16,7 +16,7 @@ task<S3Result<>> check_second_factor(const Service& service, const Request& requ
   std::string serial(proof.substr(0, space)), code(proof.substr(space + 1));
   const auto right = co_await service.second_factor(request.context, who, std::move(serial), std::move(code));
   if (!right) co_return failure(request, right.error());
-  if (!*right) co_return S3Error(kAccessDenied, "The code of the MFA device is not right, or was used already.");
+  if (!*right) co_return S3Error(kAccessDenied, "The MFA code is incorrect or was already used.");
   co_return S3Result<>();
 }
 

@@ -33,7 +33,7 @@ task<Result<void>> SlowExchange::end_with(std::string document) {
   if (document.starts_with(kXmlDeclaration)) document.erase(0, kXmlDeclaration.size());
   const std::size_t left = kSlowBodyBytes - bytes_out();
   // The body stays short then, which ends the connection: no client takes that for a success.
-  if (document.size() > left) co_return Error(Errc::too_large, "the answer is longer than was announced");
+  if (document.size() > left) co_return Error(Errc::too_large, "the response is longer than its declared length");
   document.insert(0, left - document.size(), ' ');
   co_return co_await inner_.write(Bytes::copy_of(std::string_view(document)));
 }

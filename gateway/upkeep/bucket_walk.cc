@@ -53,7 +53,7 @@ task<Result<void>> BucketWalk::refresh_bucket(Context ctx) {
   auto now = co_await needs_.metadata.bucket(ctx, bucket_.name());
   if (!now && now.error().code != Errc::not_found) co_return now.error();
   if (!now || now->id() != bucket_.id() || rules_revision(*now) != walk_.rules()) {
-    co_return Error(Errc::conflict, "the bucket or its rules are others by now");
+    co_return Error(Errc::conflict, "the bucket or its lifecycle rules changed during the scan");
   }
   bucket_ = *std::move(now);
   co_return Result<void>();

@@ -40,8 +40,8 @@ task<Result<std::uint64_t>> Claims::change(Context ctx, std::uint64_t revision, 
   check.set_revision(revision);
   *change.add_records() = std::move(record);
   CO_TRY(const auto result, co_await metadata_.commit(ctx, std::move(command)));
-  if (result.outcome() == metadata::STALE) co_return Error(Errc::conflict, "another node has taken this over");
-  if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the metadata refuses a record");
+  if (result.outcome() == metadata::STALE) co_return Error(Errc::conflict, "another node has taken over the lease");
+  if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the metadata rejected a record");
   co_return result.revision();
 }
 
@@ -81,7 +81,8 @@ task<void> Post::leave() {
   Context ctx;
   ctx.deadline = clock_.now() + std::chrono::seconds(1);
   const auto left = co_await claims_.write(ctx, name_, revision_, "");
-  if (!left) LOG(debug, "upkeep", "another node goes on in a minute", field("post", name_), field("error", left.error().message));
+  if (!left) LOG(debug, "upkeep", "cannot release a lease; another node will take over in a minute",
+                 field("post", name_), field("error", left.error().message));
 }
 
 }  // namespace gabion::gateway::upkeep

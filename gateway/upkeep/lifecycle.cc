@@ -56,7 +56,7 @@ void Lifecycle::set_paused(bool paused) {
 }
 
 void Lifecycle::add_to(MetricsRegistry& registry) const {
-  registry.add("gabion_lifecycle_seen_total", "Versions and uploads that lifecycle rules were held against.", "", metrics_.seen);
+  registry.add("gabion_lifecycle_seen_total", "Versions and uploads evaluated against lifecycle rules.", "", metrics_.seen);
   registry.add("gabion_lifecycle_expired_total", "Objects that lifecycle rules have deleted.", "", metrics_.expired);
   registry.add("gabion_lifecycle_removed_total", "Noncurrent versions and delete markers that lifecycle rules have removed.", "",
                metrics_.removed);
@@ -64,7 +64,7 @@ void Lifecycle::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_lifecycle_moved_total", "Versions that lifecycle rules have moved to another storage class.", "",
                metrics_.moved);
   registry.add("gabion_lifecycle_unmoved_total", "Versions that could not be moved when they were due.", "", metrics_.unmoved);
-  registry.add("gabion_lifecycle_locked_total", "Versions that lifecycle rules would have removed, but that are locked.", "",
+  registry.add("gabion_lifecycle_locked_total", "Versions that lifecycle rules could not remove because they are locked.", "",
                metrics_.locked);
 }
 
@@ -73,7 +73,7 @@ task<void> Lifecycle::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await look_for_work(ctx);
   if (done || background_.stopping()) co_return;
-  LOG(warn, "lifecycle", "the rules of buckets are carried out later", field("error", done.error().message));
+  LOG(warn, "lifecycle", "lifecycle processing failed, will retry", field("error", done.error().message));
 }
 
 task<Result<void>> Lifecycle::look_for_work(Context ctx) {
@@ -91,7 +91,7 @@ task<Result<void>> Lifecycle::look_for_work(Context ctx) {
     const auto walked = co_await walk_through(ctx, std::move(bucket));
     // conflict: another node was faster, or there are new rules.
     if (walked || walked.error().code == Errc::conflict || background_.stopping()) continue;
-    LOG(warn, "lifecycle", "the rules of a bucket are carried out later", field("bucket", name),
+    LOG(warn, "lifecycle", "lifecycle processing of a bucket failed, will retry", field("bucket", name),
         field("error", walked.error().message));
   }
   co_return Result<void>();
@@ -127,7 +127,7 @@ task<Result<void>> Lifecycle::walk_through(Context ctx, metadata::Bucket bucket)
   Rules rules;
   if (!rules.ParseFromString(document.content())) co_return Error(Errc::corrupt, "the lifecycle rules cannot be read");
   if (options_.data != nullptr) drop_unknown_classes(rules, *options_.data);
-  if (document.revision() != rules_revision(bucket)) co_return Error(Errc::conflict, "there are new rules");
+  if (document.revision() != rules_revision(bucket)) co_return Error(Errc::conflict, "the lifecycle rules have changed");
   Walk walk = next_walk(bucket);
   CO_CHECK(co_await claims_.write(ctx, name, claims_.find(name).revision, walk.SerializeAsString()));
 
@@ -145,7 +145,7 @@ task<Result<void>> Lifecycle::walk_through(Context ctx, metadata::Bucket bucket)
 
 // Tells the others now and then that this node is at it.
 task<Result<void>> Lifecycle::keep(Context ctx, std::string name, const Walk& walk) {
-  if (background_.stopping()) co_return Error(Errc::cancelled, "the walk is interrupted");
+  if (background_.stopping()) co_return Error(Errc::cancelled, "the scan was interrupted");
   const Claims::Claim claim = claims_.find(name);
   if (clock_.now() - claim.heard < Claims::kRenewal) co_return Result<void>();
   co_return co_await claims_.write(ctx, std::move(name), claim.revision, walk.SerializeAsString());

@@ -70,8 +70,9 @@ task<void> Notifier::stop() {
 
 void Notifier::add_to(MetricsRegistry& registry) const {
   const std::string labels = fmt::format("target=\"{}\"", label_value(options_.target));
-  registry.add("gabion_events_messages_total", "Messages that targets of notifications have taken.", labels, messages_);
-  registry.add("gabion_events_failing", "1: the target takes no messages; they wait in the journals.", labels, failing_);
+  registry.add("gabion_events_messages_total", "Notification messages delivered to targets.", labels, messages_);
+  registry.add("gabion_events_failing", "1 while deliveries to the target fail; messages wait in the journals.",
+               labels, failing_);
 }
 
 task<void> Notifier::cycle() {
@@ -79,7 +80,8 @@ task<void> Notifier::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await work(ctx);
   if (done || background_.stopping()) co_return;
-  LOG(warn, "events", "events are told later", field("target", options_.target), field("error", done.error().message));
+  LOG(warn, "events", "event delivery failed, will retry",
+      field("target", options_.target), field("error", done.error().message));
 }
 
 task<Result<void>> Notifier::work(Context ctx) {
@@ -188,7 +190,8 @@ task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, 
     if (!notification.has_test() || notification.since_us() <= told.tested_us()) continue;
     const auto sent = co_await options_.send(test_message(follower.source, notification));
     if (sent) messages_.add();
-    else LOG(warn, "events", "a test event is lost", field("target", options_.target), field("error", sent.error().message));
+    else LOG(warn, "events", "cannot deliver a test event",
+             field("target", options_.target), field("error", sent.error().message));
     told.set_tested_us(notification.since_us());
     CO_CHECK(co_await keep(ctx, cursor_name(bucket), told));
   }

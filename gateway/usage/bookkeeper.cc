@@ -41,7 +41,7 @@ task<void> Bookkeeper::settle() {
 
 void Bookkeeper::tell(const Result<void>& done) {
   if (!failing_.exchange(!done) && !done) {
-    LOG(warn, "usage", "usage cannot be written down yet; it is kept in memory", field("error", done.error().message));
+    LOG(warn, "usage", "cannot save usage yet; keeping it in memory", field("error", done.error().message));
   }
 }
 

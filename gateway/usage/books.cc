@@ -66,9 +66,9 @@ task<Result<std::uint64_t>> Books::write(Context ctx, std::string name, std::str
     if (result.error().code == Errc::unknown_outcome) writer->release();
     co_return result.error();
   }
-  if (result->outcome() == metadata::STALE) co_return Error(Errc::conflict, "the page was written meanwhile");
+  if (result->outcome() == metadata::STALE) co_return Error(Errc::conflict, "the usage record was written concurrently");
   if (result->outcome() != metadata::APPLIED) {
-    co_return Error(Errc::internal, "a page of the books is refused: " + metadata::Outcome_Name(result->outcome()));
+    co_return Error(Errc::internal, "cannot commit usage record: " + metadata::Outcome_Name(result->outcome()));
   }
   writer->release();
   co_return result->version().sequence();

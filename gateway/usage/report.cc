@@ -54,7 +54,7 @@ class Making {
       const auto period = static_cast<std::size_t>(border - borders_.begin()) - 1;
       CO_TRY(const std::string content, co_await books_.read(ctx_, name));
       TrafficPage page;
-      if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, name + " of the books of usage is damaged");
+      if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, name + " of the usage ledger is damaged");
       for (const BucketTraffic& traffic : page.buckets()) {
         if (!is_asked_for(traffic.tenant())) continue;
         add_traffic(use(period, traffic.bucket(), traffic.tenant(), traffic.name()).traffic, traffic);
@@ -66,7 +66,7 @@ class Making {
   task<Result<StockPage>> read_stock(std::uint64_t hour) {
     CO_TRY(const std::string content, co_await books_.read(ctx_, stock_page(hour)));
     StockPage page;
-    if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, stock_page(hour) + " of the books of usage is damaged");
+    if (!page.ParseFromString(content)) co_return Error(Errc::corrupt, stock_page(hour) + " of the usage ledger is damaged");
     co_return page;
   }
 
@@ -148,10 +148,10 @@ class Making {
 Result<std::vector<std::uint64_t>> borders(const ReportQuestion& question) {
   const std::uint64_t end = question.to / kHour + (question.to % kHour != 0 ? 1 : 0);
   std::vector<std::uint64_t> out = {question.from / kHour};
-  if (end <= out.front()) return Error(Errc::invalid, "the end is not after the beginning");
+  if (end <= out.front()) return Error(Errc::invalid, "the end time must be after the start time");
   while (out.back() < end) {
     if (out.size() > kPeriodsMax) {
-      return Error(Errc::invalid, "these are more than 750 periods; ask for longer ones, or for less time");
+      return Error(Errc::invalid, "more than 750 periods requested; use longer periods or a shorter time range");
     }
     out.push_back(std::min(next_border(out.back(), question.by), end));
   }

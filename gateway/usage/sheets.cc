@@ -56,7 +56,7 @@ Result<std::unique_ptr<SheetMemory>> open_shared_sheets(std::string_view owner) 
   struct stat found = {};
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0 || ::fstat(descriptor, &found) != 0 || found.st_uid != ::geteuid()) {
     ::close(descriptor);
-    return Error(Errc::conflict, "somebody else has the shared memory " + name);
+    return Error(Errc::conflict, "another process or user holds the shared memory " + name);
   }
   return std::unique_ptr<SheetMemory>(std::make_unique<SharedSheets>(std::move(name), descriptor, found.st_size));
 }

@@ -109,8 +109,8 @@ void Agent::heed_time(const HeartbeatReply& reply) {
   const auto before = std::exchange(new_ahead_, ahead);
   if (ahead != ahead_) {
     if (!before || std::abs(ahead - *before) > kUsualDrift) return;
-    LOG(warn, "cluster", ahead == 0 ? "the clock of this machine is right again"
-                                    : "the clock of this machine is wrong: the node goes by the time of the cluster",
+    LOG(warn, "cluster", ahead == 0 ? "the system clock is correct again"
+                                    : "the system clock is wrong: using cluster time instead",
         field("seconds_ahead", ahead / 1'000'000));
     ahead_ = ahead;
     if (options_.clock_ahead) options_.clock_ahead(ahead);

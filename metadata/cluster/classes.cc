@@ -32,18 +32,17 @@ erasure::Profile reduced_class(const ClusterState& state) {
 
 Result<void> check_name(std::string_view name) {
   if (name == kStandardClass) {
-    return Error(Errc::invalid, "STANDARD follows the drives of the cluster, or is as the first node was configured "
-                                "(storage_class.standard)");
+    return Error(Errc::invalid, "STANDARD is set by the number of drives, or by storage_class.standard on the first node");
   }
   if (class_rank(name) != kStorageClasses.size() && !name.empty()) return {};
-  return Error(Errc::invalid, fmt::format("no storage class can be called '{}'; these can: {}", name,
+  return Error(Errc::invalid, fmt::format("'{}' is not a valid storage class name; valid names: {}", name,
                                           fmt::join(std::span(kStorageClasses).subspan(1), ", ")));
 }
 
 // What the job has passed by is as wide as its class was then, and the ring is going to be as wide as the classes are in the end.
 Result<void> check_not_narrowing(const ClusterState& state) {
   if (!state.has_narrowing()) return {};
-  return Error(Errc::conflict, "what is stored is being coded anew for fewer drives: wait until that is done");
+  return Error(Errc::conflict, "stored data is being re-encoded for fewer drives: wait until that is done");
 }
 
 auto find_class(ClusterState& state, const std::string& name) {
@@ -71,7 +70,7 @@ Result<void> check_classes(const ClusterState& state, std::size_t drives) {
     if (profile.total() <= drives) continue;
     return Error(Errc::denied,
                  fmt::format("storage class {0} is {1}: each of its blocks is on {2} different drives, and {3} would be left. "
-                             "Add drives, or give it a narrower code first, with: gabion admin class set {0} K+M",
+                             "Add drives, or reduce its K+M first, with: gabion admin class set {0} K+M",
                              name, erasure::to_string(profile), profile.total(), drives));
   }
   return {};
@@ -83,7 +82,8 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   const std::vector<std::size_t> nodes = drives_by_node(state);
   const std::size_t drives = std::accumulate(nodes.begin(), nodes.end(), std::size_t{0});
   if (profile.total() > drives) {
-    return Error(Errc::denied, fmt::format("{} takes {} drives for each block, and {} take data", erasure::to_string(profile),
+    return Error(Errc::denied, fmt::format("{} needs {} drives for each block, and only {} accept data",
+                                           erasure::to_string(profile),
                                            profile.total(), drives));
   }
   const ClusterState before = state;

@@ -63,7 +63,7 @@ bool Controller::follow_leadership() {
 
 void Controller::log_once(const std::string& what, const Error& error) {
   if (!logged_.insert(what).second) return;
-  LOG(warn, "cluster", "the cluster cannot be looked after as it should", field("what", what), field("error", error.message));
+  LOG(warn, "cluster", "a cluster controller task failed", field("what", what), field("error", error.message));
 }
 
 task<Result<rpc::Reply>> Controller::handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) {
@@ -129,7 +129,7 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
     // Of a ring that comes with this nothing is told yet: it may not be committed.
     const std::uint64_t epoch = current.state.ring_epoch();
     const auto told = co_await tell_rings(epoch, std::min(epoch, oldest_ring(next)));
-    if (!told) log_once("the groups are told which rings are dropped", told.error());
+    if (!told) log_once("notifying the groups of dropped rings", told.error());
     changed = told.has_value();
   }
   if (!changed) co_return Result<void>();
@@ -158,7 +158,7 @@ task<Result<void>> Controller::tell_rings(std::uint64_t epoch, std::uint64_t old
       command.mutable_set_rings()->set_epoch(epoch);
       command.mutable_set_rings()->set_oldest(oldest);
       CO_TRY(const CommandResult result, co_await options_.metadata->commit(ctx, std::move(command)));
-      if (result.outcome() != APPLIED) co_return Error(Errc::internal, fmt::format("group {} refuses to know the rings", group));
+      if (result.outcome() != APPLIED) co_return Error(Errc::internal, fmt::format("group {} rejected the ring update", group));
     }
   }
   co_return Result<void>();
@@ -170,10 +170,10 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
   const Facts facts = this->facts();
   const auto give_up = [&](const std::string& what, Result<Change> change) {
     if (!change) {
-      log_once(what + " cannot be given up", change.error());
+      log_once(what + " cannot be marked out", change.error());
       return false;
     }
-    LOG(warn, "cluster", "given up: what it had is made anew on others", field("what", what), field("job", change->plan.job));
+    LOG(warn, "cluster", "marked out, rebuilding its data", field("what", what), field("job", change->plan.job));
     state = std::move(change->state);
     return true;
   };
@@ -211,14 +211,14 @@ bool Controller::care_for_fence(ClusterState& state, Job& job, const std::vector
                                [&](const NodeStatus& node) { return !is_worker(job, node.node) || ready(node); });
   if (!all) return false;
   const auto raised = raise_fence(state, job.id());
-  if (!raised) log_once("a fence is made", raised.error());
-  if (raised && *raised) LOG(info, "cluster", "a fence is made", field("job", job.id()), field("epoch", job.epoch()));
+  if (!raised) log_once("creating a fence", raised.error());
+  if (raised && *raised) LOG(info, "cluster", "creating a fence", field("job", job.id()), field("epoch", job.epoch()));
   const bool moving = std::any_of(state.jobs().begin(), state.jobs().end(),
                                   [](const Job& other) { return other.kind() == JOB_REBALANCE && active(other); });
   if (raised && !*raised && !moving && state.previous_rings_size() != 0) {
-    log_once(fmt::format("the fence of job {} waits", job.id()),
-             {Errc::conflict, "older rings are kept, as the last rebalance left blocks beyond repair where those say: restore or "
-                              "delete what is lost, then rebalance again"});
+    log_once(fmt::format("the fence of job {} is waiting", job.id()),
+             {Errc::conflict, "older rings are kept because the last rebalance left unrepairable blocks placed by them: restore "
+                              "or delete what is lost, then rebalance again"});
   }
   return raised && *raised;
 }
@@ -226,13 +226,13 @@ bool Controller::care_for_fence(ClusterState& state, Job& job, const std::vector
 bool Controller::drop_rings_behind_fence(ClusterState& state) {
   if (state.previous_rings_size() == 0) return false;
   const auto dropped = drop_fenced(state, registry_.writers_ring());
-  if (!dropped) log_once("rings behind a fence are dropped", dropped.error());
+  if (!dropped) log_once("dropping fenced rings", dropped.error());
   return dropped && *dropped;
 }
 
 bool Controller::narrow_further(ClusterState& state) {
   const auto carried_on = carry_on_narrowing(state, facts());
-  if (!carried_on) log_once("the storage class becomes narrower", carried_on.error());
+  if (!carried_on) log_once("reducing the storage class's k+m", carried_on.error());
   return carried_on && *carried_on;
 }
 
@@ -244,7 +244,7 @@ bool Controller::start_due(ClusterState& state, JobKind kind, Duration every, Wa
   const auto interval = static_cast<std::uint64_t>(every / std::chrono::microseconds(1));
   if (open || facts.workers.empty() || facts.now_us < last + interval) return false;
   const std::uint64_t job = start_job(state, kind, "by schedule", facts);
-  LOG(info, "cluster", "a job is started by schedule", field("job", job), field("kind", JobKind_Name(kind)));
+  LOG(info, "cluster", "started a scheduled job", field("job", job), field("kind", JobKind_Name(kind)));
   return true;
 }
 
@@ -263,7 +263,7 @@ bool Controller::care_for_job(ClusterState& state, Job& job, const std::vector<N
   if (left.empty()) return false;
   bool changed = set_workers(job, left);
   if (changed) {
-    LOG(info, "cluster", "a job goes on with other workers", field("job", job.id()), field("workers", left.size()));
+    LOG(info, "cluster", "a job continues with other workers", field("job", job.id()), field("workers", left.size()));
     job.set_rested_us(options_.clock->wall() - std::min(options_.clock->wall(), job.started_us()));  // they begin anew
   }
   for (const NodeStatus& node : nodes) {
@@ -296,7 +296,7 @@ task<Result<std::vector<ManifestId>>> Controller::pinned(Context ctx) {
     if (told) co_return *std::move(told);
     co_await options_.clock->sleep(kPinsPoll);
   }
-  co_return Error(Errc::unavailable, "not all nodes tell what they read");
+  co_return Error(Errc::unavailable, "not all nodes have reported their active reads");
 }
 
 }  // namespace gabion::metadata::cluster

@@ -21,7 +21,7 @@ task<Result<Metadata::VersionedClusterState>> edit_state(Metadata& metadata, Con
     // The version it has now; what came after it is as good.
     co_return co_await metadata.cluster_state(ctx);
   }
-  co_return Error(Errc::conflict, "the cluster's state changes too fast; try again");
+  co_return Error(Errc::conflict, "too many concurrent changes to the cluster state; try again");
 }
 
 }  // namespace gabion::metadata::cluster

@@ -44,7 +44,7 @@ std::vector<NodeId> default_workers(const ClusterState& state) {
 Result<Job*> find_active(ClusterState& state, std::uint64_t id) {
   Job* const job = find_job(state, id);
   if (job == nullptr) return Error(Errc::not_found, fmt::format("there is no job {}", id));
-  if (!active(*job)) return Error(Errc::conflict, fmt::format("job {} is over", id));
+  if (!active(*job)) return Error(Errc::conflict, fmt::format("job {} has already ended", id));
   return job;
 }
 

@@ -34,7 +34,7 @@ Result<DriveInfo*> need_drive(ClusterState& state, const DriveId& drive) {
 Result<void> check_domain(const ClusterState& state, const NodeInfo& node) {
   for (const NodeInfo& other : state.nodes()) {
     if (other.id() == node.id() || other.domain_size() == node.domain_size()) continue;
-    return Error(Errc::invalid, fmt::format("all nodes name the same levels of failure domain: {} has {}, this node {}",
+    return Error(Errc::invalid, fmt::format("all nodes need the same levels of failure domain: {} has {}, this node {}",
                                             to_string(id_of(other)), other.domain_size(), node.domain_size()));
   }
   return {};
@@ -77,19 +77,19 @@ Result<void> keep_a_metadata_member(const ClusterState& state, const NodeInfo& l
 Result<void> check_roles(const ClusterState& state, const NodeInfo& known, const NodeInfo& now) {
   const std::string name = to_string(id_of(known));
   if (known.metadata() != now.metadata()) {
-    return Error(Errc::denied, fmt::format("{} joined {} the role metadata and keeps to that: drain and remove it, empty its "
-                                           "drives and let it join anew", name, known.metadata() ? "with" : "without"));
+    return Error(Errc::denied, fmt::format("{} joined {} the role metadata, which cannot be changed: drain and remove it, empty "
+                                           "its drives and join it again", name, known.metadata() ? "with" : "without"));
   }
   if (known.chunkserver() == now.chunkserver()) return {};
   if (now.chunkserver()) {
-    return Error(Errc::denied, fmt::format("{} joined without the role chunkserver, or gave it up: drain and remove it, empty "
-                                           "its drives and let it join anew", name));
+    return Error(Errc::denied, fmt::format("{} joined without the role chunkserver, or dropped it: drain and remove it, empty "
+                                           "its drives and join it again", name));
   }
   const bool has_drives = std::any_of(state.drives().begin(), state.drives().end(),
                                       [&](const DriveInfo& drive) { return drive.node() == known.id(); });
   if (!has_drives) return {};
-  return Error(Errc::denied, fmt::format("{} has data, so it cannot give up the role chunkserver: drain and remove its drives "
-                                         "first", name));
+  return Error(Errc::denied, fmt::format("{} has data, so it cannot drop the role chunkserver: drain and remove its drives first",
+                                         name));
 }
 
 template <class Message, class Gone>
@@ -160,7 +160,7 @@ Result<Change> add_node(ClusterState state, NodeInfo node, std::vector<DriveInfo
   const ClusterState before = state;
   if (node.id() == 0) node.set_id(state.last_node() + 1);
   if (node.id() <= state.last_node()) {
-    return Error(Errc::already_exists, fmt::format("node number {} was given before", node.id()));
+    return Error(Errc::already_exists, fmt::format("node number {} was already used", node.id()));
   }
   TRY_OK(check_domain(state, node));
   const NodeId id = id_of(node);
@@ -184,7 +184,7 @@ Result<Change> add_drives(ClusterState state, NodeId node, std::vector<DriveInfo
 Result<Change> drain_node(ClusterState state, NodeId id, const Facts& facts) {
   const ClusterState before = state;
   TRY(NodeInfo* const node, need_node(state, id));
-  if (node->out()) return Error(Errc::denied, fmt::format("node {} is out: it gives nothing away", to_string(id)));
+  if (node->out()) return Error(Errc::denied, fmt::format("node {} is out and cannot be drained", to_string(id)));
   TRY_OK(keep_a_metadata_member(state, *node));
   node->set_draining(true);
   std::string summary = fmt::format("node {} drained: {}", to_string(id), plural(drives_of(state, id), "drive"));
@@ -219,11 +219,11 @@ Result<Change> remove_node(ClusterState state, NodeId id, const Facts& facts) {
     if (NodeId{drive.node()} != id || !drive_id) continue;
     TRY(const bool empty, drained(state, *drive_id));
     if (empty) continue;
-    return Error(Errc::denied, fmt::format("not everything on {} has been brought elsewhere yet: wait for the rebalance",
+    return Error(Errc::denied, fmt::format("not all data has been moved off {} yet: wait for the rebalance",
                                            drive_name(drive)));
   }
   if (node->metadata()) {
-    return Error(Errc::denied, fmt::format("node {} is a member of the metadata still", to_string(id)));
+    return Error(Errc::denied, fmt::format("node {} is still a member of the metadata", to_string(id)));
   }
   erase_if(*state.mutable_drives(), [&](const DriveInfo& drive) { return NodeId{drive.node()} == id; });
   erase_if(*state.mutable_nodes(), [&](const NodeInfo& info) { return id_of(info) == id; });
@@ -251,7 +251,7 @@ Result<Change> describe_anew(ClusterState state, NodeInfo now, const Facts& fact
 Result<Change> drain_drive(ClusterState state, const DriveId& id, const Facts& facts) {
   const ClusterState before = state;
   TRY(DriveInfo* const drive, need_drive(state, id));
-  if (drive->out()) return Error(Errc::denied, fmt::format("drive {} is out: it gives nothing away", drive_name(*drive)));
+  if (drive->out()) return Error(Errc::denied, fmt::format("drive {} is out and cannot be drained", drive_name(*drive)));
   drive->set_draining(true);
   std::string summary = fmt::format("drive {} drained", drive_name(*drive));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
@@ -283,7 +283,7 @@ Result<Change> remove_drive(ClusterState state, const DriveId& id, const Facts& 
   TRY(const bool empty, drained(state, id));
   if (!empty) {
     return Error(Errc::denied,
-                 fmt::format("not everything on {} has been brought elsewhere yet: wait for the rebalance", name));
+                 fmt::format("not all data has been moved off {} yet: wait for the rebalance", name));
   }
   erase_if(*state.mutable_drives(), [&](const DriveInfo& info) { return info.id() == id.raw(); });
   return with_ring(before, std::move(state), fmt::format("drive {} removed", name), facts);

@@ -161,7 +161,7 @@ Result<bool> carry_on_narrowing(ClusterState& state, const Facts& facts) {
   const auto finished = finish_narrowing(state, facts);
   if (!finished && finished.error().code == Errc::denied) {
     // Drives were lost meanwhile. Whoever waited for the third step has to decide anew.
-    LOG(error, "cluster", "what was to be drained stays in use: add drives, and then drain it again",
+    LOG(error, "cluster", "the drain was abandoned and its drives stay in use: add drives, then drain again",
         field("error", finished.error().message));
     state.clear_narrowing();
     return true;

@@ -23,15 +23,15 @@ void set_profile(ClusterState& state, erasure::Profile profile) {
 
 Error too_few_drives(const ClusterState& state, std::size_t left) {
   const erasure::Profile profile = profile_of(state);
-  const std::string_view how = state.automatic_class() ? "" : ", as it was configured to be,";
-  return {Errc::denied, fmt::format("storage class {}{} has blocks on {} different drives each, so that many must take data: "
+  const std::string_view how = state.automatic_class() ? "" : ", as configured,";
+  return {Errc::denied, fmt::format("storage class {}{} has blocks on {} different drives each, so that many must accept data: "
                                     "{} would be left. Add drives first",
                                     erasure::to_string(profile), how, profile.total(), left)};
 }
 
 Error ring_too_wide(unsigned width, std::size_t left) {
   return {Errc::denied, fmt::format("blocks that were stored earlier may be on {} different drives each, and {} would be left. "
-                                    "Add drives first, or drain what is to go: that codes them anew", width, left)};
+                                    "Add drives first, or use drain, which re-encodes them", width, left)};
 }
 
 // What is known before the new ring.
@@ -90,7 +90,7 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
     const auto id = DriveId::from_raw(drive.id());
     if (!id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");
     const NodeInfo* const node = find_node(state, NodeId{drive.node()});
-    if (node == nullptr) return Error(Errc::corrupt, fmt::format("drive {} is of no node", drive_name(drive)));
+    if (node == nullptr) return Error(Errc::corrupt, fmt::format("drive {} belongs to no node", drive_name(drive)));
     if (drive.out() || node->out()) continue;
     ring::Drive entry;
     entry.id = *id;
@@ -106,7 +106,7 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
 Result<void> keep_ring(ClusterState& state, const std::string& ring) {
   auto& rings = *state.mutable_previous_rings();
   if (rings.size() >= kPreviousRingsMax) {
-    return Error(Errc::conflict, "too many changes of the layout are still being carried out: wait for the rebalance");
+    return Error(Errc::conflict, "too many layout changes are still in progress: wait for the rebalance");
   }
   rings.Add(std::string(ring));
   std::rotate(rings.pointer_begin(), rings.pointer_end() - 1, rings.pointer_end());

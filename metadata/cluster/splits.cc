@@ -51,7 +51,7 @@ Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
                                              state.splits_size()));
   }
   if (static_cast<int>(ranges.size()) + state.splits_size() >= kGroupsMax) {
-    return Error(Errc::denied, fmt::format("a cluster has {} groups at most, and this one has them", kGroupsMax));
+    return Error(Errc::denied, fmt::format("the cluster already has the maximum of {} groups", kGroupsMax));
   }
   state.set_last_group(state.last_group() + 1);
   PendingSplit& split = *state.add_splits();

@@ -79,7 +79,7 @@ task<Result<void>> Splitter::carry_out(Context ctx, PendingSplit split) {
   command.mutable_split_range()->set_child(split.child());
   CO_TRY(const CommandResult result, co_await options_.metadata->commit(ctx, std::move(command)));
   if (result.outcome() != APPLIED) {
-    co_return Error(Errc::internal, fmt::format("group {} refuses it: {}", split.parent(), why(result)));
+    co_return Error(Errc::internal, fmt::format("group {} rejected the split: {}", split.parent(), why(result)));
   }
   // It answers when most of its members have its state: whoever is sent there from now on is served.
   std::vector<ManifestId> any = {manifest_id(split.child(), 1)};
@@ -102,7 +102,7 @@ task<void> Splitter::finish_deletions(const ClusterState& state) {
   ctx.deadline = now + kSplitPatience;
   auto buckets = co_await unfinished_deletions(*options_.metadata, ctx);
   if (!buckets) {
-    LOG(info, "cluster", "deleted buckets may have uploads left, which are removed later",
+    LOG(info, "cluster", "deleted buckets may have uploads left, will remove them later",
         field("error", buckets.error().message));
     co_return;
   }
@@ -114,7 +114,7 @@ task<void> Splitter::finish_deletions(const ClusterState& state) {
     ctx.deadline = options_.clock->now() + kSplitPatience;
     const auto done = co_await finish_deletion(*options_.metadata, ctx, bucket);
     if (done) continue;
-    LOG(info, "cluster", "a deleted bucket may have uploads left, which are removed later", field("bucket", bucket),
+    LOG(info, "cluster", "a deleted bucket may have uploads left, will remove them later", field("bucket", bucket),
         field("error", done.error().message));
   }
 }
@@ -152,7 +152,7 @@ std::vector<GroupId> Splitter::trimming(const ClusterState& state) const {
 
 void Splitter::log_once(const std::string& what, const Error& error) {
   if (!logged_.insert(what).second) return;
-  LOG(warn, "cluster", "a key range cannot be split yet", field("what", what), field("error", error.message));
+  LOG(warn, "cluster", "cannot split a key range, will retry", field("what", what), field("error", error.message));
 }
 
 }  // namespace gabion::metadata::cluster

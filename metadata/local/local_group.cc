@@ -43,7 +43,7 @@ bool store_failed(const Error& error) {
   return error.code == Errc::corrupt || error.code == Errc::unavailable || error.code == Errc::exhausted;
 }
 
-Error not_open() { return {Errc::not_leader, "this node has no part in the group"}; }
+Error not_open() { return {Errc::not_leader, "this node is not a member of the group"}; }
 
 }  // namespace
 
@@ -108,7 +108,7 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   CO_TRY(const auto encoded, co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command)));
   CommandResult result;
   GABION_CHECK(result.ParseFromString(encoded), "results are encoded by us");
-  if (result.outcome() == MOVED) co_return Error(Errc::moved, "another group of the metadata has the key now");
+  if (result.outcome() == MOVED) co_return Error(Errc::moved, "the key has moved to another metadata group");
   co_return result;
 }
 

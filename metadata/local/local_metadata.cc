@@ -33,7 +33,7 @@ std::vector<raft::Member> founders_of(const SplitRange& split) {
 void LocalMetadataMetrics::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_metadata_commands_total", "Commands committed.", "", group.commands);
   registry.add("gabion_metadata_rounds_total", "Batches of commands committed.", "", group.rounds);
-  registry.add("gabion_metadata_round_seconds", "Time from taking a batch to its completion.", "", group.round_seconds);
+  registry.add("gabion_metadata_round_seconds", "Time from starting a batch to its completion.", "", group.round_seconds);
   registry.add("gabion_metadata_checkpoints_total", "Checkpoints of the state.", "", group.checkpoints);
   registry.add("gabion_metadata_moves_total", "Moves of the state away from a failed drive.", "", moves);
 }
@@ -116,7 +116,7 @@ task<void> LocalMetadata::open_later(GroupId id, bool campaign, std::vector<raft
     if (opened && campaign) node_->campaign(id);
     if (opened) break;
     if (std::exchange(said, opened.error().message) != opened.error().message) {
-      LOG(error, "metadata", "a group of the metadata cannot be opened", field("group", id), field("error", said));
+      LOG(error, "metadata", "cannot open a metadata group", field("group", id), field("error", said));
     }
     if (node_->is_unusable(id)) co_return;
   }
@@ -136,7 +136,7 @@ void LocalMetadata::on_unknown(GroupId id, NodeId from) {
     return;
   }
   if (now - unknown_.emplace(id, now).first->second < kUnknownPatience) return;
-  LOG(info, "metadata", "this node takes part in another group of the metadata", field("group", id));
+  LOG(info, "metadata", "this node joined another metadata group", field("group", id));
   open_soon(id, false, {{options_.self, raft::MemberRole::voter}, {from, raft::MemberRole::voter}});
 }
 
@@ -238,7 +238,7 @@ task<Result<void>> LocalMetadata::forget_now(std::vector<ManifestId> manifests) 
   for (const MetadataDrive& drive : options_.drives) {
     const auto space = drive.disk == nullptr ? Result<DiskSpace>(Error()) : drive.disk->space();
     if (done && space && space->available_bytes < RocksKv::kPurgeRoom) {
-      done = Error(Errc::exhausted, "a drive of the metadata has no room for writing its tables anew");
+      done = Error(Errc::exhausted, "a metadata drive has no space for compaction");
     }
   }
   for (LocalGroup* group : groups()) {
@@ -259,7 +259,7 @@ Result<void> LocalMetadata::purge(const std::vector<ManifestId>& manifests) {
     if (view == nullptr) return Error(Errc::unavailable, "a state is being replaced");
     for (const std::string& row : rows) {
       TRY(const Row there, view->store->get(Table::manifests, row, ReadMode::wait));
-      if (there) return Error(Errc::unavailable, "a group has not come to the deletion yet");
+      if (there) return Error(Errc::unavailable, "a group has not applied the deletion yet");
     }
     if (!rows.empty()) view->store->purge(Table::manifests, rows);
   }

@@ -12,7 +12,7 @@ namespace {
 std::string describe(const Error& error) { return std::string(to_string(error.code)) + ": " + error.message; }
 
 Error stopped() {
-  return {Errc::unavailable, "the metadata log lost too many of its drives and takes nothing more until a restart"};
+  return {Errc::unavailable, "the metadata log lost too many of its drives and accepts no writes until a restart"};
 }
 
 }  // namespace
@@ -178,7 +178,7 @@ task<void> MirroredLog::exclude(std::vector<std::size_t> failed) {
     if (!replica.files) continue;
     // The epoch shows that it is stale wherever one of the others is found; this shows it where none is.
     auto told = co_await run_one(i, [others](LogReplica& files) { return files.leave_behind(others); });
-    if (!told.result) LOG(debug, "metadata", "the failed replica cannot be told", field("drive", replica.id.to_hex()));
+    if (!told.result) LOG(debug, "metadata", "cannot mark the failed replica as stale", field("drive", replica.id.to_hex()));
   }
 }
 
@@ -287,7 +287,8 @@ task<void> MirroredLog::truncate(std::uint64_t index) {
     // A segment that stays is found and dropped after the next opening.
     auto outcomes = co_await run_all([first](LogReplica& files) { return files.remove_segment(first); });
     for (const Outcome& outcome : outcomes) {
-      if (!outcome.result) LOG(warn, "metadata", "an old log segment stays", field("error", outcome.result.error().message));
+      if (!outcome.result) LOG(warn, "metadata", "cannot remove an old log segment",
+                               field("error", outcome.result.error().message));
     }
     segments_.erase(segments_.begin());
     bytes_ -= size;

@@ -88,7 +88,7 @@ task<Result<void>> LogOpening::create() {
     if (usable(i)) continue;
     co_return Error(
         Errc::unavailable,
-        "no new metadata log is made while a drive that may have one cannot be used: " + reasons());
+        "refusing to create a new metadata log while a drive that may hold one is unusable: " + reasons());
   }
   log_.id_ = LogId::random(rng_);
   for (auto& replica : log_.replicas_) replica.healthy = true;
@@ -147,13 +147,13 @@ Error LogOpening::apart(const std::vector<Known>& all) const {
   const Known& one = all.front();
   const auto other = std::find_if(all.begin(), all.end(), [&](const Known& k) { return has_its_own(k, *one.members, all); });
   const auto side = [this](const Known& known) {
-    return fmt::format("drive {} has what was acknowledged up to entry {} or later", log_.replicas_[known.replica].id.to_hex(),
+    return fmt::format("drive {} has acknowledged entries up to {} or later", log_.replicas_[known.replica].id.to_hex(),
                        known.members->committed);
   };
   return {Errc::invalid,
-          fmt::format("the drives of the metadata log went on without each other and hold different histories: {}, {}. One side "
-                      "must go, with what it alone has: take its drives out and start the node; before they come back, remove "
-                      "the folder metadata from them",
+          fmt::format("the drives of the metadata log have diverged (split brain) and hold different histories: {}, {}. One side "
+                      "must be discarded, with the changes that only it has: take its drives out and start the node; before they "
+                      "come back, remove the folder metadata from them",
                       side(one), side(other == all.end() ? one : *other))};
 }
 
@@ -202,8 +202,7 @@ task<Result<void>> LogOpening::choose_members() {
   }
   if (!any) {
     co_return Error(Errc::unavailable,
-                    "the drives that are here were left behind by others that hold the end of the metadata log; "
-                    "bring back " +
+                    "the available drives are stale: other drives hold the end of the metadata log; bring back " +
                         names_of(newest_.drives));
   }
   log_.id_ = newest_.log;

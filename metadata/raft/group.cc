@@ -97,7 +97,7 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
 // The node has left the group until it is opened again: it neither votes nor answers.
 void NodeGroup::fail(const Error& error) {
   if (failure_) return;
-  LOG(error, "metadata", "this node leaves the group until it is started again", field("group", id_),
+  LOG(error, "metadata", "this node leaves the group until it is restarted", field("group", id_),
       field("error", error.message));
   failure_ = error;
   outgoing_.clear();
@@ -249,8 +249,8 @@ void NodeGroup::follow_leadership() {
     }
   }
   if (!leads && leads_) {
-    fail_readers(Error(Errc::not_leader, "this node does not lead the group any more"));
-    LOG(info, "metadata", "this node does not lead the group any more", field("group", id_), field("term", term));
+    fail_readers(Error(Errc::not_leader, "this node no longer leads the group"));
+    LOG(info, "metadata", "this node no longer leads the group", field("group", id_), field("term", term));
   }
   leads_ = leads;
   alone_.store(leads && only_voter_ && applied_ >= read_floor_, std::memory_order_release);

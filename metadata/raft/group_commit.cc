@@ -37,7 +37,7 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
           const std::lock_guard lock(mutex_);
           if (stopping_) refusal.emplace(Errc::cancelled, "the metadata service is stopping");
           else if (waiting_bytes_ + proposal.command.size() > kWaitingBytesMax) {
-            refusal.emplace(Errc::exhausted, "too many metadata commands wait");
+            refusal.emplace(Errc::exhausted, "too many metadata commands are queued");
           } else {
             waiting_.push_back(&proposal);
             waiting_bytes_ += proposal.command.size();
@@ -221,7 +221,7 @@ void NodeGroup::proposed(std::uint64_t index, bool committed) {
   const auto it = in_flight_.find(index);
   if (it == in_flight_.end()) return;
   Result<std::string> lost = Error(Errc::unknown_outcome, "the leadership was lost while the command was being committed");
-  if (planted(Bug::refuse_lost)) lost = Error(Errc::not_leader, "this node does not lead the group any more");
+  if (planted(Bug::refuse_lost)) lost = Error(Errc::not_leader, "this node no longer leads the group");
   if (planted(Bug::acknowledge_lost)) lost = std::string("0");
   tell(it->second, lost);
   in_flight_.erase(it);
@@ -334,7 +334,7 @@ void NodeGroup::install(NodeId from, const Snapshot& snapshot) {
   // Also what this node proposed: nobody applies it here, so that its results are lost.
   const auto beyond = in_flight_.upper_bound(snapshot.index);
   for (auto it = in_flight_.begin(); it != beyond; it = in_flight_.erase(it)) {
-    tell(it->second, Error(Errc::unknown_outcome, "the state of another member takes the place of this one"));
+    tell(it->second, Error(Errc::unknown_outcome, "this replica's state is being replaced by a snapshot from another member"));
   }
   first_in_memory_ = snapshot.index + 1;
   next_committed_ = snapshot.index + 1;
@@ -362,7 +362,7 @@ task<void> NodeGroup::install_state(NodeId from, Snapshot snapshot) {
       });
       co_return;
     }
-    LOG(warn, "metadata", "the state of another member cannot be installed yet", field("group", id_),
+    LOG(warn, "metadata", "cannot install the snapshot from another member, will retry", field("group", id_),
         field("from", to_string(from)), field("error", installed.error().message));
     co_await clock_.sleep(kInstallRetry);
     if (const NodeId leader = library_.leader(); leader != NodeId{} && leader != self_) from = leader;

@@ -82,7 +82,7 @@ task<Result<void>> NodeGroup::promote_now(Context ctx, NodeId node) {
   for (;;) {
     if (failure_ || !leads_) co_return not_leading();
     const auto role = role_of(node);
-    if (!role) co_return Error(Errc::not_found, to_string(node) + " is no member of the group");
+    if (!role) co_return Error(Errc::not_found, to_string(node) + " is not a member of the group");
     if (*role == MemberRole::voter) co_return Result<void>();
     if (clock_.now() >= ctx.deadline) co_return Error(Errc::deadline, to_string(node) + " is not up to date yet");
     if (library_.matched(node) + kNearlyUpToDate < library_.last_index()) {
@@ -103,7 +103,7 @@ task<Result<void>> NodeGroup::remove_now(Context ctx, NodeId node) {
   const auto votes = std::count_if(members_.begin(), members_.end(),
                                    [](const Member& member) { return member.role == MemberRole::voter; });
   if (role_of(node) == MemberRole::voter && votes == 1) {
-    co_return Error(Errc::invalid, to_string(node) + " is the only member that votes");
+    co_return Error(Errc::invalid, to_string(node) + " is the only voting member");
   }
   co_return co_await await_library(ctx, [this, node](Library::Done done) { return library_.remove(node, std::move(done)); });
 }

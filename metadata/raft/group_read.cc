@@ -117,7 +117,7 @@ void NodeGroup::expire_readers(TimePoint time) {
   const auto take_late = [&](std::vector<Reader*>& readers) {
     std::erase_if(readers, [&](Reader* reader) {
       if (reader->ctx.deadline > time) return false;
-      reader->result = Error(Errc::deadline, "nobody confirmed in time that this node still leads the group");
+      reader->result = Error(Errc::deadline, "no quorum confirmed in time that this node still leads the group");
       late.push_back(reader);
       return true;
     });

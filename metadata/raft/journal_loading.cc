@@ -72,7 +72,7 @@ task<Result<void>> Journal::load() {
     }
     next = scanned.next;
   }
-  if (!whole && log_.last_index() != 0) co_return Error(Errc::corrupt, "the metadata log does not tell where it begins");
+  if (!whole && log_.last_index() != 0) co_return Error(Errc::corrupt, "the metadata log does not record where it begins");
   for (auto& [group, image] : images_) CO_CHECK(check(group, image));
   co_return Result<void>();
 }

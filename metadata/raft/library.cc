@@ -50,7 +50,7 @@ Error library_error(int number) {
     case RAFT_NOTLEADER: return {Errc::not_leader, "this node does not lead the group"};
     case RAFT_LEADERSHIPLOST: return {Errc::unknown_outcome, "the leadership was lost while this was under way"};
     case RAFT_CANTCHANGE: return {Errc::conflict, "another change of the members is under way"};
-    case RAFT_NOCONNECTION: return {Errc::unavailable, "the member does not answer or is too slow to catch up"};
+    case RAFT_NOCONNECTION: return {Errc::unavailable, "the member does not respond or is too slow to catch up"};
     case RAFT_BADID:
     case RAFT_NOTFOUND: return {Errc::not_found, "there is no such member, or it has no vote"};
     case RAFT_BADROLE:

@@ -112,11 +112,11 @@ void ClusterMetadata::learn(const Target& asked, const Error* error) {
 template <class Value, class Ask>
 task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
   const TimePoint give_up = std::min(ctx.deadline, options_.clock->now() + options_.patience);
-  if (options_.clock->now() >= give_up) co_return Error(Errc::deadline, "the time allowed is over");
+  if (options_.clock->now() >= give_up) co_return Error(Errc::deadline, "the deadline has passed");
   Duration pause = kFirstPause;
   NodeId avoided{};
   bool sent = false;  // it may have been carried out
-  Error last(Errc::unavailable, "no member of the metadata is known");
+  Error last(Errc::unavailable, "no metadata member is known");
   for (unsigned attempt = 0;; ++attempt) {
     if (const auto chosen = choose(attempt, avoided)) {
       Context limited = ctx;
@@ -141,7 +141,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
   }
   if (sent) co_return Error(Errc::unknown_outcome, "the metadata did not confirm a change: " + last.message);
   if (last.code == Errc::exhausted) co_return last;
-  co_return Error(Errc::unavailable, "the metadata has no leader within reach: " + last.message);
+  co_return Error(Errc::unavailable, "the metadata has no reachable leader: " + last.message);
 }
 
 task<Result<CommandResult>> ClusterMetadata::commit(Context ctx, Command command) {

@@ -20,9 +20,9 @@ std::size_t limited(std::uint64_t limit) { return static_cast<std::size_t>(std::
 task<Result<rpc::Reply>> MetadataService::handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header,
                                                  Bytes payload) {
   if (peer.node == NodeId{}) co_return Error(Errc::denied, "only nodes of the cluster may use its metadata");
-  Result<std::string> value = Error(Errc::invalid, "a question to the metadata cannot be decoded");
+  Result<std::string> value = Error(Errc::invalid, "a metadata request cannot be decoded");
   GroupId group = kRootGroup;
-  const Error nobody(Errc::not_leader, "this node has no member of that group of the metadata");
+  const Error nobody(Errc::not_leader, "this node has no replica of that metadata group");
   if (method == rpc::Method::metadata_commit) {
     Command command;
     if (command.ParseFromString(header)) {
@@ -41,7 +41,7 @@ task<Result<rpc::Reply>> MetadataService::handle(Context ctx, rpc::Peer peer, rp
     }
   }
   if (value && value->size() > rpc::kPayloadMax) {
-    value = Error(Errc::too_large, "the answer of the metadata is too large to be sent");
+    value = Error(Errc::too_large, "the metadata response is too large to send");
   }
   AnswerStatus status;
   if (value) co_return rpc::Reply{status.SerializeAsString(), Bytes::copy_of(*value)};
@@ -129,7 +129,7 @@ task<Result<std::string>> MetadataService::read_page(Context ctx, Metadata& memb
       const auto& ids = request.live().ids();
       co_return co_await encoded(member.live_manifests(ctx, request.group(), {ids.begin(), ids.end()}));
     }
-    default: co_return Error(Errc::invalid, "a question that the metadata does not answer");
+    default: co_return Error(Errc::invalid, "unknown metadata request type");
   }
 }
 

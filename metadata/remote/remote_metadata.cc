@@ -12,7 +12,7 @@ task<Result<Bytes>> RemoteMetadata::ask(Context ctx, rpc::Method method, std::st
   if (!got) co_return got.error();
   AnswerStatus status;
   if (!status.ParseFromString(got->header)) {
-    co_return Error(Errc::corrupt, fmt::format("node {} gave an answer that cannot be decoded", to_string(node_)));
+    co_return Error(Errc::corrupt, fmt::format("node {} sent a response that cannot be decoded", to_string(node_)));
   }
   if (status.error() == 0) co_return std::move(got->payload);
   const bool known = status.error() <= static_cast<std::uint32_t>(Errc::moved);
@@ -27,7 +27,7 @@ task<Result<Value>> RemoteMetadata::read(Context ctx, ReadRequest request) {
   CO_TRY(const Bytes payload, co_await ask(ctx, rpc::Method::metadata_read, request.SerializeAsString()));
   Message message;
   if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
-    co_return Error(Errc::corrupt, fmt::format("node {} gave metadata that cannot be decoded", to_string(node_)));
+    co_return Error(Errc::corrupt, fmt::format("node {} sent metadata that cannot be decoded", to_string(node_)));
   }
   co_return wire::decode(std::move(message));
 }
@@ -37,7 +37,7 @@ task<Result<CommandResult>> RemoteMetadata::commit(Context ctx, Command command)
   CO_TRY(const Bytes payload, co_await ask(ctx, rpc::Method::metadata_commit, command.SerializeAsString()));
   CommandResult result;
   if (!result.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
-    co_return Error(Errc::unknown_outcome, fmt::format("node {} gave a result that cannot be decoded", to_string(node_)));
+    co_return Error(Errc::unknown_outcome, fmt::format("node {} sent a result that cannot be decoded", to_string(node_)));
   }
   co_return result;
 }

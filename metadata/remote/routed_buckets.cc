@@ -85,7 +85,7 @@ task<void> RoutedMetadata::finish_deletion(Context ctx, BucketId bucket) {
   ctx.deadline = std::min(ctx.deadline, options_.clock->now() + kFinishTime);
   const auto done = co_await cluster::finish_deletion(*this, ctx, bucket);
   if (done) co_return;
-  LOG(info, "metadata", "uploads of a deleted bucket are removed later", field("bucket", bucket),
+  LOG(info, "metadata", "cannot remove the uploads of a deleted bucket, will retry", field("bucket", bucket),
       field("error", done.error().message));
 }
 

@@ -140,7 +140,8 @@ task<void> RoutedMetadata::give_back(Context ctx, std::vector<Loan> loans) {
     end.set_group(loan.group);
     end.mutable_end_loan()->set_loan(loan.id);
     const auto ended = co_await commit(ctx, std::move(end));
-    if (!ended) LOG(info, "metadata", "a loan is left to be ended later", field("error", ended.error().message));
+    if (!ended) LOG(info, "metadata", "cannot release a copy's lease on its source, will retry",
+                    field("error", ended.error().message));
   }
 }
 

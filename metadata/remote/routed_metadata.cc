@@ -29,7 +29,8 @@ void RoutedMetadata::follow(const VersionedClusterState& current) {
   version_ = current.version;
   auto table = Table::of(current.state);
   if (!table) {
-    LOG(error, "metadata", "keys are looked for where they were before", field("error", table.error().message));
+    LOG(error, "metadata", "cannot load the new key range table, keeping the previous one",
+        field("error", table.error().message));
     return;
   }
   if (*table == *tables_.back()) return;
@@ -41,7 +42,7 @@ task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
   const TimePoint now = options_.clock->now();
   if (!attempts.give_up) attempts.give_up = std::min(ctx.deadline, now + options_.patience);
   if (now + attempts.pause >= *attempts.give_up) {
-    co_return Error(Errc::unavailable, "the keys are on their way from one group of the metadata to another");
+    co_return Error(Errc::unavailable, "the keys are moving from one metadata group to another");
   }
   const auto half = static_cast<std::uint64_t>(attempts.pause.count()) / 2;
   co_await options_.clock->sleep(Duration(half + options_.rng->below(half)));

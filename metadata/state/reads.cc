@@ -122,7 +122,7 @@ Result<std::vector<BucketUsage>> usage(const KvStore& store, const Metadata::Usa
   std::vector<BucketUsage> out;
   const auto rows = store.iterate(Table::other, keys::successor(keys::all_usage()));
   TRY(const Row trims, store.get(Table::other, keys::trimming(), ReadMode::wait));
-  if (trims) return Error(Errc::conflict, "the group still removes what it lost in a split");
+  if (trims) return Error(Errc::conflict, "the group is still removing keys that it lost in a split");
   for (rows->seek(keys::usage(after.bucket, after.writer)); rows->valid() && out.size() < limit; rows->next()) {
     const std::string_view row = rows->key().substr(1);
     const BucketId bucket = load_be64(row.data());

@@ -170,7 +170,7 @@ Result<void> check_wrapped(const google::protobuf::RepeatedPtrField<WrappedAnew>
 }
 
 Result<void> check_rewrap(const RewrapKeys& rewrap) {
-  if (rewrap.keys_size() > kRewrapMax) return Error(Errc::too_large, "too many data keys are wrapped anew at once");
+  if (rewrap.keys_size() > kRewrapMax) return Error(Errc::too_large, "too many data keys are rewrapped at once");
   for (const RewrapKeys::Key& key : rewrap.keys()) {
     if (!key.to().empty() && key.to().size() <= kWrappedKeyMax) continue;
     return Error(Errc::invalid, "a wrapped data key is empty or too long");
@@ -224,7 +224,7 @@ Result<void> check_rename(const RenameObject& rename) {
   if (!rename.token().empty() && rename.token().size() != kCommandIdSize) {
     return Error(Errc::invalid, "the token of a renaming is not 16 bytes");
   }
-  if (rename.wish().size() > kWishMax) return Error(Errc::too_large, "a wish is longer than 64 bytes");
+  if (rename.wish().size() > kWishMax) return Error(Errc::too_large, "a request hash is longer than 64 bytes");
   if (rename.source() == rename.key()) return Error(Errc::invalid, "an object cannot get the name that it has");
   TRY_OK(check_key(rename.source()));
   return check_key(rename.key());

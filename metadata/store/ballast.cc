@@ -32,7 +32,7 @@ void Ballast::give(std::uint64_t need) {
     const auto space = disk_.space();
     if (!space || space->available_bytes >= need) return;
     if (auto removed = disk_.remove(piece_path(held_ - 1)); !removed) {
-      LOG(warn, "metadata", "space that was kept cannot be given back", field("error", removed.error().message));
+      LOG(warn, "metadata", "cannot release reserved space", field("error", removed.error().message));
       return;
     }
     --held_;

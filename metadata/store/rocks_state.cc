@@ -297,7 +297,7 @@ void RocksStateStorage::remove_others(std::size_t drive, const std::string& keep
     if (!is_directory || path == keep || slots_[drive].travelling.contains(path)) continue;
     std::error_code failure;
     std::filesystem::remove_all(full_path(drive, path), failure);
-    if (failure) LOG(warn, "metadata", "an old copy of the state stays", field("path", full_path(drive, path)));
+    if (failure) LOG(warn, "metadata", "cannot remove an old copy of the state", field("path", full_path(drive, path)));
   }
 }
 

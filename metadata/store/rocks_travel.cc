@@ -91,7 +91,7 @@ class RocksStateStorage::Import final : public StateImport {
   Result<void> finish(std::size_t file) override {
     TRY(File * out, opened(file));  // which makes an empty one
     TRY(const std::uint64_t size, out->size());
-    if (size != files_[file].size) return Error(Errc::corrupt, path(files_[file].name) + " is not whole");
+    if (size != files_[file].size) return Error(Errc::corrupt, path(files_[file].name) + " is incomplete");
     TRY_OK(out->sync());
     open_.erase(file);
     finished_.push_back(files_[file]);
@@ -149,7 +149,8 @@ Result<std::unique_ptr<StateImport>> RocksStateStorage::import_to(std::size_t dr
   const std::string directory = root_ + "/incoming";
   const std::lock_guard lock(slots_[drive].mutex);
   TRY_OK(make_root(drive));
-  if (!slots_[drive].travelling.insert(directory).second) return Error(Errc::conflict, "another state is coming to this drive");
+  if (!slots_[drive].travelling.insert(directory).second) return Error(Errc::conflict,
+                                                                       "this drive is already receiving a snapshot");
   std::error_code ignored;
   std::filesystem::remove_all(full_path(drive, directory), ignored);
   return std::unique_ptr<StateImport>(std::make_unique<Import>(*this, drive, directory));

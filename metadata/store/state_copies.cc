@@ -99,7 +99,7 @@ task<Result<PinnedState>> StateHost::pin() {
 
 task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
   if (applied() >= index) co_return Result<void>();
-  if (options_.fetch == nullptr) co_return Error(Errc::unavailable, "this node cannot get the state of another one");
+  if (options_.fetch == nullptr) co_return Error(Errc::unavailable, "this node cannot fetch a snapshot from another node");
   std::size_t drive = 0;
   {
     const auto turn = co_await turn_.take();
@@ -123,11 +123,11 @@ task<Result<void>> StateHost::replace(std::size_t drive, StateImport& import, st
     const std::lock_guard lock(mutex_);
     copies_[drive].covered = index;
   } else {
-    LOG(error, "metadata", "the state of another node cannot take the place of this one",
+    LOG(error, "metadata", "cannot install the snapshot from another node",
         field("error", committed.error().message));
   }
   CO_CHECK(co_await move(0));
-  if (applied() < index) co_return Error(Errc::unavailable, "the state of the other node could not be opened");
+  if (applied() < index) co_return Error(Errc::unavailable, "cannot open the snapshot from the other node");
   co_return Result<void>();
 }
 

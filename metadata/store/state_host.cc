@@ -296,7 +296,8 @@ task<Result<void>> StateHost::prepare(SplitRange split) {
     if (prepared || prepared.error().code != Errc::exhausted) co_return prepared;
     if (options_.splits->is_ending() || !copies_[primary_].healthy) co_return prepared;
     if (!said) {
-      LOG(error, "metadata", "there is no space to divide the metadata state; waiting for some", field("group", options_.group),
+      LOG(error, "metadata", "there is no space to split the metadata state; waiting for free space",
+          field("group", options_.group),
           field("error", prepared.error().message));
     }
     co_await options_.clock->sleep(kSpaceRetry);

@@ -33,7 +33,7 @@ std::size_t StateSource::pinned() const {
 task<Result<rpc::Reply>> StateSource::handle(Context, rpc::Peer peer, rpc::Method method, std::string header, Bytes) {
   if (peer.node == NodeId{}) co_return Error(Errc::denied, "only members of the cluster get its state");
   if (!gate_.enter()) co_return Error(Errc::unavailable, "the node is stopping");
-  Result<rpc::Reply> reply = Error(Errc::invalid, "not a question about a state");
+  Result<rpc::Reply> reply = Error(Errc::invalid, "malformed snapshot request");
   if (method == rpc::Method::snapshot_open) {
     StateOpenRequest request;
     if (request.ParseFromString(header)) reply = co_await open(peer.node, request.group(), request.index());
@@ -58,7 +58,7 @@ task<Result<rpc::Reply>> StateSource::open(NodeId peer, raft::GroupId group, std
       }
     }
     if (leases_.size() + opening_ >= options_.most)
-      co_return Error(Errc::exhausted, "this node gives its state to as many others as it can");
+      co_return Error(Errc::exhausted, "this node is already sending the maximum number of snapshots");
     ++opening_;
   }
   if (!old.empty()) co_await let_go(std::move(old));
@@ -89,12 +89,13 @@ task<Result<rpc::Reply>> StateSource::open(NodeId peer, raft::GroupId group, std
 
 task<Result<rpc::Reply>> StateSource::read(NodeId peer, std::string header) {
   StateReadRequest request;
-  if (!request.ParseFromString(header)) co_return Error(Errc::invalid, "not a question about a state");
+  if (!request.ParseFromString(header)) co_return Error(Errc::invalid, "malformed snapshot request");
   std::shared_ptr<StateExport> state;
   {
     const std::lock_guard lock(mutex_);
     const auto at = leases_.find(request.lease());
-    if (at == leases_.end() || at->second.holder != peer) co_return Error(Errc::not_found, "this state is not kept any more");
+    if (at == leases_.end() || at->second.holder != peer) co_return Error(Errc::not_found,
+                                                                          "this snapshot is no longer available");
     at->second.expires = options_.clock->now() + options_.lease;
     state = at->second.state;
     if (request.done()) leases_.erase(at);
@@ -147,7 +148,7 @@ task<void> StateSource::watch() {
           continue;
         }
         if (!stopping_) {
-          LOG(warn, "metadata", "a member stopped fetching the state", field("member", to_string(it->second.holder)));
+          LOG(warn, "metadata", "a member stopped fetching the snapshot", field("member", to_string(it->second.holder)));
         }
         expired.push_back(std::move(it->second.state));
         it = leases_.erase(it);
@@ -177,7 +178,7 @@ task<void> StateSource::stop() {
 StateFetcher::Patience StateFetcher::fresh() const { return {options_.clock->now() + options_.patience, kPauseFirst}; }
 
 task<Result<void>> StateFetcher::wait(Patience& patience, const Error& why) {
-  if (options_.cancelled && options_.cancelled()) co_return Error(Errc::cancelled, "the fetching of a state was stopped");
+  if (options_.cancelled && options_.cancelled()) co_return Error(Errc::cancelled, "the snapshot transfer was stopped");
   if (options_.clock->now() >= patience.until) co_return why;
   co_await options_.clock->sleep(patience.pause);
   patience.pause = std::min(patience.pause * 2, kPauseMost);
@@ -232,9 +233,9 @@ task<Result<StateFetcher::Opened>> StateFetcher::open(rpc::Channel& channel, raf
 
 Result<StateFetcher::Opened> StateFetcher::parse_opened(const std::string& header, std::uint64_t index) {
   StateOpenAnswer answer;
-  if (!answer.ParseFromString(header)) return Error(Errc::corrupt, "the description of a state is damaged");
+  if (!answer.ParseFromString(header)) return Error(Errc::corrupt, "the snapshot description is damaged");
   const auto lineage = StateLineage::from_raw(answer.lineage());
-  if (!lineage || answer.index() < index) return Error(Errc::corrupt, "the description of a state makes no sense");
+  if (!lineage || answer.index() < index) return Error(Errc::corrupt, "the snapshot description is invalid");
   if (static_cast<std::size_t>(answer.files_size()) > kStateFilesMax) {
     return Error(Errc::too_large, "the state has too many files");
   }
@@ -245,7 +246,7 @@ Result<StateFetcher::Opened> StateFetcher::parse_opened(const std::string& heade
   std::set<std::string> names;
   for (const auto& file : answer.files()) {
     if (!harmless(file.name()) || !names.insert(file.name()).second)
-      return Error(Errc::corrupt, "the description of a state names a file that cannot be one");
+      return Error(Errc::corrupt, "the snapshot description has an invalid file name");
     opened.files.push_back({file.name(), file.size()});
   }
   return opened;
@@ -302,7 +303,7 @@ task<Result<Bytes>> StateFetcher::fetch_piece(rpc::Channel& channel, std::uint64
   StateReadAnswer answer;
   if (!answer.ParseFromString(reply.header) || reply.payload.size() != piece.length ||
       answer.crc32c() != crc32c(0, reply.payload.view())) {
-    co_return Error(Errc::corrupt, "a piece of a state arrived damaged");
+    co_return Error(Errc::corrupt, "a piece of the snapshot arrived damaged");
   }
   co_return std::move(reply.payload);
 }

@@ -106,7 +106,7 @@ def body(directory):
         browser.wait_for("Sign in")
         browser.take_pictures("sign-in")
         browser.fill(user=USER, password="wrong")
-        browser.wait_for("That is not right")
+        browser.wait_for("Sign-in failed")
         browser.take_pictures("refused")
         browser.fill(user=USER, password=password)
         browser.wait_for("Please choose a new password")

@@ -21,7 +21,7 @@ constexpr int kVersionsKept = 1000;  // that are remembered, with those that wer
 
 std::string purpose_before_ids(const std::string& tenant) { return "gabion tenant key " + tenant; }
 
-Error too_fast() { return {Errc::unavailable, "keys are changed too fast: try again"}; }
+Error too_fast() { return {Errc::unavailable, "too many concurrent key changes: try again"}; }
 
 void expect(metadata::ChangeRecords& change, std::string record, std::uint64_t revision) {
   metadata::RecordCheck& check = *change.add_checks();
@@ -150,7 +150,7 @@ task<Result<KnownKeyPtr>> KeyStore::create(Context ctx, std::string tenant, std:
     if (KnownKeyPtr made = known->find(id)) co_return made;  // by an attempt whose answer was lost
     const KnownKeyPtr other = known->named(name_of(key));
     if (other && other->record.state() != KEY_DESTROYED) {
-      co_return Error(Errc::already_exists, fmt::format("there is a key '{}'", name_of(key)));
+      co_return Error(Errc::already_exists, fmt::format("key '{}' already exists", name_of(key)));
     }
     CO_CHECK(co_await add(ctx, known->made, key));
   }
@@ -176,7 +176,7 @@ task<Result<KnownKeyPtr>> KeyStore::find_to_write(Context ctx, std::string name)
   CO_CHECK(check_enabled(by->record));
   if (mark != std::string::npos) {
     const auto bucket = parse_u64(std::string_view(name).substr(mark + 1));
-    if (!bucket || *bucket == 0) co_return Error(Errc::invalid, "behind the name of a key there is no bucket's number");
+    if (!bucket || *bucket == 0) co_return Error(Errc::invalid, "the key name is followed by an invalid bucket number");
     KnownKeyPtr known = known_.load()->find(key_of_bucket(by->id, *bucket));
     if (!known) {
       CO_TRY(known, co_await create_for_bucket(ctx, by->id, *bucket));
@@ -196,7 +196,7 @@ task<Result<KnownKeyPtr>> KeyStore::create_for_bucket(Context ctx, KeyId above, 
     const auto known = known_.load();
     if (KnownKeyPtr made = known->find(id)) co_return made;
     const KnownKeyPtr higher = known->find(above);
-    if (!higher) co_return Error(Errc::not_found, "the key above that of a bucket is gone");
+    if (!higher) co_return Error(Errc::not_found, "the parent key of a bucket key is missing");
     CO_CHECK(check_enabled(higher->record));
     KeyRecord key;
     key.set_id(std::string(id.raw()));
@@ -303,7 +303,7 @@ task<Result<KnownKeyPtr>> KeyStore::rotate(Context ctx, KeyId id, Rotation rotat
   const auto edit = [this, id, fresh, rotation](KeyRecord& key) -> Result<void> {
     if (key.state() == KEY_DESTROYED) return Error(Errc::conflict, "the key was destroyed");
     if (versions_with_material(key) >= kVersionsMax) {
-      return Error(Errc::conflict, "older versions of the key are still in use: wait until everything is wrapped anew");
+      return Error(Errc::conflict, "older versions of the key are still in use: wait until rewrapping has finished");
     }
     *key.add_versions() = new_version(id, key.versions().rbegin()->number() + 1, fresh);
     auto& versions = *key.mutable_versions();

@@ -52,7 +52,7 @@ task<void> KeyStore::follow() {
     const auto followed = co_await catch_up(ctx);
     const std::string problem = followed ? "" : followed.error().message;
     if (std::exchange(said, problem) == problem || problem.empty()) continue;
-    LOG(warn, "keys", "changes of keys cannot be followed", field("error", problem));
+    LOG(warn, "keys", "cannot refresh the encryption keys", field("error", problem));
   }
 }
 

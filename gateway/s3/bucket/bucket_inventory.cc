@@ -21,8 +21,8 @@ constexpr int kChangeAttempts = 8;    // while others change them, too
 constexpr ErrorCode kNoInventory{"NoSuchConfiguration", 404, "The specified configuration does not exist."};
 constexpr ErrorCode kTooManyInventories{"TooManyConfigurations", 400, "A bucket has 100 inventories at most."};
 constexpr ErrorCode kInvalidListTarget{"InvalidS3DestinationBucket", 400,
-                                       "The destination bucket does not exist, is not of the account that is named, or does not "
-                                       "let s3.amazonaws.com write into it."};
+                                       "The destination bucket does not exist, is not owned by the specified account, or does "
+                                       "not allow s3.amazonaws.com to write to it."};
 
 struct KnownInventories {
   KnownInventories() = default;

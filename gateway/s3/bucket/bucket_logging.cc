@@ -43,7 +43,7 @@ task<S3Result<>> get_bucket_logging(const Service& service, Request& request) {
     const auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_LOGGING);
     if (!document && document.error().code != Errc::not_found) co_return failure(request, document.error());
     if (document && !logging.emplace().ParseFromString(document->content())) {
-      co_return failure(request, Error(Errc::corrupt, "where a bucket is logged to cannot be read"));
+      co_return failure(request, Error(Errc::corrupt, "the logging configuration of a bucket cannot be read"));
     }
   }
   if (logging) logging->set_target(std::string(parse_bucket_name(logging->target(), {}).bucket));

@@ -123,7 +123,7 @@ task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
                                             std::string(kConfirm) + ": true");
   }
   if (request.bucket.block.block_public_policy && policy->is_public()) {
-    co_return S3Error(kAccessDenied, "The policy is public, which the public access block of the bucket does not let in.");
+    co_return S3Error(kAccessDenied, "The policy is public, which the public access block of the bucket does not allow.");
   }
   CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_POLICY, std::move(body)));
   co_await request.exchange.respond(204, {});

@@ -62,7 +62,7 @@ task<S3Result<Encryption>> encryption_of_appended(const Service& service, const 
   const std::string& owner = request.bucket.record.owner();
   Encryption out = encryption_of(service, owner, version);
   if (!out.stored.nonce().empty()) {
-    co_return S3Error(kInvalidRequest, "Objects that are encrypted by a key of the client's cannot be appended to.");
+    co_return S3Error(kInvalidRequest, "Objects that are encrypted with a customer-provided key cannot be appended to.");
   }
   CO_TRY(const Encryption asked, co_await choose_encryption(service, request));
   const bool says = asked.customer || request.has_header("x-amz-server-side-encryption");

@@ -187,7 +187,8 @@ std::string to_xml(const metadata::Version& version) {
 task<S3Result<>> copy_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
   if (const std::string* range = request.find_header("x-amz-copy-source-range")) {
-    co_return invalid_argument("A range can be copied into a part of an upload alone.", "x-amz-copy-source-range", *range);
+    co_return invalid_argument("A range can be copied only into a part of a multipart upload.",
+                               "x-amz-copy-source-range", *range);
   }
   CO_TRY(const CopySource source, parse_copy_source(request.header("x-amz-copy-source"), request.version_ids));
   CO_CHECK(choose_storage_class(service, request));

@@ -107,7 +107,7 @@ S3Result<Authentication> FormUpload::authenticate(const CredentialSource& creden
   if (out.anonymous) return out;
   http::RequestHead covered = fields_;
   if (!covered.find("bucket")) covered.headers.push_back({"bucket", bucket_});
-  if (covered.get("bucket") != bucket_) return bad_field("bucket", "The field names another bucket than the request.");
+  if (covered.get("bucket") != bucket_) return bad_field("bucket", "The field names a different bucket than the request.");
   TRY(length_, check_form_policy(fields_.get("policy"), covered, now));
   return out;
 }

@@ -137,7 +137,7 @@ TEST_CASE("a node is drained, then removed, and not before") {
   CHECK_FALSE(has_places(state, 7));
   CHECK_FALSE(has_places(state, 8));
   CHECK(ring_of(state).drives().size() == 8);  // what they have is still found
-  check_refused(remove_node(state, NodeId{4}, {}), Errc::denied, "n4/disk7 has been brought elsewhere");
+  check_refused(remove_node(state, NodeId{4}, {}), Errc::denied, "has been moved off n4/disk7");
   finish_jobs(state);
   CHECK(drained(state, drive_id(7)).value());
   check_refused(remove_node(state, NodeId{4}, {}), Errc::denied, "member of the metadata");

@@ -58,7 +58,7 @@ constexpr Refusal kRefusals[] = {
     {identity, R"({"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"arn:aws:s3:::b/${aws:a"}})",
      "Statement.Resource: a variable that begins with ${ has no }"},
     {identity, R"(+"Principal":"*")",
-     "Statement.Principal: a policy of an identity is about whoever has it"},
+     "Statement.Principal: not allowed in an identity-based policy"},
     {identity, R"(+"Conditions":{})",
      "Statement: there is no element 'Conditions'"},
     {identity, R"({"Statement":{"Effect":"Allow","Effect":"Deny","Action":"*","Resource":"*"}})",
@@ -106,13 +106,13 @@ constexpr Refusal kRefusals[] = {
      "Statement.Principal.AWS: "},
     {resource, R"(+"Principal":{"AWS":"Alice"})", "Statement.Principal.AWS: "},
     {resource, R"(+"NotPrincipal":{"AWS":"acme"})",
-     "Statement.NotPrincipal: this can only be denied something, not allowed"},
+     "Statement.NotPrincipal: this can be used only with Deny"},
     {resource, R"({"Statement":{"Effect":"Deny","Action":"*","Resource":"*","NotPrincipal":{"AWS":"acme"},"Principal":"*"}})",
      "Statement: Principal and NotPrincipal exclude each other"},
 
     {trust, R"({"Statement":{"Effect":"Allow","Action":"sts:AssumeRole"}})", "Statement: Principal is missing"},
     {trust, R"({"Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"acme"},"Resource":"*"}})",
-     "Statement.Resource: a trust policy is about its role alone"},
+     "Statement.Resource: not allowed in a trust policy, which applies only to its role"},
 };
 
 struct Accepted {
