@@ -121,12 +121,9 @@ Result<std::string> first_upload(const KvStore& store, const Asked& asked, const
   const std::string& marker = request.key_marker;
   if (marker.empty() || marker < request.prefix) return keys::uploads_in_order(request.bucket, request.prefix);
   if (!request.upload_id_marker.empty() && asked.has(keys::rows_from(request.bucket, marker))) {
-    std::string row;
-    TRY(const bool found,
-        store.get(Table::other, keys::upload(request.bucket, marker, request.upload_id_marker), row,
-                  ReadMode::wait));
-    if (!found) return Error(Errc::invalid, "Invalid uploadId marker");
-    TRY(const auto stored, apply::decode_upload(row));
+    TRY(const Row row, store.get(Table::other, keys::upload(request.bucket, marker, request.upload_id_marker), ReadMode::wait));
+    if (!row) return Error(Errc::invalid, "Invalid uploadId marker");
+    TRY(const auto stored, apply::decode_upload(*row));
     return keys::upload_order(request.bucket, marker, stored.upload.initiated_us(), request.upload_id_marker).append(1, '\0');
   }
   const Names names{request.bucket, request.prefix, request.delimiter};
