@@ -12,7 +12,10 @@ from outcome import check, check_equal, run_test, say, wait_until
 
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
-DOCUMENTATION = Path(__file__).resolve().parents[2] / "docs" / "operations.md"
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+RUNBOOKS = ("guide/cluster-setup.md", "operate/add-and-remove-nodes.md", "operate/drives.md", "operate/metadata-ranges.md",
+            "operate/node-certificates.md", "operate/recover-from-failures.md", "operate/repair-and-scrub.md",
+            "operate/storage-classes.md")
 
 
 def drive(cluster, name):
@@ -116,8 +119,8 @@ def step_of(words):
 
 
 def check_runbook(cluster):
-    chapter = re.search(r"^## Clusters$.*?(?=^## )", DOCUMENTATION.read_text(), re.M | re.S)[0]
-    steps = [step_of((a or b).split()) for a, b in re.findall(r"`gabion admin ([^`]+)`|^    gabion admin ([^#\n]+)", chapter, re.M)]
+    pages = "".join((DOCS / name).read_text() for name in RUNBOOKS)
+    steps = [step_of((a or b).split()) for a, b in re.findall(r"`gabion admin ([^`]+)`|^\$ gabion admin ([^#\n]+)", pages, re.M)]
     given = [step_of([word for word in words if word != "--json"]) for words in cluster.asked]
     missing = {f"{name} {' '.join(flags)}" for name, flags in steps if not any(n == name and flags <= f for n, f in given)}
     check(len(steps) > 20 and not missing, f"{len(steps)} commands are documented, and these were not given: {missing}")
@@ -137,6 +140,7 @@ def jobs(cluster):
     check_equal((status["paused"], status["bytesPerSecond"]), (False, 50 << 20), "what holds for all nodes")
     cluster.admin("repair", "set-rate", "auto")
     cluster.admin("job", "watch", job, "--wait=60", code=0)
+    cluster.admin("job", "show", job)
     cluster.admin("job", "cancel", job, code=6)
     scrub = cluster.admin("scrub", "start").stdout.strip()
     cancelled = cluster.admin("job", "cancel", scrub, code=None).returncode
