@@ -18,7 +18,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 option(GABION_TESTS "Build the tests" ON)
-option(GABION_FUZZ "Build the fuzz targets (clang only)" OFF)
+option(GABION_FUZZ "Instrument for coverage-guided fuzzing (clang only)" OFF)
 option(GABION_PCH "Use a precompiled header" ON)
 option(GABION_UNITY "Compile up to twelve files of a folder as one" OFF)
 option(GABION_JEMALLOC "Link jemalloc into the binary" ON)

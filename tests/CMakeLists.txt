@@ -1,7 +1,6 @@
 # Tests run through ctest, by label: unit, sim, integration, compat, fault, bench, fuzz. How long one may take is in the
 # presets and not here, so that tools/test --long can ask for more.
 find_package(Catch2 3 REQUIRED)
-include(Catch)
 
 # What must be built before tests of a kind can run, as tools/test asks for it: not every build needs everything.
 foreach(kind unit sim fuzz script)
@@ -10,36 +9,51 @@ endforeach()
 add_custom_target(benchmarks)
 add_dependencies(script_tests gabion)
 
-# The sanitizers are for what is tested. In the tests themselves they would double the time of a build.
-function(gabion_test_code name)
+# Scripts that only tools/test --full runs, as they are slow or need toolchains that Debian does not have. So do all scripts with
+# ".cluster" in their name, except the central ones.
+set(slow_scripts compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault)
+set(central_cluster_scripts fault.cluster_faults fault.cluster_linear fault.cluster_elasticity fault.cluster_rolling_restart
+  integration.cluster_ranges integration.cluster_from_one)
+
+# The sanitizers are for what is tested. In the tests themselves they would double the time of a build, and so would
+# optimising the unit tests. `pch` is the target whose precompiled header is used: test_support or unit_pch.
+function(gabion_test_code name pch)
+  if(pch STREQUAL "unit_pch")
+    target_compile_options(${name} PRIVATE -O0)
+  endif()
   if(GABION_SANITIZE)
     target_compile_options(${name} PRIVATE -O0 -fno-sanitize=all -fno-sanitize=fuzzer-no-link)
   endif()
-  if(GABION_PCH AND name STREQUAL "test_support")
-    target_precompile_headers(test_support PRIVATE <tests/support/pch.h>)
+  if(GABION_PCH AND name STREQUAL pch)
+    target_precompile_headers(${name} PRIVATE <tests/support/pch.h>)
   elseif(GABION_PCH)
-    target_precompile_headers(${name} REUSE_FROM test_support)
+    target_precompile_headers(${name} REUSE_FROM ${pch})
   endif()
 endfunction()
 
 add_subdirectory(support)
 
-# One executable of Catch2 cases, each a ctest test with the label.
+# One executable of Catch2 cases, which is one ctest test with the label.
 function(gabion_test name label)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   gabion_translation_units(units ${name} ${ARG_SOURCES})
   add_executable(${name} ${units})
   add_dependencies(${label}_tests ${name})
   target_link_libraries(${name} PRIVATE test_support ${ARG_LINK} Catch2::Catch2WithMain)
-  gabion_test_code(${name})
-  catch_discover_tests(${name} TEST_PREFIX "${name}: " PROPERTIES LABELS ${label}
-    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} DISCOVERY_MODE PRE_TEST)
+  if(label STREQUAL "unit")
+    gabion_test_code(${name} unit_pch)
+  else()
+    gabion_test_code(${name} test_support)
+  endif()
+  add_test(NAME ${name} COMMAND ${name} --order decl WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS ${label})
 endfunction()
 
-# A libFuzzer target with its corpus in corpus/<name>; ctest runs it for a short time, built only with GABION_FUZZ.
+# A libFuzzer target with its corpus in corpus/<name>. With GABION_FUZZ ctest searches for a while; in the other
+# build with AddressSanitizer it replays the corpus.
 function(gabion_fuzz name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
-  if(NOT GABION_FUZZ)
+  if(NOT GABION_SANITIZE MATCHES "address")
     return()
   endif()
   add_executable(${name} ${ARG_SOURCES})
@@ -47,9 +61,15 @@ function(gabion_fuzz name)
   target_link_libraries(${name} PRIVATE ${ARG_LINK})
   gabion_use_pch(${name})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-  add_test(NAME ${name} COMMAND ${name} -max_total_time=10 -rss_limit_mb=2048 -verbosity=0
-    ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-  file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus)
+  set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  file(GLOB inputs CONFIGURE_DEPENDS ${corpus}/*)
+  if(NOT inputs)
+    message(FATAL_ERROR "${corpus} has no inputs")
+  elseif(GABION_FUZZ)
+    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus)
+    set(inputs -max_total_time=30 ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus ${corpus})
+  endif()
+  add_test(NAME ${name} COMMAND ${name} -rss_limit_mb=2048 -verbosity=0 ${inputs})
   set_tests_properties(${name} PROPERTIES LABELS fuzz)
 endfunction()
 
@@ -65,7 +85,7 @@ function(gabion_bench name)
   gabion_use_pch(${name})
 endfunction()
 
-# A Python script that drives the real binary; 77 is its word for "cannot run here", which ctest shows as skipped.
+# A Python script that drives the real binary; 77 is a skip, which support/outcome.py allows for a few reasons only.
 # Always the system's python3, whose packages tools/setup installs.
 function(gabion_script_test name label script)
   add_test(NAME ${name} COMMAND /usr/bin/python3 ${script} ${ARGN})
@@ -73,6 +93,9 @@ function(gabion_script_test name label script)
     ENVIRONMENT "GABION=$<TARGET_FILE:gabion>;GABION_TEST=${name};GABION_TOOLS=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
   if(name MATCHES "\\.cluster")  # six processes want the machine for themselves
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
+  endif()
+  if(name IN_LIST slow_scripts OR (name MATCHES "\\.cluster" AND NOT name IN_LIST central_cluster_scripts))
+    set_property(TEST ${name} APPEND PROPERTY LABELS full)
   endif()
 endfunction()
 

@@ -1,5 +1,4 @@
-# compat: real clients, unmodified, against `gabion serve` over six drives. One test per client, skipped by name where the
-# client is not installed.
+# compat: real clients, unmodified, against `gabion serve` over six drives. One test per client.
 function(gabion_compat name script)
   gabion_script_test(compat.${name} compat ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
 endfunction()

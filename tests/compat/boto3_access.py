@@ -4,18 +4,15 @@ import json
 import subprocess
 
 from client import client_test
-from outcome import check, check_equal, skip
+from outcome import check, check_equal
 from score import passed
 from server import ROOT, binary
 
-try:
-    import boto3
-    from botocore import UNSIGNED
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-    from botocore.handlers import validate_bucket_name
-except ImportError:
-    boto3 = None
+import boto3
+from botocore import UNSIGNED
+from botocore.config import Config
+from botocore.exceptions import ClientError
+from botocore.handlers import validate_bucket_name
 
 BUCKET = "shared"             # of the default tenant, as its own people and strangers call it
 THEIRS = "default:" + BUCKET  # as other tenants do
@@ -120,8 +117,6 @@ def public_access(server, owner, nobody):
 
 
 def body(server, _):
-    if boto3 is None:
-        skip("boto3 is not installed")
     owner, nobody = client(server, ROOT.access_key, ROOT.secret_key), client(server)
     other = make_tenant(server, "acme")
     default_settings(owner, other, nobody)

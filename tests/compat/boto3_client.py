@@ -9,20 +9,17 @@ import urllib.request
 import zlib
 
 from client import MIB, ODD_KEYS, client_test
-from outcome import check, check_equal, say, skip, wait_until
+from outcome import check, check_equal, say, wait_until
 from payload import stream
 from score import passed
 from server import ROOT
 
-try:
-    import boto3
-    import botocore
-    from botocore import UNSIGNED
-    from boto3.s3.transfer import TransferConfig
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    boto3 = None
+import boto3
+import botocore
+from botocore import UNSIGNED
+from boto3.s3.transfer import TransferConfig
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 BUCKET = "first"
 
@@ -300,6 +297,4 @@ def body(server, work):
 
 
 if __name__ == "__main__":
-    if boto3 is None:
-        skip("python3-boto3 is not installed")
     client_test(body)

@@ -4,19 +4,16 @@ import hashlib
 import os
 
 from client import MIB, Client, client_test
-from outcome import check, check_equal, skip, wait_until
+from outcome import check, check_equal, wait_until
 from payload import stream
 from score import passed
 from server import ROOT, binary
 
-try:
-    import boto3
-    from boto3.s3.transfer import TransferConfig
-    from boto3_client import expect_error
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    boto3 = None
+import boto3
+from boto3.s3.transfer import TransferConfig
+from boto3_client import expect_error
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 BUCKET = "encrypted"
 
@@ -110,6 +107,4 @@ def body(server, work):
 
 
 if __name__ == "__main__":
-    if boto3 is None:
-        skip("python3-boto3 is not installed")
     client_test(body, arguments=["--log-level", "debug"])

@@ -7,16 +7,13 @@ import json
 import re
 
 from client import client_test
-from outcome import check, check_equal, skip, wait_until
+from outcome import check, check_equal, wait_until
 from score import passed
 from server import ROOT
 
-try:
-    import boto3
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    boto3 = None
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 PATIENCE = 90
 POLICY = {"Version": "2012-10-17", "Statement": [
@@ -109,6 +106,4 @@ def body(server, _):
     inventory(s3)
 
 
-if boto3 is None:
-    skip("boto3 is not installed")
 client_test(body, arguments=["--access-logs-interval", "2", "--lifecycle-day", "4"])

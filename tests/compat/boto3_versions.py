@@ -6,7 +6,7 @@ import time
 
 from boto3_client import boto3, expect_error
 from client import Client, client_test
-from outcome import check, check_equal, skip
+from outcome import check, check_equal
 from score import passed
 from server import ROOT
 from totp import one_time_code
@@ -142,6 +142,4 @@ def body(server, work):
 
 
 if __name__ == "__main__":
-    if boto3 is None:
-        skip("python3-boto3 is not installed")
     client_test(body)

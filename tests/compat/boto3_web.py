@@ -5,16 +5,13 @@ import uuid
 from urllib.parse import urlsplit
 
 from client import client_test
-from outcome import check, check_equal, skip
+from outcome import check, check_equal
 from score import passed
 from server import ROOT
 
-try:
-    import boto3
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    boto3 = None
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 BUCKET = "web"
 DOMAIN = "sites.example"
@@ -150,6 +147,4 @@ def body(server, _):
 
 
 if __name__ == "__main__":
-    if boto3 is None:
-        skip("python3-boto3 is not installed")
     client_test(body, arguments=["--website-domain", DOMAIN])

@@ -9,15 +9,12 @@ import threading
 
 from chromium import chromium_command
 from client import client_test
-from outcome import at_end, check_equal, need, skip
+from outcome import at_end, check_equal, need
 from score import passed
 from server import ROOT
 
-try:
-    import boto3
-    from botocore.config import Config
-except ImportError:
-    boto3 = None
+import boto3
+from botocore.config import Config
 
 BUCKET = "pages"
 PAGE = """<!doctype html><script>
@@ -109,7 +106,5 @@ def body(server, directory):
 
 
 if __name__ == "__main__":
-    if boto3 is None:
-        skip("python3-boto3 is not installed")
     need("chromium")
     client_test(body)

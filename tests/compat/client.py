@@ -7,7 +7,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from outcome import check, check_equal, run_test, say, skip
+from outcome import check, check_equal, run_test, say
 from payload import stream
 from score import settle
 from server import ROOT, Server, clean_environment
@@ -52,13 +52,12 @@ def client_test(body, **server_options):
 
 
 def need_version(program, least, question="--version"):
-    """Skips unless the program is there, in this version or a newer one."""
-    if shutil.which(program) is None:
-        skip(f"{program} is not installed")
+    """Fails unless the program is there, in this version or a newer one."""
+    check(shutil.which(program), f"{program} is not installed")
     told = subprocess.run([program, question], capture_output=True, text=True, check=True).stdout
     version = re.search(r"(\d+)\.(\d+)\S*", told)
-    if tuple(map(int, version.groups())) < least:
-        skip(f"{program} {'.'.join(map(str, least))} or newer is needed, this is {version.group()}")
+    check(tuple(map(int, version.groups())) >= least,
+          f"{program} {'.'.join(map(str, least))} or newer is needed, this is {version.group()}")
 
 
 def install_packages(source, build, node_needed):

@@ -10,17 +10,14 @@ import time
 from balancer import Balancer
 from client import MIB, Client, check_same_tree, write_file, write_tree
 from cluster import Cluster
-from outcome import check, check_equal, need, run_test, say, skip
+from outcome import check, check_equal, need, run_test, say
 from payload import stream
 from server import pause
 
-try:
-    import boto3
-    from boto3.s3.transfer import TransferConfig
-    from botocore.config import Config
-    from botocore.exceptions import ClientError, HTTPClientError
-except ImportError:
-    boto3 = None
+import boto3
+from boto3.s3.transfer import TransferConfig
+from botocore.config import Config
+from botocore.exceptions import ClientError, HTTPClientError
 
 GAP_SECONDS = 5
 BUCKETS = ("boto3", "aws", "rclone", "restic", "watched")
@@ -186,6 +183,4 @@ def body(directory):
 
 if __name__ == "__main__":
     need("aws", "rclone", "restic")
-    if boto3 is None:
-        skip("python3-boto3 is not installed")
     run_test(body)

@@ -8,18 +8,15 @@ import subprocess
 from pathlib import Path
 
 from client import client_test
-from outcome import check, check_equal, skip
+from outcome import check, check_equal
 from s3 import S3, Credentials
 from score import passed
 from server import ROOT, binary
 
-try:
-    import boto3
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-    from botocore.handlers import validate_bucket_name
-except ImportError:
-    boto3 = None
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
+from botocore.handlers import validate_bucket_name
 
 DOCUMENT = Path(__file__).resolve().parents[2] / "docs" / "reference" / "s3.md"
 
@@ -114,8 +111,6 @@ def renames_and_appends(server, main):
 
 
 def body(server, _):
-    if boto3 is None:
-        skip("boto3 is not installed")
     accounts = make_accounts(server)
     main, alt, apart, iam = (client(server, accounts[name]) for name in ("main", "alt", "apart", "iam-user"))
     names(main, alt, apart, iam)

@@ -66,5 +66,5 @@ def body(server, work):
 if __name__ == "__main__":
     need("s3fs", "fusermount")
     if not os.access("/dev/fuse", os.R_OK | os.W_OK):
-        skip("/dev/fuse is not usable here")
+        skip("FUSE", "/dev/fuse is not usable here")
     client_test(body)

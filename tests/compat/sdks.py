@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from client import Client, client_test, install_packages, need_version
-from outcome import check, skip
+from outcome import check
 from score import passed_by
 
 SOURCE = Path(__file__).parent
@@ -45,8 +45,6 @@ def js(directory, client):
 
 def rust(directory):
     need_version("cargo", (1, 94))
-    if "GABION_RUST_SDK" not in os.environ:
-        skip("building the SDK takes minutes: tools/test --long does, or GABION_RUST_SDK=1")
     build("cargo", "build", "--locked", "--target-dir", directory, cwd=SOURCE / "rust")
     return [directory / "debug/compat"]
 

@@ -1,5 +1,5 @@
 # fault: what breaks, and what must hold nevertheless. Tools with a test of their own against a correct and a flawed
-# stand-in, and scenarios against the real binary. What a machine lacks is named and its tests are skipped.
+# stand-in, and scenarios against the real binary.
 function(gabion_fault name)
   gabion_script_test(fault.${name} fault ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
 endfunction()
@@ -54,12 +54,9 @@ add_library(clockshift SHARED clockshift.cc)
 set_target_properties(clockshift PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_dependencies(script_tests clockshift)
 
-# The FUSE tools are built where libfuse3 is installed; without them their tests say what is missing and are skipped.
-pkg_check_modules(fuse3 IMPORTED_TARGET fuse3)
-if(fuse3_FOUND)
-  add_executable(lossyfs lossyfs.cc)
-  target_link_libraries(lossyfs PRIVATE PkgConfig::fuse3)
-  add_executable(blockdisk blockdisk.cc)
-  target_link_libraries(blockdisk PRIVATE PkgConfig::fuse3)
-  add_dependencies(script_tests lossyfs blockdisk)
-endif()
+pkg_check_modules(fuse3 REQUIRED IMPORTED_TARGET fuse3)
+foreach(tool lossyfs blockdisk)
+  add_executable(${tool} ${tool}.cc)
+  target_link_libraries(${tool} PRIVATE PkgConfig::fuse3)
+  add_dependencies(script_tests ${tool})
+endforeach()

@@ -14,8 +14,8 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from lossy import need_fuse, tool, unmount
-from outcome import check, need, skip, wait_until
+from lossy import MOUNT_REFUSED, need_fuse, tool, unmount
+from outcome import at_end, check, need, skip, wait_until
 
 RECORD = struct.Struct("<cQI")
 SECTOR = 512
@@ -30,7 +30,14 @@ def need_loop_devices():
     need_fuse()
     need("losetup", "mkfs.ext4", "mount", "umount")
     if os.geteuid() != 0:
-        skip("mounting a loop device needs root")
+        skip("loop devices", "this is not root")
+    # Before anything is started that a skip would leave behind.
+    with tempfile.NamedTemporaryFile() as image:
+        image.truncate(1 << 20)
+        attached = run("losetup", "-f", "--show", image.name)
+        if attached.returncode != 0:
+            skip("loop devices", attached.stderr.strip())
+        run("losetup", "-d", attached.stdout.strip())
 
 
 class Loop:
@@ -40,8 +47,7 @@ class Loop:
         self.point = Path(point)
         self.point.mkdir(exist_ok=True)
         attached = run("losetup", "-f", "--show", image)
-        if attached.returncode != 0:
-            skip(f"no loop devices here: {attached.stderr.strip()}")
+        check(attached.returncode == 0, f"losetup: {attached.stderr.strip()}")
         self.device = attached.stdout.strip()
         mounted = run("mount", "-t", "ext4", self.device, self.point)
         if mounted.returncode != 0:
@@ -84,6 +90,9 @@ class BlockRecorder:
         self.fuse_point = disk
         self.process = subprocess.Popen([tool("blockdisk"), self.image, self.log, disk], stderr=subprocess.DEVNULL)
         wait_until(lambda: self.process.poll() is not None or os.path.ismount(disk), 10, "blockdisk has mounted")
+        if self.process.poll() == MOUNT_REFUSED:
+            skip("FUSE", "blockdisk may not mount here")
+        at_end.append(self.process.kill)
         check(self.process.poll() is None, f"blockdisk ended with {self.process.returncode}")
         self.loop = Loop(disk / "disk", Path(directory) / "recorded")
         self.path = self.loop.point

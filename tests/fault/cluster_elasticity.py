@@ -8,7 +8,7 @@ from pathlib import Path
 
 from cluster import Cluster, ClusterLoad, check_cluster, fill, filled
 from load import KIB, MIB
-from outcome import at_end, check, check_equal, run_test, say
+from outcome import at_end, can_mount, check, check_equal, run_test, say
 
 BUCKET = "data"
 STILL = 4  # objects of a MiB that are as wide as the widest class, and that the load does not write anew
@@ -35,7 +35,7 @@ def add_odd_drive(cluster, name):
     number = cluster.number_of(name)
     odd = Path(cluster.nodes[name]["drives"][0]).parent / "odd"
     odd.mkdir()
-    if os.geteuid() == 0:
+    if can_mount(odd):
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={ODD_MIB}m", "gabion", odd], check=True)
         at_end.append(lambda: unmount(odd))
     before = cluster.nodes[name]["pid"]

@@ -4,7 +4,6 @@ each other; drives that are wiped and replaced; a node whose drives are full. Cl
 goes on within five seconds, and in the end every acknowledged object is read back byte for byte through every gateway. What this
 machine cannot do (network namespaces, small file systems) is left out, and said. GABION_CLUSTER_ROUNDS kills more leaders."""
 
-import os
 import time
 from pathlib import Path
 
@@ -13,7 +12,7 @@ from cluster import Cluster, ClusterLoad, check_cluster, filled
 from faults import can_partition
 from ledger import judge
 from load import KIB, MIB
-from outcome import check, run_test, say, wait_until
+from outcome import can_mount, check, run_test, say, wait_until
 from rounds import how_many
 from s3 import Unknown
 from server import pause
@@ -152,7 +151,7 @@ def fill_up(drive):
 
 
 def body(directory):
-    small = os.geteuid() == 0
+    small = can_mount(directory)
     with Cluster(directory / "cluster", nodes=6, zones=3, partitions=can_partition(), drive_mib=DRIVE_MIB if small else 0,
                  settings=["background.gc_grace=30"]) as cluster:
         ledger = filled(cluster, directory, BUCKET, SIZES, count=2)
@@ -169,14 +168,10 @@ def body(directory):
         if cluster.partitions:
             faults.part("leader cut off", [cluster.leader()])
             faults.part("two cut off", ["n5", "n6"])
-        else:
-            say("left out: partitions, which need root and network namespaces")
         for number in (2, 1):
             faults.wipe("n5", number)
         if small:
             faults.fill("n6")
-        else:
-            say("left out: full drives, which need root")
         faults.kill_all()
         pause(1)
         load.stop()

@@ -21,7 +21,7 @@ class SmallDisks:
             mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DRIVE_MIB}m", "tmpfs", str(point)], check=False)
             if mounted.returncode != 0:
                 self.close()
-                skip("a small file system cannot be mounted here")
+                skip("mounts", "a small file system cannot be mounted here")
 
     def fill(self, point):
         """Writes until nothing fits."""
@@ -110,5 +110,5 @@ def check_sweep_without_probe(ledger, client, when):
 if __name__ == "__main__":
     need("mount", "umount")
     if os.geteuid() != 0:
-        skip("mounting needs root")
+        skip("mounts", "this is not root")
     run_test(body)

@@ -1,33 +1,34 @@
 """Mounts lossyfs (see lossyfs.cc) and gives its commands."""
 
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
-from outcome import check, need, skip, wait_until
+from outcome import check, leave_out, need, skip, wait_until
 
 MOUNT_REFUSED = 4  # what libfuse's main function returns then
 
 
 def tool(name):
-    """The path of a built tool; skips when it was not built because a library is missing."""
+    """The path of a built tool."""
     path = Path(os.environ.get("GABION_TOOLS", "")) / name
-    if not os.access(path, os.X_OK):
-        skip(f"{name} is not built: CMake found no libfuse3 (package libfuse3-dev)")
+    check(os.access(path, os.X_OK), f"{name} is not built")
     return path
 
 
 def fuse_is_usable():
-    return (shutil.which("fusermount3", path="/usr/bin:/bin") is not None and os.access("/dev/fuse", os.R_OK | os.W_OK)
-            and os.access(Path(os.environ.get("GABION_TOOLS", "")) / "lossyfs", os.X_OK))
+    """For a test that has other parts too."""
+    usable = os.access("/dev/fuse", os.R_OK | os.W_OK)
+    if not usable:
+        leave_out("FUSE", "/dev/fuse is not usable here")
+    return usable
 
 
 def need_fuse():
     need("fusermount3")
     if not os.access("/dev/fuse", os.R_OK | os.W_OK):
-        skip("/dev/fuse is not usable here")
+        skip("FUSE", "/dev/fuse is not usable here")
 
 
 def unmount(point):
@@ -46,7 +47,7 @@ class LossyDisk:
             self.process = subprocess.Popen([tool("lossyfs"), self.backing, self.path], stderr=log)
         def mounted():
             if self.process.poll() == MOUNT_REFUSED:
-                skip("lossyfs may not mount here")
+                skip("FUSE", "lossyfs may not mount here")
             check(self.process.poll() is None, f"lossyfs ended with {self.process.returncode}")
             return os.path.ismount(self.path)
         wait_until(mounted, 10, "lossyfs has mounted")

@@ -78,7 +78,7 @@ def run_uploads(server, uploads):
 def body(directory):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard < 3 * UPLOADS:
-        skip(f"only {hard} descriptors are allowed here")
+        skip("descriptors", f"only {hard} descriptors are allowed here")
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     server, ledger = filled(directory / "server", count=1,
                             arguments=["--memory", str(BUDGET), "--memory-wait", "3s", "--body-rate", "0", "--metadata-cache",

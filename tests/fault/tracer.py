@@ -15,7 +15,7 @@ def need_strace():
     need("strace")
     tried = subprocess.run(["strace", "-o", "/dev/null", "true"], capture_output=True, check=False)
     if tried.returncode != 0:
-        skip("strace may not trace here")
+        skip("ptrace", "strace may not trace here")
 
 
 def count(log, calls=CHANGING):

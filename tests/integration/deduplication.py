@@ -3,16 +3,13 @@
 import io
 import json
 
-from outcome import check, check_equal, run_test, say, skip
+from outcome import check, check_equal, run_test, say
 from payload import stream
 from server import Server
 from tenancy import Admin, client
 
-try:
-    import boto3
-    from boto3.s3.transfer import TransferConfig
-except ImportError:
-    boto3 = None
+import boto3
+from boto3.s3.transfer import TransferConfig
 
 MIB = 1024 * 1024
 MONDAY = stream(1, 20 * MIB)
@@ -38,8 +35,6 @@ def same(s3, key, data):
 
 
 def body(directory):
-    if boto3 is None:
-        skip("boto3 is not installed")
     with Server(directory / "server", drives=3) as server:
         admin = Admin(server)
         roots = {name: admin.key("tenant", "create", name) for name in ("acme", "other")}

@@ -5,15 +5,12 @@ import json
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from outcome import check_equal, run_test, say, skip, wait_until
+from outcome import check_equal, run_test, say, wait_until
 from server import ROOT, Server
 
-try:
-    import boto3
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    skip("boto3 is not installed")
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 BUCKET = "photos"
 PATIENCE = 90

@@ -12,7 +12,7 @@ import urllib.request
 from pathlib import Path
 
 from master_key import check_data, fill, kept, wait_sealed
-from outcome import at_end, check, need, run_test, say, skip, wait_until
+from outcome import at_end, check, need, run_test, say, wait_until
 from revoked_backups import backup_of, backups_now, check_serves, destroy, store
 from s3 import unverified_tls
 from server import ROOT, Server, clean_environment, free_port
@@ -42,12 +42,10 @@ def installed(directory):
         return found
     program = directory / "bin/vault"
     if not program.exists():
-        if shutil.which("micromamba") is None:
-            skip("neither vault nor micromamba, which could install it, is there")
+        check(shutil.which("micromamba"), "neither vault nor micromamba, which could install it, is there")
         done = subprocess.run(["micromamba", "create", "-y", "-p", directory, "-c", "conda-forge", f"vault={VERSION}"], check=False,
                               capture_output=True, text=True, timeout=400)
-        if done.returncode != 0:
-            skip(f"vault {VERSION} cannot be installed: {(done.stderr or done.stdout)[-300:].strip()}")
+        check(done.returncode == 0, f"vault {VERSION} cannot be installed: {(done.stderr or done.stdout)[-300:].strip()}")
     return program
 
 

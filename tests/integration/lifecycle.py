@@ -4,14 +4,11 @@ and the work goes on after a restart."""
 import json
 import subprocess
 
-from outcome import check, check_equal, run_test, say, skip, wait_until
+from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server, binary, clean_environment
 
-try:
-    import boto3
-    from botocore.config import Config
-except ImportError:
-    skip("boto3 is not installed")
+import boto3
+from botocore.config import Config
 
 BUCKET = "photos"
 SHORT_DAYS = ["--lifecycle-day", "2", "--lifecycle-interval", "1"]

@@ -8,17 +8,14 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from outcome import check, check_equal, run_test, say, skip, wait_until
+from outcome import check, check_equal, run_test, say, wait_until
 from s3 import S3, UNSIGNED, object_path
 from server import Server
 from tenancy import Admin
 
-try:
-    import boto3
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    boto3 = None
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 KIB, MIB = 1024, 1024 * 1024
 CONNECTIONS = 40
@@ -220,8 +217,6 @@ def connections(server, admin):
 
 
 def body(directory):
-    if boto3 is None:
-        skip("boto3 is not installed")
     with Server(directory / "server", drives=1, arguments=["--website-domain", "acme:web.test"]) as server:
         admin = Admin(server)
         root = admin.key("tenant", "create", "acme")

@@ -6,15 +6,12 @@ import json
 import os
 import subprocess
 
-from outcome import check, check_equal, run_test, say, skip, wait_until
+from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server, binary, clean_environment
 
-try:
-    import boto3
-    from botocore.config import Config
-    from botocore.exceptions import ClientError
-except ImportError:
-    skip("boto3 is not installed")
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
 
 BUCKET = "archive"
 ARGUMENTS = ["--lifecycle-day", "2", "--lifecycle-interval", "1", "--customer-keys-over-http", "yes"]

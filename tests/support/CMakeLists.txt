@@ -1,10 +1,16 @@
 # support: the simulated world and what tests share.
 add_library(test_support STATIC linear.cc loopback.cc memory_kv.cc sim.cc sim_network.cc)
 target_link_libraries(test_support PUBLIC common rpc metadata_records)
-gabion_test_code(test_support)
+gabion_test_code(test_support test_support)
+
+# The precompiled header once more, without optimisation, for the unit tests.
+file(CONFIGURE OUTPUT unit_pch.cc CONTENT "")
+add_library(unit_pch OBJECT ${CMAKE_CURRENT_BINARY_DIR}/unit_pch.cc)
+target_link_libraries(unit_pch PRIVATE test_support)
+gabion_test_code(unit_pch unit_pch)
 
 # The checker of histories as a program, for the scripts that drive real processes.
 add_executable(linear_check linear_check.cc)
 target_link_libraries(linear_check PRIVATE test_support)
-gabion_test_code(linear_check)
+gabion_test_code(linear_check test_support)
 add_dependencies(script_tests linear_check)

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ledger import ABSENT, Ledger, judge
 from load import Load, perform
-from outcome import Failed, at_end, check, say, skip, wait_until
+from outcome import Failed, at_end, check, say, wait_until
 from s3 import S3, Credentials, NotSent, Unknown
 from server import binary, pause
 
@@ -42,8 +42,6 @@ class Cluster:
         command = [str(TOOL), arguments[0], "--dir", str(self.directory), *map(str, arguments[1:])]
         done = subprocess.run(command, capture_output=True, text=True, timeout=timeout, check=False,
                               stdin=subprocess.DEVNULL, env={**os.environ, "GABION": binary()})
-        if done.returncode == UNAVAILABLE and code == 0:
-            skip(done.stderr.strip())
         if code is not None:
             check(done.returncode == code, f"{' '.join(command)} ended with {done.returncode}:\n{done.stderr[-3000:]}")
         return done

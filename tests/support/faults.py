@@ -1,15 +1,23 @@
 """Faults of all kinds in a cluster, at random and one node at a time."""
 
 import os
-import shutil
+import subprocess
 import time
 
+from outcome import leave_out, need
 from server import pause
 
 
 def can_partition():
     """Whether nodes can be given network namespaces here."""
-    return os.geteuid() == 0 and shutil.which("ip") is not None
+    need("ip")
+    name = f"gabion-probe-{os.getpid()}"
+    tried = subprocess.run(["ip", "netns", "add", name], capture_output=True, text=True, check=False)
+    if tried.returncode != 0:
+        leave_out("network namespaces", tried.stderr.strip())
+        return False
+    subprocess.run(["ip", "netns", "del", name], check=True)
+    return True
 
 
 def strike(cluster, rng, end):

@@ -10,7 +10,7 @@ import threading
 import time
 from pathlib import Path
 
-from outcome import check, skip
+from outcome import check
 
 ABSENT = 0
 
@@ -55,8 +55,7 @@ class Histories:
 def run_checker(text):
     """What is wrong with these histories, or an empty string."""
     program = Path(os.environ.get("GABION_TOOLS", "")) / "linear_check"
-    if not program.exists():
-        skip(f"{program} is not built")
+    check(program.exists(), f"{program} is not built")
     done = subprocess.run([str(program), "20000000"], input=text, capture_output=True, text=True, timeout=600, check=False)
     check(done.returncode in (0, 1), f"linear_check ended with {done.returncode}: {done.stdout[:500]}{done.stderr[:500]}")
     return done.stdout.strip()

@@ -1,4 +1,4 @@
-"""How a test script ends: 0 all claims held, 1 one did not, 77 it could not run here (ctest reports it as skipped).
+"""How a test script ends: 0 all claims held, 1 one did not, 77 the kernel lacks what it needs (ctest reports a skip).
 
 Claims are checked with check(); the first that does not hold ends the script with the reason on the last line.
 """
@@ -6,6 +6,7 @@ Claims are checked with check(); the first that does not hold ends the script wi
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -13,6 +14,16 @@ import traceback
 from pathlib import Path
 
 SKIPPED = 77
+# All that a test may be skipped for, and why it can be missing. In CI and under tools/test --full a skip is a failure.
+KERNEL_FEATURES = {
+    "FUSE": "containers often have no /dev/fuse",
+    "loop devices": "they need root, and containers have none",
+    "mounts": "mounting a small file system needs root",
+    "network namespaces": "they need root",
+    "ptrace": "containers and hardened kernels forbid tracing",
+    "descriptors": "the hard limit cannot be raised without root",
+}
+left_out = []  # features without which the test went on
 at_end = []  # called when a test ends, however it ends: what it started must not outlive it
 
 
@@ -30,17 +41,35 @@ def check_equal(got, want, text):
         raise Failed(f"{text}: got {_short(got)}, want {_short(want)}")
 
 
-def skip(reason):
-    """This machine lacks what the test needs; says what, so that a skipped test is never a silent one."""
-    print(f"SKIPPED: {reason}", flush=True)
+def leave_out(feature, detail):
+    """The test goes on without the part that needs this kernel feature, and ends as skipped if all else holds."""
+    text = f"{feature}: {detail} ({KERNEL_FEATURES[feature]})"
+    check(not os.environ.get("CI") and not os.environ.get("GABION_NO_SKIPS"), f"no test may be skipped here, but this needs {text}")
+    say(f"SKIPPED: {text}")
+    left_out.append(feature)
+
+
+def skip(feature, detail):
+    """Ends the test, which cannot do anything without this kernel feature."""
+    leave_out(feature, detail)
     sys.exit(SKIPPED)
 
 
 def need(*programs):
-    """Skips unless all of these are installed."""
+    """Fails unless all of these are installed."""
     for program in programs:
-        if shutil.which(program, path="/usr/sbin:/usr/bin:/sbin:/bin") is None:
-            skip(f"{program} is not installed")
+        check(shutil.which(program, path="/usr/sbin:/usr/bin:/sbin:/bin"), f"{program} is not installed: run tools/setup tests")
+
+
+def can_mount(directory):
+    """Whether small file systems can be mounted here."""
+    need("mount", "umount")
+    tried = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "gabion", directory], capture_output=True, text=True, check=False)
+    if tried.returncode != 0:
+        leave_out("mounts", tried.stderr.strip())
+        return False
+    subprocess.run(["umount", directory], check=True)
+    return True
 
 
 def say(text):
@@ -60,8 +89,6 @@ def wait_until(condition, seconds, what, step=0.02):
 
 def run_test(body):
     """Runs body(directory) in a fresh temporary directory, which stays for inspection when a claim fails."""
-    if time.time() > float(os.environ.get("GABION_TESTS_UNTIL", "inf")):
-        skip("no time is left for it: tools/test --long runs everything, however long it takes")
     directory = Path(tempfile.mkdtemp(prefix="gabion-test-"))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))
     try:
@@ -82,6 +109,8 @@ def run_test(body):
         say(f"kept for inspection: {directory}")
         sys.exit(1)
     shutil.rmtree(directory, ignore_errors=True)
+    if left_out:
+        sys.exit(SKIPPED)
     say("all claims held")
 
 

@@ -16,7 +16,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from outcome import Failed, at_end, check, skip, wait_until
+from outcome import Failed, at_end, check, wait_until
 from s3 import S3, Credentials, unverified_tls
 
 ROOT = Credentials("GABIONTESTROOT", "test-secret-0123456789abcdefghijkl")
@@ -40,8 +40,7 @@ def free_port():
 
 def binary():
     path = os.environ.get("GABION", "")
-    if not path or not os.access(path, os.X_OK):
-        skip(f"the gabion binary is not there (GABION={path!r})")
+    check(path and os.access(path, os.X_OK), f"the gabion binary is not there (GABION={path!r})")
     return path
 
 
