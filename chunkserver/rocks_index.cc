@@ -6,6 +6,7 @@
 #include <rocksdb/write_batch.h>
 
 #include "common/log.h"
+#include "common/rocks/retrying_env.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -132,16 +133,18 @@ rocksdb::BlockBasedTableOptions table_options(std::shared_ptr<rocksdb::Cache> ca
 
 }  // namespace
 
-RocksShared::RocksShared(std::size_t cache_bytes) : cache_(rocksdb::NewLRUCache(cache_bytes, 2)) {}
+RocksShared::RocksShared(std::size_t cache_bytes, std::size_t open_files)
+    : cache_(rocksdb::NewLRUCache(cache_bytes, 2)), open_files_(open_files) {}
 
 rocksdb::Options RocksShared::options() const {
   rocksdb::Options options;
+  options.env = retrying_env();
   options.create_if_missing = true;
   options.write_buffer_size = 2 * MiB;
   options.arena_block_size = 64 * KiB;
   options.max_write_buffer_number = 2;
   options.max_background_jobs = 2;
-  options.max_open_files = 64;
+  options.max_open_files = static_cast<int>(open_files_);
   options.table_cache_numshardbits = 2;
   options.target_file_size_base = 8 * MiB;
   options.max_bytes_for_level_base = 32 * MiB;
@@ -158,7 +161,7 @@ rocksdb::Options RocksShared::options() const {
 
 Result<std::unique_ptr<RocksIndex>> RocksIndex::open(const std::string& path, const DriveId& drive, const RocksShared& shared) {
   std::unique_ptr<RocksIndex> index(new RocksIndex(path, drive, shared));
-  if (rocksdb::Env::Default()->FileExists(damage_mark(path)).ok()) {
+  if (retrying_env()->FileExists(damage_mark(path)).ok()) {
     LOG(warn, "chunkserver", "the index was found damaged and is being rebuilt", field("path", path));
     TRY_OK(index->clear());
     return index;
@@ -190,7 +193,7 @@ Result<void> RocksIndex::open_db() {
 // An index found damaged while in use is marked, as a later open would not notice a bad block.
 Result<void> RocksIndex::note(const rocksdb::Status& status) {
   if (status.ok()) return {};
-  if (status.IsCorruption()) rocksdb::WriteStringToFile(rocksdb::Env::Default(), "", damage_mark(path_), true);
+  if (status.IsCorruption()) rocksdb::WriteStringToFile(retrying_env(), "", damage_mark(path_), true);
   return error_of(status);
 }
 
@@ -211,7 +214,7 @@ Result<void> RocksIndex::clear() {
   db_.reset();
   if (const auto status = rocksdb::DestroyDB(path_, shared_.options()); !status.ok()) return error_of(status);
   TRY_OK(open_db());
-  const auto removed = rocksdb::Env::Default()->DeleteFile(damage_mark(path_));
+  const auto removed = retrying_env()->DeleteFile(damage_mark(path_));
   if (!removed.ok() && !removed.IsNotFound() && !removed.IsPathNotFound()) return error_of(removed);
   return {};
 }

@@ -17,11 +17,13 @@ namespace gabion::chunkserver {
 
 class RocksShared {
  public:
-  explicit RocksShared(std::size_t cache_bytes = 16 * MiB);
+  // `open_files` applies to each index.
+  explicit RocksShared(std::size_t cache_bytes = 16 * MiB, std::size_t open_files = 64);
   rocksdb::Options options() const;
 
  private:
   std::shared_ptr<rocksdb::Cache> cache_;
+  std::size_t open_files_;
 };
 
 class RocksIndex final : public ShardIndex {

@@ -22,4 +22,5 @@ endif()
 
 add_subdirectory(net)
 add_subdirectory(pki)
+add_subdirectory(rocks)
 add_subdirectory(rpc)

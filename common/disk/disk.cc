@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/disk/shortage.h"
 
 namespace gabion {
 namespace {
@@ -51,6 +52,10 @@ DeviceLine& line_of_device(dev_t device) {
   return lines[device];
 }
 
+int open_at(int directory, const std::string& path, int flags) {
+  return retry_syscall([&] { return ::openat(directory, path.c_str(), flags | O_CLOEXEC, 0600); });
+}
+
 class PosixFile final : public File {
  public:
   PosixFile(std::string path, int fd, DeviceLine& line) : path_(std::move(path)), fd_(fd), line_(line) {}
@@ -65,11 +70,11 @@ class PosixFile final : public File {
     std::size_t done = 0;
     while (done < into.size()) {
       iovec part{into.data() + done, into.size() - done};
-      const int flags = mode == ReadMode::cached_only ? RWF_NOWAIT : 0;
-      const ssize_t n = ::preadv2(fd_, &part, 1, static_cast<off_t>(offset + done), flags);
+      const auto call = [&](int flags) { return ::preadv2(fd_, &part, 1, static_cast<off_t>(offset + done), flags); };
+      const ssize_t n = mode == ReadMode::cached_only ? call(RWF_NOWAIT) : retry_syscall([&] { return call(0); });
       if (n == 0) break;
       if (n < 0 && errno == EINTR) continue;
-      if (n < 0 && mode == ReadMode::cached_only && errno == EOPNOTSUPP) {
+      if (n < 0 && mode == ReadMode::cached_only && (errno == EOPNOTSUPP || is_shortage(errno))) {
         return Error(Errc::would_block, "the file system cannot read without waiting");
       }
       if (n < 0) return errno_error(errno, "read", path_);
@@ -82,8 +87,8 @@ class PosixFile final : public File {
     if (direct_fd() < 0) return read(offset, into, ReadMode::wait);
     std::size_t done = 0;
     while (done < into.size()) {
-      const ssize_t n = ::pread(direct_fd_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
-      if (n < 0 && errno == EINTR) continue;
+      const ssize_t n = retry_syscall(
+          [&] { return ::pread(direct_fd_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done)); });
       if (n < 0) return errno_error(errno, "direct read", path_);
       done += static_cast<std::size_t>(n);
       if (n == 0 || done % kDirectAlignment != 0) break;  // the end of the file
@@ -101,8 +106,7 @@ class PosixFile final : public File {
         const std::size_t from = i == index ? skip : 0;
         parts[count] = {const_cast<std::byte*>(pieces[i].data() + from), pieces[i].size() - from};
       }
-      ssize_t n = ::pwritev(fd_, parts, count, static_cast<off_t>(offset));
-      if (n < 0 && errno == EINTR) continue;
+      ssize_t n = retry_syscall([&] { return ::pwritev(fd_, parts, count, static_cast<off_t>(offset)); });
       if (n < 0) return errno_error(errno, "write", path_);
       offset += static_cast<std::uint64_t>(n);
       while (index < pieces.size() && static_cast<std::size_t>(n) >= pieces[index].size() - skip) {
@@ -147,18 +151,16 @@ class PosixFile final : public File {
   }
   Result<std::uint64_t> size() override {
     struct stat st {};
-    if (::fstat(fd_, &st) != 0) return errno_error(errno, "fstat", path_);
+    if (retry_syscall([&] { return ::fstat(fd_, &st); }) != 0) return errno_error(errno, "fstat", path_);
     return static_cast<std::uint64_t>(st.st_size);
   }
   Result<void> truncate(std::uint64_t size) override {
-    if (::ftruncate(fd_, static_cast<off_t>(size)) != 0) return errno_error(errno, "ftruncate", path_);
+    const int rc = retry_syscall([&] { return ::ftruncate(fd_, static_cast<off_t>(size)); });
+    if (rc != 0) return errno_error(errno, "ftruncate", path_);
     return {};
   }
   Result<void> reserve(std::uint64_t bytes) override {
-    int rc = 0;
-    do {
-      rc = ::fallocate(fd_, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes));
-    } while (rc != 0 && errno == EINTR);
+    const int rc = retry_syscall([&] { return ::fallocate(fd_, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)); });
     if (rc != 0 && errno != EOPNOTSUPP && errno != ENOSYS) return errno_error(errno, "fallocate", path_);
     return {};
   }
@@ -173,14 +175,14 @@ class PosixFile final : public File {
     std::call_once(direct_opened_, [this] {
       const std::string self = "/proc/self/fd/" + std::to_string(fd_);
       const int access = ::fcntl(fd_, F_GETFL) & O_ACCMODE;
-      direct_fd_ = ::open(self.c_str(), access | O_DIRECT | O_CLOEXEC);
+      direct_fd_ = open_at(AT_FDCWD, self, access | O_DIRECT);
     });
     return direct_fd_;
   }
   Result<void> write_aligned(std::uint64_t offset, const std::byte* from, std::size_t bytes) const {
     for (std::size_t done = 0; done < bytes;) {
-      const ssize_t n = ::pwrite(direct_fd_, from + done, bytes - done, static_cast<off_t>(offset + done));
-      if (n < 0 && errno == EINTR) continue;
+      const ssize_t n =
+          retry_syscall([&] { return ::pwrite(direct_fd_, from + done, bytes - done, static_cast<off_t>(offset + done)); });
       if (n < 0) return errno_error(errno, "direct write", path_);
       // A short write may end within a block, which is then written again from its start.
       const std::size_t whole = static_cast<std::size_t>(n) / kDirectAlignment * kDirectAlignment;
@@ -208,8 +210,8 @@ Result<void> File::write_direct(std::uint64_t offset, std::span<const ByteView> 
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open_root(const std::string& root) {
   struct stat st {};
-  if (::stat(root.c_str(), &st) != 0) return errno_error(errno, "open", root);
-  const int fd = ::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (retry_syscall([&] { return ::stat(root.c_str(), &st); }) != 0) return errno_error(errno, "open", root);
+  const int fd = open_at(AT_FDCWD, root, O_RDONLY | O_DIRECTORY);
   if (fd < 0) return errno_error(errno, "open", root);
   return std::unique_ptr<PosixDisk>(new PosixDisk(root, fd, line_of_device(st.st_dev)));
 }
@@ -220,36 +222,40 @@ PosixDisk::~PosixDisk() {
 }
 
 Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenMode mode) {
-  int flags = O_CLOEXEC | O_NOFOLLOW;
+  int flags = O_NOFOLLOW;
   if (mode == OpenMode::read) flags |= O_RDONLY;
   if (mode == OpenMode::update) flags |= O_RDWR;
   if (mode == OpenMode::create) flags |= O_RDWR | O_CREAT | O_EXCL;
-  const int fd = ::openat(root_fd_, path.c_str(), flags, 0600);
+  const int fd = open_at(root_fd_, path, flags);
   if (fd < 0) return errno_error(errno, "open", root_ + "/" + path);
   return std::unique_ptr<File>(new PosixFile(root_ + "/" + path, fd, line_));
 }
 
 Result<void> PosixDisk::make_dir(const std::string& path) {
-  if (::mkdirat(root_fd_, path.c_str(), 0700) != 0 && errno != EEXIST) {
+  if (retry_syscall([&] { return ::mkdirat(root_fd_, path.c_str(), 0700); }) != 0 && errno != EEXIST) {
     return errno_error(errno, "mkdir", root_ + "/" + path);
   }
   return {};
 }
 
 Result<std::vector<std::string>> PosixDisk::list(const std::string& path) {
-  const int fd = ::openat(root_fd_, path.empty() ? "." : path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int fd = open_at(root_fd_, path.empty() ? "." : path, O_RDONLY | O_DIRECTORY);
   if (fd < 0) return errno_error(errno, "open", root_ + "/" + path);
-  DIR* dir = ::fdopendir(fd);
-  if (dir == nullptr) {
+  DIR* dir = nullptr;
+  if (retry_syscall([&] { return (dir = ::fdopendir(fd)) == nullptr ? -1 : 0; }) != 0) {
     ::close(fd);
     return errno_error(errno, "opendir", root_ + "/" + path);
   }
   std::vector<std::string> names;
-  errno = 0;
-  while (const dirent* entry = ::readdir(dir)) {
+  const dirent* entry = nullptr;
+  const auto next = [&] {
+    errno = 0;
+    entry = ::readdir(dir);
+    return entry == nullptr && errno != 0 ? -1 : 0;
+  };
+  while (retry_syscall(next) == 0 && entry != nullptr) {
     const std::string_view name = entry->d_name;
     if (name != "." && name != "..") names.emplace_back(name);
-    errno = 0;
   }
   const int failure = errno;
   ::closedir(dir);
@@ -259,20 +265,21 @@ Result<std::vector<std::string>> PosixDisk::list(const std::string& path) {
 }
 
 Result<void> PosixDisk::rename(const std::string& from, const std::string& to) {
-  if (::renameat(root_fd_, from.c_str(), root_fd_, to.c_str()) != 0) {
+  if (retry_syscall([&] { return ::renameat(root_fd_, from.c_str(), root_fd_, to.c_str()); }) != 0) {
     return errno_error(errno, "rename", root_ + "/" + from);
   }
   return {};
 }
 
 Result<void> PosixDisk::remove(const std::string& path) {
-  if (::unlinkat(root_fd_, path.c_str(), 0) == 0) return {};
-  if (errno == EISDIR && ::unlinkat(root_fd_, path.c_str(), AT_REMOVEDIR) == 0) return {};
+  const auto unlink = [&](int flags) { return retry_syscall([&] { return ::unlinkat(root_fd_, path.c_str(), flags); }); };
+  if (unlink(0) == 0) return {};
+  if (errno == EISDIR && unlink(AT_REMOVEDIR) == 0) return {};
   return errno_error(errno, "unlink", root_ + "/" + path);
 }
 
 Result<void> PosixDisk::sync_dir(const std::string& path) {
-  const int fd = ::openat(root_fd_, path.empty() ? "." : path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int fd = open_at(root_fd_, path.empty() ? "." : path, O_RDONLY | O_DIRECTORY);
   if (fd < 0) return errno_error(errno, "open", root_ + "/" + path);
   const int rc = ::fsync(fd);
   const int failure = errno;
@@ -283,7 +290,7 @@ Result<void> PosixDisk::sync_dir(const std::string& path) {
 
 Result<DiskSpace> PosixDisk::space() {
   struct statvfs st {};
-  if (::fstatvfs(root_fd_, &st) != 0) return errno_error(errno, "statvfs", root_);
+  if (retry_syscall([&] { return ::fstatvfs(root_fd_, &st); }) != 0) return errno_error(errno, "statvfs", root_);
   return DiskSpace{.total_bytes = st.f_blocks * st.f_frsize, .available_bytes = st.f_bavail * st.f_frsize};
 }
 
@@ -292,7 +299,7 @@ void PosixDisk::unlock() {
 }
 
 Result<void> PosixDisk::lock(const std::string& path) {
-  const int fd = ::openat(root_fd_, path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+  const int fd = open_at(root_fd_, path, O_RDWR | O_CREAT | O_NOFOLLOW);
   if (fd < 0) return errno_error(errno, "open", root_ + "/" + path);
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
     const int failure = errno;

@@ -13,6 +13,7 @@
 #include <filesystem>
 
 #include "common/check.h"
+#include "common/rocks/retrying_env.h"
 #include "metadata/state/keys.h"
 
 namespace gabion::metadata {
@@ -97,6 +98,7 @@ rocksdb::ColumnFamilyOptions family_options(std::size_t write_buffer_bytes, cons
 
 rocksdb::DBOptions db_options() {
   rocksdb::DBOptions db;
+  db.env = retrying_env();
   db.create_if_missing = true;
   db.create_missing_column_families = true;
   db.atomic_flush = true;

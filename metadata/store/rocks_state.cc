@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/crypto/crc.h"
+#include "common/disk/shortage.h"
 #include "common/log.h"
 
 namespace gabion::metadata {
@@ -132,7 +133,7 @@ Result<std::shared_ptr<KvStore>> RocksStateStorage::open(std::size_t drive) {
     current.emplace();
     current->directory = 1;
     std::error_code ignored;  // a half-made first directory
-    std::filesystem::remove_all(full_path(drive, directory_path(1)), ignored);
+    remove_tree(full_path(drive, directory_path(1)), ignored);
   }
   // A copy that is written to goes its own way: its next tables have names that the source uses for others.
   if (!current->mark.primary) {
@@ -187,7 +188,7 @@ std::vector<Result<void>> RocksStateStorage::copy(std::size_t from, std::vector<
     TRY(auto current, load(from));
     if (!current) return Error(Errc::unavailable, "the state to copy is gone");
     std::error_code ignored;
-    std::filesystem::remove_all(full_path(from, scratch), ignored);
+    remove_tree(full_path(from, scratch), ignored);
     TRY_OK(store->checkpoint(full_path(from, scratch)));
     if (!wanted()) return Error(Errc::conflict, "the copy would hold more than it may");
     current->mark.index = index;
@@ -200,7 +201,7 @@ std::vector<Result<void>> RocksStateStorage::copy(std::size_t from, std::vector<
     if (!results.back()) discard(drive);
   }
   std::error_code ignored;
-  std::filesystem::remove_all(full_path(from, scratch), ignored);
+  remove_tree(full_path(from, scratch), ignored);
   return results;
 }
 
@@ -221,7 +222,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
   Disk& disk = *places_[to].disk;
   const std::string directory = directory_path(next.directory);
   std::error_code failure;
-  std::filesystem::remove_all(full_path(to, directory), failure);
+  remove_tree(full_path(to, directory), failure);
   TRY_OK(disk.make_dir(directory));
   TRY(const auto names, places_[from].disk->list(scratch));
   for (const std::string& name : names) {
@@ -255,7 +256,7 @@ Result<void> RocksStateStorage::take_in(std::size_t drive, const std::string& fr
   Disk& disk = *places_[drive].disk;
   const std::string directory = directory_path(next.directory);
   std::error_code ignored;  // what a power cut left here
-  std::filesystem::remove_all(full_path(drive, directory), ignored);
+  remove_tree(full_path(drive, directory), ignored);
   TRY_OK(disk.sync_dir(from));
   TRY_OK(disk.rename(from, directory));
   TRY_OK(disk.sync_dir(root_));
@@ -296,7 +297,7 @@ void RocksStateStorage::remove_others(std::size_t drive, const std::string& keep
                               name.find_first_not_of("0123456789") == std::string::npos;
     if (!is_directory || path == keep || slots_[drive].travelling.contains(path)) continue;
     std::error_code failure;
-    std::filesystem::remove_all(full_path(drive, path), failure);
+    remove_tree(full_path(drive, path), failure);
     if (failure) LOG(warn, "metadata", "cannot remove an old copy of the state", field("path", full_path(drive, path)));
   }
 }

@@ -1,8 +1,7 @@
 // States that travel: a checkpoint of the open store whose files are read by another node, the files that come from one, and a
 // state that becomes another group's.
-#include <filesystem>
-
 #include "common/check.h"
+#include "common/disk/shortage.h"
 #include "metadata/store/rocks_state.h"
 
 namespace gabion::metadata {
@@ -13,7 +12,7 @@ class RocksStateStorage::Export final : public StateExport {
       : storage_(storage), drive_(drive), directory_(std::move(directory)), lineage_(lineage) {}
   ~Export() override {
     std::error_code ignored;  // then the next opening removes it
-    std::filesystem::remove_all(storage_.full_path(drive_, directory_), ignored);
+    remove_tree(storage_.full_path(drive_, directory_), ignored);
     const std::lock_guard lock(storage_.slots_[drive_].mutex);
     storage_.slots_[drive_].travelling.erase(directory_);
   }
@@ -56,7 +55,7 @@ class RocksStateStorage::Import final : public StateImport {
   ~Import() override {
     open_.clear();
     std::error_code ignored;  // then the next opening removes it
-    std::filesystem::remove_all(storage_.full_path(drive_, directory_), ignored);
+    remove_tree(storage_.full_path(drive_, directory_), ignored);
     const std::lock_guard lock(storage_.slots_[drive_].mutex);
     storage_.slots_[drive_].travelling.erase(directory_);
   }
@@ -135,7 +134,7 @@ Result<std::unique_ptr<StateExport>> RocksStateStorage::export_open(std::size_t 
     if (!current) return Error(Errc::unavailable, "the state to export is gone");
     const std::string directory = root_ + "/outgoing-" + std::to_string(++slots_[drive].exports);
     std::error_code ignored;
-    std::filesystem::remove_all(full_path(drive, directory), ignored);
+    remove_tree(full_path(drive, directory), ignored);
     TRY_OK(store->checkpoint(full_path(drive, directory)));
     slots_[drive].travelling.insert(directory);
     made = std::make_unique<Export>(*this, drive, directory, current->lineage);
@@ -152,7 +151,7 @@ Result<std::unique_ptr<StateImport>> RocksStateStorage::import_to(std::size_t dr
   if (!slots_[drive].travelling.insert(directory).second) return Error(Errc::conflict,
                                                                        "this drive is already receiving a snapshot");
   std::error_code ignored;
-  std::filesystem::remove_all(full_path(drive, directory), ignored);
+  remove_tree(full_path(drive, directory), ignored);
   return std::unique_ptr<StateImport>(std::make_unique<Import>(*this, drive, directory));
 }
 
@@ -166,7 +165,7 @@ Result<bool> RocksStateStorage::split_off(std::size_t drive, StateStorage& other
   if (!there && there.error().code != Errc::corrupt) return there.error();
   if (there && *there && (*there)->mark.index >= index) return false;
   std::error_code ignored;  // what a power cut left
-  std::filesystem::remove_all(full_path(drive, scratch), ignored);
+  remove_tree(full_path(drive, scratch), ignored);
   {
     const std::lock_guard lock(slots_[drive].mutex);
     const auto store = slots_[drive].store.lock();

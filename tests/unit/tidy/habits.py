@@ -10,7 +10,7 @@ FOLDERS = ("common", "ring", "erasure", "chunkserver", "client", "metadata", "ga
 
 # pattern -> (what to use instead, path prefixes where it is allowed)
 BANNED = {
-    r"std::this_thread::sleep": ("Clock::sleep", ("client/", "tools/bench", "tests/")),
+    r"std::this_thread::sleep": ("Clock::sleep", ("common/disk/shortage.cc", "client/", "tools/bench", "tests/")),
     r"(steady|system)_clock::now\(": ("Clock", ("common/clock.cc", "common/log.cc", "client/", "tools/bench", "tests/")),
     r"\brand\(\)|std::random_device": ("Rng", ()),
     r"std::cout|std::cerr": ("LOG, or fmt::print in tools", ()),

@@ -13,21 +13,22 @@ DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_stor
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
 S3 = BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep", "gateway/usage/meter.h", "gateway/http/exchange.h",
                                      "gateway/iam", "gateway/limits", "gateway/policy", "gateway/data/data_store.h",
-                                     "gateway/audit/trail.h"]
+                                     "gateway/audit/trail.h", "gateway/http/parsed_body.h"]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
 LAYERS = {
-    **{folder: BASE for folder in BASE + ["common/third", "common/pki", "ring", "erasure", "gateway/policy"]},
+    **{folder: BASE for folder in BASE + ["common/third", "common/pki", "common/rocks", "ring", "erasure", "gateway/policy"]},
     "common/net": NET,
     "common/rpc": NET,
     "client/s3": NET,
-    "chunkserver": RPC,
+    "chunkserver": RPC + ["common/rocks"],
     "metadata": BASE,
     "metadata/state": BASE + ["metadata", "ring/ring.h"],
     "metadata/log": BASE + ["metadata"],
     "metadata/raft": BASE + ["metadata", "metadata/log", "metadata/state/state_storage.h"],
-    "metadata/store": RPC + ["metadata", "metadata/log", "metadata/raft", "metadata/state", "metadata/remote/rpc.pb.h"],
+    "metadata/store": RPC + ["common/rocks", "metadata", "metadata/log", "metadata/raft", "metadata/state",
+                             "metadata/remote/rpc.pb.h"],
     "metadata/local": BASE + ["metadata", "metadata/raft", "metadata/state", "metadata/store"],
     "metadata/cluster": RPC + ["ring/ring.h", "erasure/codec.h", "metadata"],
     "metadata/remote": RPC + ["metadata", "metadata/cluster", "metadata/raft/raft.h"],
@@ -38,7 +39,7 @@ LAYERS = {
     "gateway/iam": BASE + METADATA + ["gateway/policy"],
     "gateway/limits": BASE + METADATA + ["gateway/iam"],
     "gateway/aws": BASE + ["gateway/http/exchange.h", "gateway/iam/credentials.h", "gateway/iam/identity.h",
-                           "metadata/records.pb.h"],
+                           "gateway/http/parsed_body.h", "metadata/records.pb.h"],
     "gateway/iam_api": NET + ["gateway/http", "gateway/iam", "gateway/policy", "gateway/aws", "metadata/records.pb.h",
                               "gateway/audit/trail.h"],
     "gateway/console": BASE + ["gateway/audit/trail.h", "gateway/http", "gateway/iam", "gateway/iam_api",
@@ -60,7 +61,7 @@ LIBRARIES = {
     "boost/beast": ["common/third", "gateway/http/parser"],
     "boost/asio/ssl": ["common/third", "common/net", "client/s3", "tools/bench"],
     "boost/asio/ip": ["common/net", "client/s3", "server", "tools"],
-    "rocksdb/": ["chunkserver", "metadata/store", "server"],
+    "rocksdb/": ["chunkserver", "common/rocks", "metadata/store", "server"],
     "pugixml": ["gateway/aws", "gateway/s3"],
     "CLI/": ["server/config", "tools"],
     "toml++": ["server/config", "tools"],
