@@ -21,10 +21,13 @@
 #include "gateway/s3/s3_handler.h"
 #include "gateway/s3/web/website_pages.h"
 #include "server/admin/admin_handler.h"
+#include "server/body_memory.h"
 #include "server/config/addresses.h"
+#include "server/config/descriptors.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
 #include "server/guarded_key.h"
+#include "server/liveness.h"
 #include "server/node_reports.h"
 #include "server/process_metrics.h"
 #include "server/storage.h"
@@ -53,8 +56,9 @@ class Front {
  private:
   Result<void> start_s3(gateway::http::ServerOptions options);
   Result<void> start_redirect(const Certificates& certificates);
-  // As http_options(), with a record of what never reaches a handler.
-  gateway::http::ServerOptions options_of(std::string_view port, const net::ListenAddress& address,
+  const char* failure() const;  // why /health/live fails, or nullptr
+  // As http_options(), with the memory budget and a record of what never reaches a handler.
+  gateway::http::ServerOptions options_of(HttpPort port, const net::ListenAddress& address,
                                           const std::shared_ptr<net::TlsContext>& tls);
 
   const Config& config_;
@@ -62,6 +66,7 @@ class Front {
   Clock& clock_;
   Rng& rng_;
   std::atomic<bool> serving_{false};
+  BodyMemory body_memory_;
   gateway::s3::Options s3_options_;
   gateway::http::HttpMetrics http_metrics_, admin_metrics_, redirect_metrics_;
   gateway::s3::S3Metrics s3_metrics_;
@@ -84,11 +89,13 @@ class Front {
 };
 
 Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry)
-    : config_(config), storage_(storage), clock_(clock), rng_(rng), threads_(threads),
+    : config_(config), storage_(storage), clock_(clock), rng_(rng),
+      body_memory_(storage.memory(), clock, std::chrono::seconds(config.memory_wait_seconds)), threads_(threads),
       sessions_(storage.secrets().master_key, storage.directory(), rng), web_(clock), providers_(web_, clock),
       backend_{storage.directory(), storage.accounts(), sessions_, providers_, clock, rng},
       console_(backend_, storage.metadata(), storage.audit()),
-      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_) {
+      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_,
+             [this] { return failure(); }) {
   if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
   s3_options_.version_ids = storage.version_ids();
@@ -119,7 +126,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
                                 return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
                                                                              std::move(code));
                               },
-                              &reports_->access_log(), std::move(settle_usage)});
+                              &reports_->access_log(), std::move(settle_usage), [this] { return failure(); }});
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;
@@ -133,13 +140,19 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   if (!config.tls_redirect_listen.empty()) redirect_metrics_.register_with(registry, "port=\"redirect\"");
 }
 
-gateway::http::ServerOptions Front::options_of(std::string_view port, const net::ListenAddress& address,
+const char* Front::failure() const {
+  const char* const reason = storage_.failure();
+  return reason != nullptr ? reason : shortage_failure(config_);
+}
+
+gateway::http::ServerOptions Front::options_of(HttpPort port, const net::ListenAddress& address,
                                                const std::shared_ptr<net::TlsContext>& tls) {
-  gateway::http::ServerOptions options = http_options(config_, address, tls);
+  gateway::http::ServerOptions options = http_options(config_, port, address, tls);
+  options.reserve_memory = std::bind_front(&BodyMemory::reserve, &body_memory_);
   if (!refusals_) return options;
   options.on_refusal = [this, port](std::string_view peer, const gateway::http::Refusal& refusal) {
     gateway::audit::Event event;
-    event.type = port;
+    event.type = port_name(port);
     event.source = peer;
     event.error = refusal.code;
     event.detail = refusal.message;
@@ -154,8 +167,8 @@ Result<void> Front::start(const Certificates& certificates) {
   // Both addresses before either server, so that no mistake leaves one running.
   TRY(const net::ListenAddress s3_address, listen_address(config_.listen));
   TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
-  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of("s3", s3_address, tls)));
-  const gateway::http::ServerOptions admin_options = options_of("admin", admin_address, tls);
+  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of(HttpPort::s3, s3_address, tls)));
+  const gateway::http::ServerOptions admin_options = options_of(HttpPort::admin, admin_address, tls);
   admin_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *admin_iam_, admin_options,
                                                               admin_metrics_);
   auto started = admin_server_->start();
@@ -181,8 +194,8 @@ Result<void> Front::start_redirect(const Certificates& certificates) {
   if (config_.tls_redirect_listen.empty()) return {};
   TRY(const net::ListenAddress address, listen_address(config_.tls_redirect_listen));
   redirect_ = std::make_unique<RedirectHandler>(certificates.challenges(), port_, refusals_ ? &*refusals_ : nullptr);
-  redirect_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *redirect_,
-                                                                 options_of("redirect", address, nullptr), redirect_metrics_);
+  redirect_server_ = std::make_unique<gateway::http::HttpServer>(
+      threads_.executors(), clock_, rng_, *redirect_, options_of(HttpPort::redirect, address, nullptr), redirect_metrics_);
   TRY(redirect_port_, redirect_server_->start());
   return {};
 }
@@ -193,6 +206,7 @@ void Front::stop(Duration grace) {
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
+  block_on(executor, body_memory_.close());
   if (refusals_) block_on(executor, refusals_->stop());
   reports_->stop();
 }
@@ -239,6 +253,10 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
   }
   if (storage.secrets().place->where() == MasterKeyPlace::Where::drives) {
     LOG(info, "serve", "the master key is stored on the drives it protects; set GABION_MASTER_KEY_FILE to store it elsewhere");
+  }
+  if (const std::size_t connections = descriptor_budget(config).s3.connections; connections < config.connections) {
+    LOG(info, "serve", "the open file limit allows fewer connections than limits.connections; raise it (ulimit -n, LimitNOFILE)",
+        field("open_file_limit", open_file_limit()), field("connections", connections));
   }
   LOG(info, "serve", "serving", field("endpoint", fmt::format("{}://{}", scheme, config.listen)), field("port", front.port()),
       field("admin_port", front.admin_port()), field("class", erasure::to_string(storage.profile())),

@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "common/disk/shortage.h"
+#include "server/config/descriptors.h"
 #include "server/config/threads.h"
 
 namespace gabion::serve {
@@ -42,6 +44,11 @@ void register_process_metrics(MetricsRegistry& registry) {
   registry.add("process_virtual_memory_bytes", "Virtual memory.", "", [] { return memory_pages(0); });
   registry.add("process_resident_memory_bytes", "Resident memory.", "", [] { return memory_pages(1); });
   registry.add("process_open_fds", "Open file descriptors.", "", open_descriptors);
+  registry.add("process_max_fds", "Limit on open file descriptors.", "", [] { return static_cast<double>(open_file_limit()); });
+  registry.add("gabion_shortage_retries", "Disk operations retried after EMFILE, ENFILE or ENOMEM since the start.", "",
+               [] { return static_cast<double>(shortage_retries()); });
+  registry.add("gabion_shortage_seconds", "How long the oldest disk operation has waited for descriptors or kernel memory.", "",
+               [] { return std::chrono::duration<double>(shortage_duration()).count(); });
 }
 
 }  // namespace gabion::serve

@@ -123,8 +123,8 @@ class Ports {
  public:
   Ports(const Seal::Options& options, http::Handler& gateway, http::Handler& admin) : options_(options) {
     const Config& config = options_.config;
-    if (describe_node(config).gateway()) open(config.listen, gateway);
-    open(config.admin_listen, admin);
+    if (describe_node(config).gateway()) open(HttpPort::s3, config.listen, gateway);
+    open(HttpPort::admin, config.admin_listen, admin);
   }
   ~Ports() {
     for (const auto& server : servers_) block_on(options_.executors.front(), server->stop(std::chrono::seconds(1)));
@@ -132,15 +132,15 @@ class Ports {
   const Result<void>& opened() const { return opened_; }
 
  private:
-  void open(const std::string& at, http::Handler& handler) {
+  void open(HttpPort port, const std::string& at, http::Handler& handler) {
     if (!opened_) return;
     auto address = listen_address(at);
     if (!address) {
       opened_ = address.error();
       return;
     }
-    auto server = std::make_unique<http::HttpServer>(options_.executors, options_.clock, options_.rng, handler,
-                                                     http_options(options_.config, *std::move(address), options_.tls), metrics_);
+    const http::ServerOptions served = http_options(options_.config, port, *std::move(address), options_.tls);
+    auto server = std::make_unique<http::HttpServer>(options_.executors, options_.clock, options_.rng, handler, served, metrics_);
     if (auto started = server->start(); started) servers_.push_back(std::move(server));
     else opened_ = started.error();
   }

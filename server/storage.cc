@@ -1,18 +1,20 @@
 #include "server/storage.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
 
 #include "common/async.h"
 #include "common/check.h"
+#include "common/disk/shortage.h"
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/config/addresses.h"
+#include "server/config/cgroup.h"
 #include "server/keys/audit_key.h"
+#include "server/liveness.h"
 
 namespace gabion::serve {
 namespace {
@@ -26,8 +28,7 @@ constexpr WallMicros kMicrosPerSecond = 1'000'000;
 
 std::size_t memory_budget(const Config& config) {
   if (config.memory_bytes != 0) return config.memory_bytes;
-  const auto pages = static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES));
-  return pages * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)) / kMemoryShare;
+  return usable_memory() / kMemoryShare;
 }
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }
@@ -374,6 +375,7 @@ task<void> Storage::watch() {
   while (!stopping_) {
     co_await drives_.watch([this](const DriveId& id) { return metadata_problem(id); },
                            [this](LocalDrive& drive, std::string why) { return lose_drive(drive, std::move(why)); });
+    failure_ = storage_failure(drives_, metadata_->member());
     renew();
     for (Duration slept{}; slept < kWatchInterval && !stopping_; slept += std::chrono::milliseconds(100)) {
       co_await clock_.sleep(std::chrono::milliseconds(100));
@@ -395,9 +397,12 @@ task<void> Storage::ask_failed_drives() {
 task<void> Storage::give_up_hanging_drives() {
   const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
   TimePoint looked = clock_.now(), awake_since = looked;
+  std::uint64_t retries = 0;
   while (!stopping_) {
     const TimePoint now = clock_.now();
     if (now - std::exchange(looked, now) > kAskInterval + patience / 2) awake_since = now;
+    // A call that waits for descriptors or memory is no sign of a hung drive.
+    if (const std::uint64_t total = shortage_retries(); std::exchange(retries, total) != total) awake_since = now;
     if (now - awake_since >= patience) drives_.give_up_hanging();
     co_await clock_.sleep(kAskInterval);
   }

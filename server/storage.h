@@ -60,6 +60,9 @@ class Storage {
 
   metadata::Metadata& metadata() { return metadata_->metadata(); }
   gateway::data::DataStore& data() { return *blocks_; }
+  gateway::data::MemoryBudget& memory() { return *memory_; }
+  // Why only a restart can help (server/liveness.h), or nullptr. Thread-safe.
+  const char* failure() const { return failure_; }
   const Secrets& secrets() const { return secrets_; }
   const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
   NodeId self() const { return self_; }
@@ -142,6 +145,7 @@ class Storage {
   Event membership_changed_;
   bool opening_to_others_ = false;
   std::atomic<bool> started_{false};
+  std::atomic<const char*> failure_{nullptr};
 
   Gate gate_;
   std::atomic<bool> stopping_{false};

@@ -25,6 +25,8 @@ class ByteStream {
   // At least one byte, at most into.size(). end_of_stream when the peer has closed, deadline when the
   // deadline passed.
   virtual task<Result<std::size_t>> read_some(MutableBytes into) = 0;
+  // As read_some(), for plain bytes that precede the TLS handshake, if there is one. Only before any other read or write.
+  virtual task<Result<std::size_t>> read_preamble(MutableBytes into) { return read_some(into); }
   // All pieces, as one gathered write where possible. The pieces must stay valid until it returns.
   virtual task<Result<void>> write_all(std::span<const ByteView> pieces) = 0;
   // Reads and writes under way or started later fail with Errc::deadline after this moment. Cheap enough to

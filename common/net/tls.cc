@@ -79,6 +79,18 @@ class TlsStream final : public SocketStream {
     }
   }
 
+  task<Result<std::size_t>> read_preamble(MutableBytes into) override {
+    for (;;) {
+      CO_CHECK(usable());
+      const ssize_t n = ::recv(socket_.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
+      if (n > 0) co_return static_cast<std::size_t>(n);
+      peer_closed_ = n == 0;
+      if (peer_closed_) co_return Error(Errc::end_of_stream, "the peer closed the connection");
+      if (errno != EAGAIN && errno != EINTR) co_return io_error(errno, "recv");
+      if (const auto error = co_await wait_readable()) co_return io_error(error.value(), "recv");
+    }
+  }
+
   task<Result<void>> write_all(std::span<const ByteView> pieces) override {
     std::size_t total = 0;
     for (const ByteView piece : pieces) total += piece.size();

@@ -152,14 +152,15 @@ task<void> RpcServer::talk(Thread& thread, std::unique_ptr<net::ByteStream> stre
   } else {
     caller = certified.error();
   }
-  thread.end_greeting(*stream);
   if (!caller) {
     metrics_.refused.add();
     if (caller.error().code == Errc::denied) {
       LOG(warn, "rpc", "a connection is refused", field("from", stream->peer_address()), field("why", caller.error().message));
     }
-    co_return co_await stream->close();
+    co_await stream->close();  // may linger, so the connection counts against max_greeting until it is closed
   }
+  thread.end_greeting(*stream);
+  if (!caller) co_return;
   const bool moves = background_ != nullptr && caller->priority == Priority::background && !is_stranger;
   if (!moves) co_return co_await converse(thread, std::move(stream), caller->peer);
   auto elsewhere = net::take_mutual_tls(*stream);

@@ -7,6 +7,7 @@
 #include "gateway/aws/chunk_chain.h"
 #include "gateway/aws/chunked.h"
 #include "gateway/aws/trailer.h"
+#include "gateway/http/parsed_body.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -44,14 +45,17 @@ class VerifiedPayload final : public Payload {
   }
 
   task<S3Result<std::string>> read_all(std::size_t limit) override {
-    std::string out;
     if (promise_.length.value_or(0) > limit) co_return S3Error(kMaxMessageLengthExceeded);
+    http::ParsedBody body(exchange_, limit);
     for (;;) {
       CO_TRY(const ByteView piece, co_await next());
-      if (piece.empty()) co_return out;
-      if (piece.size() > limit - out.size()) co_return S3Error(kMaxMessageLengthExceeded);
-      out.append(as_text(piece));
+      if (piece.empty()) break;
+      const auto added = co_await body.append(piece);
+      if (!added) co_return added.error().code == Errc::too_large ? S3Error(kMaxMessageLengthExceeded) : to_s3(added.error());
     }
+    auto text = co_await body.finish();
+    if (!text) co_return to_s3(text.error());
+    co_return *std::move(text);
   }
 
   std::uint64_t size() const override { return size_; }

@@ -8,6 +8,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/http/parsed_body.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 #include "gateway/iam_api/parameters.h"
@@ -44,16 +45,6 @@ bool is_from_here(const http::RequestHead& head) {
 
 std::string form_key_of(const Visitor& visitor) {
   return hex_encode(as_bytes(hmac_sha256(visitor.secret, "gabion console form")).first(16));
-}
-
-task<Result<std::string>> read_console_form(http::Exchange& exchange) {
-  std::string form;
-  for (;;) {
-    CO_TRY(const ByteView piece, co_await exchange.read_body());
-    if (piece.empty()) co_return form;
-    if (form.size() + piece.size() > kFormMax) co_return Error(Errc::too_large, "the form is too long");
-    form += as_text(piece);
-  }
 }
 
 Answer go_to(std::string location) {
@@ -140,7 +131,10 @@ task<Answer> Console::answer(Visit& visit) {
 }
 
 task<Answer> Console::answer_form(Visit& visit) {
-  const auto body = co_await read_console_form(visit.exchange);
+  const auto body = co_await http::read_parsed_body(visit.exchange, kFormMax);
+  if (!body && body.error().code == Errc::exhausted) {
+    co_return Answer(503, message_page("Server busy", "The server is overloaded. Please try again."), "SlowDown");
+  }
   auto form = body ? iam::api::Parameters::parse(*body) : body.error();
   const bool is_ours = form && is_from_here(visit.head) &&
                        (!visit.visitor || visit.path == "/console/sign-in" ||

@@ -18,6 +18,8 @@
 
 namespace gabion::gateway::http {
 
+class Proxies;
+
 struct Header {
   std::string name;  // lower case
   std::string value;
@@ -29,10 +31,13 @@ struct RequestHead {
   std::string_view path() const;   // the target before '?', still percent-encoded
   std::string_view query() const;  // after '?', still percent-encoded; empty when there is none
   std::vector<Header> headers;     // in the order sent; repeated names stay separate
+  // These four describe the client, also behind a trusted proxy (proxies.h). There the port may be 0, and the version and cipher
+  // are empty.
   std::string peer;                // "192.0.2.7:50312"
   bool encrypted = false;          // TLS
   std::string_view tls_version;    // "1.3"; a literal
   std::string_view tls_cipher;     // "TLS_AES_128_GCM_SHA256"; a literal
+  Proxies* forwarding_ignored_by = nullptr;  // set if an untrusted sender supplied forwarding headers
   // Body framing: exactly one of these, as the session has checked.
   std::optional<std::uint64_t> content_length;
   bool chunked = false;
@@ -40,7 +45,12 @@ struct RequestHead {
   // The first header of this (lower-case) name, or nullptr.
   const std::string* find(std::string_view name) const;
   std::string_view get(std::string_view name) const;  // empty when absent
+  // Call it when a policy condition reads `peer` or `encrypted`. Warns if a proxy seems to be missing from the trusted ones.
+  void note_policy_use(std::string_view condition_key) const;
 };
+
+// A parsed body reserves its text while it arrives, then the parser's tree.
+enum class BodyMemoryUse { text, tree };
 
 class Exchange {
  public:
@@ -55,6 +65,8 @@ class Exchange {
   // end_of_stream when the peer went away in the middle; deadline when it was too slow; invalid when the
   // framing is broken.
   virtual task<Result<ByteView>> read_body() = 0;
+  // Takes `bytes` from the memory budget until the response begins (parsed_body.h). Waits for them; exhausted after a timeout.
+  virtual task<Result<void>> reserve_memory(BodyMemoryUse use, std::size_t bytes) = 0;
   // HTTP trailers of a chunked body, once read_body() has returned empty.
   virtual const std::vector<Header>& trailers() const = 0;
 

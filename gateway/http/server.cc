@@ -19,7 +19,7 @@ constexpr Duration kBusyTime = std::chrono::seconds(2);
 constexpr std::size_t kImbalance = 2;
 constexpr Duration kDrainPoll = std::chrono::milliseconds(20);
 constexpr std::size_t kDrawn = 64;
-constexpr std::ptrdiff_t kLeavingMax = 1000;  // that are told why, which may take seconds; others are just closed
+constexpr Duration kAcceptPause = std::chrono::milliseconds(2);
 
 std::string no_room(SessionHost& host) {
   const std::string request_id;
@@ -42,9 +42,10 @@ std::string no_room(SessionHost& host) {
 // Used on its own thread only, apart from `count`.
 struct HttpServer::Thread {
   Thread(Executor e, Clock& clock, Rng& rng, Handler& handler, const ServerOptions& options,
-         HttpMetrics& metrics)
+         HttpMetrics& metrics, Proxies& proxies)
       : executor(std::move(e)),
-        host(clock, rng, handler, options.limits, metrics, options.fixed_headers, options.on_refusal),
+        host(clock, rng, handler, options.limits, metrics, options.fixed_headers, options.on_refusal, &proxies,
+             options.reserve_memory),
         sweeper(clock, options.sweep_interval) {
     if (options.tls) tls.emplace(*options.tls);
   }
@@ -59,11 +60,12 @@ struct HttpServer::Thread {
 
 HttpServer::HttpServer(std::vector<Executor> threads, Clock& clock, Rng& rng, Handler& handler,
                        ServerOptions options, HttpMetrics& metrics)
-    : clock_(clock), options_(std::move(options)), metrics_(metrics) {
+    : clock_(clock), options_(std::move(options)), metrics_(metrics), proxies_(options_.proxies, clock) {
   GABION_CHECK(!threads.empty(), "a server needs a thread");
   for (Executor& executor : threads) {
-    threads_.push_back(std::make_unique<Thread>(std::move(executor), clock, rng, handler, options_, metrics));
+    threads_.push_back(std::make_unique<Thread>(std::move(executor), clock, rng, handler, options_, metrics, proxies_));
   }
+  metrics_.connections_max.set(static_cast<std::int64_t>(options_.max_connections));
 }
 
 HttpServer::~HttpServer() = default;
@@ -83,6 +85,9 @@ Result<std::uint16_t> HttpServer::start() {
 
 task<void> HttpServer::accept_loop(Thread& thread) {
   for (;;) {
+    while (!stopping_ && connections_.load() >= options_.max_connections + options_.max_closing) {
+      co_await clock_.sleep(kAcceptPause);
+    }
     auto socket = co_await thread.listener->accept();
     if (socket) {
       metrics_.accepted.add();
@@ -106,8 +111,16 @@ HttpServer::Thread& HttpServer::choose(Thread& home) {
 void HttpServer::dispatch(Thread& home, net::SocketHandle socket) {
   Thread& thread = choose(home);
   thread.count.fetch_add(1);
-  if (!spawn(thread.executor, sessions_, "http session", serve(thread, std::move(socket))))
-    thread.count.fetch_sub(1);
+  connections_.fetch_add(1);
+  if (spawn(thread.executor, sessions_, "http session", serve(thread, std::move(socket)))) return;
+  connections_.fetch_sub(1);
+  thread.count.fetch_sub(1);
+}
+
+// Telling a client why it is closed can take seconds. Only half of max_closing may do that, so that accepting never stalls.
+bool HttpServer::may_close_gracefully() const {
+  const std::ptrdiff_t closing = static_cast<std::ptrdiff_t>(connections_.load()) - seated_.load();
+  return closing <= static_cast<std::ptrdiff_t>(options_.max_closing / 2);
 }
 
 task<bool> HttpServer::make_room(Thread& home, const Shares::Share& newcomer) {
@@ -135,7 +148,7 @@ task<bool> HttpServer::displace_one(Thread& thread, std::size_t held_by_newcomer
   }
   if (chosen == nullptr) co_return false;
   chosen->give_way();
-  if (leaving() >= kLeavingMax) chosen->abort();
+  if (!may_close_gracefully()) chosen->abort();
   seated_.fetch_sub(1);
   co_return true;
 }
@@ -155,7 +168,7 @@ task<void> HttpServer::turn_away(Thread& thread, std::unique_ptr<net::ByteStream
   metrics_.rejected.add();
   thread.host.tell_refusal(stream->peer_address(), kNoRoom);
   // A handshake would cost more than the answer is worth, and in a flood so would the answer.
-  if (!thread.tls && leaving() < kLeavingMax) {
+  if (!thread.tls && may_close_gracefully()) {
     stream->set_deadline(clock_.now() + kBusyTime);
     const std::string answer = no_room(thread.host);
     const ByteView piece = as_bytes(answer);
@@ -165,7 +178,6 @@ task<void> HttpServer::turn_away(Thread& thread, std::unique_ptr<net::ByteStream
 
 task<void> HttpServer::serve(Thread& thread, net::SocketHandle socket) {
   Shares::Share share(shares_, socket.peer());
-  connections_.fetch_add(1);
   bool admitted = seated_.fetch_add(1) < static_cast<std::ptrdiff_t>(options_.max_connections);
   if (!admitted) admitted = co_await make_room(thread, share);
   if (!admitted) seated_.fetch_sub(1);

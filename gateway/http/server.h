@@ -25,10 +25,15 @@ struct ServerOptions {
   net::ListenAddress address;
   // Over that, a new one takes the place of another (shares.h). Where none gives way it is told 503 SlowDown and closed.
   std::size_t max_connections = 10'000;
+  // Sockets in addition to max_connections, for connections that are being refused or evicted. When these are used up too, new
+  // connections wait in the listen queue, where they need no descriptor.
+  std::size_t max_closing = 2000;
   Duration idle_kept = std::chrono::seconds(1);  // before that an idle one keeps its place
   std::shared_ptr<net::TlsContext> tls;  // plain HTTP without
   std::string fixed_headers;             // whole lines, each with its CR LF, that every response has
   SessionLimits limits;
+  ProxyOptions proxies;
+  ReserveMemory reserve_memory;          // for parsed bodies; may be nullptr
   OnRefusal on_refusal;                  // for a record of them; may be nullptr
   Duration sweep_interval = std::chrono::seconds(1);  // the precision of timeouts
 };
@@ -56,7 +61,7 @@ class HttpServer {
   task<bool> displace_one(Thread& thread, std::size_t held_by_newcomer);
   task<void> run_session(Thread& thread, std::unique_ptr<net::ByteStream> stream, Shares::Share& share);
   task<void> turn_away(Thread& thread, std::unique_ptr<net::ByteStream> stream);
-  std::ptrdiff_t leaving() const { return static_cast<std::ptrdiff_t>(connections_.load()) - seated_.load(); }
+  bool may_close_gracefully() const;
   task<void> drain(Thread& thread);
   task<void> drop(Thread& thread);
   task<void> wait_for_sessions(Duration grace);
@@ -65,6 +70,7 @@ class HttpServer {
   Clock& clock_;
   const ServerOptions options_;
   HttpMetrics& metrics_;
+  Proxies proxies_;
   std::vector<std::unique_ptr<Thread>> threads_;
   // Synchronise themselves.
   std::atomic<std::size_t> connections_{0};

@@ -2,6 +2,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/http/proxy_protocol.h"
 
 namespace gabion::gateway::http {
 namespace {
@@ -16,7 +17,8 @@ Rounds::Party party_in_rounds(const Shares::Share* share) {
 // --- Host ---
 
 SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits,
-                         HttpMetrics& metrics, std::string fixed_headers, OnRefusal on_refusal)
+                         HttpMetrics& metrics, std::string fixed_headers, OnRefusal on_refusal, Proxies* proxies,
+                         ReserveMemory reserve_memory)
     : clock_(clock),
       rng_(rng),
       handler_(handler),
@@ -24,6 +26,8 @@ SessionHost::SessionHost(Clock& clock, Rng& rng, Handler& handler, const Session
       metrics_(metrics),
       fixed_headers_(std::move(fixed_headers)),
       on_refusal_(std::move(on_refusal)),
+      proxies_(proxies),
+      reserve_memory_(std::move(reserve_memory)),
       rounds_(clock) {
   std::byte random[24];
   rng.fill(random);
@@ -54,6 +58,7 @@ std::uint64_t SessionHost::next_trace() {
 
 void HttpMetrics::register_with(MetricsRegistry& registry, const std::string& labels) const {
   registry.add("gabion_http_connections", "Open HTTP connections.", labels, connections);
+  registry.add("gabion_http_connections_max", "Limit on HTTP connections.", labels, connections_max);
   registry.add("gabion_http_accepted_total", "HTTP connections accepted.", labels, accepted);
   registry.add("gabion_http_rejected_total", "HTTP connections over the limit.", labels, rejected);
   registry.add("gabion_http_requests_total", "HTTP requests handed to a handler.", labels, requests);
@@ -76,11 +81,18 @@ Session::Session(SessionHost& host, std::unique_ptr<net::ByteStream> stream)
       idle_since_(host.clock().now()) {}
 
 task<void> Session::run() {
-  for (;;) {
+  bool open = true;
+  if (host_.proxies() != nullptr && host_.proxies()->expects_proxy_header(exchange_.head().peer)) {
+    open = co_await read_proxy_header();
+  }
+  while (open) {
     const Arrival arrival = co_await read_head();
     if (arrival == Arrival::closed) break;
-    const bool another = co_await serve_request();
-    if (!another || draining_) break;
+    if (const auto refusal = exchange_.identify_client()) {
+      co_await refuse(*refusal);
+      break;
+    }
+    open = co_await serve_request() && !draining_;
   }
   co_await stream_->close();
 }
@@ -116,7 +128,7 @@ void Session::set_share(Shares::Share* share) {
 
 task<void> Session::refuse(Refusal refusal) {
   host_.metrics().malformed.add();
-  host_.tell_refusal(stream_->peer_address(), refusal);
+  host_.tell_refusal(exchange_.head().peer, refusal);
   co_await exchange_.refuse(refusal.status, refusal.code, refusal.message);
 }
 
@@ -142,7 +154,34 @@ task<bool> Session::serve_request() {
 // Who hangs up before it is over, as port scanners and load balancers do, has failed at nothing.
 void Session::tell_failed_handshake(const Error& error) {
   if (!stream_->is_encrypted() || !stream_->tls_version().empty()) return;
-  host_.tell_refusal(stream_->peer_address(), {0, "TLSHandshakeFailed", error.message});
+  host_.tell_refusal(exchange_.head().peer, {0, "TLSHandshakeFailed", error.message});
+}
+
+task<bool> Session::read_proxy_header() {
+  stream_->set_deadline(host_.clock().now() + host_.limits().head_time);
+  std::string received;
+  for (;;) {
+    const auto header = parse_proxy_header(received);
+    if (!header) {
+      const Refusal refusal{400, "InvalidRequest", header.error().message};
+      if (!stream_->is_encrypted()) {
+        co_await refuse(refusal);
+      } else {  // no response is possible without a handshake
+        host_.metrics().malformed.add();
+        host_.tell_refusal(exchange_.head().peer, refusal);
+      }
+      co_return false;
+    }
+    if (header->missing == 0) {
+      if (header->client) exchange_.set_sender(header->client->to_string(), header->encrypted);
+      co_return true;
+    }
+    const std::size_t known = received.size();
+    received.resize(known + header->missing);
+    const auto n = co_await stream_->read_preamble(std::as_writable_bytes(std::span(received)).subspan(known));
+    if (!n) co_return false;
+    received.resize(known + *n);
+  }
 }
 
 // The next request, or the end: the peer's closing, silence for too long, or a head that is refused and so

@@ -42,6 +42,7 @@ class Session {
 
  private:
   enum class Arrival { request, closed };
+  task<bool> read_proxy_header();  // whether the connection can continue
   task<Arrival> read_head();
   void tell_failed_handshake(const Error& error);
   task<void> refuse(Refusal refusal);

@@ -28,9 +28,24 @@ void append_clean(std::string& out, std::string_view text, char replacement) {
 
 SessionExchange::SessionExchange(SessionHost& host, net::ByteStream& stream, InputBuffer& input,
                                  RequestParser& parser)
-    : host_(host), stream_(stream), input_(input), parser_(parser) {
-  head_.peer = stream.peer_address();
-  head_.encrypted = stream.is_encrypted();
+    : host_(host), stream_(stream), input_(input), parser_(parser), sender_(stream.peer_address()) {
+  head_.peer = sender_;
+}
+
+void SessionExchange::set_sender(std::string peer, bool terminated_tls) {
+  head_.peer = sender_ = std::move(peer);
+  terminated_tls_ = terminated_tls;
+  if (share_ != nullptr) share_->set_client(sender_);
+}
+
+std::optional<Refusal> SessionExchange::identify_client() {
+  head_.encrypted = terminated_tls_ || stream_.is_encrypted();
+  head_.tls_version = terminated_tls_ ? std::string_view() : stream_.tls_version();
+  head_.tls_cipher = terminated_tls_ ? std::string_view() : stream_.tls_cipher();
+  if (host_.proxies() == nullptr) return std::nullopt;
+  const auto refusal = host_.proxies()->resolve(head_);
+  if (share_ != nullptr && head_.peer != sender_) share_->set_client(head_.peer);
+  return refusal;
 }
 
 void SessionExchange::reset() {
@@ -41,6 +56,7 @@ void SessionExchange::reset() {
     if (text->capacity() > kUsualText) *text = std::string();
   }
   head_.method.clear();  // a request refused half-way must not be taken for the HEAD before it
+  head_.peer = sender_;
   context_ = Context();
   header_lines_.clear();
   body_length_ = bytes_in_ = bytes_out_ = 0;
@@ -60,10 +76,6 @@ void SessionExchange::make_ids() {
 
 void SessionExchange::start(bool draining) {
   make_ids();
-  if (head_.encrypted) {
-    head_.tls_version = stream_.tls_version();
-    head_.tls_cipher = stream_.tls_cipher();
-  }
   draining_ = draining;
   await_continue_ = parser_.expects_continue();
   close_ = !parser_.keep_alive();
@@ -168,6 +180,17 @@ task<Result<ByteView>> SessionExchange::read_body() {
   co_return co_await next_piece();
 }
 
+// Tenants share the budget fairly. All unauthenticated clients count as one tenant.
+task<Result<void>> SessionExchange::reserve_memory(BodyMemoryUse use, std::size_t bytes) {
+  if (!host_.reserve_memory()) co_return Result<void>();
+  const bool authenticated = share_ != nullptr && share_->proved();
+  Context ctx = context_;
+  ctx.tenant = static_cast<std::uint32_t>(authenticated ? std::hash<std::string>()(share_->party()) : 0) | 1;
+  CO_TRY(auto reserved, co_await host_.reserve_memory()(ctx, use, bytes));
+  reserved_memory_.push_back(std::move(reserved));
+  co_return Result<void>();
+}
+
 task<bool> SessionExchange::drain_body() {
   const SessionLimits& limits = host_.limits();
   drain_deadline_ = host_.clock().now() + limits.drain_time;
@@ -203,6 +226,7 @@ bool SessionExchange::must_close() const {
 void SessionExchange::compose_head(int status, std::uint64_t content_length) {
   GABION_CHECK(!responded(), "a request is answered once");
   GABION_CHECK(status >= 200 && status <= 599, "not the status of a final response");
+  reserved_memory_.clear();  // a client that reads slowly must not hold the budget
   status_ = status;
   body_length_ = content_length;
   close_ = must_close();

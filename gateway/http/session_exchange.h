@@ -23,6 +23,10 @@ class SessionExchange final : public Exchange {
   // Forgets the last request. The parser then fills new_head().
   void reset();
   RequestHead& new_head() { return head_; }
+  // The client of the connection, from a PROXY protocol header. `terminated_tls`: the proxy decrypted the client's TLS.
+  void set_sender(std::string peer, bool terminated_tls);
+  // Once the head is complete: sets its client. The request must be refused if that fails.
+  std::optional<Refusal> identify_client();
   // The head is complete: gives the request its ids.
   void start(bool draining);
   // The response says "Connection: close" unless its head is composed already.
@@ -46,6 +50,7 @@ class SessionExchange final : public Exchange {
   const std::string& request_id() const override { return request_id_; }
   const std::string& host_id() const override { return host_.host_id(); }
   task<Result<ByteView>> read_body() override;
+  task<Result<void>> reserve_memory(BodyMemoryUse use, std::size_t bytes) override;
   const std::vector<Header>& trailers() const override { return parser_.trailers(); }
   void set_header(std::string_view name, std::string_view value) override;
   task<Result<void>> respond(int status, std::string body) override;
@@ -91,7 +96,10 @@ class SessionExchange final : public Exchange {
   InputBuffer& input_;
   RequestParser& parser_;
 
+  std::string sender_;  // of the connection; a trusted proxy may name another client in each request
+  bool terminated_tls_ = false;
   RequestHead head_;
+  std::vector<std::shared_ptr<void>> reserved_memory_;
   Context context_;
   std::string request_id_;
   std::string header_lines_;

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -13,6 +14,7 @@
 #include "gateway/http/exchange.h"
 #include "gateway/http/input_buffer.h"
 #include "gateway/http/parser_types.h"
+#include "gateway/http/proxies.h"
 #include "gateway/http/rounds.h"
 
 namespace gabion::gateway::http {
@@ -34,6 +36,7 @@ struct SessionLimits {
 
 struct HttpMetrics {
   Gauge connections;
+  Gauge connections_max;
   Counter accepted;
   Counter rejected;  // over the limit of connections
   Counter requests;
@@ -48,11 +51,16 @@ struct HttpMetrics {
 // Is told, on any thread, of each request and connection that is refused before a handler sees it. Must not block.
 using OnRefusal = std::function<void(std::string_view peer, const Refusal&)>;
 
+// Waits for memory on behalf of Context::tenant, which keeps it until the returned object is destroyed. Called on any thread.
+using ReserveMemory = std::function<task<Result<std::shared_ptr<void>>>(Context, BodyMemoryUse, std::size_t bytes)>;
+
 class SessionHost {
  public:
   // `fixed_headers`: whole lines, each with its CR LF, that every response has.
+  // `proxies` must outlive the host; with nullptr forwarding headers are ignored. Without `reserve_memory` there is no budget.
   SessionHost(Clock& clock, Rng& rng, Handler& handler, const SessionLimits& limits, HttpMetrics& metrics,
-              std::string fixed_headers = {}, OnRefusal on_refusal = nullptr);
+              std::string fixed_headers = {}, OnRefusal on_refusal = nullptr, Proxies* proxies = nullptr,
+              ReserveMemory reserve_memory = nullptr);
 
   Clock& clock() { return clock_; }
   Handler& handler() { return handler_; }
@@ -61,6 +69,8 @@ class SessionHost {
   const std::string& host_id() const { return host_id_; }  // x-amz-id-2
   const std::string& fixed_headers() const { return fixed_headers_; }
   LargeBufferQuota& large_buffers() { return large_buffers_; }
+  Proxies* proxies() { return proxies_; }
+  const ReserveMemory& reserve_memory() const { return reserve_memory_; }
   Rounds& rounds() { return rounds_; }
   void tell_refusal(std::string_view peer, const Refusal& refusal) const {
     if (on_refusal_) on_refusal_(peer, refusal);
@@ -76,6 +86,8 @@ class SessionHost {
   HttpMetrics& metrics_;
   const std::string fixed_headers_;
   const OnRefusal on_refusal_;
+  Proxies* const proxies_;
+  const ReserveMemory reserve_memory_;
   LargeBufferQuota large_buffers_;
   Rounds rounds_;
   std::string host_id_;

@@ -33,7 +33,14 @@ std::optional<Rank> rank_of(const Standing& standing, std::size_t held_by_newcom
 }
 
 Shares::Share::Share(Shares& shares, std::string_view peer_address)
-    : shares_(shares), party_(shares.enter(kAddress + network_of(peer_address))) {}
+    : shares_(shares), network_(network_of(peer_address)), party_(shares.enter(kAddress + network_)) {}
+
+void Shares::Share::set_client(std::string_view peer_address) {
+  std::string network = network_of(peer_address);
+  if (network == network_) return;
+  network_ = std::move(network);
+  shares_.leave(*std::exchange(party_, shares_.enter(kAddress + network_)));
+}
 
 void Shares::Share::prove(std::string_view tenant) {
   if (proved() && std::string_view(party_->first).substr(1) == tenant) return;

@@ -47,6 +47,8 @@ class Shares {
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
+    // A proxy has named the client. If that changes, the connection no longer counts for the previous client or its tenant.
+    void set_client(std::string_view peer_address);
     void prove(std::string_view tenant);
     const std::string& party() const { return party_->first; }
     bool proved() const { return party_->first.front() == kTenant; }
@@ -54,6 +56,7 @@ class Shares {
 
    private:
     Shares& shares_;
+    std::string network_;
     Parties::value_type* party_;
   };
 

@@ -32,8 +32,14 @@ std::string address_of(std::string_view peer) {
 policy::Values RequestFacts::find(std::string_view key) const {
   if (key == "aws:currenttime") return one(iso_date(now_));
   if (key == "aws:epochtime") return one(std::to_string(now_ / kSecond));
-  if (key == "aws:securetransport") return one(head_.encrypted);
-  if (key == "aws:sourceip") return one(address_of(head_.peer));
+  if (key == "aws:securetransport") {
+    head_.note_policy_use("aws:SecureTransport");
+    return one(head_.encrypted);
+  }
+  if (key == "aws:sourceip") {
+    head_.note_policy_use("aws:SourceIp");
+    return one(address_of(head_.peer));
+  }
   if (key == "aws:useragent") return header(head_, "user-agent");
   if (key == "aws:referer") return header(head_, "referer");
   return caller_ ? find_caller_fact(*caller_, access_key_, key, now_) : policy::Values();

@@ -5,6 +5,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/log.h"
+#include "gateway/http/parsed_body.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 
@@ -20,14 +21,9 @@ s3::XmlWriter::Namespace space_of(const Action* action) {
 }
 
 task<ApiResult<std::string>> read_form(http::Exchange& exchange) {
-  std::string form;
-  for (;;) {
-    const auto piece = co_await exchange.read_body();
-    if (!piece) co_return to_api(piece.error());
-    if (piece->empty()) co_return form;
-    if (form.size() + piece->size() > kFormBytesMax) co_return ApiError(kValidationError, "The request is too long.");
-    form += as_text(*piece);
-  }
+  auto form = co_await http::read_parsed_body(exchange, kFormBytesMax);
+  if (form) co_return *std::move(form);
+  co_return form.error().code == Errc::too_large ? ApiError(kValidationError, "The request is too long.") : to_api(form.error());
 }
 
 ApiResult<const Action*> choose(const Parameters& parameters) {

@@ -1,7 +1,5 @@
 #include "gateway/policy/condition.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -12,8 +10,6 @@
 namespace gabion::gateway::policy {
 namespace {
 
-// Of an IPv4 address within an IPv6 one.
-constexpr unsigned kMappedBits = 96;
 // Below these a range holds so many addresses that AWS calls it public.
 constexpr unsigned kNarrowBitsV4 = 8;
 constexpr unsigned kNarrowBitsV6 = 32;
@@ -71,28 +67,6 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
 }
 
 }  // namespace
-
-bool AddressRange::contains(const AddressRange& other) const {
-  if (other.bits < bits) return false;
-  const unsigned whole = bits / 8;
-  if (!std::equal(address.begin(), address.begin() + whole, other.address.begin())) return false;
-  const unsigned rest = bits % 8;
-  return rest == 0 || (address[whole] ^ other.address[whole]) >> (8 - rest) == 0;
-}
-
-std::optional<AddressRange> parse_address_range(std::string_view text) {
-  AddressRange out;
-  const std::size_t slash = text.find('/');
-  const std::string host(text.substr(0, slash));
-  const bool v4 = inet_pton(AF_INET, host.c_str(), out.address.data() + kMappedBits / 8) == 1;
-  if (v4) out.address[10] = out.address[11] = 0xff;
-  else if (inet_pton(AF_INET6, host.c_str(), out.address.data()) != 1) return std::nullopt;
-  if (slash == std::string_view::npos) return out;
-  const auto bits = parse_u64(text.substr(slash + 1));
-  if (!bits || *bits > (v4 ? 32 : 128)) return std::nullopt;
-  out.bits = static_cast<unsigned>(*bits) + (v4 ? kMappedBits : 0);
-  return out;
-}
 
 struct Condition::Operator {
   std::string_view name;
@@ -253,7 +227,7 @@ bool Condition::narrows() const {
   if (operator_->type == Type::address) {
     return key_ == "aws:sourceip" && std::all_of(ranges_.begin(), ranges_.end(), [](const AddressRange& range) {
              const AddressRange mapped = *parse_address_range("0.0.0.0/0");
-             return range.bits >= (mapped.contains(range) ? kMappedBits + kNarrowBitsV4 : kNarrowBitsV6);
+             return range.bits >= (mapped.contains(range) ? AddressRange::kMappedBits + kNarrowBitsV4 : kNarrowBitsV6);
            });
   }
   return std::find(std::begin(kNarrowingKeys), std::end(kNarrowingKeys), key_) != std::end(kNarrowingKeys) &&

@@ -3,26 +3,17 @@
 // Source: https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_condition_operators.html
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/address_range.h"
 #include "common/result.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/policy/question.h"
 
 namespace gabion::gateway::policy {
-
-// An IPv6 address, or an IPv4 one as ::ffff:a.b.c.d, and how many of its leading bits count.
-struct AddressRange {
-  std::array<std::uint8_t, 16> address{};
-  unsigned bits = 128;
-  bool contains(const AddressRange& other) const;
-};
-// "203.0.113.0/24", "2001:db8::1"; nullopt for anything else.
-std::optional<AddressRange> parse_address_range(std::string_view text);
 
 class Condition {
  public:

@@ -35,6 +35,8 @@ class DeliveryExchange final : public http::Exchange {
   Context context() const override { return context_; }
   const std::string& request_id() const override { return request_id_; }
   task<Result<ByteView>> read_body() override;
+  // A delivery is always a PutObject, whose body is not parsed.
+  task<Result<void>> reserve_memory(http::BodyMemoryUse, std::size_t) override { co_return Result<void>(); }
   const std::vector<http::Header>& trailers() const override { return none_; }
   void set_header(std::string_view, std::string_view) override {}
   task<Result<void>> respond(int status, std::string body) override;

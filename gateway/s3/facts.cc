@@ -126,14 +126,24 @@ Values creates_object(const RequestFacts& facts) {
   return creates ? truth(true) : Values();
 }
 
+Values source_ip(const RequestFacts& facts) {
+  facts.request.head.note_policy_use("aws:SourceIp");
+  return facts.request.service ? Values() : one(address_of(facts.request.head.peer));
+}
+
+Values secure_transport(const RequestFacts& facts) {
+  facts.request.head.note_policy_use("aws:SecureTransport");
+  return truth(facts.request.head.encrypted);
+}
+
 struct Key {
   std::string_view name;  // lower case
   Values (*value)(const RequestFacts& facts);
 };
 
 constexpr Key kKeys[] = {
-    {"aws:sourceip", [](const RequestFacts& f) { return f.request.service ? Values() : one(address_of(f.request.head.peer)); }},
-    {"aws:securetransport", [](const RequestFacts& f) { return truth(f.request.head.encrypted); }},
+    {"aws:sourceip", source_ip},
+    {"aws:securetransport", secure_transport},
     {"aws:currenttime", [](const RequestFacts& f) { return one(iso_date(f.now)); }},
     {"aws:epochtime", [](const RequestFacts& f) { return number(f.now / 1000000); }},
     {"aws:useragent", [](const RequestFacts& f) { return unless_null(f.request.head.find("user-agent")); }},
@@ -155,7 +165,7 @@ constexpr Key kKeys[] = {
     // Policies demand it so that nothing is replaced. Tags, which AWS does not take here, would not see to that.
     {"s3:if-none-match", [](const RequestFacts& f) { return f.request.header("if-none-match") == "*" ? one("*") : Values(); }},
     {"s3:tlsversion",
-     [](const RequestFacts& f) { return f.request.head.encrypted ? one(f.request.head.tls_version) : Values(); }},
+     [](const RequestFacts& f) { return f.request.head.tls_version.empty() ? Values() : one(f.request.head.tls_version); }},
 };
 
 // Absent when the sender has no credentials.

@@ -24,10 +24,12 @@ bool is_health_check(const http::RequestHead& head, const std::vector<std::strin
 }
 
 task<void> answer_health_check(Request& request, const Service& service) {
-  const bool healthy = is_one_of(kLive, request.head.path()) || !service.ready || service.ready();
+  const bool liveness = is_one_of(kLive, request.head.path());
+  const bool healthy = liveness ? !service.failure || service.failure() == nullptr : !service.ready || service.ready();
+  const char* const problem = liveness ? "restart needed\n" : "not ready\n";  // only the admin port gives the reason
   request.exchange.set_header("Content-Type", "text/plain");
   request.exchange.set_header("Cache-Control", "no-store");
-  co_await request.exchange.respond(healthy ? 200 : 503, healthy ? "ok\n" : "not ready\n");
+  co_await request.exchange.respond(healthy ? 200 : 503, healthy ? "ok\n" : problem);
 }
 
 }  // namespace gabion::gateway::s3

@@ -12,7 +12,7 @@
 namespace gabion::gateway::s3 {
 
 bool is_health_check(const http::RequestHead& head, const std::vector<std::string>& domains);
-// 200, or 503 when readiness is asked for and the node is not ready. References must outlive the task.
+// 200, or 503 when the node is not live or not ready, whichever is asked. References must outlive the task.
 task<void> answer_health_check(Request& request, const Service& service);
 
 }  // namespace gabion::gateway::s3

@@ -23,6 +23,14 @@ task<Result<ByteView>> LimitedExchange::read_body() {
   co_return piece;
 }
 
+// The requests that hold the memory may need this admission slot to finish.
+task<Result<void>> LimitedExchange::reserve_memory(http::BodyMemoryUse use, std::size_t bytes) {
+  permit_.rest();
+  auto reserved = co_await inner_.reserve_memory(use, bytes);
+  permit_.go_on();
+  co_return reserved;
+}
+
 task<Result<void>> LimitedExchange::write(Bytes piece) {
   const bool paid = permit_.has_bandwidth(Direction::out);
   const std::size_t most = paid ? kPiece : permit_.is_shared() ? kSharedPiece : piece.size();

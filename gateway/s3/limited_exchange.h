@@ -14,6 +14,7 @@ class LimitedExchange final : public RelayedExchange {
   LimitedExchange(http::Exchange& inner, limits::Permit& permit) : RelayedExchange(inner), permit_(permit) {}
 
   task<Result<ByteView>> read_body() override;
+  task<Result<void>> reserve_memory(http::BodyMemoryUse use, std::size_t bytes) override;
   task<Result<void>> write(Bytes piece) override;
 
  private:

@@ -19,6 +19,9 @@ class RelayedExchange : public http::Exchange {
   const std::string& request_id() const override { return inner_.request_id(); }
   const std::string& host_id() const override { return inner_.host_id(); }
   task<Result<ByteView>> read_body() override { return inner_.read_body(); }
+  task<Result<void>> reserve_memory(http::BodyMemoryUse use, std::size_t bytes) override {
+    return inner_.reserve_memory(use, bytes);
+  }
   const std::vector<http::Header>& trailers() const override { return inner_.trailers(); }
   void set_header(std::string_view name, std::string_view value) override { inner_.set_header(name, value); }
   task<Result<void>> respond(int status, std::string body) override { return inner_.respond(status, std::move(body)); }

@@ -47,7 +47,7 @@ S3Handler::S3Handler(Options options, metadata::Metadata& metadata, data::DataSt
     : options_(std::move(options)),
       documents_(metadata),
       service_{options_, metadata, data, credentials, documents_, clock, rng, std::move(md5_lanes), std::move(ready),
-               std::move(companions.second_factor)},
+               std::move(companions.second_factor), std::move(companions.failure)},
       auth_(auth_config(options_)),
       metrics_(metrics),
       audit_(companions.audit),

@@ -29,6 +29,8 @@ struct Companions {
   SecondFactor second_factor = nullptr;  // nullptr: there are no devices
   AccessLog* access_log = nullptr;       // nullptr: nobody writes access logs
   SettleUsage settle_usage = nullptr;    // nullptr: no answer waits for the meter
+  // Why the node needs a restart, or nullptr if it is live. Called for liveness checks, on any thread.
+  std::function<const char*()> failure = nullptr;
 };
 
 class FormUpload;

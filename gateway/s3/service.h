@@ -54,6 +54,7 @@ struct Service {
   std::function<Md5Lanes*()> md5_lanes;  // of the calling thread; may give nullptr
   std::function<bool()> ready;           // whether the node can serve, for health checks
   SecondFactor second_factor;            // nullptr: there are no devices
+  std::function<const char*()> failure;  // as in Companions
 };
 
 }  // namespace gabion::gateway::s3

@@ -6,6 +6,7 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/aws/claimed_key.h"
+#include "gateway/http/parsed_body.h"
 #include "server/admin/accounts_api.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/usage_api.h"
@@ -80,13 +81,7 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
   if (who->presigned || who->payload != gateway::s3::PayloadMode::signed_hash) {
     co_return Error(Errc::denied, "the admin API requires a signature in the headers that covers the body's hash");
   }
-  std::string body;
-  for (;;) {
-    CO_TRY(const ByteView piece, co_await exchange.read_body());
-    if (piece.empty()) break;
-    if (body.size() + piece.size() > kAdminBodyMax) co_return Error(Errc::too_large, "the body is longer than 64 KiB");
-    body += as_text(piece);
-  }
+  CO_TRY(std::string body, co_await gateway::http::read_parsed_body(exchange, kAdminBodyMax));
   if (!equal_in_constant_time(hex_encode(as_bytes(sha256(as_bytes(body)))), who->payload_hash)) {
     co_return Error(Errc::denied, "the body does not match its signed hash");
   }

@@ -26,7 +26,9 @@ task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
     status = 405;
     exchange.set_header("Allow", "GET, HEAD");
   } else if (is_one_of(path, {"/health/live", "/minio/health/live"})) {
-    body = "ok\n";
+    const char* const failure = failure_ ? failure_() : nullptr;
+    status = failure == nullptr ? 200 : 503;
+    body = failure == nullptr ? "ok\n" : std::string("restart needed: ") + failure + "\n";
   } else if (is_one_of(path, {"/health/ready", "/health/cluster", "/minio/health/ready", "/minio/health/cluster",
                               "/minio/health/cluster/read"})) {
     status = ready_() ? 200 : 503;

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "server/config/addresses.h"
+#include "server/config/descriptors.h"
 
 namespace gabion::serve {
 
@@ -62,6 +63,7 @@ Result<void> ClusterPort::listen(const net::ListenAddress& address) {
   if (server_) return Error(Errc::already_exists, "this node is already listening on its cluster port");
   rpc::ServerOptions options;
   options.address = address;
+  options.max_greeting = cluster_handshakes_max(threads_.size());
   options.self = self_;
   options.tls = tls_;
   options.background = moving_;

@@ -9,11 +9,13 @@
 #include "common/async.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "server/config/descriptors.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr std::uint64_t kOpeningBytes = 4 * MiB;
+constexpr std::size_t kIndexCacheBytes = 16 * MiB;
 
 // RocksDB begins with new files, and its answer to a full disk in the middle of them may be the end of the process.
 Result<void> check_room(const OpenDrive& drive) {
@@ -37,7 +39,8 @@ LocalDrive::LocalDrive(OpenDrive drive, Clock& clock)
 }
 
 LocalDrives::LocalDrives(const Config& config, Clock& clock, MetricsRegistry& registry)
-    : config_(config), clock_(clock), registry_(registry) {}
+    : config_(config), clock_(clock), registry_(registry),
+      index_shared_(kIndexCacheBytes, descriptor_budget(config).index_files) {}
 
 void LocalDrives::adopt(std::vector<OpenDrive> drives) {
   for (OpenDrive& open : drives) adopt_one(std::move(open));
@@ -67,6 +70,7 @@ Result<void> LocalDrives::open_engine(LocalDrive& drive) {
   chunkserver::DriveOptions options;
   options.compact_bytes_per_second = config_.compaction_bytes_per_second;
   options.calls = &drive.calls;
+  options.open_segments = descriptor_budget(config_).open_segments;
   options.patient_readers = drive.patient->executor();
   options.erase_within = std::chrono::seconds(config_.erase_within_seconds);
   TRY(drive.store, chunkserver::DriveStore::open(options, drive.open.identity, *drive.open.disk, *drive.index,

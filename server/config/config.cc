@@ -11,6 +11,7 @@
 #include "gateway/s3/bucket_access.h"
 #include "server/config/addresses.h"
 #include "server/config/event_targets.h"
+#include "server/config/http_options.h"
 
 namespace gabion::serve {
 namespace {
@@ -26,7 +27,8 @@ const std::array kOptions = {
     Option{"admin.listen", "--admin-listen", "GABION_ADMIN_LISTEN",
            "address and port of the admin API, console, metrics and health checks",
            &Config::admin_listen},
-    Option{"threads", "--threads", "GABION_THREADS", "number of request threads; 0: one per core",
+    Option{"threads", "--threads", "GABION_THREADS",
+           "number of request threads; 0: one per core, within the CPU affinity and the cgroup's quota",
            Number{&Config::threads, Unit::number, 0, 1024}},
     Option{"turns", "--turns", "GABION_TURNS", "maximum concurrent requests per thread while several tenants are active",
            Number{&Config::turns, Unit::number, 4, 4096}},
@@ -51,6 +53,15 @@ const std::array kOptions = {
     Option{"signature_v2", "--signature-v2", "GABION_SIGNATURE_V2",
            "accept legacy Signature Version 2, which boto3 uses for presigned URLs by default: yes or no",
            &Config::signature_v2},
+    Option{"trusted_proxies", "--trusted-proxies", "GABION_TRUSTED_PROXIES",
+           "addresses or CIDR ranges of reverse proxies that may report the client's address and scheme; empty: none",
+           &Config::trusted_proxies},
+    Option{"proxy_headers", "--proxy-headers", "GABION_PROXY_HEADERS",
+           "headers that the trusted proxies set: x-forwarded, forwarded, or auto (either; rejects requests where they disagree)",
+           &Config::proxy_headers},
+    Option{"proxy_protocol", "--proxy-protocol", "GABION_PROXY_PROTOCOL",
+           "ports on which trusted proxies must send a PROXY protocol header (v1 or v2): s3, admin, redirect; empty: none",
+           &Config::proxy_protocol},
     Option{"tls.certificate", "--tls-certificate", "GABION_TLS_CERTIFICATE",
            "PEM certificate chain files; the first that matches the requested host (SNI) is served, otherwise the first",
            &Config::tls_certificates},
@@ -79,13 +90,15 @@ const std::array kOptions = {
            "data+parity shards of STANDARD, e.g. 4+2; empty: chosen by the number of drives. Fixed once data exists",
            &Config::standard_class},
     Option{"memory.budget", "--memory", "GABION_MEMORY",
-           "memory for data in flight; 0: a quarter of RAM. When it is exhausted, requests wait, then get 503 SlowDown",
+           "memory for data in flight and parsed request bodies; 0: a quarter of RAM or of the cgroup's limit. When it is "
+           "exhausted, requests wait, then get 503 SlowDown",
            Number{&Config::memory_bytes, Unit::bytes, 0, kAny}},
     Option{"memory.wait", "--memory-wait", "GABION_MEMORY_WAIT", "how long a request waits for memory",
            Number{&Config::memory_wait_seconds, Unit::seconds, 0, 3600}},
     Option{"memory.metadata_cache", "--metadata-cache", "GABION_METADATA_CACHE", "size of the metadata cache",
            Number{&Config::metadata_cache_bytes, Unit::bytes, 1 << 20, kAny}},
-    Option{"limits.connections", "--connections", "GABION_CONNECTIONS", "maximum concurrent connections",
+    Option{"limits.connections", "--connections", "GABION_CONNECTIONS",
+           "maximum concurrent connections on each port; lowered if the open file limit is too small for it",
            Number{&Config::connections, Unit::number, 1, 1000000}},
     Option{"limits.header_timeout", "--header-timeout", "GABION_HEADER_TIMEOUT", "timeout for receiving the request headers",
            Number{&Config::header_timeout_seconds, Unit::seconds, 1, kDay}},
@@ -351,6 +364,7 @@ Result<void> check_keys(const Config& config) {
 Result<void> check(const Config& config) {
   TRY_OK(check_keys(config));
   TRY_OK(check_tls(config));
+  TRY_OK(check_proxies(config));
   if (config.usage_durable != "yes" && config.usage_durable != "no") {
     return Error(Errc::invalid, "usage.durable must be yes or no");
   }

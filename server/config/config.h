@@ -91,6 +91,9 @@ struct Config {
   std::string vault_ca_file;
   std::string customer_keys_over_http = "auto";
   std::string signature_v2 = "yes";
+  std::vector<std::string> trusted_proxies;  // addresses and CIDR ranges
+  std::string proxy_headers = "auto";
+  std::vector<std::string> proxy_protocol;  // names of ports
 
   bool speaks_tls() const { return !tls_certificates.empty() || !acme_directory.empty(); }
   bool takes_customer_keys_over_http() const {

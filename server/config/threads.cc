@@ -7,12 +7,15 @@
 #include <algorithm>
 #include <ctime>
 
+#include "server/config/cgroup.h"
+
 namespace gabion::serve {
 
 unsigned usable_processors() {
   cpu_set_t usable;
-  if (::sched_getaffinity(0, sizeof usable, &usable) == 0) return static_cast<unsigned>(CPU_COUNT(&usable));
-  return std::max(1u, std::thread::hardware_concurrency());
+  const bool has_affinity = ::sched_getaffinity(0, sizeof usable, &usable) == 0;
+  const unsigned count = has_affinity ? static_cast<unsigned>(CPU_COUNT(&usable)) : std::thread::hardware_concurrency();
+  return static_cast<unsigned>(std::clamp<std::uint64_t>(count, 1, cgroup_limits().processors.value_or(UINT64_MAX)));
 }
 
 std::chrono::nanoseconds processor_time() {

@@ -32,6 +32,8 @@ gabion_fault(wiped_drives)
 # Everything else.
 gabion_fault(clock_back)
 gabion_fault(drain)
+gabion_fault(out_of_descriptors)
+gabion_fault(parsed_bodies)
 gabion_fault(refusals)
 gabion_fault(slow_uploads)
 

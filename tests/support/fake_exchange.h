@@ -50,6 +50,9 @@ class FakeExchange final : public gateway::http::Exchange {
   // The client reads no more: responses fail with end_of_stream.
   void hang_up() { peer_gone_ = true; }
 
+  // reserve_memory() fails with exhausted once the request would hold more than this.
+  void limit_memory(std::size_t bytes) { memory_left_ = bytes; }
+
   // What was answered.
   const std::string& body() const { return response_body_; }
   const std::vector<gateway::http::Header>& headers() const { return response_headers_; }
@@ -67,6 +70,11 @@ class FakeExchange final : public gateway::http::Exchange {
 
   const gateway::http::RequestHead& head() const override { return head_; }
   Context context() const override { return context_; }
+  task<Result<void>> reserve_memory(gateway::http::BodyMemoryUse, std::size_t bytes) override {
+    if (bytes > memory_left_) co_return Error(Errc::exhausted, "the memory budget is used up");
+    memory_left_ -= bytes;
+    co_return Result<void>();
+  }
   const std::string& request_id() const override { return request_id_; }
 
   task<Result<ByteView>> read_body() override {
@@ -131,6 +139,7 @@ class FakeExchange final : public gateway::http::Exchange {
   std::string response_body_;
   std::uint64_t content_length_ = 0;
   std::uint64_t bytes_in_ = 0;
+  std::size_t memory_left_ = SIZE_MAX;
   std::size_t body_reads_ = 0;
   bool body_ended_ = false;
   bool peer_gone_ = false;

@@ -5,6 +5,7 @@
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/aws/xml.h"
+#include "gateway/http/parsed_body.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/tags.h"
 
@@ -12,6 +13,8 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::string_view kFileName = "${filename}";
+constexpr std::size_t kExpandedFieldsMax = 2 * kFormFieldsBytesMax;
+constexpr std::size_t kFieldCopies = 4;  // as parsed, expanded, as headers, and as checked against the policy
 constexpr ErrorCode kMalformedUploadForm{"MalformedPOSTRequest", 400,
                                    "The body of your POST request is not well-formed multipart/form-data."};
 
@@ -31,6 +34,18 @@ void put_in_file_name(std::string& value, std::string_view file_name) {
   for (auto at = value.find(kFileName); at != std::string::npos; at = value.find(kFileName, at + file_name.size())) {
     value.replace(at, kFileName.size(), file_name);
   }
+}
+
+// An upper bound of the size of the fields after put_in_file_name().
+std::size_t expanded_size(const http::RequestHead& fields, std::string_view file_name) {
+  std::size_t bytes = 0;
+  for (const http::Header& field : fields.headers) {
+    bytes += field.name.size() + field.value.size();
+    for (auto at = field.value.find(kFileName); at != std::string::npos; at = field.value.find(kFileName, at + 1)) {
+      bytes += file_name.size();
+    }
+  }
+  return bytes;
 }
 
 S3Error bad_field(std::string_view name, std::string message) {
@@ -56,6 +71,14 @@ task<S3Result<>> FormUpload::open(const std::vector<std::string>& domains) {
     if (!piece) co_return to_s3(piece.error());
     if (piece->empty()) co_return S3Error(kMalformedUploadForm);
     input_ = *piece;
+  }
+  const std::size_t bytes = expanded_size(parser_.fields(), parser_.file_name());
+  if (bytes > kExpandedFieldsMax) {
+    co_return bad_field("file", "The form's fields are too long after ${filename} is replaced by the name of the file.");
+  }
+  if (bytes > http::kUncountedBodyBytes) {
+    const auto reserved = co_await inner_.reserve_memory(http::BodyMemoryUse::text, kFieldCopies * bytes);
+    if (!reserved) co_return to_s3(reserved.error());
   }
   co_return take_fields(domains);
 }

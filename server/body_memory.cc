@@ -1,0 +1,26 @@
+#include "server/body_memory.h"
+
+#include <fmt/format.h>
+
+#include "common/text.h"
+
+namespace gabion::serve {
+
+task<Result<std::shared_ptr<void>>> BodyMemory::reserve(Context ctx, gateway::http::BodyMemoryUse use, std::size_t bytes) {
+  struct Leases {
+    gateway::data::MemoryBudget::Lease text, budget;
+  };
+  // The budget serves waiters in order, so a request that may never fit would delay all others until its timeout.
+  if (bytes > budget_.capacity() / 2) {
+    co_return Error(Errc::exhausted,
+                    fmt::format("parsing the request needs {}, more than half of memory.budget", format_size(bytes)));
+  }
+  const auto leases = std::make_shared<Leases>();
+  if (use == gateway::http::BodyMemoryUse::text) {
+    CO_TRY(leases->text, co_await texts_.acquire(ctx, bytes));
+  }
+  CO_TRY(leases->budget, co_await budget_.acquire(ctx, bytes));
+  co_return std::shared_ptr<void>(leases);
+}
+
+}  // namespace gabion::serve

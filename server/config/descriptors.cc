@@ -1,0 +1,71 @@
+#include "server/config/descriptors.h"
+
+#include <sys/resource.h>
+
+#include <algorithm>
+
+#include "metadata/cluster/splits.h"
+#include "server/config/threads.h"
+
+namespace gabion::serve {
+namespace {
+
+// Descriptors that no setting bounds: standard streams, event loops, listeners, logs, locks, active segments, and short-lived
+// files.
+constexpr std::size_t kFixedPerProcess = 64;
+constexpr std::size_t kFixedPerThread = 10;
+constexpr std::size_t kFixedPerDrive = 16;
+
+constexpr std::size_t kRocksFilesMin = 20;  // RocksDB raises anything lower to this
+constexpr std::size_t kMetadataFilesMax = 512;
+constexpr std::size_t kIndexFilesMax = 64;
+constexpr std::size_t kOpenSegmentsMin = 2, kOpenSegmentsMax = 64;
+constexpr std::size_t kHandshakesMin = 8, kHandshakesMax = 256;
+constexpr std::size_t kPortDescriptorsMin = 20;
+constexpr std::size_t kClosingMin = 4, kClosingMax = 2000;
+
+PortBudget port_budget(std::size_t descriptors, std::size_t connections) {
+  descriptors = std::max(descriptors, kPortDescriptorsMin);
+  const std::size_t closing = std::clamp(descriptors / 8, kClosingMin, kClosingMax);
+  return {.connections = std::min(connections, descriptors - closing), .closing = closing};
+}
+
+}  // namespace
+
+DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::size_t threads, std::size_t connections) {
+  DescriptorBudget budget;
+  // Groups split while the node runs, so the share must cover the maximum number of them.
+  const std::size_t groups = metadata::cluster::kGroupsMax;
+  const std::size_t for_metadata = std::min(limit / 4, groups * kMetadataFilesMax);
+  budget.metadata_files = std::max(for_metadata / groups, kRocksFilesMin);
+
+  const std::size_t per_drive = limit / 8 / std::max<std::size_t>(drives, 1);
+  budget.index_files = std::clamp(per_drive / 3, kRocksFilesMin, kIndexFilesMax);
+  budget.open_segments = std::clamp(per_drive / 3, kOpenSegmentsMin, kOpenSegmentsMax);
+  const std::size_t for_drives = drives * (kFixedPerDrive + budget.index_files + 2 * budget.open_segments);
+
+  const std::size_t for_peers = limit / 8;
+  const std::size_t reserved = kFixedPerProcess + threads * kFixedPerThread + for_metadata + for_drives + for_peers;
+  const std::size_t for_clients = limit - std::min(limit, reserved);
+  budget.s3 = port_budget(for_clients / 8 * 7, connections);
+  budget.auxiliary = port_budget(for_clients / 16, connections);
+  return budget;
+}
+
+std::size_t open_file_limit() {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  return limit.rlim_cur;
+}
+
+DescriptorBudget descriptor_budget(const Config& config) {
+  const std::size_t threads = config.threads != 0 ? config.threads : usable_processors();
+  return divide_descriptors(open_file_limit(), config.drives.size(), threads, config.connections);
+}
+
+// A quarter of the peers' share.
+std::size_t cluster_handshakes_max(std::size_t threads) {
+  return std::clamp(open_file_limit() / 32 / threads, kHandshakesMin, kHandshakesMax);
+}
+
+}  // namespace gabion::serve

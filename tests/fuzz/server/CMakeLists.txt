@@ -1,0 +1,1 @@
+gabion_fuzz(fuzz_cgroup SOURCES fuzz_cgroup.cc LINK serve)
