@@ -1,2 +1,5 @@
 # maintenance: repair, rebalance, re-encoding, scrub, garbage collection and key rotation.
-gabion_component(maintenance LINK common gateway_data metadata_records)
+gabion_protobuf(maintenance_records SOURCES health.proto)
+
+gabion_component(maintenance
+  LINK common gateway_aws gateway_data gateway_s3_records maintenance_records metadata_cluster metadata_records)

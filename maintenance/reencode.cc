@@ -1,5 +1,7 @@
 #include "maintenance/reencode.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -7,11 +9,14 @@
 #include "gateway/data/block_reads.h"
 #include "gateway/data/block_write.h"
 #include "gateway/data/encode.h"
+#include "maintenance/coding.h"
 
 namespace gabion::gateway::data {
 namespace {
 
 constexpr std::size_t kBlocksReencodedPerPage = 256;
+constexpr Duration kProtectBackoffMax = std::chrono::minutes(5);
+constexpr std::uint64_t kProtectFreePercentMin = 5;
 
 Error reencoding_interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
 
@@ -119,19 +124,55 @@ task<void> Reencoder::cycle() {
   const auto begun = work_.current();
   if (!begun || begun->paused || progress().finished) co_return;
   if (core_.deps.placement.view()->epoch() < begun->epoch) co_return;  // the class has not come yet
+  if (backoff_.of != begun) backoff_ = {begun, options_.retry, TimePoint::min()};
+  if (core_.deps.clock.now() < backoff_.until) co_return;
   Context ctx;
   ctx.priority = Priority::background;
-  const auto done = co_await carry_out(ctx, *begun);
+  auto work = begun->protects ? protect(ctx, *begun) : carry_out(ctx, *begun);
+  const auto done = co_await std::move(work);
   if (done || !goes_on(*begun)) co_return;
+  if (begun->protects) {
+    backoff_.until = core_.deps.clock.now() + backoff_.delay;
+    backoff_.delay = std::min(2 * backoff_.delay, kProtectBackoffMax);
+  }
   LOG(warn, "reencode", "re-encoding interrupted, will retry", field("job", begun->job), field("error", done.error().message));
 }
 
-task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
+task<Result<void>> Reencoder::count(Context ctx, Assignment begun) {
   CO_TRY(const std::uint64_t total, co_await walk(ctx, begun, Walk::count));
-  {
-    const auto progress = work_.edit();
-    if (progress->job == begun.job && progress->share == begun.share) progress->blocks_total = progress->blocks_done + total;
+  const auto progress = work_.edit();
+  if (progress->job == begun.job && progress->share == begun.share) progress->blocks_total = progress->blocks_done + total;
+  co_return Result<void>();
+}
+
+task<Result<void>> Reencoder::protect(Context ctx, Assignment begun) {
+  CO_CHECK(co_await count(ctx, begun));
+  retriable_failures_ = 0;
+  CO_TRY(const std::uint64_t failed, co_await walk(ctx, begun, Walk::recode));
+  if (!goes_on(begun)) co_return reencoding_interrupted();
+  const auto progress = work_.edit();
+  if (progress->job != begun.job || progress->share != begun.share) co_return reencoding_interrupted();
+  progress->failed_blocks = failed;
+  if (retriable_failures_ != 0) co_return Error(Errc::unavailable, "some blocks cannot be re-encoded now");
+  progress->finished = true;
+  co_return Result<void>();
+}
+
+task<Result<void>> Reencoder::check_free_space(Context ctx) {
+  const auto view = core_.deps.placement.view();
+  for (std::size_t drive = 0; drive < view->drives.size(); ++drive) {
+    if (!view->takes_shards(drive)) continue;
+    const auto status = co_await view->drives[drive].store->status(ctx);
+    if (!status || status->health != chunkserver::DriveHealth::up) continue;  // writes go to the other drives
+    if (status->available_bytes >= status->total_bytes / 100 * kProtectFreePercentMin) continue;
+    const std::string id = view->drives[drive].id.to_hex();
+    co_return Error(Errc::exhausted, fmt::format("drive {} has less than {}% free space", id, kProtectFreePercentMin));
   }
+  co_return Result<void>();
+}
+
+task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
+  CO_CHECK(co_await count(ctx, begun));
   for (;;) {
     CO_TRY(const std::uint64_t failed, co_await walk(ctx, begun, Walk::recode));
     CO_TRY(const std::uint64_t left, co_await walk(ctx, begun, Walk::last));
@@ -148,9 +189,17 @@ task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
 }
 
 // What is under a destroyed key is garbage that still has a name.
-bool Reencoder::wide(const metadata::Manifest& manifest) const {
-  return manifest.blocks_size() != 0 && is_wide(core_, manifest) &&
-         !core_.deps.keys.is_destroyed(manifest.wrapped_key());
+bool Reencoder::is_due(const Assignment& job, const metadata::Manifest& manifest) {
+  if (manifest.blocks_size() == 0 || core_.deps.keys.is_destroyed(manifest.wrapped_key())) return false;
+  if (!job.protects) return is_wide(core_, manifest);
+  const auto view = core_.deps.placement.view();
+  if (std::exchange(judged_by_, view->epoch()) != view->epoch()) underprotected_.clear();
+  const Coding stored = coding_of(manifest);
+  const erasure::Profile wanted = core_.profile(manifest.storage_class(), *view);
+  const std::array<unsigned, 5> key{stored.profile.data, stored.profile.parity, stored.copies, wanted.data, wanted.parity};
+  const auto [verdict, is_new] = underprotected_.try_emplace(key, false);
+  if (is_new) verdict->second = is_underprotected(*view->ring, stored, wanted);
+  return verdict->second;
 }
 
 task<Result<std::uint64_t>> Reencoder::walk(Context ctx, Assignment begun, Walk what) {
@@ -180,10 +229,11 @@ task<Result<std::uint64_t>> Reencoder::walk_group(Context ctx, Assignment begun,
     last = page.back().id;
     std::vector<Item> items;
     for (const auto& entry : page) {
-      if (!begun.share.owns_number(entry.id) || !wide(entry.manifest)) continue;
+      if (!begun.share.owns_number(entry.id) || !is_due(begun, entry.manifest)) continue;
       items.push_back({group, entry.id, static_cast<std::uint64_t>(entry.manifest.blocks_size())});
       if (what != Walk::recode) sum += items.back().blocks;
     }
+    if (what == Walk::recode && begun.protects && !items.empty()) CO_CHECK(co_await check_free_space(ctx));
     if (what == Walk::recode) sum += co_await recode_all(ctx, begun, std::move(items));
   }
   if (what != Walk::last) co_return sum;
@@ -221,9 +271,10 @@ task<std::uint64_t> Reencoder::recode_all(Context ctx, Assignment begun, std::ve
 task<std::uint64_t> Reencoder::recode_one(Context ctx, Assignment begun, Item item) {
   const auto done = co_await recode(ctx, begun, item);
   if (done) co_return std::uint64_t{0};
+  const bool lost = done.error().code == Errc::corrupt;
+  if (!lost) ++retriable_failures_;
   if (!goes_on(begun)) co_return item.blocks;
   failures_.add();
-  const bool lost = done.error().code == Errc::corrupt;
   LOG(warn, "reencode", lost ? "blocks that are beyond repair cannot be re-encoded" : "cannot re-encode blocks, will retry",
       field("manifest", item.manifest), field("error", done.error().message));
   co_return item.blocks;
@@ -236,7 +287,7 @@ task<Result<void>> Reencoder::recode(Context ctx, Assignment begun, Item item) {
   if (!manifest && manifest.error().code == Errc::not_found) co_return Result<void>();  // deleted meanwhile
   if (!manifest) co_return manifest.error();
   const auto view = core_.deps.placement.view();
-  if (!wide(*manifest)) co_return Result<void>();
+  if (!is_due(begun, *manifest)) co_return Result<void>();
   const std::uint64_t contents = manifest->contents();
   const int blocks = manifest->blocks_size();
   CO_TRY(const auto open, co_await open_manifest(core_, ctx, item.manifest, std::move(*manifest)));
@@ -245,6 +296,8 @@ task<Result<void>> Reencoder::recode(Context ctx, Assignment begun, Item item) {
     if (!goes_on(begun)) co_return reencoding_interrupted();
     CO_TRY(const BlockRef block, block_ref(open->manifest, item.manifest, i));
     co_await core_.work_limit.take(block.length);
+    std::optional<Pace::Turn> turn;
+    if (begun.protects) turn.emplace(co_await core_.pace.turn());
     CO_CHECK(co_await attempt->add(ctx, open, block));
     bytes_.add(block.length);
     const auto progress = work_.edit();

@@ -8,9 +8,15 @@
 // is done when a whole walk has found nothing. What cannot be coded anew is tried again, walk after walk: a job with such
 // blocks does not end.
 //
+// A job that `protects` re-encodes what is underprotected instead (coding.h). It needs no fence and no last walk, because the
+// census starts another job for whatever is left. It retries with exponential backoff, ends when only blocks beyond repair
+// remain, yields to clients, and waits while a drive is nearly full.
+//
 // Thread-safe. `store` outlives it; call stop() before destruction.
 #pragma once
 
+#include <array>
+#include <map>
 #include <optional>
 
 #include "common/background.h"
@@ -32,6 +38,7 @@ class Reencoder {
     std::uint64_t epoch = 0;  // the class is that of this ring, or a later one
     Share share;
     bool paused = false;
+    bool protects = false;
     bool continues(const Assignment& other) const { return job == other.job && epoch == other.epoch && share == other.share; }
     friend bool operator==(const Assignment&, const Assignment&) = default;
   };
@@ -70,6 +77,10 @@ class Reencoder {
   task<void> cycle();
   bool goes_on(const Assignment& begun) const;
   task<Result<void>> carry_out(Context ctx, Assignment begun);
+  task<Result<void>> count(Context ctx, Assignment begun);
+  task<Result<void>> protect(Context ctx, Assignment begun);
+  // exhausted: a drive has too little free space for data that grows.
+  task<Result<void>> check_free_space(Context ctx);
   // Through all groups. Gives how many blocks of this share are wide, or were and could not be coded anew.
   task<Result<std::uint64_t>> walk(Context ctx, Assignment begun, Walk what);
   task<Result<std::uint64_t>> walk_group(Context ctx, Assignment begun, Walk what, metadata::GroupId group, WallMicros since);
@@ -79,12 +90,21 @@ class Reencoder {
   task<std::uint64_t> recode_one(Context ctx, Assignment begun, Item item);
   task<Result<void>> recode(Context ctx, Assignment begun, Item item);
   task<Result<void>> commit(Context ctx, Item item, std::uint64_t contents, std::shared_ptr<Attempt> attempt);
-  bool wide(const metadata::Manifest& manifest) const;
+  bool is_due(const Assignment& job, const metadata::Manifest& manifest);
 
   Core& core_;
   const ReencodeOptions options_;
   Background background_;
   AssignedWork<Assignment, Progress> work_;
+  // Used by cycle() alone.
+  struct Backoff {
+    std::optional<Assignment> of;
+    Duration delay{0};
+    TimePoint until = TimePoint::min();
+  } backoff_;
+  std::uint64_t retriable_failures_ = 0;
+  std::uint64_t judged_by_ = 0;                 // the epoch of the ring that `underprotected_` is about
+  std::map<std::array<unsigned, 5>, bool> underprotected_;  // by stored coding and wanted profile
   Counter blocks_, bytes_, failures_, in_doubt_;
 };
 

@@ -272,6 +272,11 @@ void Storage::open_data_path() {
   layout_->service().watch_reads(clock_, [pace = &blocks_->core().pace](Duration took) {
     pace->client_read(gateway::data::Pace::Where::drive, took);
   });
+  health_records_ = std::make_unique<gateway::data::HealthRecords>(metadata());
+  gateway::data::CensusTaker::CensusOptions census;
+  census.leads = [this] { return duties_->collects_here(); };
+  census.destroyed = [this](std::string_view wrapped) { return keys_->is_destroyed(wrapped); };
+  census_ = std::make_unique<gateway::data::CensusTaker>(metadata(), *health_records_, clock_, std::move(census));
   repairer_ = std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{});
   rebalancer_ = std::make_unique<gateway::data::Rebalancer>(*blocks_, *repairer_, gateway::data::Rebalancer::RebalanceOptions{});
   reencoder_ = std::make_unique<gateway::data::Reencoder>(*blocks_, gateway::data::Reencoder::ReencodeOptions{});
@@ -334,6 +339,7 @@ void Storage::start() {
   // They remove what is over, and write down when.
   traces_->start(accounts_thread_.executor());
   rewrapper_->start(moving_.executor());
+  census_->start(moving_.executor());
   destroyer_->start(moving_.executor());
   collector_->start(background_.executor());
   bookkeeper_->start(background_.executor());
@@ -354,7 +360,7 @@ void Storage::stop() {
   Gate needing_the_lead, moving_data;
   const auto begin_to_stop = [&executor](Gate& gate, auto&... parts) { (spawn(executor, gate, "stop", parts->stop()), ...); };
   begin_to_stop(needing_the_lead, bookkeeper_, rotation_, directory_, limiter_, traces_, destroyer_, rewrapper_, duties_,
-                lifecycle_);
+                lifecycle_, census_);
   begin_to_stop(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_);
   events_->stop();
   block_on(executor, needing_the_lead.close());
@@ -433,6 +439,7 @@ void Storage::register_metrics() {
   repairer_->add_to(registry_);
   rebalancer_->add_to(registry_);
   reencoder_->add_to(registry_);
+  census_->add_to(registry_);
   collector_->add_to(registry_);
   sweeper_->add_to(registry_);
   limiter_->add_to(registry_);

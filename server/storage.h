@@ -18,6 +18,7 @@
 #include "gateway/iam/passwords.h"
 #include "gateway/upkeep/lifecycle.h"
 #include "gateway/usage/bookkeeper.h"
+#include "maintenance/census.h"
 #include "maintenance/collector.h"
 #include "maintenance/destroyer.h"
 #include "maintenance/orphans.h"
@@ -175,6 +176,8 @@ class Storage {
   std::unique_ptr<Administration> administration_;
   std::unique_ptr<gateway::data::MemoryBudget> memory_;
   std::unique_ptr<gateway::data::BlockStore> blocks_;
+  std::unique_ptr<gateway::data::HealthRecords> health_records_;
+  std::unique_ptr<gateway::data::CensusTaker> census_;
   std::unique_ptr<gateway::data::Repairer> repairer_;
   std::unique_ptr<gateway::data::Rebalancer> rebalancer_;
   std::unique_ptr<gateway::data::Reencoder> reencoder_;

@@ -103,6 +103,7 @@ void Storage::open_administration() {
     return audit_ ? audit_->answer(ctx, std::move(question)) : answer_without_log(self(), std::move(question));
   };
   options.master_key = [this](Context ctx, boost::json::object question) { return rotation_->answer(ctx, std::move(question)); };
+  options.key_destroyed = [this](std::string_view wrapped) { return keys_->is_destroyed(wrapped); };
   options.metadata = &metadata();
   options.clock = &clock_;
   options.rng = &rng_;
@@ -174,6 +175,9 @@ task<Result<LocalDriveView>> Storage::local_drive(std::string path, ClusterContr
     metadata = metadata || lost.open.identity.metadata;
     co_await drives_.let_go(lost);
   }
+  // A node that grows keeps as many copies of its metadata as one that started with these drives.
+  const std::size_t copies = erasure::default_profile(drives_.all().size() + 1).parity + 1;
+  metadata = metadata || (membership_.metadata() && drives_.metadata_disks().size() < copies);
   CO_TRY(view.id, co_await open_new_drive(std::move(drive), metadata));
   if (metadata) {
     LOG(warn, "serve", "this node's metadata has one copy fewer until the node restarts", field("drive", path));

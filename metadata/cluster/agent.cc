@@ -32,6 +32,22 @@ std::optional<Orders::Work>* of_kind(Orders& orders, JobKind kind) {
   }
 }
 
+std::vector<DriveId> drives_to_scrub(NodeId node, const ClusterState& state, const Job& job) {
+  std::vector<DriveId> out;
+  const bool first = index_of(job.workers(), node) == 0u;
+  for (const DriveInfo& drive : state.drives()) {
+    const NodeId owner{drive.node()};
+    const auto id = DriveId::from_raw(drive.id());
+    if (id && (owner == node || (first && !index_of(job.workers(), owner)))) out.push_back(*id);
+  }
+  return out;
+}
+
+bool is_rebalancing(const ClusterState& state) {
+  return std::any_of(state.jobs().begin(), state.jobs().end(),
+                     [](const Job& job) { return job.kind() == JOB_REBALANCE && active(job); });
+}
+
 }  // namespace
 
 Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& reply) {
@@ -50,6 +66,10 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
     work.movers_settled = reply.movers_ring() >= job.epoch();
     work.writers_settled = reply.writers_ring() >= job.epoch();
     work.fence_stands = (job.kind() == JOB_ORPHANS || job.kind() == JOB_REENCODE) && fence_stands(state, job);
+    work.protects = job.kind() == JOB_REENCODE && job.id() != state.narrowing().job();
+    if (work.protects && is_rebalancing(state)) work.paused = true;
+    work.deep = job.deep();
+    if (job.kind() == JOB_SCRUB) work.drives = drives_to_scrub(node, state, job);
     if (auto* const kind = of_kind(orders, job.kind())) *kind = work;
   }
   for (const std::uint32_t up : reply.up()) orders.up.push_back(NodeId{up});

@@ -29,6 +29,10 @@ struct Orders {
     bool movers_settled = false;   // nobody moves shards by a ring older than the job's
     bool writers_settled = false;  // nobody may commit blocks that were placed by one
     bool fence_stands = false;     // of a job that looks for orphans or codes anew, see fence.h
+    bool protects = false;         // re-encoding: into a safer profile, not a narrower one. It pauses during a rebalance
+    bool deep = false;             // scrub
+    // Scrub: the drives that this worker must verify or report as unread. The first worker also has those of absent nodes.
+    std::vector<DriveId> drives = {};
     friend bool operator==(const Work&, const Work&) = default;
   };
   std::optional<Work> rebalance;

@@ -10,6 +10,7 @@
 #include "common/storage_classes.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
+#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -48,6 +49,15 @@ Result<void> check_not_narrowing(const ClusterState& state) {
 auto find_class(ClusterState& state, const std::string& name) {
   auto& classes = *state.mutable_classes();
   return std::find_if(classes.begin(), classes.end(), [&](const StorageClass& known) { return known.name() == name; });
+}
+
+// A new profile always comes with a new ring epoch. Once the old ring is dropped, no upload can commit blocks of the old profile,
+// and a census that starts then finds them all.
+Result<Change> with_classes(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts) {
+  TRY(Change change, with_ring(before, std::move(state), std::move(summary), facts));
+  const bool needs_epoch = change.state.ring_epoch() == before.ring_epoch() && classes_of(change.state) != classes_of(before);
+  if (needs_epoch && before.level() >= kLevelBoundRows) TRY_OK(renew_ring(change.state));
+  return change;
 }
 
 }  // namespace
@@ -95,7 +105,7 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   defined.set_parity_shards(profile.parity);
   std::sort(classes.pointer_begin(), classes.pointer_end(),
             [](const StorageClass* one, const StorageClass* other) { return one->name() < other->name(); });
-  return with_ring(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
+  return with_classes(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
 }
 
 Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts) {
@@ -107,7 +117,7 @@ Result<Change> remove_class(ClusterState state, const std::string& name, const F
     return Error(Errc::not_found, fmt::format("no storage class {} was defined; see: gabion admin class ls", name));
   }
   state.mutable_classes()->erase(at);
-  return with_ring(before, std::move(state), fmt::format("storage class {} removed", name), facts);
+  return with_classes(before, std::move(state), fmt::format("storage class {} removed", name), facts);
 }
 
 }  // namespace gabion::metadata::cluster

@@ -1,6 +1,7 @@
 // The storage classes of a cluster: a name each, and the k+m that its new blocks have. STANDARD follows the cluster, or is as it
 // was configured; REDUCED_REDUNDANCY follows STANDARD unless an operator says otherwise; the others exist once an operator has
-// defined them. What is stored stays as it was coded: each manifest has its own k+m. Pure.
+// defined them. Each manifest has its own k+m, and is re-encoded only when its class becomes safer
+// (maintenance/census.h). Pure.
 //
 // All classes share the ring, so its rows are as wide as the widest of them. None changes while the ring is becoming
 // narrower (narrowing.h): conflict.

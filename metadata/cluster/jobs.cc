@@ -4,8 +4,12 @@
 
 #include <algorithm>
 
+#include "metadata/level.h"
+
 namespace gabion::metadata::cluster {
 namespace {
+
+constexpr WallMicros kProtectAgainAfter = 86'400'000'000;
 
 void end(Job& job, JobState how, WallMicros now_us) {
   job.set_state(how);
@@ -74,8 +78,9 @@ Job* find_job(ClusterState& state, std::uint64_t id) {
 }
 
 std::uint64_t start_job(ClusterState& state, JobKind kind, const std::string& reason, const Facts& facts) {
+  const bool replaces = kind == JOB_REBALANCE || kind == JOB_REENCODE;
   for (Job& job : *state.mutable_jobs()) {
-    if (kind == JOB_REBALANCE && job.kind() == kind && active(job)) end(job, JOB_CANCELLED, facts.now_us);
+    if (replaces && job.kind() == kind && active(job)) end(job, JOB_CANCELLED, facts.now_us);
   }
   forget_oldest(state);
   Job& job = *state.add_jobs();
@@ -91,6 +96,19 @@ std::uint64_t start_job(ClusterState& state, JobKind kind, const std::string& re
   else job.set_epoch(state.ring_epoch());
   set_workers(job, facts.workers.empty() ? default_workers(state) : facts.workers);
   return job.id();
+}
+
+bool may_start_protecting(const ClusterState& state, WallMicros now_us) {
+  if (state.level() < kLevelBoundRows || state.has_narrowing()) return false;
+  bool held_back = false;
+  for (const Job& job : state.jobs()) {  // oldest first
+    if (job.kind() == JOB_REBALANCE) held_back = false;
+    if (job.kind() != JOB_REENCODE) continue;
+    if (active(job)) return false;
+    const bool incomplete = job.state() == JOB_CANCELLED || job.failed_blocks() != 0;
+    held_back = incomplete && job.epoch() == state.ring_epoch() && now_us < job.finished_us() + kProtectAgainAfter;
+  }
+  return !held_back;
 }
 
 Result<void> pause_job(ClusterState& state, std::uint64_t id, WallMicros now_us) {

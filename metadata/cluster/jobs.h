@@ -5,8 +5,12 @@
 
 namespace gabion::metadata::cluster {
 
-// Adds a job for all `facts.workers` and gives its number. A rebalance takes the place of those that run towards older rings.
+// Adds a job for all `facts.workers` and gives its number. A rebalance or re-encoding replaces an open job of its kind.
 std::uint64_t start_job(ClusterState& state, JobKind kind, const std::string& reason, const Facts& facts);
+
+// Whether a job may start that re-encodes data into the safer profile of its class. After such a job was cancelled or left blocks
+// behind, the next one waits for a new ring, a rebalance, or a day.
+bool may_start_protecting(const ClusterState& state, WallMicros now_us);
 
 Result<void> pause_job(ClusterState& state, std::uint64_t job, WallMicros now_us);
 Result<void> resume_job(ClusterState& state, std::uint64_t job, WallMicros now_us);

@@ -7,6 +7,7 @@
 
 #include "common/text.h"
 #include "server/admin/cluster_health.h"
+#include "server/admin/data_health.h"
 
 namespace gabion::serve {
 namespace {
@@ -176,6 +177,7 @@ object cluster_json(const ClusterView& view) {
   out["objects"] = view.objects;
   out["repairWaitingBlocks"] = view.repair.waiting_blocks;
   out["capacity"] = space_json(view, space);
+  out["redundancy"] = redundancy_json(view);
   if (view.authority.expires != 0) {
     object& authority = out["authority"].emplace_object();
     authority["expires"] = iso_date(view.authority.expires);
@@ -321,6 +323,8 @@ object job_json(const JobView& job) {
   out["blocksTotal"] = job.blocks_total;
   out["bytesMoved"] = job.bytes_moved;
   out["failedBlocks"] = job.failed_blocks;
+  if (job.kind == JobKind::scrub) out["deep"] = job.deep;
+  if (job.findings) out["findings"] = findings_json(*job.findings);
   out["bytesPerSecond"] = job.bytes_per_second;
   const bool done = job.state == JobState::done;
   out["fraction"] = done ? 1.0 : job.fraction;

@@ -17,6 +17,7 @@
 #include "server/admin/group_views.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/lifecycle_json.h"
+#include "server/admin/stored_survey.h"
 #include "server/admin/view_of_state.h"
 
 namespace gabion::serve {
@@ -82,6 +83,8 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   }
   CO_TRY(ClusterView view, view_of_state(state, options_.reports(), all, leader(), options_.clock->wall()));
   view.groups = std::move(groups);
+  const SurveySources sources{*options_.metadata, records_, *options_.clock, options_.key_destroyed};
+  CO_CHECK(co_await survey_stored(sources, ctx, state.state, view));
   co_return view;
 }
 

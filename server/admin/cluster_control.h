@@ -7,6 +7,7 @@
 #include <map>
 
 #include "common/rng.h"
+#include "maintenance/census.h"
 #include "metadata/metadata.h"
 #include "metadata/raft/raft.h"
 #include "server/admin/admin_api.h"
@@ -31,6 +32,7 @@ struct ClusterControlOptions {
   std::function<Result<void>(metadata::ClusterState&)> replace_authority;  // begins it
   std::function<task<Result<LocalDriveView>>(std::string, ClusterControl::Drive)> local_drive;
   std::function<task<Result<boost::json::object>>(Context, boost::json::object)> audit;  // of this node's log
+  gateway::data::KeyDestroyed key_destroyed = [](std::string_view) { return false; };
   AskNode ask;
   metadata::Metadata* metadata = nullptr;
   Clock* clock = nullptr;
@@ -41,7 +43,7 @@ struct ClusterControlOptions {
 
 class NodeClusterControl final : public ClusterControl {
  public:
-  explicit NodeClusterControl(ClusterControlOptions options) : options_(std::move(options)) {}
+  explicit NodeClusterControl(ClusterControlOptions options) : options_(std::move(options)), records_(*options_.metadata) {}
 
   NodeId self() const override { return options_.self(); }
   NodeId leader() const override { return options_.leader(); }
@@ -85,6 +87,7 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<metadata::DriveInfo>> drive_of(Context ctx, NodeId node, std::string path, Drive what);
 
   const ClusterControlOptions options_;
+  gateway::data::HealthRecords records_;
 };
 
 }  // namespace gabion::serve

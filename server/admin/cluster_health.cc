@@ -6,22 +6,12 @@
 #include <cstdlib>
 
 #include "common/span_text.h"
+#include "server/admin/data_health.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr std::uint64_t kNearlyFullPercent = 90;
-
-void availability_problems(const ClusterView& view, std::vector<Problem>& out) {
-  unsigned unavailable = 0;
-  for (const DriveView& drive : view.drives) unavailable += drive.up || drive.out ? 0 : 1;
-  if (unavailable > view.parity_shards && !view.drives.empty()) {
-    out.push_back({Health::error, "DATA_UNAVAILABLE",
-                   fmt::format("{} drives are down, objects survive {}: some may be unreadable until drives are back",
-                               unavailable, view.parity_shards),
-                   "start the nodes and drives that are down"});
-  }
-}
 
 bool node_up(const ClusterView& view, NodeId id) {
   const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == id; });
@@ -140,8 +130,14 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
                    "resume them: gabion admin repair resume"});
   }
   for (const JobView& job : view.jobs) {
-    if (job.failed_blocks == 0) continue;
-    out.push_back({Health::warn, "JOB_FAILED_BLOCKS", fmt::format("J-{} failed on {} blocks", job.id, job.failed_blocks),
+    // A later job of the same kind has looked at everything again. An ordinary scrub does not repeat a deep one.
+    const bool repeated = std::any_of(view.jobs.begin(), view.jobs.end(), [&](const JobView& later) {
+      return later.id > job.id && later.kind == job.kind && later.state == JobState::done && (later.deep || !job.deep);
+    });
+    if (job.failed_blocks == 0 || repeated) continue;
+    const std::string what = job.findings ? fmt::format("J-{}: {}", job.id, findings_text(*job.findings))
+                                          : fmt::format("J-{} failed on {} blocks", job.id, job.failed_blocks);
+    out.push_back({Health::warn, "JOB_FAILED_BLOCKS", what,
                    fmt::format("see: gabion admin job show J-{}", job.id)});
   }
   if (view.repair.waiting_blocks != 0) {
@@ -155,11 +151,19 @@ void authority_problems(const ClusterView& view, std::vector<Problem>& out) {
                  "rotate it: gabion admin cluster rotate-authority"});
 }
 
+std::vector<Problem> errors_first(const std::vector<Problem>& found) {
+  std::vector<Problem> out;
+  for (const Health severity : {Health::error, Health::warn}) {
+    std::copy_if(found.begin(), found.end(), std::back_inserter(out), [&](const Problem& p) { return p.severity == severity; });
+  }
+  return out;
+}
+
 }  // namespace
 
 std::vector<Problem> problems(const ClusterView& view) {
   std::vector<Problem> out;
-  availability_problems(view, out);  // the errors come first
+  data_problems(view, out);
   leader_problems(view, out);
   metadata_problems(view, out);
   node_problems(view, out);
@@ -168,7 +172,7 @@ std::vector<Problem> problems(const ClusterView& view) {
   clock_problems(view, out);
   job_problems(view, out);
   authority_problems(view, out);
-  return out;
+  return errors_first(out);
 }
 
 Health health(const std::vector<Problem>& problems) {

@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
+#include "server/admin/stored_view.h"
 
 namespace gabion::serve {
 
@@ -23,6 +24,7 @@ struct NodeView {
   bool draining = false;
   bool out = false;
   std::uint64_t down_seconds = 0;
+  unsigned metadata_copies = 0;  // drives that hold its metadata; 0: none, or not reported
   bool audit_failing = false;    // its audit log cannot be written
   std::uint64_t audit_lost = 0;  // records since it started
   std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
@@ -70,6 +72,8 @@ struct JobView {
   std::uint64_t failed_blocks = 0;                  // of orphans: drives that were left out
   std::uint64_t bytes_per_second = 0;
   std::optional<std::uint64_t> seconds_left;
+  bool deep = false;                  // of a scrub
+  std::optional<ScrubView> findings;  // of the latest scrub, once it is done
 };
 
 // A storage class, and what is stored in it, uploads in progress included.
@@ -142,6 +146,7 @@ struct ClusterView {
   std::vector<JobView> jobs;  // oldest first
   RingView ring;
   RepairView repair;
+  StoredView stored;
   AuthorityView authority;
   std::vector<DeduplicatedView> deduplicated;
   std::vector<RaftGroupView> groups;  // of the metadata, ascending

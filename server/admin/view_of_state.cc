@@ -36,6 +36,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.down_seconds = report == nullptr || report->up ? 0 : report->down_seconds;
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
+  out.metadata_copies = out.up ? report->metadata_copies : 0;
   out.clock_ahead = out.up ? report->clock_ahead : 0;
   return out;
 }
@@ -112,6 +113,7 @@ JobView job_view(const metadata::Job& job, const std::vector<NodeReport>& report
   out.state = state_of(job.state());
   out.reason = job.reason();
   out.next = job.next();
+  out.deep = job.deep();
   out.started = job.started_us();
   out.finished = job.finished_us();
   double slowest = 1;

@@ -110,6 +110,10 @@ task<Heartbeat> ClusterDuties::report() {
   report_drives(heartbeat);
   report_jobs(heartbeat);
   report_groups(heartbeat);
+  if (const auto* const member = options_.metadata.member()) {
+    const auto copies = member->status().log;
+    heartbeat.set_metadata_copies(std::count_if(copies.begin(), copies.end(), [](const auto& copy) { return copy.healthy; }));
+  }
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
   const auto pinned = workers_->core.pins.all();
@@ -221,8 +225,9 @@ void ClusterDuties::order(const Orders& orders) {
   }
   workers_->rebalancer.assign(move);
   std::optional<gateway::data::Reencoder::Assignment> recode;
-  if (const auto& work = orders.reencode; work && work->fence_stands) {
+  if (const auto& work = orders.reencode; work && (work->fence_stands || work->protects)) {
     gateway::data::Reencoder::Assignment assignment;
+    assignment.protects = work->protects;
     assignment.job = work->job;
     assignment.epoch = work->epoch;
     assignment.paused = work->paused;

@@ -29,6 +29,7 @@ std::string status_text(const Session& session, const boost::json::object& body)
                      count("metadataMembers"), groups, count("buckets"), count("objects"));
   out += fmt::format("data      {} used of {} raw ({})   {}   ring epoch {}\n", session.size_of(space, "usedBytes"),
                      session.size_of(space, "rawBytes"), used_percent(space), text_of(body, "storageClass"), count("ringEpoch"));
+  if (body.contains("redundancy")) out += fmt::format("safety    {}\n", text_of(object_of(body, "redundancy"), "summary"));
   for (const auto& item : list_of(body, "problems")) {
     if (!item.is_object()) continue;
     const auto& problem = item.get_object();
@@ -55,6 +56,19 @@ std::string status_lines(const boost::json::object& body) {
   }
   for (const char* name : {"rawBytes", "usedBytes", "availableBytes"}) {
     add(name, std::to_string(number_of(object_of(body, "capacity"), name)));
+  }
+  if (body.contains("redundancy")) {
+    const auto& redundancy = object_of(body, "redundancy");
+    add("redundancy", text_of(redundancy, "summary"));
+    for (const char* name : {"survivesNodes", "survivesDrives", "underprotectedBytes", "lostObjects"}) {
+      add(name, std::to_string(number_of(redundancy, name)));
+    }
+  }
+  for (const auto& item : list_of(body, "problems")) {
+    if (!item.is_object()) continue;
+    const auto& problem = item.get_object();
+    add("problem", fmt::format("{}\t{}\t{}\t{}", text_of(problem, "severity"), text_of(problem, "code"),
+                               text_of(problem, "message"), text_of(problem, "action")));
   }
   return out;
 }

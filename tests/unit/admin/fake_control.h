@@ -67,6 +67,11 @@ inline serve::ClusterView example_view() {
   view.ring.imbalance = 0.012;
   view.ring.previous_epochs = {8};
   view.repair.waiting_blocks = 12;
+  std::vector<ring::Drive> drives;
+  for (const DriveView& drive : view.drives) drives.push_back({drive.id, drive.weight, {to_string(drive.node)}});
+  view.stored.rings.push_back(*ring::build(ring::Ring(), std::move(drives), 6, 4));
+  view.stored.codings.push_back({"STANDARD", {4, 2}, false, 40 * GiB, {4, 2}, false});
+  view.stored.counted = view.stored.repairs_known = view.stored.may_reencode = true;
   return view;
 }
 

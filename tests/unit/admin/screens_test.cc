@@ -99,6 +99,7 @@ TEST_CASE("the status of a cluster for people") {
         "cluster   00112233   HEALTH_WARN   5/6 nodes   5/6 drives   leader n2\n"
         "metadata  3/3 members   3 buckets   about 1204 objects\n"
         "data      60.0 GiB used of 600.0 GiB raw (10.0%)   4+2   ring epoch 9\n"
+        "safety    every object survives 1 node or 1 drive\n"
         "warn      NODE_DOWN  n5 is down for 12m  → start it; if it is permanently lost: gabion admin node give-up n5\n"
         "warn      REPAIR_WAITING  12 blocks wait for repair\n"
         "job       J-7 rebalance  ███████████░░░░░░░░░ 57.3%  3.0 GiB moved  128.0 MiB/s  ETA 2m   node n4 added\n");
@@ -112,7 +113,11 @@ TEST_CASE("the status of a cluster for scripts") {
         "cluster\t00112233445566778899aabbccddeeff\nhealth\twarn\nleader\tn2\nstorageClass\t4+2\nnodes\t6\nnodesUp\t5\n"
         "drives\t6\ndrivesUp\t5\nmetadataMembers\t3\n"
         "metadataMembersUp\t3\ngroups\t0\ngroupsLed\t0\nringEpoch\t9\nbuckets\t3\nobjects\t1204\n"
-        "repairWaitingBlocks\t12\nrawBytes\t644245094400\nusedBytes\t64424509440\navailableBytes\t579820584960\n");
+        "repairWaitingBlocks\t12\nrawBytes\t644245094400\nusedBytes\t64424509440\navailableBytes\t579820584960\n"
+        "redundancy\tevery object survives 1 node or 1 drive\nsurvivesNodes\t1\nsurvivesDrives\t1\n"
+        "underprotectedBytes\t0\nlostObjects\t0\n"
+        "problem\twarn\tNODE_DOWN\tn5 is down for 12m\tstart it; if it is permanently lost: gabion admin node give-up n5\n"
+        "problem\twarn\tREPAIR_WAITING\t12 blocks wait for repair\t\n");
 }
 
 TEST_CASE("nodes as a table and as lines") {

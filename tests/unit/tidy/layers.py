@@ -48,7 +48,7 @@ LAYERS = {
     "gateway/usage": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/identity.h"],
     **{folder: S3 for folder in S3_FOLDERS},
     "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep/claims.h", "gateway/usage/books.h"],
-    "maintenance": DATA_PATH,
+    "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h", "gateway/s3/encryption.pb.h"],
     "tools": BASE + ["server/node.h", "server/config", "tools/admin", "tools/bench"],
     "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h"],
     "tools/bench": NET + ["client/s3"],

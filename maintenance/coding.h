@@ -1,0 +1,24 @@
+// How the blocks of a manifest are coded, and whether the profile of its storage class would protect them better. Pure.
+#pragma once
+
+#include "erasure/codec.h"
+#include "metadata/records.pb.h"
+#include "ring/tolerance.h"
+
+namespace gabion::gateway::data {
+
+struct Coding {
+  erasure::Profile profile;
+  bool copies = false;  // parity + 1 full copies instead of data + parity shards
+  ring::Spread spread() const {
+    return copies ? ring::Spread{1, profile.parity + 1} : ring::Spread{profile.data, profile.total()};
+  }
+};
+
+// Of the manifest's least protected block: `copies` is set only when all its blocks are copies.
+Coding coding_of(const metadata::Manifest& manifest);
+
+// Re-encoded with `wanted`, the blocks would survive more nodes on this ring, or as many nodes and more drives.
+bool is_underprotected(const ring::Ring& ring, Coding stored, erasure::Profile wanted);
+
+}  // namespace gabion::gateway::data

@@ -1,0 +1,33 @@
+// What the cluster can lose right now. It follows from the profiles of the stored data, the rings that it may be placed by,
+// pending repairs, the drives that are down and the metadata quorum. Every figure is a lower bound. Pure.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "ring/tolerance.h"
+#include "server/admin/cluster_view.h"
+
+namespace gabion::serve {
+
+// Whether all stored blocks stay readable when these further nodes are down. It does not look at the metadata quorum. `unknown`
+// means that the view cannot tell yet; Redundancy::unknown says why.
+enum class Readable { yes, no, unknown };
+Readable readable_without(const ClusterView& view, std::span<const NodeId> nodes);
+
+struct Redundancy {
+  std::string unknown;  // why the figures below cannot be trusted; empty: they can
+  // Of each of ClusterView::stored.codings, by the drives that are down. Pending repairs are not considered.
+  std::vector<ring::Tolerance> codings;
+  ring::Tolerance data;      // of all blocks, pending repairs included
+  ring::Tolerance metadata;  // of the quorum of every group
+  ring::Tolerance overall() const { return ring::weakest(data, metadata); }
+};
+Redundancy redundancy_of(const ClusterView& view);
+
+std::string tolerance_text(ring::Tolerance tolerance);  // "survives 1 node or 2 drives"
+std::string coding_text(const CodingView& coding);      // "2+1", "2 copies"
+// One sentence: "every object survives 1 node or 2 drives".
+std::string redundancy_text(const ClusterView& view, const Redundancy& redundancy);
+
+}  // namespace gabion::serve
