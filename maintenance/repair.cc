@@ -102,6 +102,21 @@ Share Repairer::share() const {
   return share_;
 }
 
+void Repairer::note_unrepairable(metadata::ManifestId manifest) {
+  const std::lock_guard lock(mutex_);
+  if (unrepairable_known_.size() < kLookedMax && unrepairable_known_.insert(manifest).second) unrepairable_.insert(manifest);
+}
+
+std::set<metadata::ManifestId> Repairer::take_unrepairable() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(unrepairable_, {});
+}
+
+void Repairer::forget_unrepairable() {
+  const std::lock_guard lock(mutex_);
+  unrepairable_known_ = unrepairable_;
+}
+
 task<Result<bool>> Repairer::run_once(Context ctx) {
   rounds_begun_.fetch_add(1);
   const auto settled = co_await run_round(ctx);
@@ -250,7 +265,9 @@ task<Result<Repairer::Outcome>> Repairer::repair(Context ctx, metadata::GroupId 
   for (const unsigned shard : intent.shards()) {
     if (shard < count) shards.push_back(shard);
   }
-  co_return co_await repair_block(ctx, std::move(open), *block, std::move(shards), strays);
+  auto outcome = co_await repair_block(ctx, std::move(open), *block, std::move(shards), strays);
+  if (!outcome && outcome.error().code == Errc::corrupt) note_unrepairable(intent.manifest());
+  co_return outcome;
 }
 
 task<Result<Repairer::Outcome>> Repairer::repair_block(Context ctx, std::shared_ptr<OpenManifest> open, BlockRef block,

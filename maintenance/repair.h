@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <deque>
+#include <set>
 #include <unordered_set>
 
 #include "common/background.h"
@@ -41,6 +42,10 @@ class Repairer {
   Progress progress() const;
   void set_share(Share share);
   void add_to(MetricsRegistry& registry) const;
+
+  // Manifests with a block that could not be rebuilt. Each is returned once, and again after forget_unrepairable().
+  std::set<metadata::ManifestId> take_unrepairable();
+  void forget_unrepairable();
 
   // Hands bad shards found by readers to the metadata.
   task<Result<void>> flush(Context ctx);
@@ -82,6 +87,7 @@ class Repairer {
   // What became of one intent; done and gone ones are taken off the list.
   task<Result<Outcome>> carry_out(Context ctx, metadata::GroupId group, metadata::RepairIntent intent);
   Share share() const;
+  void note_unrepairable(metadata::ManifestId manifest);
   enum class Strays { remove, leave };
   task<Result<Outcome>> repair(Context ctx, metadata::GroupId group, metadata::RepairIntent intent, Strays strays);
   task<Result<Outcome>> repair_block(Context ctx, std::shared_ptr<OpenManifest> open, BlockRef block,
@@ -108,7 +114,8 @@ class Repairer {
   std::atomic<std::uint64_t> rounds_begun_{0}, rounds_ended_{0};
   std::atomic<bool> settled_{false};
   mutable std::mutex mutex_;
-  Share share_;
+  Share share_;  // guarded by mutex_, as the next two
+  std::set<metadata::ManifestId> unrepairable_, unrepairable_known_;
   Counter shards_, bytes_, failures_;
 };
 

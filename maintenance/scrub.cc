@@ -1,5 +1,7 @@
 #include "maintenance/scrub.h"
 
+#include <fmt/format.h>
+
 #include "common/log.h"
 #include "gateway/data/group_walk.h"
 
@@ -9,6 +11,7 @@ namespace {
 constexpr std::size_t kShardsPerPage = 256;
 constexpr std::size_t kManifestsPerPage = 256;
 constexpr std::size_t kAwayMax = 200'000;  // strays looked after in one scrub
+constexpr std::size_t kEndangeredMax = 100'000;  // manifests whose objects are searched for
 
 }  // namespace
 
@@ -28,6 +31,12 @@ void Scrubber::assign(std::optional<Assignment> assignment) {
   if (work_.assign(std::move(assignment))) background_.wake();
 }
 
+Scrubber::Progress Scrubber::progress() const {
+  Progress out = work_.progress();
+  out.finished = out.finished && out.finished_as == out.share;
+  return out;
+}
+
 bool Scrubber::goes_on(std::uint64_t job) const {
   const auto now = work_.current();
   return !background_.stopping() && now && now->job == job;
@@ -43,52 +52,107 @@ task<bool> Scrubber::wait_while_paused(std::uint64_t job) {
   }
 }
 
+task<bool> Scrubber::keeps_share(Assignment work) {
+  const bool on = co_await wait_while_paused(work.job);
+  const auto now = work_.current();
+  co_return on && now && now->share == work.share;
+}
+
 task<void> Scrubber::cycle() {
   const auto begun = work_.current();
   if (!begun || begun->paused || progress().finished) co_return;
   Context ctx;
   ctx.priority = Priority::background;
-  const auto done = co_await carry_out(ctx, begun->job);
-  if (done || !goes_on(begun->job)) co_return;
+  const auto done = co_await carry_out(ctx, *begun);
+  if (done || done.error().code == Errc::cancelled || !goes_on(begun->job)) co_return;
   LOG(warn, "scrub", "scrub interrupted, will restart", field("job", begun->job), field("error", done.error().message));
 }
 
-task<Result<void>> Scrubber::carry_out(Context ctx, std::uint64_t job) {
-  std::vector<LocalDrive> drives;
+task<Result<void>> Scrubber::carry_out(Context ctx, Assignment work) {
+  Audit audit;
+  audit.work = work;
   {
     const std::lock_guard lock(mutex_);
-    drives = drives_;
+    audit.drives = drives_;
   }
+  CO_CHECK(co_await verify_drives(ctx, work.job, audit.drives));
+  for (const auto& [drive, found] : verified_) {
+    audit.findings.bad.insert(found.bad.begin(), found.bad.end());
+    audit.findings.away.insert(found.away.begin(), found.away.end());
+  }
+  for (const DriveId& drive : work.drives) {
+    if (!verified_.contains(drive)) audit.unread.emplace(drive, 0);
+  }
+  if (!audit.unread.empty()) co_await core_.deps.placement.refresh(ctx);
+  CO_CHECK(co_await find_owners(ctx, audit));
+  if (options_.objects != nullptr) {
+    CO_CHECK(co_await verify_objects(ctx, audit));
+    audit.report.set_job(work.job);
+    audit.report.set_workers(work.share.count);
+    const std::string key = fmt::format("{}{}", kScrubRecords, work.share.index);
+    CO_CHECK(co_await options_.objects->records().write(ctx, key, audit.report.SerializeAsString()));
+  }
+  const auto progress = work_.edit();
+  if (progress->job != work.job) co_return Error(Errc::cancelled, "the job was interrupted");
+  progress->bad_shards = audit.report.bad_shards();
+  progress->unread = audit.report.unread_shards() + audit.report.lost_objects() + audit.report.failed_listings();
+  progress->finished = true;
+  progress->finished_as = work.share;
+  co_return Result<void>();
+}
+
+// Those that this job has not read yet. A drive that fails stays unverified.
+task<Result<void>> Scrubber::verify_drives(Context ctx, std::uint64_t job, std::vector<LocalDrive> drives) {
+  if (std::exchange(verified_job_, job) != job) verified_.clear();
   {
     const auto progress = work_.edit();
     const Share share = progress->share;
     *progress = {};
     progress->job = job;
     progress->share = share;
+    for (const auto& [drive, found] : verified_) {
+      progress->shards_total = progress->shards_done += found.shards;
+      progress->bytes_verified += found.bytes;
+    }
   }
   std::vector<task<Result<Findings>>> work;
+  std::vector<DriveId> read;
   for (const LocalDrive& drive : drives) {
+    if (verified_.contains(drive.id)) continue;
     const auto status = co_await drive.store->status(ctx);
-    // One that failed has nothing to verify: what it had is made anew elsewhere.
     if (!status || status->health != chunkserver::DriveHealth::up) continue;
-    {
-      const auto progress = work_.edit();
-      progress->shards_total += status->shards;
-    }
+    work_.edit()->shards_total += status->shards;
     work.push_back(verify_drive(ctx, job, drive));
+    read.push_back(drive.id);
   }
   auto found = co_await gather(std::move(work));
-  Findings all;
-  for (auto& one : found) {
-    if (!one && one.error().code == Errc::unavailable) continue;  // it failed meanwhile
-    if (!one) co_return one.error();
-    all.bad.merge(one->bad);
-    all.away.merge(one->away);
+  Result<void> outcome;
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (found[i]) verified_.emplace(read[i], *std::move(found[i]));
+    else if (found[i].error().code != Errc::unavailable) outcome = found[i].error();
   }
-  CO_CHECK(co_await find_owners(ctx, job, std::move(drives), std::move(all)));
-  const auto progress = work_.edit();
-  progress->finished = true;
-  co_return Result<void>();
+  co_return outcome;
+}
+
+task<Result<void>> Scrubber::verify_objects(Context ctx, Audit& audit) {
+  ObjectScrubber::Scan scan;
+  scan.may_continue = [this, work = audit.work] { return keeps_share(work); };
+  if (!audit.work.deep) {
+    if (audit.endangered.empty()) co_return Result<void>();
+    if (audit.more_endangered) CO_CHECK(co_await options_.objects->note_overflow(ctx, false));
+    scan.manifests = &audit.endangered;
+    co_return co_await options_.objects->scan(ctx, std::move(scan), audit.report);
+  }
+  const auto statistics = co_await core_.deps.metadata.statistics(ctx);
+  if (statistics) work_.edit()->objects_total = statistics->objects / audit.work.share.count;
+  scan.share = audit.work.share;
+  scan.verified = [this, &audit](const ObjectVerdict& verdict) {
+    const auto progress = work_.edit();
+    ++progress->objects_done;
+    progress->bytes_verified += verdict.size;
+    progress->unread = audit.report.unread_shards() + audit.report.lost_objects();
+  };
+  co_return co_await options_.objects->scan(ctx, std::move(scan), audit.report);
 }
 
 bool Scrubber::is_away(const DriveId& drive, const chunkserver::ShardKey& key) const {
@@ -114,6 +178,8 @@ task<Result<Scrubber::Findings>> Scrubber::verify_drive(Context ctx, std::uint64
       if (!good && !damaged && good.error().code != Errc::not_found) co_return good.error();
       if (damaged) findings.bad.emplace(drive.id, shard.key);
       if (is_away(drive.id, shard.key) && findings.away.size() < kAwayMax) findings.away.emplace(drive.id, shard.key);
+      ++findings.shards;
+      findings.bytes += shard.length;
       const auto progress = work_.edit();
       ++progress->shards_done;
       progress->bytes_verified += shard.length;
@@ -123,23 +189,32 @@ task<Result<Scrubber::Findings>> Scrubber::verify_drive(Context ctx, std::uint64
   co_return findings;
 }
 
-task<Result<void>> Scrubber::find_owners(Context ctx, std::uint64_t job, std::vector<LocalDrive> drives,
-                                         Findings findings) {
+task<Result<void>> Scrubber::find_owners(Context ctx, Audit& audit) {
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) break;
-    CO_CHECK(co_await find_owners_in(ctx, *group, job, drives, findings));
+    const auto walked = co_await find_owners_in(ctx, *group, audit);
+    if (walked) continue;
+    if (walked.error().code != Errc::corrupt) co_return walked.error();
+    LOG(error, "scrub", "cannot list the rest of a group's manifests", field("group", *group),
+        field("error", walked.error().message));
+    audit.report.set_failed_listings(audit.report.failed_listings() + 1);
   }
+  for (const auto& [drive, shards] : audit.unread) {
+    if (shards == 0) continue;
+    audit.report.add_unread_drives(std::string(drive.raw()));
+    audit.report.set_unread_shards(audit.report.unread_shards() + shards);
+  }
+  repairer_.forget_unrepairable();
   repairer_.wake();
   co_return Result<void>();
 }
 
-task<Result<void>> Scrubber::find_owners_in(Context ctx, metadata::GroupId group, std::uint64_t job,
-                                            const std::vector<LocalDrive>& drives, const Findings& findings) {
+task<Result<void>> Scrubber::find_owners_in(Context ctx, metadata::GroupId group, Audit& audit) {
   metadata::ManifestId after = 0;
   for (;;) {
-    const bool on = co_await wait_while_paused(job);
+    const bool on = co_await keeps_share(audit.work);
     if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
     CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, group, after, kManifestsPerPage));
     if (page.empty()) co_return Result<void>();
@@ -147,37 +222,56 @@ task<Result<void>> Scrubber::find_owners_in(Context ctx, metadata::GroupId group
     for (const auto& entry : page) {
       for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
         const auto block = block_ref(entry.manifest, entry.id, i);
-        if (block) co_await look_at(ctx, *block, drives, findings);
+        if (block) co_await look_at(ctx, *block, audit);
       }
     }
   }
 }
 
-task<void> Scrubber::look_at(Context ctx, BlockRef block, const std::vector<LocalDrive>& drives, const Findings& findings) {
+task<void> Scrubber::look_at(Context ctx, BlockRef block, Audit& audit) {
   const auto view = core_.deps.placement.view();
-  for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
+  const BlockLayout layout(block);
+  unsigned failed_here = 0, down_elsewhere = 0;
+  for (unsigned shard = 0; shard < layout.shards(); ++shard) {
     const auto home = view->home(block.id, shard);
+    if (!home) continue;
+    if (const auto unread = audit.unread.find(view->drives[*home].id); unread != audit.unread.end()) {
+      ++unread->second;
+      ++failed_here;
+      continue;
+    }
+    if (!view->up(*home)) ++down_elsewhere;
     // One that is on its way is looked after by the rebalance.
-    if (!home || !view->former_homes(block.id, shard).empty()) continue;
+    if (!view->former_homes(block.id, shard).empty()) continue;
     const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
-    for (const LocalDrive& drive : drives) {
-      if (view->drives[*home].id == drive.id) co_await look_at_home(ctx, block, shard, drive, findings.bad);
-      else if (findings.away.contains({drive.id, key})) co_await remove_stray(ctx, block, shard, drive);
+    for (const LocalDrive& drive : audit.drives) {
+      if (view->drives[*home].id == drive.id) {
+        const bool broken = co_await look_at_home(ctx, block, shard, drive, audit.findings.bad);
+        failed_here += broken ? 1 : 0;
+        audit.report.set_bad_shards(audit.report.bad_shards() + (broken ? 1 : 0));
+      } else if (audit.findings.away.contains({drive.id, key})) {
+        co_await remove_stray(ctx, block, shard, drive);
+      }
     }
   }
+  // Bad shards on other nodes are not known here. Repair finds those blocks (loss_watch.h).
+  if (failed_here == 0 || failed_here + down_elsewhere <= layout.shards() - layout.needed()) co_return;
+  if (audit.endangered.size() < kEndangeredMax) audit.endangered.insert(block.manifest);
+  else audit.more_endangered = true;
 }
 
-task<void> Scrubber::look_at_home(Context ctx, BlockRef block, unsigned shard, const LocalDrive& drive, const Shards& bad) {
+task<bool> Scrubber::look_at_home(Context ctx, BlockRef block, unsigned shard, const LocalDrive& drive, const Shards& bad) {
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   bool broken = bad.contains({drive.id, key});
   if (!broken) {
     const auto info = co_await drive.store->stat(ctx, key);
     broken = !info && info.error().code == Errc::not_found;
   }
-  if (!broken) co_return;
+  if (!broken) co_return false;
   core_.repairs.add(block, shard);
   const auto progress = work_.edit();
   ++progress->bad_shards;
+  co_return true;
 }
 
 // Only when home has the shard, whole and good, by the ring that is current from the look to the removal.

@@ -280,7 +280,11 @@ void Storage::open_data_path() {
   repairer_ = std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{});
   rebalancer_ = std::make_unique<gateway::data::Rebalancer>(*blocks_, *repairer_, gateway::data::Rebalancer::RebalanceOptions{});
   reencoder_ = std::make_unique<gateway::data::Reencoder>(*blocks_, gateway::data::Reencoder::ReencodeOptions{});
-  scrubber_ = std::make_unique<gateway::data::Scrubber>(*blocks_, *repairer_, gateway::data::Scrubber::ScrubOptions{});
+  object_scrubber_ = std::make_unique<gateway::data::ObjectScrubber>(blocks_->core(), *health_records_, version_ids_);
+  loss_watch_ = std::make_unique<gateway::data::LossWatch>(blocks_->core(), *object_scrubber_, *repairer_,
+                                                           [this] { return duties_->collects_here(); });
+  scrubber_ = std::make_unique<gateway::data::Scrubber>(*blocks_, *repairer_,
+                                                        gateway::data::Scrubber::ScrubOptions{.objects = object_scrubber_.get()});
   sweeper_ = std::make_unique<gateway::data::OrphanSweeper>(
       *blocks_, gateway::data::OrphanSweeper::SweepOptions{.memory_bytes = config_.orphans_memory_bytes});
   gateway::data::Collector::CollectorOptions collect;
@@ -340,6 +344,7 @@ void Storage::start() {
   traces_->start(accounts_thread_.executor());
   rewrapper_->start(moving_.executor());
   census_->start(moving_.executor());
+  loss_watch_->start(moving_.executor());
   destroyer_->start(moving_.executor());
   collector_->start(background_.executor());
   bookkeeper_->start(background_.executor());
@@ -361,7 +366,7 @@ void Storage::stop() {
   const auto begin_to_stop = [&executor](Gate& gate, auto&... parts) { (spawn(executor, gate, "stop", parts->stop()), ...); };
   begin_to_stop(needing_the_lead, bookkeeper_, rotation_, directory_, limiter_, traces_, destroyer_, rewrapper_, duties_,
                 lifecycle_, census_);
-  begin_to_stop(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_);
+  begin_to_stop(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_, loss_watch_);
   events_->stop();
   block_on(executor, needing_the_lead.close());
   blocks_->core().work_limit.set(0);  // nobody waits for his turn any more
@@ -440,6 +445,7 @@ void Storage::register_metrics() {
   rebalancer_->add_to(registry_);
   reencoder_->add_to(registry_);
   census_->add_to(registry_);
+  loss_watch_->add_to(registry_);
   collector_->add_to(registry_);
   sweeper_->add_to(registry_);
   limiter_->add_to(registry_);

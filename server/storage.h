@@ -21,6 +21,7 @@
 #include "maintenance/census.h"
 #include "maintenance/collector.h"
 #include "maintenance/destroyer.h"
+#include "maintenance/loss_watch.h"
 #include "maintenance/orphans.h"
 #include "maintenance/rebalance.h"
 #include "maintenance/reencode.h"
@@ -181,6 +182,8 @@ class Storage {
   std::unique_ptr<gateway::data::Repairer> repairer_;
   std::unique_ptr<gateway::data::Rebalancer> rebalancer_;
   std::unique_ptr<gateway::data::Reencoder> reencoder_;
+  std::unique_ptr<gateway::data::ObjectScrubber> object_scrubber_;
+  std::unique_ptr<gateway::data::LossWatch> loss_watch_;
   std::unique_ptr<gateway::data::Scrubber> scrubber_;
   std::unique_ptr<gateway::data::OrphanSweeper> sweeper_;
   std::unique_ptr<gateway::data::Collector> collector_;

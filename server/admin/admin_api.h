@@ -39,6 +39,9 @@ class ClusterControl {
   virtual task<Result<Applied>> apply(Context ctx, Change change, std::string plan_id) = 0;
   // A scrub, or the removal of orphans; gives the job. conflict: one is under way.
   virtual task<Result<std::uint64_t>> start_job(Context ctx, JobKind kind) = 0;
+  // The same for a scrub that also verifies every object. denied: the feature level does not allow it.
+  virtual task<Result<std::uint64_t>> start_deep_scrub(Context ctx) = 0;
+  virtual task<Result<boost::json::object>> lost_objects(Context ctx, std::string cursor) = 0;  // see lost_json.h
   virtual task<Result<void>> act_on_job(Context ctx, std::uint64_t job, JobAction action) = 0;
   virtual task<Result<void>> set_repair(Context ctx, RepairWish wish) = 0;
   virtual task<Result<void>> transfer(Context ctx, std::uint32_t group, NodeId to) = 0;

@@ -194,6 +194,15 @@ task<Result<object>> scrub(ClusterControl& control, Context ctx, Call) {
 task<Result<object>> start_scrub(ClusterControl& control, Context ctx, Call call) {
   return start_job(control, ctx, std::move(call), JobKind::scrub);
 }
+// A route of its own, so that a leader of an older version refuses it instead of running an ordinary scrub.
+task<Result<object>> start_deep_scrub(ClusterControl& control, Context ctx, Call call) {
+  CO_TRY(const std::uint64_t id, co_await control.start_deep_scrub(ctx));
+  call.argument = std::to_string(id);
+  co_return co_await job(control, ctx, std::move(call));
+}
+task<Result<object>> lost_objects(ClusterControl& control, Context ctx, Call call) {
+  return control.lost_objects(ctx, std::move(call.argument));
+}
 task<Result<object>> orphans(ClusterControl& control, Context ctx, Call) {
   return last_job(control, ctx, JobKind::orphans, "OrphansStatus");
 }
@@ -359,6 +368,8 @@ constexpr std::array kRoutes = {
     Route{"POST", "jobs/*/pause", pause_job}, Route{"POST", "jobs/*/resume", resume_job},
     Route{"POST", "jobs/*/cancel", cancel_job}, Route{"GET", "scrub", scrub},
     Route{"POST", "scrub", start_scrub},      Route{"POST", "plans", plan},
+    Route{"POST", "scrub/deep", start_deep_scrub},
+    Route{"GET", "repair/lost", lost_objects}, Route{"GET", "repair/lost/*", lost_objects},
     Route{"GET", "orphans", orphans},         Route{"POST", "orphans", start_orphans},
     Route{"POST", "changes", apply},          Route{"GET", "raft", tell_raft},
     Route{"POST", "raft/transfer", transfer}, Route{"POST", "self/transfer", hand_over, true},

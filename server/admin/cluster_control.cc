@@ -13,10 +13,12 @@
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/deduplicated.h"
+#include "metadata/level.h"
 #include "server/admin/class_views.h"
 #include "server/admin/group_views.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/lifecycle_json.h"
+#include "server/admin/lost_json.h"
 #include "server/admin/stored_survey.h"
 #include "server/admin/view_of_state.h"
 
@@ -308,15 +310,28 @@ task<Result<Applied>> NodeClusterControl::apply(Context ctx, Change change, std:
 // --- Jobs and groups ---
 
 task<Result<std::uint64_t>> NodeClusterControl::start_job(Context ctx, JobKind kind) {
-  const auto wanted = kind == JobKind::scrub ? metadata::JOB_SCRUB : metadata::JOB_ORPHANS;
+  return add_job(ctx, kind == JobKind::scrub ? metadata::JOB_SCRUB : metadata::JOB_ORPHANS, false);
+}
+
+task<Result<std::uint64_t>> NodeClusterControl::start_deep_scrub(Context ctx) { return add_job(ctx, metadata::JOB_SCRUB, true); }
+
+task<Result<boost::json::object>> NodeClusterControl::lost_objects(Context ctx, std::string cursor) {
+  return lost_objects_page(records_, ctx, std::move(cursor));
+}
+
+task<Result<std::uint64_t>> NodeClusterControl::add_job(Context ctx, metadata::JobKind wanted, bool deep) {
   std::uint64_t job = 0;
   const auto start = [&](ClusterState& state) -> Result<void> {
+    if (deep && state.level() < metadata::kLevelBoundRows) {
+      return Error(Errc::denied, "a deep scrub needs every node to be upgraded; then run: gabion admin upgrade finish");
+    }
     for (const metadata::Job& other : state.jobs()) {
       if (other.kind() != wanted || !cluster::active(other)) continue;
       return Error(Errc::conflict,
                    fmt::format("J-{0} is already doing that; watch it with: gabion admin job watch J-{0}", other.id()));
     }
     job = cluster::start_job(state, wanted, "asked for", facts(state, 0).facts);
+    cluster::find_job(state, job)->set_deep(deep);
     return {};
   };
   CO_CHECK(co_await cluster::edit_state(*options_.metadata, ctx, start));

@@ -55,6 +55,8 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<Plan>> plan(Context ctx, Change change) override;
   task<Result<Applied>> apply(Context ctx, Change change, std::string plan_id) override;
   task<Result<std::uint64_t>> start_job(Context ctx, JobKind kind) override;
+  task<Result<std::uint64_t>> start_deep_scrub(Context ctx) override;
+  task<Result<boost::json::object>> lost_objects(Context ctx, std::string cursor) override;
   task<Result<void>> act_on_job(Context ctx, std::uint64_t job, JobAction action) override;
   task<Result<void>> set_repair(Context ctx, RepairWish wish) override;
   task<std::string> why_no_leader(Context ctx) override;
@@ -73,6 +75,7 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<boost::json::object>> audit(Context ctx, NodeId node, boost::json::object question) override;
 
  private:
+  task<Result<std::uint64_t>> add_job(Context ctx, metadata::JobKind wanted, bool deep);
   // What the groups count that answer soon.
   task<std::map<metadata::GroupId, metadata::Statistics>> count(Context ctx, std::vector<RaftGroupView> groups);
   std::vector<RaftGroupView> group_views(const metadata::ClusterState& state) const;

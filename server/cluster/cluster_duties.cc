@@ -156,7 +156,8 @@ void ClusterDuties::report_jobs(Heartbeat& heartbeat) const {
   const auto recoded = workers_->reencoder.progress();
   add(recoded, recoded.blocks_done, recoded.blocks_total, recoded.bytes_moved, recoded.failed_blocks);
   const auto scrubbed = workers_->scrubber.progress();
-  add(scrubbed, scrubbed.shards_done, scrubbed.shards_total, scrubbed.bytes_verified, scrubbed.bad_shards);
+  add(scrubbed, scrubbed.shards_done + scrubbed.objects_done, scrubbed.shards_total + scrubbed.objects_total,
+      scrubbed.bytes_verified, scrubbed.bad_shards + scrubbed.unread);
   const auto swept = workers_->sweeper.progress();
   add(swept, swept.shards_done, swept.shards_total, swept.removed_bytes, swept.drives_left_out);
   if (swept.ready) heartbeat.mutable_jobs(heartbeat.jobs_size() - 1)->set_ready(true);
@@ -241,6 +242,8 @@ void ClusterDuties::order(const Orders& orders) {
     assignment.job = work->job;
     assignment.paused = work->paused;
     assignment.share = {work->index, work->count};
+    assignment.deep = work->deep;
+    assignment.drives = work->drives;
     verify = assignment;
   }
   workers_->scrubber.assign(verify);

@@ -35,6 +35,7 @@ struct Given {
   UsageChoice usage;
   BillChoice bill;
   bool with_data = false;
+  bool deep = false;
   BackupsWish backups;
   std::string confirm;
 };
@@ -246,6 +247,7 @@ void Builder::background() {
   verb(&app_, "capacity", "Show raw and usable capacity by node", capacity);
   CLI::App* repair = noun("repair", "Monitor and control the repair of missing shards");
   verb(repair, "status", "Show the repair backlog and running jobs", repair_status);
+  verb(repair, "lost", "List unreadable objects by tenant, bucket, key and version", repair_lost);
   verb(repair, "pause", "Pause repair, rebalance, scrub and lifecycle on all nodes",
        [](Session& session) { return repair_pause(session, true); });
   verb(repair, "resume", "Resume repair, rebalance, scrub and lifecycle",
@@ -254,7 +256,10 @@ void Builder::background() {
                     [given = given_](Session& session) { return repair_rate(session, given->name); });
   rate->add_option("RATE", given_->name, "bytes per second, e.g. 50MiB; auto: use each node's configuration")->required();
   CLI::App* scrub = noun("scrub", "Scrub stored data to detect corruption");
-  auto* start = verb(scrub, "start", "Read and verify every shard", scrub_start);
+  auto* start = verb(scrub, "start", "Read and verify every shard", [given = given_](Session& session) {
+    return given->deep ? scrub_start_deep(session) : scrub_start(session);
+  });
+  start->add_flag("--deep", given_->deep, "also decrypt every object version and verify its ETag and checksums");
   wait_flag(start);
   verb(scrub, "status", "Show the latest scrub", scrub_status);
   CLI::App* orphans = noun("orphans", "Find and remove shards left by failed uploads");

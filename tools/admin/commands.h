@@ -43,11 +43,13 @@ int class_remove(Session& session, const std::string& name);
 int class_default(Session& session, const std::string& tenant, const std::string& name);  // "": shows it
 
 int repair_status(Session& session);
+int repair_lost(Session& session);
 int repair_pause(Session& session, bool paused);
 int repair_rate(Session& session, const std::string& rate);  // "64MiB"; "auto": as each node is configured
 
 int scrub_status(Session& session);
 int scrub_start(Session& session);
+int scrub_start_deep(Session& session);
 int orphans_status(Session& session);
 int orphans_start(Session& session);
 int lifecycle_status(Session& session);

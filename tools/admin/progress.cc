@@ -17,6 +17,7 @@ constexpr Duration kPatience = std::chrono::seconds(60);
 bool frees(const boost::json::object& job) { return text_of(job, "type") == "orphans"; }
 
 std::string what_failed(const boost::json::object& job) {
+  if (std::string findings = text_of(object_of(job, "findings"), "summary"); !findings.empty()) return findings;
   return fmt::format("{} {}", number_of(job, "failedBlocks"), frees(job) ? "drives were skipped" : "blocks failed");
 }
 

@@ -29,7 +29,50 @@ int show_repair(Session& session, const Answer& answer) {
   });
 }
 
+// Keys are chosen by users. Control characters and backslashes become \xNN, so that each key is one unambiguous cell.
+std::string escaped_key(std::string_view key) {
+  std::string out;
+  for (std::size_t i = 0; i < key.size(); ++i) {
+    const auto byte = static_cast<unsigned char>(key[i]);
+    const bool c1_control = byte == 0xC2 && i + 1 < key.size() && static_cast<unsigned char>(key[i + 1]) < 0xA0;
+    if (c1_control) out += fmt::format("\\xc2\\x{:02x}", static_cast<unsigned char>(key[++i]));
+    else if (byte < 0x20 || byte == 0x7F || byte == '\\') out += fmt::format("\\x{:02x}", byte);
+    else out += key[i];
+  }
+  return out;
+}
+
+Table lost_table(const boost::json::object& body) {
+  Table table({"TENANT", "BUCKET", "KEY", "VERSION", "STATE", "REASON"});
+  for (const auto& item : list_of(body, "items")) {
+    if (!item.is_object()) continue;
+    const auto& lost = item.get_object();
+    table.add({or_dash(text_of(lost, "tenant")), text_of(lost, "bucket"), escaped_key(text_of(lost, "key")),
+               text_of(lost, "version"), text_of(lost, "state"), text_of(lost, "reason")});
+  }
+  return table;
+}
+
 }  // namespace
+
+int repair_lost(Session& session) {
+  Answer answer = session.client.get("repair/lost");
+  boost::json::array items;
+  while (answer.exit == Exit::ok) {
+    const auto& page = list_of(answer.body, "items");
+    items.insert(items.end(), page.begin(), page.end());
+    if (!answer.body.contains("next")) break;
+    answer = session.client.get("repair/lost/" + text_of(answer.body, "next"));
+  }
+  if (answer.exit != Exit::ok) return session.fail(answer);
+  if (!flag_of(answer.body, "complete")) {
+    session.note("more objects are unreadable than this list holds; restore or delete these, then scrub again\n");
+  } else if (items.empty()) {
+    session.note("no object is known to be unreadable; verify all of them with: gabion admin scrub start --deep\n");
+  }
+  answer.body["items"] = std::move(items);
+  return session.show_table(answer, lost_table);
+}
 
 int repair_status(Session& session) { return show_repair(session, session.client.get("repair")); }
 

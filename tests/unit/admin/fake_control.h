@@ -178,6 +178,22 @@ class FakeControl final : public serve::ClusterControl {
     cluster.jobs.push_back(job);
     co_return job.id;
   }
+  task<Result<std::uint64_t>> start_deep_scrub(Context ctx) override {
+    CO_TRY(const std::uint64_t job, co_await start_job(ctx, serve::JobKind::scrub));
+    const std::lock_guard lock(mutex);
+    cluster.jobs.back().deep = true;
+    co_return job;
+  }
+  // Two pages of one object each.
+  task<Result<boost::json::object>> lost_objects(Context, std::string cursor) override {
+    boost::json::object item{{"tenant", "acme"}, {"bucket", "photos"}, {"version", "null"}, {"state", "corrupt"}};
+    item["reason"] = "why";
+    item["key"] = cursor.empty() ? "a\tb\x1b[2J\\" : "z";
+    boost::json::object out{{"apiVersion", "gabion.admin/v1"}, {"kind", "LostObjectList"}, {"complete", false}};
+    out["items"].emplace_array().push_back(std::move(item));
+    if (cursor.empty()) out["next"] = "61";
+    co_return out;
+  }
   task<Result<void>> act_on_job(Context, std::uint64_t id, serve::JobAction action) override {
     const std::lock_guard lock(mutex);
     for (auto& job : cluster.jobs) {

@@ -359,6 +359,14 @@ TEST_CASE("jobs, scrub and repair") {
   CHECK(rig.out.starts_with("12 blocks have missing shards and are waiting for repair\nJ-7 rebalance"));
 }
 
+TEST_CASE("lost objects are listed over all pages, and their keys stay text") {
+  ScreensRig rig;
+  rig.terminal.out_is_terminal = false;
+  CHECK(rig.admin(admin::repair_lost) == Exit::ok);
+  CHECK(rig.out == "acme\tphotos\ta\\x09b\\x1b[2J\\x5c\tnull\tcorrupt\twhy\nacme\tphotos\tz\tnull\tcorrupt\twhy\n");
+  CHECK(rig.err.starts_with("more objects are unreadable than this list holds"));
+}
+
 TEST_CASE("storage classes are shown with what is in them") {
   ScreensRig rig;
   CHECK(rig.admin(admin::class_list) == Exit::ok);

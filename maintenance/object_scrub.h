@@ -1,0 +1,60 @@
+// ObjectScrubber scans the object versions of all buckets, verifies them (object_check.h) and adds the unreadable ones to the
+// list of lost objects. The list is a bounded set of health records; every finding is also logged.
+//
+// A scan waits while the metadata is unavailable and then continues where it was. Each scan belongs to one executor. The
+// references outlive the scrubber.
+#pragma once
+
+#include <deque>
+#include <set>
+
+#include "common/crypto/opaque_ids.h"
+#include "maintenance/health_records.h"
+#include "maintenance/object_check.h"
+#include "maintenance/share.h"
+
+namespace gabion::gateway::data {
+
+class ObjectScrubber {
+ public:
+  // Every gateway follows the records of group 0, so the list stays small.
+  static constexpr std::size_t kLostMax = 10'000;
+
+  struct Scan {
+    Share share;
+    // Only the versions that have bytes in these manifests; nullptr: all of the share, which is a deep scrub.
+    const std::set<metadata::ManifestId>* manifests = nullptr;
+    MayContinue may_continue;
+    std::function<void(const ObjectVerdict&)> verified;  // optional
+  };
+
+  ObjectScrubber(Core& core, HealthRecords& records, const OpaqueIds& version_ids, std::size_t lost_max = kLostMax)
+      : core_(core), records_(records), version_ids_(version_ids), lost_max_(lost_max) {}
+
+  // Adds what it finds to `report`. cancelled when `may_continue` says so.
+  task<Result<void>> scan(Context ctx, Scan what, ScrubReport& report);
+  // Records that more objects are lost than the list shows.
+  task<Result<void>> note_overflow(Context ctx, bool deep);
+  HealthRecords& records() { return records_; }
+
+ private:
+  struct Running {
+    Scan what;
+    ScrubReport& report;
+    metadata::Bucket bucket;
+    std::deque<metadata::ListedVersion> queue;
+    bool overflowed = false;
+  };
+  task<Result<void>> scan_bucket(Context ctx, Running& running);
+  task<Result<void>> work_on_queue(Context ctx, Running& running);
+  task<Result<void>> examine(Context ctx, Running& running, ObjectName name);
+  task<Result<bool>> uses_manifests(Context ctx, const Running& running, ObjectName name);
+  task<Result<void>> add_lost(Context ctx, Running& running, ObjectName name, ObjectVerdict verdict);
+
+  Core& core_;
+  HealthRecords& records_;
+  const OpaqueIds& version_ids_;
+  const std::size_t lost_max_;
+};
+
+}  // namespace gabion::gateway::data

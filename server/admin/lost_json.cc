@@ -1,0 +1,59 @@
+#include "server/admin/lost_json.h"
+
+#include <map>
+
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/s3/names.h"
+#include "server/admin/admin_json.h"
+
+namespace gabion::serve {
+namespace {
+
+using gateway::data::LostObject;
+
+std::string_view damage_name(gateway::data::Damage damage) {
+  switch (damage) {
+    case gateway::data::DAMAGE_UNAVAILABLE: return "unavailable";
+    case gateway::data::DAMAGE_MISMATCH: return "mismatch";
+    case gateway::data::DAMAGE_SUSPECT: return "suspect";
+    default: return "corrupt";
+  }
+}
+
+boost::json::object lost_object_json(const LostObject& lost) {
+  boost::json::object out;
+  out["tenant"] = lost.tenant();
+  out["bucket"] = gateway::s3::parse_bucket_name(lost.bucket(), {}).bucket;
+  out["key"] = lost.key();
+  out["version"] = lost.version_text();
+  out["bytes"] = lost.size();
+  out["state"] = damage_name(lost.damage());
+  out["reason"] = lost.reason();
+  out["found"] = iso_date(lost.found_us());
+  return out;
+}
+
+}  // namespace
+
+task<Result<boost::json::object>> lost_objects_page(gateway::data::HealthRecords& records, Context ctx, std::string cursor) {
+  const auto after = hex_decode(cursor);
+  if (!after) co_return Error(Errc::invalid, "the cursor must be \"next\" of the previous page");
+  CO_TRY(const auto all, co_await records.read<LostObject>(ctx, std::string(gateway::data::kLostRecords)));
+  CO_TRY(const std::size_t overflows, co_await records.count(ctx, std::string(gateway::data::kLostOverflowRecord)));
+  std::map<std::string, const LostObject*> sorted;
+  for (const auto& entry : all) {
+    const LostObject& lost = entry.value;
+    sorted.emplace(lost.tenant() + '\0' + lost.bucket() + '\0' + lost.key() + '\0' + lost.version_id(), &lost);
+  }
+  boost::json::array items;
+  auto next = sorted.upper_bound(*after);
+  for (; next != sorted.end() && items.size() < kLostObjectsPerPage; ++next) items.push_back(lost_object_json(*next->second));
+  boost::json::object out = document("LostObjectList");
+  out["items"] = std::move(items);
+  out["complete"] = overflows == 0;
+  if (next != sorted.end()) out["next"] = hex_encode(as_bytes(std::prev(next)->first));
+  co_return out;
+}
+
+}  // namespace gabion::serve
