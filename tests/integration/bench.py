@@ -10,11 +10,11 @@ from server import ROOT, Server, binary, clean_environment
 PERCENTILES = ("p50", "p90", "p99", "p99.9", "max")
 
 
-def bench(server, *arguments, code=0, secret=ROOT.secret_key, warmup=("--warmup", "0")):
+def bench(server, *arguments, code=0, secret=ROOT.secret_key, timing=("--duration", "1s", "--warmup", "0")):
     environment = clean_environment(server.directory)
     environment.update({"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": secret})
-    command = [binary(), "bench", "--endpoint", server.endpoint, "--bucket", "bench", "--duration", "1s",
-               "--concurrency", "4", *warmup, *arguments]
+    command = [binary(), "bench", "--endpoint", server.endpoint, "--bucket", "bench", "--concurrency", "4", *timing,
+               *arguments]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
     check(done.returncode == code, f"{' '.join(command)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
     return done.stdout if code == 0 else done.stdout + done.stderr
@@ -30,6 +30,23 @@ def measured(server, *arguments):
     return report
 
 
+def each_key_once(server):
+    def once(*arguments, code=0):
+        return bench(server, "--json", "--once", "--prefix", "once/", "--size", "100-9000", *arguments, code=code, timing=())
+
+    check_equal(json.loads(once("--op", "put", "--objects", "50"))["operations"]["PUT"]["count"], 50, "PUTs of --once")
+    s3 = server.s3()
+    check_equal(sorted(s3.list("bench", "once/")), [f"once/{number:010}" for number in range(50)], "keys of --once")
+    verify = ("--op", "get", "--verify", "--no-prefill", "--objects", "50")
+    check_equal(json.loads(once(*verify))["operations"]["GET"]["count"], 50, "GETs of --once")
+    check(s3.delete("bench", "once/0000000049").ok, "DELETE")
+    check_equal(json.loads(once(*verify, code=69))["errors"], {"NoSuchKey": 1}, "errors with the last key missing")
+    check(s3.copy("bench", "once/0000000049", "bench", "once/0000000000").ok, "CopyObject")
+    check_equal(json.loads(once(*verify, code=65))["errors"], {"WrongContent": 1}, "errors with another key's content")
+    check("--once needs" in once("--op", "list", "--objects", "50", code=64), "--once with --op list is refused")
+    check("--objects" in once("--op", "put", code=64), "--once without --objects is refused")
+
+
 def body(directory):
     with Server(directory / "server", drives=6) as server:
         measured(server, "--op", "put", "--size", "1KiB-64KiB")
@@ -43,6 +60,7 @@ def body(directory):
         listed = measured(server, "--op", "list", "--objects", "40", "--size", "1", "--prefix", "list/")
         check(listed["operations"]["LIST"]["keys_per_second"] > 0, "keys are counted")
         measured(server, "--op", "multipart", "--size", "11MiB", "--part-size", "5MiB", "--objects", "2")
+        each_key_once(server)
         cpu = measured(server, "--op", "put", "--size", "1KiB", "--metrics", f"http://127.0.0.1:{server.admin_port}/metrics")
         check("cpu_seconds" in cpu["server"], "the server's CPU time")
         table = bench(server, "--op", "put", "--size", "1KiB")
@@ -50,7 +68,7 @@ def body(directory):
               f"the table: {table}")
         check("SignatureDoesNotMatch" in bench(server, "--op", "put", code=77, secret="not-the-secret-key-0123456789"),
               "a wrong secret is named")
-        check("is not a duration" in bench(server, "--op", "put", "--warmup", "5x", code=64, warmup=()), "a wrong duration is named")
+        check("is not a duration" in bench(server, "--op", "put", "--warmup", "5x", code=64, timing=()), "a wrong duration is named")
         check("is not put, get" in bench(server, "--op", "append", code=64), "a wrong operation is named")
     say("bench")
 

@@ -38,6 +38,7 @@ struct BenchOptions {
   std::chrono::milliseconds warmup{2'000};
   bool verify = false;  // compare what GET returns with what was put
   bool prefill = true;
+  bool once = false;  // one operation on each of `objects` keys, instead of running for `duration`
   bool json = false;
   std::optional<std::string> metrics;  // the server's metrics page, for its CPU time
 };

@@ -94,6 +94,12 @@ void add_run_options(CLI::App& command, BenchOptions& options) {
   command.add_flag("--verify", options.verify, "verify that GET returns the data that was written");
   command.add_flag("!--no-prefill", options.prefill,
                    "get, mixed, list: reuse the objects of an earlier run");
+  command
+      .add_flag("--once", options.once,
+                "put, get, multipart: one operation on each of the --objects keys, in order; fails if any of them fails")
+      ->needs("--objects")
+      ->excludes("--duration")
+      ->excludes("--warmup");
   command.add_flag("--json", options.json, "print the result as JSON");
   auto* presigned = command.add_flag_callback(
       "--presigned", [&options] { options.signing = Signing::presigned; },

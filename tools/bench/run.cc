@@ -60,9 +60,10 @@ class Run {
   bool fail(int code, std::string text);
   task<bool> prepare();
   task<bool> prefill();
+  void start_load(Gate& gate);
   task<void> measure();
   task<std::optional<double>> server_cpu();
-  // Until `duration` is over, a signal comes or, in the prefill, all objects are there.
+  // Until `duration` is over, a signal comes or, without a duration, all workers have finished.
   task<void> watch(std::string_view phase, std::optional<Duration> duration);
   void progress(std::string_view phase, Duration elapsed);
   task<void> join(Gate& gate);
@@ -187,19 +188,26 @@ task<std::optional<double>> Run::server_cpu() {
   co_return std::nullopt;
 }
 
+void Run::start_load(Gate& gate) {
+  for (std::size_t i = 0; i < workers_.size(); ++i) {
+    spawn(threads_[i % threads_.size()].executor(), gate, "bench load", load_with(*this, workers_[i]));
+  }
+}
+
 task<void> Run::measure() {
   shared_.next_object = 0;
   // The gate must outlive workers that never come back, which report() then ends with the process.
   auto gate = std::make_unique<Gate>();
   loading_ = options_.concurrency;
-  for (std::size_t i = 0; i < workers_.size(); ++i) {
-    spawn(threads_[i % threads_.size()].executor(), *gate, "bench load", load_with(*this, workers_[i]));
+  if (!options_.once) {
+    start_load(*gate);
+    co_await watch("warm-up", options_.warmup);
   }
-  co_await watch("warm-up", options_.warmup);
   const std::optional<double> cpu_before = co_await server_cpu();
   const TimePoint start = clock_.now();
   shared_.measuring = true;
-  co_await watch("measure", options_.duration);
+  if (options_.once) start_load(*gate);
+  co_await watch("measure", options_.once ? std::nullopt : std::optional<Duration>(options_.duration));
   shared_.measuring = false;
   outcome_.seconds = std::chrono::duration<double>(clock_.now() - start).count();
   const std::optional<double> cpu_after = co_await server_cpu();
@@ -222,7 +230,7 @@ task<void> Run::watch(std::string_view phase, std::optional<Duration> duration) 
   while (!shared_.stop) {
     const Duration elapsed = clock_.now() - start;
     if (duration && elapsed >= *duration) break;
-    if (!duration && prefilling_ == 0) break;
+    if (!duration && prefilling_ == 0 && loading_ == 0) break;
     progress(phase, elapsed);
     co_await clock_.sleep(duration ? std::min(kTick, *duration - elapsed) : kTick);
   }
@@ -256,6 +264,9 @@ void Run::report() {
   fmt::print("{}", text);
   std::fflush(stdout);
   if (outcome_.operations() == 0 && !interrupted_) failure_.exit_code = EX_UNAVAILABLE;
+  if (options_.once && outcome_.operations() != options_.objects) {
+    failure_.exit_code = interrupted_ ? 128 + SIGINT : EX_UNAVAILABLE;
+  }
   if (outcome_.by_code.contains("WrongContent")) failure_.exit_code = EX_DATAERR;
   // Threads that still wait for an answer cannot be joined.
   if (outcome_.unfinished > 0) std::_Exit(failure_.exit_code == EX_OK ? EX_UNAVAILABLE : failure_.exit_code);
@@ -284,6 +295,9 @@ int run_bench(const BenchOptions& options) {
   }
   if (options.concurrency < 1 || options.threads < 1 || options.duration.count() < 1) {
     return usage("--concurrency, --threads and --duration must be more than 0");
+  }
+  if (options.once && (options.objects == 0 || options.operation == Operation::mixed || options.operation == Operation::list)) {
+    return usage("--once needs --op put, get or multipart, and --objects above 0");
   }
   if (options.part_size < 5 * MiB) return usage("--part-size must be at least 5MiB, as S3 requires");
   RealClock clock;

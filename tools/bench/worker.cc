@@ -142,7 +142,9 @@ task<Result<void>> Worker::prefill() {
 task<void> Worker::load() {
   TimePoint start = shared_.clock.now();
   while (!shared_.stop.load(std::memory_order_relaxed)) {
-    auto done = co_await perform();
+    const std::uint64_t object = choose_object();
+    if (shared_.options.once && object >= shared_.objects) break;
+    auto done = co_await perform(object);
     const TimePoint end = shared_.clock.now();
     if (shared_.measuring.load(std::memory_order_relaxed)) {
       if (done.has_value()) {
@@ -159,16 +161,20 @@ task<void> Worker::load() {
   connection_.close();
 }
 
-task<Result<Worker::Done>> Worker::perform() {
+std::uint64_t Worker::choose_object() {
+  const BenchOptions& options = shared_.options;
+  const bool writes = options.operation == Operation::put || options.operation == Operation::multipart;
+  if (!writes && !options.once) return rng_.below(shared_.objects);
+  const std::uint64_t number = shared_.next_object.fetch_add(1, std::memory_order_relaxed);
+  return options.once || shared_.objects == 0 ? number : number % shared_.objects;
+}
+
+task<Result<Worker::Done>> Worker::perform(std::uint64_t object) {
   const Operation operation = shared_.options.operation;
   if (operation == Operation::list) co_return co_await list();
-  if (operation == Operation::put || operation == Operation::multipart) {
-    const std::uint64_t number = shared_.next_object.fetch_add(1, std::memory_order_relaxed);
-    std::string key = key_of(shared_.objects == 0 ? number : number % shared_.objects);
-    if (operation == Operation::multipart) co_return co_await multipart(std::move(key));
-    co_return co_await put(std::move(key));
-  }
-  std::string key = key_of(rng_.below(shared_.objects));
+  std::string key = key_of(object);
+  if (operation == Operation::multipart) co_return co_await multipart(std::move(key));
+  if (operation == Operation::put) co_return co_await put(std::move(key));
   if (operation == Operation::mixed && rng_.below(100) < shared_.options.put_percent) {
     co_return co_await put(std::move(key));
   }

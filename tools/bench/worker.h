@@ -44,7 +44,7 @@ class Worker {
   task<Result<void>> create_bucket();
   // Puts objects until all are there or the run stops.
   task<Result<void>> prefill();
-  // Runs operations until the run stops.
+  // Runs operations until the run stops or, with `once`, no key is left.
   task<void> load();
 
  private:
@@ -67,7 +67,8 @@ class Worker {
   task<Result<std::string>> call_for_text(Call call, const Payload* payload);
   task<Result<std::string>> read_text();
 
-  task<Result<Done>> perform();
+  std::uint64_t choose_object();
+  task<Result<Done>> perform(std::uint64_t object);
   task<Result<Done>> put(std::string key);
   task<Result<Done>> get(std::string key);
   task<Result<Done>> list();
