@@ -30,6 +30,7 @@
 #include "server/liveness.h"
 #include "server/node_reports.h"
 #include "server/process_metrics.h"
+#include "server/service_manager.h"
 #include "server/storage.h"
 #include "server/tls/certificates.h"
 #include "server/tls/redirect.h"
@@ -311,6 +312,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
   Seal seal({config, certificates.tls(), threads.executors(), clock, rng, registry});
   auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock);
   if (!key_place) return refuse(key_place.error());
+  notify_status("opening the drives and waiting for a metadata quorum");
   auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry);
   if (!storage) return refuse(storage.error());
   Front front(config, **storage, threads, clock, rng, registry);
@@ -321,12 +323,14 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
   }
   certificates.start();
   announce(config, **storage, front);
+  notify_ready("serving");
 
   wait_for_stop([&] {
     if (auto loaded = reload(); loaded) log::set_level(loaded->config.log_level);
     else LOG(error, "serve", "the configuration was not reloaded", field("error", loaded.error().message));
     certificates.reload();
   });
+  notify_stopping();
   certificates.stop();
   front.stop(std::chrono::seconds(config.shutdown_seconds));
   (*storage)->stop();

@@ -18,6 +18,7 @@
 #include "server/config/addresses.h"
 #include "server/config/http_options.h"
 #include "server/keys/master_key.h"
+#include "server/service_manager.h"
 
 namespace gabion::serve {
 namespace {
@@ -169,6 +170,8 @@ Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, s
   const Ports ports(options_, gateway, admin);
   TRY_OK(ports.opened());
   sealed_ = true;
+  // `systemctl start` must return, so that the operator or a script can go on to unseal the node.
+  notify_ready("sealed: waiting for the master key (gabion admin unseal)");
   const Executor executor = options_.executors.front();
   for (TimePoint tried = options_.clock.now(); !seal.keys();) {
     block_on(executor, options_.clock.sleep(kUnsealInterval));
@@ -179,6 +182,7 @@ Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, s
     tried = options_.clock.now();
   }
   sealed_ = false;
+  notify_status("unsealed: waiting for a metadata quorum");
   LOG(info, "serve", "this node is unsealed");
   return *seal.keys();
 }

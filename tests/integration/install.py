@@ -1,0 +1,55 @@
+"""`cmake --install` and tools/package install the same working files. tools/test-fresh-root installs the package for real."""
+
+import os
+import subprocess
+from pathlib import Path
+
+from outcome import check, check_equal, run_test, say
+from server import binary
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+UNIT = "lib/systemd/system/gabion.service"
+
+
+def run(*command, **environment):
+    done = subprocess.run(command, env=os.environ | environment, capture_output=True, text=True, check=False)
+    check_equal(done.returncode, 0, f"{' '.join(map(str, command))}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def cmake_install(prefix, **environment):
+    run("cmake", "--install", os.environ["GABION_TOOLS"], "--prefix", prefix, **environment)
+
+
+def into_prefix(prefix):
+    cmake_install(prefix)
+    command = next(line for line in (prefix / UNIT).read_text().splitlines() if line.startswith("ExecStart="))
+    program, _, *flags = command.removeprefix("ExecStart=").split()
+    check_equal([program, *flags], [f"{prefix}/bin/gabion", "--config", f"{prefix}/etc/gabion/gabion.toml"], "the unit's command")
+    check("/var/lib/gabion/drive" in run(program, "config", "show", *flags), "the installed configuration names a drive")
+    Path(flags[1]).write_text("# edited\n")
+    cmake_install(prefix)
+    check_equal(Path(flags[1]).read_text(), "# edited\n", "the configuration after a second installation")
+
+
+def like_the_package(directory):
+    staged, unpacked = directory / "staged", directory / "unpacked"
+    cmake_install("/usr", DESTDIR=str(staged))
+    package = run(REPOSITORY / "tools/package", "--binary", binary(), "--output", directory / "package").strip()
+    run("dpkg-deb", "--raw-extract", package, unpacked)
+    for name in (f"usr/{UNIT}", "usr/lib/sysusers.d/gabion.conf", "etc/gabion/gabion.toml"):
+        check_equal((unpacked / name).read_text(), (staged / name).read_text(), name)
+    check_equal((unpacked / "DEBIAN/conffiles").read_text(), "/etc/gabion/gabion.toml\n", "the conffiles")
+    check("libssl3" in run("dpkg-deb", "--field", package, "Depends"), "the dependencies come from the binary")
+    check(".symtab" not in run("readelf", "--sections", "--wide", unpacked / "usr/bin/gabion"), "the binary is stripped")
+    check_equal(run(unpacked / "usr/bin/gabion", "--version"), run(binary(), "--version"), "the packaged program's version")
+
+
+def body(directory):
+    into_prefix(directory / "prefix")
+    like_the_package(directory)
+    say("cmake --install and tools/package")
+
+
+if __name__ == "__main__":
+    run_test(body)
