@@ -1,5 +1,6 @@
 // clockshift is preloaded into a program to shift its wall clock by CLOCK_SHIFT seconds, the monotonic clock left alone. It
 // asks the kernel directly and allocates nothing, so that it works below any allocator.
+#include <pthread.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -36,4 +37,12 @@ extern "C" time_t time(time_t* out) noexcept {
   clock_gettime(CLOCK_REALTIME, &now);
   if (out != nullptr) *out = now.tv_sec;
   return now.tv_sec;
+}
+
+// A deadline by the shifted clock is shifted back, or RocksDB's timers would spin or oversleep. A condition variable does not
+// tell which clock it uses, but only the wall clock is beyond a billion seconds.
+extern "C" int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, const timespec* deadline) {
+  if (deadline->tv_sec < 1'000'000'000) return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, deadline);
+  const timespec real{deadline->tv_sec - shift(), deadline->tv_nsec};
+  return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, &real);
 }

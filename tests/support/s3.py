@@ -212,7 +212,7 @@ def object_path(bucket, key):
 
 
 def unverified_tls():
-    context = ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without the system's CA certificates, which are slow to load
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
     return context
