@@ -57,7 +57,7 @@ Result<std::unique_ptr<DriveStore>> DriveStore::open(const DriveOptions& options
   }
   std::unique_ptr<DriveStore> drive(new DriveStore(options, identity, segment_bytes, disk, index, std::move(writer),
                                                    std::move(readers), clock, metrics));
-  TRY(drive->recovered_, recover(drive->options_, identity.drive, disk, index, drive->table_));
+  TRY(drive->recovered_, recover(identity.drive, disk, index, drive->table_));
   drive->writer_.open_at(drive->recovered_);
   const Recovered& recovered = drive->recovered_;
   if (recovered.records != 0) {

@@ -313,7 +313,7 @@ Result<void> DriveWriter::rebuild_now() {
   if (!condition_.index_damaged()) return {};
   TRY_OK(log_.seal(position_.next_sequence));
   TRY_OK(index_.clear());
-  TRY(const Recovered recovered, recover(options_, drive_, disk_, index_, table_));
+  TRY(const Recovered recovered, recover(drive_, disk_, index_, table_));
   open_at(recovered);
   condition_.set_index_damaged(false);
   return {};

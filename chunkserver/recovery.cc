@@ -14,8 +14,8 @@ constexpr std::size_t kChangesPerBatch = 1024;
 
 class Recovery {
  public:
-  Recovery(const DriveOptions& options, const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table)
-      : options_(options), drive_(drive), disk_(disk), index_(index), table_(table) {}
+  Recovery(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table)
+      : drive_(drive), disk_(disk), index_(index), table_(table) {}
 
   Result<Recovered> run();
 
@@ -34,7 +34,6 @@ class Recovery {
   }
   Result<void> commit();
 
-  const DriveOptions& options_;
   const DriveId& drive_;
   Disk& disk_;
   ShardIndex& index_;
@@ -200,8 +199,8 @@ Result<Recovered> Recovery::run() {
 
 }  // namespace
 
-Result<Recovered> recover(const DriveOptions& options, const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table) {
-  return Recovery(options, drive, disk, index, table).run();
+Result<Recovered> recover(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table) {
+  return Recovery(drive, disk, index, table).run();
 }
 
 }  // namespace gabion::chunkserver

@@ -3,7 +3,6 @@
 // It blocks, changes no segment and removes nothing. A segment that cannot be read fails the open.
 #pragma once
 
-#include "chunkserver/drive_options.h"
 #include "chunkserver/segments.h"
 #include "chunkserver/shard_index.h"
 
@@ -18,6 +17,6 @@ struct Recovered {
 };
 
 // Fills `table` too.
-Result<Recovered> recover(const DriveOptions& options, const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table);
+Result<Recovered> recover(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table);
 
 }  // namespace gabion::chunkserver

@@ -119,6 +119,13 @@ Error error_of(const rocksdb::Status& status) {
 // Whether an index that does not open is broken beyond what trying again could mend.
 bool is_damage(const rocksdb::Status& status) { return status.IsCorruption() || status.IsPathNotFound(); }
 
+// With the default options, a scan of RocksDB 7.8 that cannot read the start of a table file ends early without an error.
+rocksdb::ReadOptions index_scan_options() {
+  rocksdb::ReadOptions options;
+  options.ignore_range_deletions = true;  // none is ever written
+  return options;
+}
+
 std::string damage_mark(const std::string& path) { return path + ".damaged"; }
 
 rocksdb::BlockBasedTableOptions table_options(std::shared_ptr<rocksdb::Cache> cache) {
@@ -228,7 +235,7 @@ Result<std::optional<IndexState>> RocksIndex::load() {
   TRY_OK(note(status));
   IndexState state;
   TRY(state.position, parse_position(drive_, raw));
-  const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
+  const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(index_scan_options()));
   for (it->Seek(std::string(1, kSegmentPrefix)); it->Valid(); it->Next()) {
     const std::string_view key = it->key().ToStringView();
     if (key.size() != 9 || key[0] != kSegmentPrefix) break;
@@ -257,7 +264,7 @@ Result<IndexPage> RocksIndex::list(const ShardKey& from, std::size_t limit) {
   const std::shared_lock lock(mutex_);
   TRY_OK(usable());
   IndexPage page;
-  const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
+  const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(index_scan_options()));
   for (it->Seek(shard_key(from)); it->Valid(); it->Next()) {
     const std::string_view key = it->key().ToStringView();
     if (key.size() != kShardKeyBytes || key[0] != kShardPrefix) break;

@@ -5,9 +5,9 @@ gabion_component(serve FOLDERS . cluster config keys tls tls/acme
   LINK common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http
     gateway_data gateway_iam_api gateway_reports gateway_s3 gateway_upkeep maintenance serve_admin serve_records Boost::json
     tomlplusplus::tomlplusplus)
-target_compile_definitions(serve PRIVATE GABION_VERSION="${PROJECT_VERSION}")
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
 gabion_component(serve_admin FOLDERS admin
   LINK common gateway_data gateway_upkeep pki rpc ring metadata_cluster metadata_records gateway_audit gateway_http
   gateway_console gateway_iam gateway_limits gateway_s3 gateway_usage maintenance Boost::json)
+target_compile_definitions(serve_admin PUBLIC GABION_VERSION="${PROJECT_VERSION}")

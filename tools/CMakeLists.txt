@@ -3,7 +3,6 @@ add_subdirectory(admin)
 add_subdirectory(bench)
 
 add_executable(gabion main.cc)
-target_compile_definitions(gabion PRIVATE GABION_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gabion PRIVATE admin serve bench CLI11::CLI11)
 if(GABION_JEMALLOC)
   target_sources(gabion PRIVATE jemalloc.cc)

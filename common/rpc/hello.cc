@@ -36,15 +36,23 @@ std::string versions(std::uint16_t oldest, std::uint16_t newest) {
   return oldest == newest ? std::to_string(newest) : std::to_string(oldest) + " to " + std::to_string(newest);
 }
 
-Result<void> check_version(const Hello& theirs) {
-  if (theirs.oldest <= kProtocolVersion && kOldestProtocolVersion <= theirs.version) return {};
+Hello hello_of(Identity self) {
+  Hello mine;
+  mine.identity = self;
+  if (self.oldest_version != nullptr) mine.oldest = *self.oldest_version;
+  return mine;
+}
+
+Result<void> check_version(const Hello& theirs, Identity self) {
+  const Hello mine = hello_of(self);
+  if (theirs.oldest <= mine.version && mine.oldest <= theirs.version) return {};
   return Error(Errc::invalid, "the peer speaks versions " + versions(theirs.oldest, theirs.version) +
-                                  " of the protocol between nodes, this node " +
-                                  versions(kOldestProtocolVersion, kProtocolVersion));
+                                  " of the protocol between nodes, this node " + versions(mine.oldest, mine.version) +
+                                  ": upgrade the older program");
 }
 
 Result<Peer> check_caller(const Hello& hello, Identity self, Identity certified) {
-  TRY_OK(check_version(hello));
+  TRY_OK(check_version(hello, self));
   const Identity& said = hello.identity;
   if (said.node != certified.node) {
     return Error(Errc::denied, "the peer says that it is " + to_string(said.node) + ", but its certificate " +
@@ -59,7 +67,7 @@ Result<Peer> check_caller(const Hello& hello, Identity self, Identity certified)
 }
 
 Result<void> check_answerer(const Hello& hello, Identity self, NodeId wanted) {
-  TRY_OK(check_version(hello));
+  TRY_OK(check_version(hello, self));
   const Identity& said = hello.identity;
   if (!self.is_stranger() && said.cluster != self.cluster) {
     return Error(Errc::denied, "the node there belongs to cluster " + said.cluster.to_hex() + ", this one to " +
@@ -96,8 +104,7 @@ Result<Hello> decode_hello(std::string_view meta) {
 }
 
 task<Result<void>> greet(net::ByteStream& stream, Identity self, NodeId wanted, Priority priority) {
-  Hello mine;
-  mine.identity = self;
+  Hello mine = hello_of(self);
   mine.priority = priority;
   CO_CHECK(co_await send(stream, FrameKind::hello, encode_hello(mine)));
   CO_TRY(const Hello theirs, co_await receive(stream));
@@ -113,9 +120,7 @@ task<Result<Caller>> receive_greeting(net::ByteStream& stream, Identity self, Id
     (void)co_await send(stream, FrameKind::refusal, encode_error(peer.error()));
     co_return peer.error();
   }
-  Hello mine;
-  mine.identity = self;
-  CO_CHECK(co_await send(stream, FrameKind::hello, encode_hello(mine)));
+  CO_CHECK(co_await send(stream, FrameKind::hello, encode_hello(hello_of(self))));
   co_return Caller{*peer, theirs.priority};
 }
 

@@ -5,6 +5,7 @@
 // The time allowed is the stream's deadline.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -17,15 +18,17 @@
 
 namespace gabion::rpc {
 
-// Versions of the protocol that this program speaks. The oldest is raised when programs would apply the same command of the
-// metadata differently: they must not be in one cluster.
-inline constexpr std::uint16_t kProtocolVersion = 3;
+// Versions of the protocol that this program speaks: 3 plus the feature level (metadata/level.h). Once a cluster has a level, its
+// nodes reject programs that would apply the same command of the metadata differently: see Identity::oldest_version.
+inline constexpr std::uint16_t kProtocolVersion = 4;
 inline constexpr std::uint16_t kOldestProtocolVersion = 3;
 
 // Who a node is. Without a cluster: a stranger, who wants to join one.
 struct Identity {
   ClusterId cluster;
   NodeId node{};
+  // Of this node: the oldest version that it accepts now. It must outlive the connections. nullptr: kOldestProtocolVersion.
+  const std::atomic<std::uint16_t>* oldest_version = nullptr;
   bool is_stranger() const { return node == NodeId{}; }
 };
 

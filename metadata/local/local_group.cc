@@ -31,6 +31,7 @@ Purpose purpose_of(const Command& command) {
     case Command::kTrimRange:
     case Command::kTrimJournal:
     case Command::kSetRings:
+    case Command::kRaiseLevel:
     case Command::kChangeRecords:    // whoever is shut out must be so on full drives too
     case Command::kSetClusterState:  // replacing a drive must be possible on full ones
       return Purpose::frees_space;

@@ -169,7 +169,7 @@ Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBuc
 Result<CommandResult> forget_buckets(Transaction& tx, const Step& step, ForgetBuckets& command) {
   const std::unordered_set<BucketId> done(command.buckets().begin(), command.buckets().end());
   CommandResult result;
-  TRY(const auto rows, tx.scan(Table::other, keys::all_deleted_buckets()));
+  TRY(const auto rows, tx.scan_queue(Table::other, keys::all_deleted_buckets()));
   for (; rows->valid() && result.deleted_size() < kToldAtOnce; rows->next()) {
     const BucketId id = load_be64(rows->key().data() + 1);
     if (!done.contains(id)) result.add_deleted(id);

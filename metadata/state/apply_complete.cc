@@ -56,7 +56,7 @@ struct OldCompletion {
 // The oldest ones that are too old or too many.
 Result<std::vector<OldCompletion>> find_forgettable(Transaction& tx, const Step& step) {
   std::vector<OldCompletion> old;
-  TRY(const auto rows, tx.scan(Table::other, keys::all_completed()));
+  TRY(const auto rows, tx.scan_queue(Table::other, keys::all_completed()));
   for (; rows->valid() && old.size() < kForgetAtOnce; rows->next()) {
     std::string row;
     TRY(const bool found, tx.get(Table::other, rows->value(), row));

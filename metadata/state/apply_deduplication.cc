@@ -69,7 +69,7 @@ Result<std::vector<Kept>> find_kept(Transaction& tx, const EndWrite& command) {
     if (over) std::move(of_write.begin(), of_write.end(), std::back_inserter(found));
     of_write.clear();
   };
-  TRY(const auto rows, tx.scan(Table::other, keys::kept_blocks(command.write())));
+  TRY(const auto rows, tx.scan_queue(Table::other, keys::kept_blocks(command.write())));
   for (; rows->valid() && found.size() <= command.limit(); rows->next()) {
     Kept kept{std::string(rows->key()), {}};
     if (!kept.block.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
@@ -174,7 +174,7 @@ Result<CommandResult> drop_slices(Transaction& tx, const Step& step, DropSlices&
   std::string row;
   CommandResult result;
   {
-    TRY(const auto rows, tx.scan(Table::other, keys::all_slices_aside()));
+    TRY(const auto rows, tx.scan_queue(Table::other, keys::all_slices_aside()));
     TRY_OK(rows->status());
     if (!rows->valid()) return result;
     row = rows->key();

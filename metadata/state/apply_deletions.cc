@@ -37,17 +37,19 @@ CommandResult with_version(Version& version) {
 class Succession {
  public:
   static Result<Succession> of(Transaction& tx) {
-    TRY(auto rows, tx.scan(Table::objects, {}, {}));
-    return Succession(std::move(rows));
+    TRY_OK(tx.prepare_scans());
+    return Succession();
   }
 
   Result<std::optional<Version>> next(Transaction& tx, BucketId bucket, const std::string& key) {
-    const std::string first = keys::version_row(bucket, key, UINT64_MAX);
-    const std::string end = keys::row_after_object(bucket, key);
+    std::string end = keys::row_after_object(bucket, key);
     // Where the search before was for the same key, it goes on: what was passed by is gone.
-    const bool going_on = rows_->valid() && rows_->key() >= first && rows_->key() < end;
-    if (!going_on) rows_->seek(first);
-    for (; rows_->valid() && rows_->key() < end; rows_->next()) {
+    if (end != end_) {
+      // The bound keeps the scan out of the tombstones of the keys that follow.
+      TRY(rows_, tx.scan_unchanged(Table::objects, keys::version_row(bucket, key, UINT64_MAX), end));
+      end_ = std::move(end);
+    }
+    for (; rows_->valid(); rows_->next()) {
       Version version;
       TRY(const bool there, tx.read(Table::objects, rows_->key(), version));
       if (there) return std::optional(std::move(version));
@@ -57,7 +59,8 @@ class Succession {
   }
 
  private:
-  explicit Succession(std::unique_ptr<KvIterator> rows) : rows_(std::move(rows)) {}
+  Succession() = default;
+  std::string end_;  // of rows_
   std::unique_ptr<KvIterator> rows_;
 };
 

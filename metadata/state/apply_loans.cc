@@ -13,7 +13,7 @@ struct StoredLoan {
 // There are few: each lasts as long as one command of another group, or until it is swept.
 Result<std::vector<StoredLoan>> all_loans(Transaction& tx) {
   std::vector<StoredLoan> loans;
-  TRY(const auto rows, tx.scan(Table::other, keys::all_loans()));
+  TRY(const auto rows, tx.scan_queue(Table::other, keys::all_loans()));
   for (; rows->valid(); rows->next()) {
     StoredLoan& stored = loans.emplace_back();
     stored.row = rows->key();

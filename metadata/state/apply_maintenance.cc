@@ -68,7 +68,7 @@ Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoo
 // The oldest entries of each bucket, also of buckets that are gone.
 Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJournal& command) {
   std::vector<std::string> old;
-  TRY(const auto rows, tx.scan(Table::journal, {}, {}));
+  TRY(const auto rows, tx.scan_queue(Table::journal, {}));
   while (rows->valid() && old.size() < command.limit()) {
     JournalEntry entry;
     if (!entry.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
@@ -82,7 +82,7 @@ Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJourna
     // This bucket's later entries stay as well.
     const std::string next = keys::successor(rows->key().substr(0, keys::kBucketSize));
     if (next.empty()) break;
-    rows->seek(next);
+    TRY_OK(tx.seek_queue(Table::journal, *rows, next, {}));
   }
   TRY_OK(rows->status());
   CommandResult result;

@@ -120,7 +120,7 @@ Result<void> disown_parts(Transaction& tx, BucketId bucket, const WholeUpload& w
 
 Result<std::vector<std::string>> find_expired_usage(Transaction& tx, const Step& step) {
   std::vector<std::pair<std::string, BucketId>> expired;
-  TRY(const auto ended, tx.scan(Table::other, keys::all_ended_usage()));
+  TRY(const auto ended, tx.scan_queue(Table::other, keys::all_ended_usage()));
   for (; ended->valid() && expired.size() < kExpiredAtOnce; ended->next()) {
     const keys::EndedUsage entry = keys::parse_ended_usage(ended->key());
     if (entry.deleted + kKeptMicros > step.time_us) break;

@@ -1,5 +1,6 @@
 // KvStore is what the state machine keeps its state in: ordered tables, atomic batches, snapshots. RocksKv is the real
 // one, MemoryKv the one of the simulation; one contract test covers both.
+// write() takes rows as they are stored; get() and iterate() verify and remove their binding (bound_rows.h).
 // get() and iterate() are thread-safe; write() and flush() are called by one thread at a time each. Calls may block.
 #pragma once
 

@@ -144,6 +144,7 @@ Result<Object> version(const State& state, BucketId bucket, std::string_view key
       if (!whole && whole.error().code != Errc::not_found) return whole.error();
       if (whole) {
         out.manifest = *std::move(whole);
+        TRY_OK(check_manifest_of(out, mode));
         return out;
       }
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/state/apply.h"
+#include "metadata/state/bound_rows.h"
 #include "metadata/state/stored_usage.h"
 
 namespace gabion::metadata::reads {
@@ -57,6 +58,7 @@ Result<Bucket> bucket(const State& state, std::string_view name, ReadMode mode) 
   Bucket out;
   TRY(const bool found, find(state.store, Table::other, keys::bucket_by_name(name), mode, out));
   if (!found) return Error(Errc::not_found, "no such bucket");
+  if (out.name() != name) return foreign_row(Table::other, keys::bucket_by_name(name), mode);
   return out;
 }
 
@@ -88,7 +90,16 @@ Result<Document> document(const State& state, BucketId bucket, DocumentKind kind
   Document out;
   TRY(const bool found, find(state.store, Table::other, keys::document(bucket, kind), mode, out));
   if (!found) return Error(Errc::not_found, "the bucket has no such document");
+  if (out.kind() != kind) return foreign_row(Table::other, keys::document(bucket, kind), mode);
   return out;
+}
+
+// This also covers rows that are not bound. The mismatch may be stored, so it fails the one object and not the drive.
+Result<void> check_manifest_of(const Object& object, ReadMode mode) {
+  if (object.manifest.size() == object.version.size()) return {};
+  Error error = foreign_row(Table::manifests, keys::manifest(object.version.manifest()), mode);
+  if (error.code == Errc::corrupt) error.code = Errc::internal;
+  return error;
 }
 
 Result<Manifest> manifest(const KvStore& store, ManifestId id, ReadMode mode) {
@@ -109,7 +120,10 @@ Result<Object> object(const State& state, BucketId bucket, std::string_view key,
     if (!found || out.version.delete_marker()) return Error(Errc::not_found, "no such key");
     if (with == Metadata::With::version || out.version.manifest() == 0) return out;
     TRY(const bool complete, find(state.store, Table::manifests, keys::manifest(out.version.manifest()), mode, out.manifest));
-    if (complete) return out;
+    if (complete) {
+      TRY_OK(check_manifest_of(out, mode));
+      return out;
+    }
     // Between the two reads the version may have been replaced, and then its manifest is gone.
     if (out.version.sequence() == seen) return Error(Errc::corrupt, "an object refers to a manifest that does not exist");
     seen = out.version.sequence();

@@ -22,6 +22,8 @@ Result<Document> document(const State& state, BucketId bucket, DocumentKind kind
 Result<Object> object(const State& state, BucketId bucket, std::string_view key, Metadata::With with, ReadMode mode);
 Result<Object> version(const State& state, BucketId bucket, std::string_view key, std::string_view version_id,
                        Metadata::With with, ReadMode mode);
+// Fails, and raises the alarm, when the manifest that was read cannot be that of the version.
+Result<void> check_manifest_of(const Object& object, ReadMode mode);
 Result<Manifest> manifest(const KvStore& store, ManifestId id, ReadMode mode);
 Result<ObjectPage> list_objects(const State& state, const ListRequest& request);
 Result<VersionPage> list_versions(const State& state, const ListVersionsRequest& request);

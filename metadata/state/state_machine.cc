@@ -46,13 +46,23 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kEndWrite: return apply::end_write(tx, step, *command.mutable_end_write());
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
     case Command::kRaiseLevel:
+      tx.totals().level = std::max<std::uint64_t>(tx.totals().level, command.raise_level().level());
+      return CommandResult();
     case Command::OP_NOT_SET: break;
   }
-  return Error(Errc::invalid, fmt::format("command {} of the metadata log was written by a newer version", step.index));
+  return Error(Errc::internal, "a command without an operation was dispatched");
+}
+
+Result<void> check_known(std::uint64_t index, const Command& command) {
+  if (command.raise_level().level() > kNewestLevel) return level_too_new(command.raise_level().level());
+  if (command.op_case() != Command::OP_NOT_SET) return {};
+  return Error(Errc::invalid, fmt::format("command {} of the metadata log was written by a newer version of Gabion: install "
+                                          "that version on this node", index));
 }
 
 Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& command) {
   if (apply::belongs_elsewhere(*tx.range(), command)) return apply::refuse(MOVED);
+  if (level_needed(command) > tx.totals().level) return apply::refuse(STALE, "level");
   TRY(const bool fenced, apply::brings_fenced_key(tx, command));
   if (fenced) return apply::refuse(STALE, "key");
   return dispatch(tx, step, command);
@@ -95,6 +105,10 @@ Result<std::string> StateMachine::apply(std::uint64_t index, std::string_view co
   GABION_CHECK(index == applied() + 1, "commands are applied in order");
   if (!command_.ParseFromArray(command.data(), static_cast<int>(command.size()))) {
     return Error(Errc::corrupt, fmt::format("command {} of the metadata log cannot be decoded", index));
+  }
+  if (auto known = check_known(index, command_); !known) {
+    met_newer_command_ = true;
+    return known.error();
   }
   apply::Step step;
   step.index = index;

@@ -37,17 +37,23 @@ class StateMachine {
   // last one, as one batch. After an error of either the state machine and its store are of no use any more.
   Result<std::string> apply(std::uint64_t index, std::string_view command);
   Result<void> commit();
+  // The error of apply() was a command of a newer program. The store and its drive are in order.
+  bool met_newer_command() const { return met_newer_command_; }
 
  private:
   explicit StateMachine(KvStore& store) : tx_(store) {}
   mutable Transaction tx_;
   Command command_;
+  bool met_newer_command_ = false;
 };
 
 // Turns a copy of the parent's state, with all that was applied before the split, into the first state of the group that is split
 // off: its log begins behind `entry`. Durable with the next flush(). Does nothing to a state that is the child's already.
 // Errc::invalid when the copy is not one that this split can divide.
 Result<void> become_child(KvStore& store, const SplitRange& split, std::uint64_t entry);
+
+// The feature level that a group must have before it applies the command.
+Level level_needed(const Command& command);
 
 // Whether a command may enter the log: what applying it relies on. invalid or too_large otherwise.
 Result<void> validate(const Command& command);

@@ -1,16 +1,19 @@
 #include "metadata/state/transaction.h"
 
 #include "common/planted_bugs.h"
+#include "metadata/state/bound_rows.h"
 
 namespace gabion::metadata {
 namespace {
 
-constexpr std::uint64_t kVersion = 7;
+constexpr std::uint64_t kVersion = 8;
+constexpr std::uint64_t kVersionAtLevel0 = 7;
 constexpr std::uint64_t kVersionWithoutUsage = 5;
 constexpr std::uint64_t kVersionWithoutOwners = 6;
-constexpr std::size_t kNumbers = 14;
-constexpr std::size_t kNumbersOfVersion[kVersion + 1] = {0, 8, 10, 11, 12, 13, 13, kNumbers};
+constexpr std::size_t kNumbers = 15;
+constexpr std::size_t kNumbersOfVersion[kVersion + 1] = {0, 8, 10, 11, 12, 13, 13, 14, kNumbers};
 constexpr std::size_t kNumbersOffset = 8 + 16;
+constexpr std::string_view kPastAllRows = "\xff";  // no bucket id and no kind of row begins with this byte
 
 std::shared_ptr<const GroupRange> range_of(const OwnRange& own) {
   return std::make_shared<const GroupRange>(GroupRange{own.group(), own.from(), own.to()});
@@ -18,18 +21,24 @@ std::shared_ptr<const GroupRange> range_of(const OwnRange& own) {
 
 }  // namespace
 
+Error level_too_new(std::uint64_t level) {
+  return {Errc::invalid, fmt::format("the metadata needs feature level {}, and this program supports levels up to {}: "
+                                     "install a newer version of Gabion", level, kNewestLevel)};
+}
+
 std::string encode_totals(const Totals& totals) {
   std::string row;
   const auto append = [&row](std::uint64_t value) { row.append(reinterpret_cast<const char*>(&value), sizeof value); };
   const std::uint64_t version = !totals.counts_usage   ? kVersionWithoutUsage
                                 : !totals.lists_owners ? kVersionWithoutOwners
+                                : totals.level == 0    ? kVersionAtLevel0
                                                        : kVersion;
   append(version);
   row.append(totals.cluster.raw());
   const std::uint64_t numbers[kNumbers] = {totals.index, totals.sequence, totals.buckets, totals.objects, totals.repairs,
                                            totals.doomed, totals.uploads, totals.completed, totals.remembered,
                                            totals.ring_epoch, totals.entry, totals.entry_end, totals.oldest_ring,
-                                           totals.order};
+                                           totals.order, totals.level};
   for (std::size_t i = 0; i < kNumbersOfVersion[version]; ++i) append(numbers[i]);
   return row;
 }
@@ -45,8 +54,9 @@ Result<Totals> decode_totals(std::string_view row) {
   std::uint64_t* const fields[kNumbers] = {&totals.index, &totals.sequence, &totals.buckets, &totals.objects,
                                            &totals.repairs, &totals.doomed, &totals.uploads, &totals.completed,
                                            &totals.remembered, &totals.ring_epoch, &totals.entry, &totals.entry_end,
-                                           &totals.oldest_ring, &totals.order};
+                                           &totals.oldest_ring, &totals.order, &totals.level};
   for (std::size_t i = 0; i < numbers; ++i) *fields[i] = load_le<std::uint64_t>(row.data() + kNumbersOffset + i * 8);
+  if (totals.level > kNewestLevel) return level_too_new(totals.level);
   totals.counts_usage = version > kVersionWithoutUsage;
   totals.lists_owners = version > kVersionWithoutOwners;
   if (version < 4) totals.entry_end = totals.index;  // the best that can be told
@@ -86,17 +96,17 @@ Result<void> Transaction::finish() {
 
 Result<bool> Transaction::get(Table table, std::string_view key, std::string& value) {
   const TableChanges& changes = changes_[static_cast<std::size_t>(table)];
-  if (const auto it = changes.find(key); it != changes.end()) {
-    if (!it->second) return false;
-    value = *it->second;
-    return true;
-  }
-  TRY(Row row, store_.get(table, key, ReadMode::wait));
+  const auto changed = changes.find(key);
+  if (changed != changes.end() && !changed->second) return false;
+  TRY(Row row, changed != changes.end() ? unbind_row(table, key, *changed->second, ReadMode::wait)
+                                        : store_.get(table, key, ReadMode::wait));
   if (row) value = *std::move(row);
   return row.has_value();
 }
 
 void Transaction::put(Table table, std::string key, std::string value) {
+  if (totals_.level >= kLevelBoundRows) value = bind_row(table, key, std::move(value));
+  empty_[static_cast<std::size_t>(table)].note_row(key);
   changes_[static_cast<std::size_t>(table)].insert_or_assign(std::move(key), std::move(value));
   pending_ = changed_ = true;
 }
@@ -111,8 +121,33 @@ Result<std::unique_ptr<KvIterator>> Transaction::scan(Table table, std::string_v
 }
 
 Result<std::unique_ptr<KvIterator>> Transaction::scan(Table table, std::string_view from, std::string upper_bound) {
+  TRY_OK(prepare_scans());
+  return scan_unchanged(table, from, std::move(upper_bound));
+}
+
+Result<std::unique_ptr<KvIterator>> Transaction::scan_queue(Table table, std::string_view prefix) {
+  TRY_OK(prepare_scans());
+  const std::string upper_bound = keys::successor(prefix);
+  auto rows = store_.iterate(table, upper_bound);
+  TRY_OK(seek_queue(table, *rows, prefix, upper_bound));
+  return rows;
+}
+
+Result<void> Transaction::seek_queue(Table table, KvIterator& rows, std::string_view from, std::string_view upper_bound) {
+  GABION_CHECK(!changed_, "a command scans a queue after it has changed something");
+  EmptySpans& empty = empty_[static_cast<std::size_t>(table)];
+  rows.seek(empty.skip(from));
+  TRY_OK(rows.status());
+  empty.note_empty(from, rows.valid() ? rows.key() : upper_bound.empty() ? kPastAllRows : upper_bound);
+  return {};
+}
+
+Result<void> Transaction::prepare_scans() {
   GABION_CHECK(!changed_, "a command scans after it has changed something");
-  TRY_OK(write_pending());
+  return write_pending();
+}
+
+Result<std::unique_ptr<KvIterator>> Transaction::scan_unchanged(Table table, std::string_view from, std::string upper_bound) {
   auto rows = store_.iterate(table, std::move(upper_bound));
   rows->seek(from);
   TRY_OK(rows->status());

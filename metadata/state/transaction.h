@@ -8,6 +8,8 @@
 
 #include "common/check.h"
 #include "common/ids.h"
+#include "metadata/level.h"
+#include "metadata/state/empty_spans.h"
 #include "metadata/state/group_range.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/kv_store.h"
@@ -31,11 +33,13 @@ struct Totals {
   std::uint64_t entry_end = 0;   // `index` behind that entry: what is beyond it belongs to the next one
   std::uint64_t oldest_ring = 0;  // blocks placed by earlier ones are not taken any more; 0: none has been dropped
   std::uint64_t order = 0;        // of the last journal entry: see there
+  std::uint64_t level = 0;        // the group's feature level
   bool counts_usage = true;       // false: the state is from before there was usage
   bool lists_owners = true;       // false: it is from before buckets were listed by who owns them
 };
 std::string encode_totals(const Totals& totals);
 Result<Totals> decode_totals(std::string_view row);
+Error level_too_new(std::uint64_t level);
 
 class Transaction {
  public:
@@ -67,6 +71,14 @@ class Transaction {
   // written first, so that the store alone has it all.
   Result<std::unique_ptr<KvIterator>> scan(Table table, std::string_view prefix);
   Result<std::unique_ptr<KvIterator>> scan(Table table, std::string_view from, std::string upper_bound);
+  // scan() for rows that are erased from the front. It does not step over the same tombstones again.
+  Result<std::unique_ptr<KvIterator>> scan_queue(Table table, std::string_view prefix);
+  // The same for a later seek of such a scan. `upper_bound` is that of the scan.
+  Result<void> seek_queue(Table table, KvIterator& rows, std::string_view from, std::string_view upper_bound);
+  // For a command that has to scan after it has changed something: it calls prepare_scans() first, and scan_unchanged() then
+  // gives the rows as they were before the command.
+  Result<void> prepare_scans();
+  Result<std::unique_ptr<KvIterator>> scan_unchanged(Table table, std::string_view from, std::string upper_bound);
 
   Totals& totals() { return totals_; }
   const Totals& totals() const { return totals_; }
@@ -83,6 +95,7 @@ class Transaction {
 
   KvStore& store_;
   Changes changes_;
+  std::array<EmptySpans, kTables> empty_;
   Totals totals_;
   std::shared_ptr<const GroupRange> range_ = std::make_shared<GroupRange>();
   bool pending_ = false;

@@ -285,8 +285,18 @@ Result<void> validate(const Command& command) {
       if (command.lend_manifest().loan().empty()) return Error(Errc::invalid, "a loan without an id");
       return check_loan(command.lend_manifest().loan());
     case Command::kEndLoan: return check_loan(command.end_loan().loan());
+    case Command::kRaiseLevel:
+      if (command.raise_level().level() <= kNewestLevel) return {};
+      return level_too_new(command.raise_level().level());
     case Command::OP_NOT_SET: return Error(Errc::invalid, "a command without an operation");
     default: return {};
+  }
+}
+
+Level level_needed(const Command& command) {
+  switch (command.op_case()) {
+    case Command::kSetClusterState: return command.set_cluster_state().state().level();
+    default: return 0;
   }
 }
 

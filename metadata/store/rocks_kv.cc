@@ -14,12 +14,12 @@
 
 #include "common/check.h"
 #include "common/rocks/retrying_env.h"
+#include "metadata/state/bound_rows.h"
 #include "metadata/state/keys.h"
+#include "metadata/store/rocks_calls.h"
 
 namespace gabion::metadata {
 namespace {
-
-constexpr std::uint64_t kTableBytes = 16 * MiB;
 
 rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -35,14 +35,19 @@ Error error_of(const rocksdb::Status& status, std::string_view what) {
 
 class RocksIterator final : public KvIterator {
  public:
-  RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, std::string upper_bound)
-      : upper_bound_(std::move(upper_bound)), bound_(slice(upper_bound_)) {
-    rocksdb::ReadOptions options;
+  RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, Table table, std::string upper_bound,
+                TombstoneCompactor& tombstones)
+      : table_(table), tombstones_(tombstones), upper_bound_(std::move(upper_bound)), bound_(slice(upper_bound_)) {
+    rocksdb::ReadOptions options = scan_options();
     if (!upper_bound_.empty()) options.iterate_upper_bound = &bound_;
     iterator_.reset(db.NewIterator(options, family));
   }
-  void seek(std::string_view key) override { iterator_->Seek(slice(key)); }
-  void next() override { iterator_->Next(); }
+  void seek(std::string_view key) override {
+    step(key, [this] { iterator_->Seek(from_); });
+  }
+  void next() override {
+    step(key(), [this] { iterator_->Next(); });
+  }
   bool valid() const override { return iterator_->Valid(); }
   Result<void> status() const override {
     const rocksdb::Status status = iterator_->status();
@@ -53,6 +58,18 @@ class RocksIterator final : public KvIterator {
   std::string_view value() const override { return {iterator_->value().data(), iterator_->value().size()}; }
 
  private:
+  template <class Move>
+  void step(std::string_view from, Move move) {
+    from_ = from;
+    const std::uint64_t before = TombstoneCompactor::skipped_by_thread();
+    move();
+    const std::uint64_t skipped = TombstoneCompactor::skipped_by_thread() - before;
+    if (skipped != 0 && iterator_->status().ok()) tombstones_.note_step(table_, from_, valid() ? key() : upper_bound_, skipped);
+  }
+
+  const Table table_;
+  TombstoneCompactor& tombstones_;
+  std::string from_;  // where the last step began
   const std::string upper_bound_;
   const rocksdb::Slice bound_;
   std::unique_ptr<rocksdb::Iterator> iterator_;
@@ -76,7 +93,7 @@ class FlushListener final : public rocksdb::EventListener {
   const std::shared_ptr<Ballast> ballast_;
 };
 
-rocksdb::ColumnFamilyOptions family_options(std::size_t write_buffer_bytes, const std::shared_ptr<rocksdb::Cache>& cache) {
+rocksdb::ColumnFamilyOptions family_options(const RocksOptions& options, const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.block_size = 8 * KiB;
@@ -87,23 +104,23 @@ rocksdb::ColumnFamilyOptions family_options(std::size_t write_buffer_bytes, cons
   table.checksum = rocksdb::kXXH3;
   rocksdb::ColumnFamilyOptions family;
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  family.write_buffer_size = write_buffer_bytes / 2;
+  family.write_buffer_size = std::min<std::size_t>(options.write_buffer_bytes / 2, options.table_bytes);
   family.max_write_buffer_number = 2;
   family.compression = rocksdb::kNoCompression;  // most of it is ciphertext, digests and ids
-  family.target_file_size_base = kTableBytes;
-  family.max_bytes_for_level_base = 64 * MiB;
+  family.target_file_size_base = options.table_bytes;
+  family.max_bytes_for_level_base = 4 * options.table_bytes;
   family.level_compaction_dynamic_level_bytes = true;
   return family;
 }
 
-rocksdb::DBOptions db_options() {
+rocksdb::DBOptions db_options(const RocksOptions& options) {
   rocksdb::DBOptions db;
   db.env = retrying_env();
   db.create_if_missing = true;
   db.create_missing_column_families = true;
   db.atomic_flush = true;
   db.max_background_jobs = 2;
-  db.max_open_files = 512;
+  db.max_open_files = options.open_files;
   db.skip_stats_update_on_db_open = true;  // a group that is divided waits for its child to be opened
   db.max_manifest_file_size = 16 * MiB;
   db.keep_log_file_num = 2;
@@ -120,20 +137,20 @@ rocksdb::DBOptions db_options() {
 }  // namespace
 
 RocksMemory::RocksMemory(const RocksOptions& options)
-    : write_buffer_bytes_(options.write_buffer_bytes),
+    : options_(options),
       cache_(rocksdb::NewLRUCache(options.block_cache_bytes, 4)),
       writes_(std::make_shared<rocksdb::WriteBufferManager>(options.write_buffer_bytes)) {}
 
 Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const RocksMemory& memory,
                                                std::shared_ptr<Ballast> ballast) {
-  const auto family = family_options(memory.write_buffer_bytes_, memory.cache_);
+  const auto family = family_options(memory.options_, memory.cache_);
   const std::vector<rocksdb::ColumnFamilyDescriptor> descriptors{{"objects", family},
                                                                  {"manifests", family},
                                                                  {"journal", family},
                                                                  {rocksdb::kDefaultColumnFamilyName, family}};
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
-  rocksdb::DBOptions settings = db_options();
+  rocksdb::DBOptions settings = db_options(memory.options_);
   settings.write_buffer_manager = memory.writes_;
   settings.listeners.push_back(std::make_shared<FlushListener>(std::move(ballast)));
   const auto status = rocksdb::DB::Open(settings, path, descriptors, &handles, &db);
@@ -142,10 +159,14 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
   store->db_.reset(db);
   GABION_CHECK(handles.size() == kTables, "one column family for each table");
   std::copy(handles.begin(), handles.end(), store->families_.begin());
+  store->tombstones_ = std::make_unique<TombstoneCompactor>(
+      *db, store->families_,
+      TombstoneCompactor::Options{memory.options_.tombstone_interval, [self = store.get()] { return self->has_purge_room(); }});
   return store;
 }
 
 RocksKv::~RocksKv() {
+  tombstones_.reset();
   for (auto* family : families_) db_->DestroyColumnFamilyHandle(family);
   // Not flushed: stop() did so, and a store that failed must not wait for its drive.
   db_->Close();
@@ -165,13 +186,14 @@ Result<Row> RocksKv::read(Table table, std::string_view key, ReadMode mode) cons
   // When a table file is not open, RocksDB 7.8 answers a cache-only read with OK and does not touch `value` (TableCache::Get).
   // That means "unknown". RocksDB 9 answers Incomplete. A row that really is empty is read again by a caller that may wait.
   if (status.ok() && value.empty() && mode == ReadMode::cached_only) return Error(Errc::would_block, "not in the cache");
-  if (status.ok()) return Row(std::move(value));
+  if (status.ok()) return unbind_row(table, key, std::move(value), mode);
   if (status.IsNotFound()) return Row();
   return error_of(status, "get");
 }
 
 std::unique_ptr<KvIterator> RocksKv::iterate(Table table, std::string upper_bound) const {
-  return std::make_unique<RocksIterator>(*db_, families_[static_cast<std::size_t>(table)], std::move(upper_bound));
+  auto* const family = families_[static_cast<std::size_t>(table)];
+  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, std::move(upper_bound), *tombstones_));
 }
 
 Result<void> RocksKv::write(const Changes& changes) {
@@ -182,6 +204,7 @@ Result<void> RocksKv::write(const Changes& changes) {
     for (const auto& [key, value] : changes[i]) {
       has_buckets |= is_bucket_row(static_cast<Table>(i), key);
       if (!value && key.starts_with(records)) records_replaced_ = true;
+      if (!value) tombstones_->note_deletion(static_cast<Table>(i), key);
       const auto status = value ? batch.Put(families_[i], key, *value) : batch.Delete(families_[i], key);
       if (!status.ok()) return error_of(status, "batch");
     }
@@ -198,15 +221,19 @@ Result<void> RocksKv::write(const Changes& changes) {
 Result<void> RocksKv::flush() {
   const auto status = db_->Flush(rocksdb::FlushOptions(), {families_.begin(), families_.end()});
   if (!status.ok()) return error_of(status, "flush");
-  std::error_code unknown;
-  const auto space = std::filesystem::space(db_->GetName(), unknown);
-  if (unknown || space.available < kPurgeRoom) return {};
+  if (!has_purge_room()) return {};
   if (records_replaced_.exchange(false)) {
     for (const std::string& rows : {keys::cluster_state(), keys::all_records()}) {
       TRY_OK(rewrite(Table::other, rows, keys::successor(rows)));
     }
   }
   return purge_rows();
+}
+
+bool RocksKv::has_purge_room() const {
+  std::error_code unknown;
+  const auto space = std::filesystem::space(db_->GetName(), unknown);
+  return !unknown && space.available >= kPurgeRoom;
 }
 
 void RocksKv::purge(Table table, std::vector<std::string> rows) {
@@ -225,12 +252,7 @@ Result<void> RocksKv::purge_rows() {
     for (auto row = tables[i].begin(); row != tables[i].end();) {
       const std::string first = *row;
       std::string last = first;
-      for (++row; row != tables[i].end(); ++row) {
-        const rocksdb::Range between(slice(last), slice(*row));
-        std::uint64_t bytes = 0;
-        if (!db_->GetApproximateSizes({}, families_[i], &between, 1, &bytes).ok() || bytes > kTableBytes) break;
-        last = *row;
-      }
+      for (++row; row != tables[i].end() && are_close(*db_, families_[i], last, *row); ++row) last = *row;
       TRY_OK(rewrite(static_cast<Table>(i), first, last));
     }
   }
@@ -239,11 +261,7 @@ Result<void> RocksKv::purge_rows() {
 
 // The files that have anything of these rows are written anew down to the last level, where deletions end.
 Result<void> RocksKv::rewrite(Table table, const std::string& from, const std::string& to) {
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  const rocksdb::Slice begin = slice(from), end = slice(to);
-  const auto status = db_->CompactRange(options, families_[static_cast<std::size_t>(table)], &begin, &end);
+  const auto status = compact_files(*db_, families_[static_cast<std::size_t>(table)], from, to);
   return status.ok() ? Result<void>() : error_of(status, "purge");
 }
 
@@ -253,7 +271,9 @@ Result<void> RocksKv::checkpoint(const std::string& path) {
   rocksdb::Checkpoint* raw = nullptr;
   auto status = rocksdb::Checkpoint::Create(db_.get(), &raw);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
-  if (status.ok()) status = checkpoint->CreateCheckpoint(path);
+  // The checkpoint's own flush can leave out a column family that is being written to, so it is told not to flush.
+  if (status.ok()) status = db_->Flush(rocksdb::FlushOptions(), {families_.begin(), families_.end()});
+  if (status.ok()) status = checkpoint->CreateCheckpoint(path, UINT64_MAX);
   if (!status.ok()) return error_of(status, "checkpoint");
   return {};
 }

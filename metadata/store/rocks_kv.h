@@ -12,6 +12,7 @@
 #include "metadata/state/kv_store.h"
 #include "metadata/state/row_cache.h"
 #include "metadata/store/ballast.h"
+#include "metadata/store/tombstones.h"
 
 namespace rocksdb {
 class DB;
@@ -25,6 +26,9 @@ namespace gabion::metadata {
 struct RocksOptions {
   std::size_t block_cache_bytes = 64 * MiB;
   std::size_t write_buffer_bytes = 24 * MiB;  // of all tables of all stores together
+  std::uint64_t table_bytes = 16 * MiB;       // of one table file
+  int open_files = 512;                       // of each store
+  Duration tombstone_interval = std::chrono::seconds(10);
 };
 
 class RocksMemory {
@@ -33,7 +37,7 @@ class RocksMemory {
 
  private:
   friend class RocksKv;
-  std::size_t write_buffer_bytes_;
+  RocksOptions options_;
   std::shared_ptr<rocksdb::Cache> cache_;
   std::shared_ptr<rocksdb::WriteBufferManager> writes_;
 };
@@ -64,10 +68,12 @@ class RocksKv final : public KvStore {
  private:
   RocksKv() = default;
   Result<Row> read(Table table, std::string_view key, ReadMode mode) const;
+  bool has_purge_room() const;
   Result<void> purge_rows();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTables> families_{};
+  std::unique_ptr<TombstoneCompactor> tombstones_;
   mutable RowCache buckets_;
   std::atomic<bool> records_replaced_{true};  // since the last purge; before this process, perhaps
   std::mutex purged_mutex_;

@@ -173,7 +173,7 @@ task<Result<void>> StateHost::replay(std::uint64_t last) {
     }
     if (done) done = machine_->commit();
     if (done) continue;
-    set_failed(primary_, done.error().message);
+    if (!machine_->met_newer_command()) set_failed(primary_, done.error().message);
     co_return done.error();
   }
   co_return Result<void>();
@@ -333,6 +333,7 @@ task<Result<std::vector<std::string>>> StateHost::apply(std::uint64_t index, std
       set_applied();
       co_return results;
     }
+    if (machine_->met_newer_command()) co_return results;
     set_failed(primary_, results.error().message);
     CO_CHECK(co_await move(index - 1));
   }

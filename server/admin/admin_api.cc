@@ -12,6 +12,7 @@
 #include "server/admin/admin_json.h"
 #include "server/admin/cluster_api.h"
 #include "server/admin/keys_api.h"
+#include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
 
 namespace gabion::serve {
@@ -129,6 +130,10 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
   }
   if (keys_ != nullptr && KeysApi::serves(request.path)) {
     auto done = co_await answer_at_this_node(*keys_, ctx, std::move(request));
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
+  if (upgrade_ != nullptr && UpgradeApi::serves(request.path)) {
+    auto done = co_await answer_at_this_node(*upgrade_, ctx, std::move(request));
     co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
   }
   auto routed = route(request);

@@ -100,6 +100,7 @@ AdminAnswer admin_error(const Error& error);
 class AccountsApi;
 class UsageApi;
 class KeysApi;
+class UpgradeApi;
 
 // Whoever answers operators. Thread-safe.
 class AdminAnswers {
@@ -114,8 +115,8 @@ class AdminApi final : public AdminAnswers {
   // Answered at this node: `accounts` what is about tenants, `usage` what they have used, `keys` what is about their keys;
   // nullptr: there is none of it.
   AdminApi(ClusterControl& control, AskNode ask, AccountsApi* accounts = nullptr, UsageApi* usage = nullptr,
-           KeysApi* keys = nullptr)
-      : control_(control), ask_(std::move(ask)), accounts_(accounts), usage_(usage), keys_(keys) {}
+           KeysApi* keys = nullptr, UpgradeApi* upgrade = nullptr)
+      : control_(control), ask_(std::move(ask)), accounts_(accounts), usage_(usage), keys_(keys), upgrade_(upgrade) {}
 
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;
   // For a request that another node has sent here: it is not sent on, and may be one that only nodes ask each other.
@@ -127,6 +128,7 @@ class AdminApi final : public AdminAnswers {
   AccountsApi* const accounts_;
   UsageApi* const usage_;
   KeysApi* const keys_;
+  UpgradeApi* const upgrade_;
 };
 
 }  // namespace gabion::serve

@@ -30,7 +30,8 @@ Administration::Administration(Options options)
       accounts_(*options.accounts, *options.directory, options.limiter),
       usage_(*options.control.metadata, std::move(options.books), *options.control.clock),
       keys_(options.keys),
-      api_(control_, ask_through(options.peers, options.control.clock), &accounts_, &usage_, &keys_),
+      upgrade_(*options.control.metadata, control_, ask_through(options.peers, options.control.clock), *options.control.clock),
+      api_(control_, ask_through(options.peers, options.control.clock), &accounts_, &usage_, &keys_, &upgrade_),
       front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {}
 
 task<Result<rpc::Reply>> Administration::handle(Context ctx, rpc::Peer peer, rpc::Method, std::string header, Bytes) {

@@ -7,6 +7,7 @@
 #include "server/admin/admin_rpc.h"
 #include "server/admin/cluster_control.h"
 #include "server/admin/keys_api.h"
+#include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
 
 namespace gabion::serve {
@@ -38,6 +39,7 @@ class Administration final : public rpc::Handler {
   AccountsApi accounts_;
   UsageApi usage_;
   KeysApi keys_;
+  UpgradeApi upgrade_;
   AdminApi api_;
   AdminFront front_;
 };

@@ -11,6 +11,7 @@
 #include "server/admin/admin_json.h"
 #include "server/admin/cluster_health.h"
 #include "server/admin/range_json.h"
+#include "server/admin/upgrade_api.h"
 
 namespace gabion::serve {
 namespace {
@@ -304,6 +305,7 @@ task<Result<object>> begin_split(ClusterControl& control, Context ctx, Call call
 task<Result<object>> self(ClusterControl& control, Context, Call) {
   object out = document("Self");
   out["node"] = to_string(control.self());
+  describe_program(out);
   co_return out;
 }
 

@@ -83,6 +83,16 @@ void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
 }
 
+void integrity_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (node.foreign_rows == 0) continue;
+    out.push_back({Health::error, "METADATA_MISMATCH",
+                   fmt::format("the metadata store of {} returned {} rows that belong to other keys; none was used",
+                               to_string(node.id), node.foreign_rows),
+                   "check the node's memory and drives, restart it, and run: gabion admin scrub start --deep"});
+  }
+}
+
 void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.audit_failing) {
@@ -164,6 +174,7 @@ std::vector<Problem> errors_first(const std::vector<Problem>& found) {
 std::vector<Problem> problems(const ClusterView& view) {
   std::vector<Problem> out;
   data_problems(view, out);
+  integrity_problems(view, out);
   leader_problems(view, out);
   metadata_problems(view, out);
   node_problems(view, out);

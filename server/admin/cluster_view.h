@@ -28,6 +28,7 @@ struct NodeView {
   bool audit_failing = false;    // its audit log cannot be written
   std::uint64_t audit_lost = 0;  // records since it started
   std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
+  std::uint64_t foreign_rows = 0;  // rows of another key that its metadata store returned since it started
 };
 
 struct DriveView {

@@ -71,6 +71,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.audit_failing = status.last.audit_failing();
     report.audit_lost = status.last.audit_lost();
     report.metadata_copies = status.last.metadata_copies();
+    report.foreign_rows = status.last.foreign_rows();
     report.clock_ahead = status.last.clock_ahead_us();
     for (const auto& drive : status.last.drives()) report.drives.push_back(drive_report(drive));
     for (const auto& group : status.last.groups()) report.groups.push_back(group_view(status.node, group));

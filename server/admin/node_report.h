@@ -33,6 +33,7 @@ struct NodeReport {
   std::uint64_t audit_lost = 0;
   std::int64_t clock_ahead = 0;
   unsigned metadata_copies = 0;
+  std::uint64_t foreign_rows = 0;
   std::vector<RaftGroupView> groups;  // that it leads
   std::vector<DriveReport> drives;
   std::vector<JobReport> jobs;

@@ -15,7 +15,7 @@ inline constexpr std::string_view kAdminPrefix = "/admin/v1/";
 
 // The parts that '*' stands for in the pattern, decoded; nullopt when the path is another.
 inline std::optional<std::vector<std::string>> match_path(std::string_view pattern, std::string_view path) {
-  const auto wanted = split(pattern, '/'), given = split(path, '/');
+  const auto wanted = gabion::split(pattern, '/'), given = gabion::split(path, '/');
   if (wanted.size() != given.size()) return std::nullopt;
   std::vector<std::string> names;
   for (std::size_t i = 0; i < wanted.size(); ++i) {

@@ -37,6 +37,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
   out.metadata_copies = out.up ? report->metadata_copies : 0;
+  out.foreign_rows = out.up ? report->foreign_rows : 0;
   out.clock_ahead = out.up ? report->clock_ahead : 0;
   return out;
 }

@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/state/bound_rows.h"
 #include "server/cluster/joining.h"
 
 namespace gabion::serve {
@@ -116,6 +117,7 @@ task<Heartbeat> ClusterDuties::report() {
   }
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
+  heartbeat.set_foreign_rows(metadata::foreign_rows().value());
   const auto pinned = workers_->core.pins.all();
   heartbeat.set_more_pinned(pinned.size() > kPinnedMax);
   for (std::size_t i = 0; i < pinned.size() && i < kPinnedMax; ++i) heartbeat.add_pinned(pinned[i]);

@@ -2,10 +2,13 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/level.h"
 #include "server/config/addresses.h"
 #include "server/config/descriptors.h"
 
 namespace gabion::serve {
+
+static_assert(rpc::kProtocolVersion == rpc::kOldestProtocolVersion + metadata::kNewestLevel);
 
 void Gatekeeper::set_nodes(const metadata::ClusterState& state) {
   std::set<NodeId> nodes;
@@ -46,6 +49,7 @@ bool ClusterPort::connected() const { return table() != nullptr; }
 Result<void> ClusterPort::connect(rpc::Identity self, net::NodeCredentials credentials) {
   GABION_CHECK(!connected(), "a node connects to its cluster once");
   TRY(tls_, net::MutualTls::make(std::move(credentials), clock_));
+  self.oldest_version = &oldest_version_;
   self_ = self;
   rpc::PeerTableOptions options;
   options.self = self;
@@ -79,6 +83,8 @@ Result<void> ClusterPort::replace(net::NodeCredentials credentials) {
 }
 
 void ClusterPort::set_peers(const metadata::ClusterState& state) {
+  const auto oldest = static_cast<std::uint16_t>(rpc::kOldestProtocolVersion + std::min(state.level(), metadata::kNewestLevel));
+  if (oldest > oldest_version_) oldest_version_ = oldest;
   rpc::PeerTable* const peers = table();
   if (peers == nullptr) return;
   gatekeeper_.set_nodes(state);

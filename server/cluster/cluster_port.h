@@ -65,6 +65,7 @@ class ClusterPort final : public rpc::Peers {
   rpc::RpcMetrics metrics_;
   rpc::Router router_;
   Gatekeeper gatekeeper_{router_};
+  std::atomic<std::uint16_t> oldest_version_{rpc::kOldestProtocolVersion};
   rpc::Identity self_;
   std::shared_ptr<net::MutualTls> tls_;
   std::unique_ptr<rpc::RpcServer> server_;

@@ -4,6 +4,7 @@
 
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/level.h"
 #include "server/cluster/authority_change.h"
 
 namespace gabion::serve {
@@ -42,7 +43,11 @@ metadata::DriveInfo describe_drive(const OpenDrive& drive, NodeId node) {
 
 task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& config, ClusterId id, erasure::Profile profile,
                                  std::vector<metadata::DriveInfo> drives, Clock& clock) {
+  metadata::Command raise;
+  raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
+  CO_CHECK(co_await metadata.commit(Context{}, std::move(raise)));
   const auto found = [&](metadata::ClusterState& state) -> Result<void> {
+    state.set_level(metadata::kNewestLevel);
     if (state.nodes_size() != 0) return {};  // an interrupted start came this far
     state.set_cluster_id(std::string(id.raw()));
     state.set_automatic_class(config.standard_class.empty());

@@ -1,5 +1,8 @@
 #include "server/cluster/node_metadata.h"
 
+#include "metadata/state/bound_rows.h"
+#include "server/config/descriptors.h"
+
 #include "common/async.h"
 
 namespace gabion::serve {
@@ -23,6 +26,8 @@ NodeMetadata::NodeMetadata(Options options) : options_(options), transport_(opti
   source.rng = &options_.rng;
   source_ = std::make_unique<metadata::StateSource>(std::move(source));
   metrics_.add_to(options_.registry);
+  options_.registry.add("gabion_metadata_foreign_rows_total", "Metadata reads that returned the row of another key.", "",
+                        metadata::foreign_rows());
 }
 
 NodeMetadata::~NodeMetadata() = default;
@@ -58,6 +63,9 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   };
   options.allow_new = start != Start::restart;
   options.rocks.block_cache_bytes = options_.config.metadata_cache_bytes;
+  options.rocks.table_bytes = options_.config.metadata_table_bytes;
+  options.rocks.open_files = static_cast<int>(
+      std::min<std::uint64_t>(options_.config.metadata_open_files, descriptor_budget(options_.config).metadata_files));
   TRY(member_, block_on(options_.background, metadata::LocalMetadata::open(std::move(options))));
   transport_.set_receiver([member = member_.get()](NodeId from, metadata::GroupId group, std::string message) {
     member->receive(from, group, std::move(message));

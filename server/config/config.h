@@ -41,6 +41,8 @@ struct Config {
   std::string standard_class;            // "4+2"; empty: by the number of drives
   std::uint64_t memory_bytes = 0;        // 0: a quarter of the machine's memory
   std::uint64_t metadata_cache_bytes = 64ull << 20;
+  std::uint64_t metadata_table_bytes = 16ull << 20;
+  std::uint64_t metadata_open_files = 512;
   std::uint64_t connections = 10000;
   std::uint64_t header_timeout_seconds = 10;
   std::uint64_t idle_timeout_seconds = 75;

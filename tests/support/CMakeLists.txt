@@ -1,6 +1,6 @@
 # support: the simulated world and what tests share.
 add_library(test_support STATIC linear.cc loopback.cc memory_kv.cc sim.cc sim_network.cc)
-target_link_libraries(test_support PUBLIC common rpc metadata_records)
+target_link_libraries(test_support PUBLIC common rpc metadata)
 gabion_test_code(test_support test_support)
 
 # The precompiled header once more, without optimisation, for the unit tests.

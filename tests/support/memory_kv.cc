@@ -1,5 +1,7 @@
 #include "tests/support/memory_kv.h"
 
+#include "metadata/state/bound_rows.h"
+
 namespace gabion::metadata {
 namespace {
 
@@ -51,17 +53,19 @@ Result<void> MemoryKv::alive() const {
   return {};
 }
 
-Result<Row> MemoryKv::get(Table table, std::string_view key, ReadMode) const {
+Result<Row> MemoryKv::get(Table table, std::string_view key, ReadMode mode) const {
   const std::lock_guard lock(image_->mutex);
   TRY_OK(alive());
   const MemoryTable& rows = *tables_[static_cast<std::size_t>(table)];
   const auto it = rows.find(key);
-  return it == rows.end() ? Row() : Row(it->second);
+  if (it == rows.end()) return Row();
+  return unbind_row(table, key, it->second, mode);
 }
 
 std::unique_ptr<KvIterator> MemoryKv::iterate(Table table, std::string upper_bound) const {
   const std::lock_guard lock(image_->mutex);
-  return std::make_unique<MemoryIterator>(tables_[static_cast<std::size_t>(table)], std::move(upper_bound), alive());
+  const auto& rows = tables_[static_cast<std::size_t>(table)];
+  return unbind_rows(table, std::make_unique<MemoryIterator>(rows, std::move(upper_bound), alive()));
 }
 
 Result<void> MemoryKv::write(const Changes& changes) {

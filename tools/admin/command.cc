@@ -475,6 +475,7 @@ void Builder::build() {
   audit();
   usage();
   add_key_commands(app_, given_->options, add_verb);
+  add_upgrade_commands(app_, given_->options, add_verb);
 }
 
 }  // namespace

@@ -14,6 +14,11 @@ inline Command create_bucket(const std::string& name) {
   command.mutable_create_bucket()->set_owner("tenant");
   return command;
 }
+inline Command raise_level(std::uint32_t level) {
+  Command command;
+  command.mutable_raise_level()->set_level(level);
+  return command;
+}
 inline Command delete_bucket(const std::string& name) {
   Command command;
   command.mutable_delete_bucket()->set_name(name);

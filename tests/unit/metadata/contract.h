@@ -6,7 +6,7 @@
 #include "tests/unit/metadata/remote_subject.h"
 #include "tests/unit/metadata/subject.h"
 
-#define SUBJECTS SimSubject, RealSubject, RemoteSubject, ClusterSubject
+#define SUBJECTS SimSubject, RealSubject, ColdSubject, RemoteSubject, ClusterSubject
 
 namespace gabion::metadata::test {
 

@@ -76,6 +76,7 @@ class Groups {
     std::vector<std::pair<GroupMachine*, std::string>> loans;
     if (command.has_put_object() && command.put_object().has_share()) {
       borrow(group, command.put_object().share().manifest(), *command.mutable_put_object()->mutable_adopted(), loans);
+      command.mutable_put_object()->mutable_version()->set_size(size_of(command.put_object().share().manifest()));
     }
     for (const Slice& share : command.put_part().shares()) {
       borrow(group, share.manifest(), *command.mutable_put_part()->mutable_adopted(), loans);
@@ -106,6 +107,12 @@ class Groups {
       for (const Slice& slice : manifest.slices()) bring(source, slice.manifest(), adopted);
       return;
     }
+  }
+  std::uint64_t size_of(ManifestId id) {
+    for (GroupMachine& group : groups_) {
+      if (has(group, id)) return reads::manifest(group.store(), id, ReadMode::wait)->size();
+    }
+    return 0;
   }
   static void bring(GroupMachine& source, ManifestId id, AdoptedHalf& adopted) {
     for (const AdoptedManifest& each : adopted) {

@@ -25,7 +25,7 @@ class Subject {
     return std::move(*value);
   }
   // A command that the state machine decides.
-  CommandResult commit(Command command) { return run(metadata().commit(Context(), std::move(command))).value(); }
+  virtual CommandResult commit(Command command) { return run(metadata().commit(Context(), std::move(command))).value(); }
 
  private:
   template <class T>
@@ -65,7 +65,7 @@ class SimSubject final : public Subject {
 };
 
 // Group 0 of a LocalMetadata over RocksDB and real files on several drives, with the threads it has in production.
-class RealSubject final : public Subject {
+class RealSubject : public Subject {
  public:
   explicit RealSubject(std::size_t drives = 3) {
     SeededRng ids(7);
@@ -129,6 +129,20 @@ class RealSubject final : public Subject {
   SystemRng rng_;
   LocalMetadataMetrics metrics_;
   std::unique_ptr<LocalMetadata> metadata_;
+};
+
+// The same at the newest feature level, reopened after commands, so that reads find the rows in files and no cache has them.
+class ColdSubject final : public RealSubject {
+ public:
+  ColdSubject() : RealSubject(1) { commit(raise_level(kNewestLevel)); }
+  CommandResult commit(Command command) override {
+    CommandResult result = RealSubject::commit(std::move(command));
+    if (++commands_ <= 32 || commands_ % 64 == 0) reopen();  // some cases commit thousands
+    return result;
+  }
+
+ private:
+  std::size_t commands_ = 0;
 };
 
 }  // namespace gabion::metadata::test

@@ -92,6 +92,13 @@ TEST_CASE("greetings survive the trip, may grow, and say which versions they mea
   for (std::size_t length = 0; length < text.size(); ++length) CHECK(!decode_hello(text.substr(0, length)).has_value());
 }
 
+TEST_CASE("a node whose cluster has raised its level rejects older programs") {
+  const std::atomic<std::uint16_t> raised{kProtocolVersion + 1};
+  const Identity older{kOurs, NodeId{1}}, newer{kOurs, NodeId{2}, &raised};
+  CHECK(meet(older, NodeId{2}, newer, older).client->error().message.find("upgrade the older program") != std::string::npos);
+  CHECK_FALSE(meet(newer, NodeId{1}, older, newer).client->has_value());
+}
+
 TEST_CASE("a peer whose versions are all too new is told") {
   sim::SimWorld world(1);
   auto [s, c] = sim::make_pipe(world);
