@@ -1,4 +1,5 @@
 gabion_test(http_test unit
-  SOURCES client_test.cc hostile_requests_test.cc input_buffer_test.cc parser_test.cc rounds_test.cc
+  SOURCES client_test.cc hostile_requests_test.cc input_buffer_test.cc parsed_body_test.cc parser_test.cc
+    proxy_test.cc rounds_test.cc
     session_test.cc session_timeout_test.cc server_test.cc
   LINK gateway_http)
