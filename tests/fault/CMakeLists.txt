@@ -30,6 +30,7 @@ gabion_fault(torn_tail)
 gabion_fault(wiped_drives)
 
 # Everything else.
+gabion_fault(aged_store)
 gabion_fault(clock_back)
 gabion_fault(drain)
 gabion_fault(out_of_descriptors)
@@ -52,6 +53,11 @@ gabion_fault(cluster_changes_linear)
 gabion_fault(cluster_mixed)
 gabion_fault(cluster_ranges)
 gabion_fault(cluster_ranges_linear)
+
+# What earlier releases wrote and offered.
+gabion_script_test(fault.recorded_drives fault ${PROJECT_SOURCE_DIR}/tests/upgrade/recorded_drives.py)
+gabion_script_test(fault.released_interface fault ${PROJECT_SOURCE_DIR}/tests/upgrade/released_interface.py)
+gabion_script_test(fault.cluster_upgrade fault ${PROJECT_SOURCE_DIR}/tests/upgrade/cluster_upgrade.py)
 
 add_library(clockshift SHARED clockshift.cc)
 set_target_properties(clockshift PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

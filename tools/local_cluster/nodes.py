@@ -123,7 +123,8 @@ class Cluster:
         if node["number"] == 1:  # the others are given the credentials when they join
             environment["GABION_ROOT_ACCESS_KEY"] = self.state["credentials"]["access_key"]
             environment["GABION_ROOT_SECRET_KEY"] = self.state["credentials"]["secret_key"]
-        command = [*self.network.wrap(node["number"]), self.state["binary"], "serve", "--config", node["config"]]
+        program = node.get("binary", self.state["binary"])
+        command = [*self.network.wrap(node["number"]), program, "serve", "--config", node["config"]]
         session = {"process_group": 0} if self.state.get("one_session") else {"start_new_session": True}
         with open(node["log"], "ab") as log:
             process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
@@ -132,7 +133,7 @@ class Cluster:
         with self.changing():
             self.node(node["name"])["pid"] = process.pid
         # While nsenter becomes the server the process has no command line for a moment, and looks like none of ours.
-        binary = os.fsencode(self.state["binary"])
+        binary = os.fsencode(program)
         wait_until(lambda: command_line(process.pid)[:1] == [binary] or process.poll() is not None, 10, f"{node['name']} starts")
         if wait:
             self.wait_ready(node)
@@ -247,6 +248,8 @@ def make_drive(drive, mib):
 
 
 def find_binary(given):
+    if given and not os.access(given, os.X_OK):
+        raise Failed(f"{given} is not an executable file", USAGE)
     root = Path(__file__).resolve().parents[2]
     for candidate in (given, os.environ.get("GABION"), root / "build/release/gabion", root / "build/debug/gabion"):
         if candidate and os.access(candidate, os.X_OK):

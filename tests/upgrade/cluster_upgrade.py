@@ -1,0 +1,144 @@
+"""A cluster of the last release is upgraded one node at a time under load, goes back, is upgraded again and finished. No
+acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing."""
+
+import json
+from pathlib import Path
+from unittest import mock
+
+from cluster import Cluster, ClusterLoad, check_cluster, filled
+from load import KIB, MIB
+from outcome import check, check_equal, run_test, say, wait_until
+from ranges import split
+from released import released_binary
+from s3 import Unknown
+from server import binary
+
+BUCKET = "data"
+SIZES = (300, 20 * KIB, 200 * KIB, MIB)
+SECONDS = 120
+REFUSED = 5  # exit code of gabion admin
+
+
+class Upgrade:
+    def __init__(self, cluster, ledger):
+        self.cluster, self.ledger = cluster, ledger
+        self.loads = 0
+
+    def status(self, via=None):
+        return self.cluster.admin_json("upgrade", "status", via=via)
+
+    def progress(self):
+        wanted = self.ledger.acks + 15
+        wait_until(lambda: self.ledger.acks >= wanted, SECONDS, "writes are acknowledged")
+
+    def replace(self, name, program):
+        self.cluster.kill(name, signal="TERM")
+        self.progress()
+        self.cluster.tool("start", name, "--binary", program)
+        self.cluster.wait_up(seconds=SECONDS)
+        self.progress()
+
+    def lead(self, name):
+        def leads():
+            self.cluster.admin("raft", "transfer", "--to", self.cluster.number_of(name), code=None)
+            return self.cluster.leader() == name
+
+        wait_until(leads, SECONDS, f"{name} leads", step=0.3)
+
+    def under_load(self, what, action):
+        """The load fails on a wrong answer and on any 4xx. Afterwards every key is read back."""
+        self.loads += 1
+        load = ClusterLoad(self.cluster, self.ledger, BUCKET, rest=0.02, workers=3, sizes=SIZES, multipart=True, seed=self.loads)
+        load.start()
+        action()
+        load.stop()
+        self.ledger.quiesce()
+        check_cluster(self.cluster, self.ledger, what)
+
+    def check_finish_refused(self, old):
+        """The leader runs the new binary, and the node `old` does not."""
+        name = self.cluster.number_of(old)
+        wait_until(lambda: all(node["up"] for node in self.status("n1")["nodes"]), SECONDS, "all nodes are up", step=0.2)
+        status = self.status("n1")
+        check_equal((status["level"], status["canFinish"]), (0, False), f"level and canFinish while {old} is old")
+        check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [0], f"levelMax of {old}")
+        refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
+        check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
+
+    def upgrade_all(self):
+        """Each binary leads the other for a while. The last node holds no metadata, but must still block `finish`."""
+        self.replace("n1", binary())
+        self.lead("n2")
+        self.progress()
+        self.lead("n1")
+        self.check_finish_refused("n2")
+        self.replace("n2", binary())
+        self.replace("n3", binary())
+        self.lead("n1")
+        self.check_finish_refused("n4")
+        self.replace("n4", binary())
+
+    def finish(self):
+        wait_until(lambda: self.status()["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+        self.cluster.admin("upgrade", "finish", "--yes")
+        status = self.status()
+        check(status["level"] == status["newestLevel"] > 0, f"the level after upgrade finish: {status}")
+        self.progress()
+
+    def check_old_refused(self, name, old):
+        """The old binary exits, or its peers reject it. It serves nothing."""
+        cluster = self.cluster
+        cluster.kill(name, signal="TERM")
+        log = Path(cluster.nodes[name]["log"])
+        known = log.stat().st_size
+        cluster.tool("start", name, "--binary", old, "--no-wait")
+
+        def running():
+            return next(node["running"] for node in json.loads(cluster.tool("status").stdout)["nodes"] if node["name"] == name)
+
+        def refused():
+            return not running() or b"the peer speaks versions" in log.read_bytes()[known:]
+
+        wait_until(refused, SECONDS, f"the old binary is refused on {name}", step=0.2)
+        try:
+            check_equal(cluster.s3(name).get(BUCKET, "seed/300-0").status, 503, f"a GET from the old binary on {name}")
+        except Unknown:
+            say(f"the old binary does not answer on {name}: {cluster.log_tail(name, 1)}")
+        if running():
+            cluster.kill(name, signal="TERM")
+        cluster.tool("start", name, "--binary", binary())
+        cluster.wait_up(seconds=SECONDS)
+
+
+def body(directory):
+    old = released_binary()
+    cluster = Cluster(directory / "cluster", nodes=4)
+    with mock.patch.dict("os.environ", GABION=old):
+        cluster.up()
+        ledger = filled(cluster, directory, BUCKET, SIZES, count=2)
+        split(cluster, BUCKET, "w1/")
+    upgrade = Upgrade(cluster, ledger)
+
+    def go_back():
+        split(cluster, BUCKET, "w2/")  # a group that the new binary creates must open with the old one
+        for name in cluster.nodes:
+            upgrade.replace(name, old)
+
+    upgrade.under_load("upgraded", upgrade.upgrade_all)
+    upgrade.under_load("back on the release", go_back)
+    upgrade.under_load("upgraded again", upgrade.upgrade_all)
+    upgrade.under_load("finished", upgrade.finish)
+
+    for name in ("n3", "n4"):  # with and without metadata
+        upgrade.check_old_refused(name, old)
+    check_equal({drive["state"] for drive in cluster.drives()}, {"up"}, "the states of the drives")
+    cluster.wait_repaired(SECONDS)
+    # Without n1, both the metadata and the shards of those two nodes are needed.
+    upgrade.lead("n3")
+    cluster.kill("n1", signal="TERM")
+    check_cluster(cluster, ledger, "after the old binary was refused", names=["n2", "n3", "n4"])
+    cluster.down()
+
+
+if __name__ == "__main__":
+    run_test(body)

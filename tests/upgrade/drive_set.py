@@ -1,0 +1,132 @@
+"""The nodes of a recorded drive set, and its archive.
+
+A drive set remembers where it ran, so everything that it remembers is the same on every machine: drives have relative paths, and
+cluster ports have fixed loopback addresses. It runs at the time of its recording, so its certificates and locks never expire.
+"""
+
+import contextlib
+import json
+import os
+import signal
+import socket
+import subprocess
+from pathlib import Path
+
+from outcome import check, check_equal, wait_until
+from s3 import Credentials
+from server import ROOT, Server, binary, clean_environment, pause
+from shifted import ShiftedClient, shifted_environment
+
+NETWORK, CLUSTER_PORT = "127.113.0", 11902
+MANIFEST = "manifest.json"
+SECONDS = 120
+
+
+@contextlib.contextmanager
+def exclusive():
+    """Only one process on a machine can run drive sets at a time, because their addresses and cluster ids are fixed."""
+    with socket.socket() as lock:
+
+        def acquired():
+            with contextlib.suppress(OSError):
+                lock.bind((f"{NETWORK}.254", CLUSTER_PORT))
+                return True
+            return False
+
+        wait_until(acquired, 500, f"no other test uses {NETWORK}.254:{CLUSTER_PORT}", step=0.5)
+        yield
+
+
+class DriveSet:
+    """One node with three drives, or three nodes with one each. Changes the working directory to `directory`."""
+
+    def __init__(self, directory, nodes, shift=0):
+        directory.mkdir(exist_ok=True)
+        os.chdir(directory)
+        self.shift = shift
+        self.environment = shifted_environment(shift)
+        self.servers = []
+        for number in range(1, nodes + 1):
+            arguments = ["--cluster-listen", f"{NETWORK}.{number}:{CLUSTER_PORT}"] if nodes > 1 else []
+            arguments += ["--join", f"{NETWORK}.1:{CLUSTER_PORT}"] if number > 1 else []
+            self.servers.append(Server(f"n{number}", 3 // nodes, arguments, environment=self.environment))
+
+    def create(self):
+        self.servers[0].start()
+        for server in self.servers[1:]:
+            pause(2)  # release 0.1.0 rejects a node that joins right after another one
+            server.environment["GABION_CLUSTER_TOKEN"] = self.run("cluster", "token").stdout.strip()
+            server.start()
+            del server.environment["GABION_CLUSTER_TOKEN"]
+        self.wait_complete()
+
+    def start(self):
+        for server in self.servers:
+            server.start(wait=False)
+        for server in self.servers:
+            server.wait_ready(SECONDS)
+        self.wait_complete()
+
+    def stop(self):
+        """All at once: a node that is left without a quorum is slow to stop."""
+        for server in self.servers:
+            server.signal(signal.SIGTERM)
+        for server in self.servers:
+            check_equal(server.wait_exit(SECONDS), 0, f"the exit code after SIGTERM:\n{server.log_tail()}\n")
+
+    def kill(self):
+        for server in self.servers:
+            server.kill()
+
+    def wait_complete(self):
+        """All drives are up, and every node votes in every metadata group."""
+
+        def complete():
+            drives, groups = (self.run("--json", *command) for command in (("drive", "ls"), ("raft", "status")))
+            if drives.returncode != 0 or groups.returncode != 0:
+                return False
+            return [drive["state"] for drive in json.loads(drives.stdout)["items"]] == ["up"] * 3 and all(
+                group["leader"] and [member["role"] for member in group["members"]] == ["voter"] * len(self.servers)
+                for group in json.loads(groups.stdout)["items"]
+            )
+
+        wait_until(complete, SECONDS, "all drives are up and all nodes vote", step=0.2)
+
+    def run(self, *arguments, credentials=ROOT):
+        environment = clean_environment(".") | self.environment
+        environment |= {"GABION_ROOT_ACCESS_KEY": credentials.access_key, "GABION_ROOT_SECRET_KEY": credentials.secret_key}
+        command = [binary(), "admin", "--endpoint", self.servers[0].admin_endpoint, *arguments]
+        return subprocess.run(
+            command, env=environment, capture_output=True, text=True, timeout=2 * SECONDS, check=False, stdin=subprocess.DEVNULL
+        )
+
+    def admin(self, *arguments, credentials=ROOT):
+        done = self.run("--json", *arguments, credentials=credentials)
+        check_equal(done.returncode, 0, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")
+        return json.loads(done.stdout)
+
+    def client(self, keys, node=0):
+        """`keys` is a pair of access key and secret key."""
+        return ShiftedClient("127.0.0.1", self.servers[node % len(self.servers)].port, Credentials(*keys), self.shift)
+
+    def files(self):
+        return [path for server in self.servers for drive in server.drives for path in drive.rglob("*") if path.is_file()]
+
+    def pack(self, archive, manifest):
+        Path(MANIFEST).write_text(json.dumps(manifest, indent=1))
+        drives = [str(drive) for server in self.servers for drive in server.drives]
+        # RocksDB's LOG files are diagnostics with absolute paths.
+        tar("--create", archive, "--sparse", "--sort=name", "--owner=0", "--group=0", "--exclude=LOG*", MANIFEST, *drives)
+
+
+def unpack(archive, directory):
+    """Returns the manifest."""
+    directory.mkdir()
+    tar("--extract", archive, "--no-same-owner", "--touch", "--directory", directory)
+    return json.loads((directory / MANIFEST).read_text())
+
+
+def tar(action, archive, *arguments):
+    command = ["tar", action, "--xz", "--numeric-owner", "--file", archive, *arguments]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    check(done.returncode == 0, f"tar {action} {archive}: {done.stderr}")

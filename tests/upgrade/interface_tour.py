@@ -1,0 +1,236 @@
+"""Operates a small cluster with as many commands as possible, and observes their JSON, the metrics and the routes."""
+
+import base64
+import json
+import subprocess
+import time
+from datetime import datetime, timezone
+
+import interface
+from outcome import check, check_equal, wait_until
+from s3 import Credentials
+from server import ROOT, Server, binary, clean_environment, free_port
+from shifted import ShiftedClient
+from totp import one_time_code
+
+SECONDS = 120
+ACME = "--tenant acme"
+LIFECYCLE = """<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Expiration><Days>9</Days></Expiration></Rule>
+</LifecycleConfiguration>"""
+FILES = {
+    "policy.json": '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}',
+    "trust.json": '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", '
+    '"Principal": {"AWS": "arn:aws:iam::acme:user/bob"}}]}',
+    "prices.toml": 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.02\n[requests]\nread = 1\nwrite = 1\n',
+}
+
+
+class Tour:
+    def __init__(self, directory):
+        self.directory = directory
+        self.seen = set()
+        self.cluster_address = f"127.0.0.1:{free_port()}"
+        self.server = Server(directory / "n1", 4, ["--log-format", "json", "--lifecycle-interval", "1"])
+        for name, text in FILES.items():
+            (directory / name).write_text(text)
+
+    def gabion(self, arguments, credentials=ROOT):
+        environment = clean_environment(self.directory)
+        environment |= {"AWS_ACCESS_KEY_ID": credentials.access_key, "AWS_SECRET_ACCESS_KEY": credentials.secret_key}
+        return subprocess.run(
+            [binary(), *arguments.split()],
+            env=environment,
+            cwd=self.directory,
+            capture_output=True,
+            text=True,
+            timeout=2 * SECONDS,
+            check=False,
+            stdin=subprocess.DEVNULL,
+        )
+
+    def admin(self, command, arguments="", code=0, credentials=ROOT):
+        """Returns the last document that it printed."""
+        done = self.gabion(f"admin --endpoint {self.server.admin_endpoint} --json {command} {arguments}", credentials)
+        check(code in (None, done.returncode), f"admin {command} {arguments} ended with {done.returncode}: {done.stderr}")
+        documents = [json.loads(line) for line in done.stdout.splitlines()]
+        for document in documents:
+            self.seen.update(interface.fields(command, document))
+        return documents[-1] if documents else {}
+
+    def each(self, text):
+        """One command a line: its name, and after a colon its arguments."""
+        for line in text.strip().splitlines():
+            self.admin(*(part.strip() for part in line.split(":", 1)))
+
+
+def accounts(tour):
+    made = tour.admin("tenant create", "acme --email ops@example.com")
+    tour.each(f"""
+        tenant create: beta --share-names-with acme
+        tenant set: beta --public-access block
+        tenant suspend: beta
+        tenant resume: beta
+        user create: {ACME} bob
+        user disable: {ACME} bob
+        user enable: {ACME} bob
+        user passwd: {ACME} bob
+        group create: {ACME} staff
+        group add: {ACME} staff bob
+        role create: {ACME} auditor trust.json
+        policy create: {ACME} all policy.json
+        policy attach: {ACME} all --user bob
+        policy attach: {ACME} all --role auditor
+        policy put-inline: {ACME} own policy.json --user bob
+        policy test: {ACME} --user bob --action s3:GetObject --resource arn:aws:s3:::photos/a
+        quota set: {ACME} --bytes 1GiB --soft-bytes 1MiB --objects 9000 --soft-objects 800 --buckets 9 --soft-buckets 8
+        quota set: {ACME} --user bob --bytes 1GiB
+        limit set: {ACME} --requests 5000 --in 1GiB --out 1GiB
+        dedup set: {ACME} on
+        kms create: {ACME} payroll
+        """)
+    key = tour.admin("key create", f"{ACME} bob --description laptop --policy policy.json")
+    tour.admin("key rotate", f"{ACME} {key['accessKey']}")
+    key = tour.admin("key create", f"{ACME} bob")
+    bob = Credentials(key["accessKey"], key["secretKey"])
+    tour.admin("session whoami", credentials=bob)
+    tour.admin("session token", credentials=bob)
+    tour.admin("session assume-role", "arn:aws:iam::acme:role/auditor test", credentials=bob)
+    for verb in ("disable", "enable"):
+        tour.admin(f"key {verb}", f"{ACME} {key['accessKey']}")
+    device = tour.admin("mfa create", f"{ACME} phone")
+    now = int(time.time()) // 30
+    codes = " ".join(one_time_code(base64.b32decode(device["seed"]), step) for step in (now, now + 1))
+    tour.admin("mfa enable", f"{ACME} {device['serialNumber']} bob {codes}")
+    provider = tour.admin("oidc create", f"{ACME} https://127.0.0.1:{free_port()} app")["openIDConnectProviderArn"]
+    tour.each(f"""
+        mfa ls: {ACME}
+        mfa disable: {ACME} {device["serialNumber"]} bob
+        mfa delete: {ACME} {device["serialNumber"]} --yes
+        oidc add-client: {ACME} {provider} other
+        oidc remove-client: {ACME} {provider} other
+        oidc show: {ACME} {provider}
+        oidc ls: {ACME}
+        oidc delete: {ACME} {provider} --yes
+        """)
+    return Credentials(made["accessKey"], made["secretKey"])
+
+
+def traffic(tour, credentials):
+    client = ShiftedClient("127.0.0.1", tour.server.port, credentials, 0)
+    for bucket in ("photos", "scratch"):
+        check(client.create_bucket(bucket).ok, "CreateBucket")
+        for size in (10, 300_000):
+            check(client.put(bucket, f"{size}", bytes(size)).ok and client.get(bucket, f"{size}").ok, "PutObject and GetObject")
+    check_equal(client.get("photos", "absent").status, 404, "a missing key")
+    client.put_document("/photos", "lifecycle", LIFECYCLE)
+    target = f"--endpoint {tour.server.endpoint} --metrics {tour.server.admin_endpoint}/metrics"
+    report = tour.gabion(f"bench --json {target} --op list --objects 5 --size 100 --duration 1s --warmup 0 --concurrency 1")
+    tour.seen.update(interface.fields("bench", json.loads(report.stdout)))
+
+
+def growth(tour):
+    tour.admin("cluster init", f"--listen {tour.cluster_address}")
+    tour.admin("node add")
+    token = tour.admin("cluster token")["token"]
+    arguments = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", tour.cluster_address, "--token", token]
+    second = Server(tour.directory / "n2", 2, [*arguments, "--roles", "gateway,chunkserver"]).start()
+    wait_until(lambda: not tour.server.open_jobs(), SECONDS, "the ring is balanced", step=0.2)
+    (tour.directory / "spare").mkdir()
+    tour.each(f"""
+        node drain: n2 --dry-run
+        drive drain: n2/drive1 --dry-run
+        class set: STANDARD_IA 2+1 --yes
+        class default: {ACME} STANDARD_IA
+        range split: --bucket acme:photos --key 2 --dry-run
+        range split: --bucket acme:photos --key 2 --yes --wait={SECONDS}
+        drive add: n2 {tour.directory}/spare --yes --wait={SECONDS}
+        scrub start: --wait={SECONDS}
+        orphans start: --wait={SECONDS}
+        repair pause
+        repair set-rate: 50MiB
+        repair resume
+        """)
+    job = tour.admin("job ls")["items"][0]["name"]
+    tour.admin("job show", job)
+    return second
+
+
+def reports(tour):
+    wait_until(lambda: tour.admin("lifecycle status")["items"], SECONDS, "a lifecycle run is reported", step=0.3)
+    wait_until(lambda: tour.admin("usage", "acme --by day")["items"], SECONDS, "usage is reported", step=0.3)
+    tour.admin("kms rotate", "acme")
+    wait_until(lambda: tour.admin("kms ls").get("rewrapping", {}).get("ended"), SECONDS, "rewrapping ends", step=0.3)
+    for noun in ("node", "drive", "class", "range", "tenant"):
+        tour.admin(f"{noun} ls")
+    for noun in ("cluster", "repair", "scrub", "orphans", "raft", "audit"):
+        tour.admin(f"{noun} status")
+    for noun in ("user", "group", "role", "key", "policy", "quota", "limit"):
+        tour.admin(f"{noun} ls", ACME)
+    tour.each(f"""
+        cluster master-key
+        ring show
+        capacity
+        tenant show: acme
+        user show: {ACME} bob
+        role show: {ACME} auditor
+        policy show: {ACME} all
+        quota get: {ACME}
+        limit get: {ACME}
+        dedup get: {ACME}
+        bill: acme --month {datetime.now(timezone.utc):%Y-%m} --prices prices.toml
+        audit export
+        audit verify
+        receipt key
+        """)
+    tour.admin("user show", f"{ACME} absent", code=4)
+
+
+def removals(tour):
+    tour.each(f"""
+        kms disable: acme/payroll
+        kms enable: acme/payroll
+        kms delete: acme/payroll --days 7
+        kms ls
+        kms cancel-deletion: acme/payroll
+        kms destroy: acme/payroll --confirm acme/payroll
+        destroy object: {ACME} scratch 10 --dry-run
+        destroy object: {ACME} scratch 10 --confirm 10
+        destroy bucket: {ACME} scratch --dry-run
+        destroy bucket: {ACME} scratch --confirm scratch
+        destroy tenant: beta --confirm beta
+        role revoke: {ACME} auditor
+        group remove: {ACME} staff bob
+        group delete: {ACME} staff --yes
+        policy detach: {ACME} all --user bob
+        policy detach: {ACME} all --role auditor
+        policy delete-inline: {ACME} own --user bob
+        role delete: {ACME} auditor --yes
+        policy delete: {ACME} all --yes
+        quota rm: {ACME}
+        limit rm: {ACME}
+        user delete: {ACME} bob --yes
+        tenant delete: beta --yes
+        """)
+
+
+def observe(directory, candidate_routes):
+    """Everything that the binary under test offers, as a set of lines."""
+    tour = Tour(directory)
+    tour.seen.update(interface.commands(), interface.settings())
+    tour.server.start()
+    traffic(tour, accounts(tour))
+    second = growth(tour)
+    reports(tour)
+    removals(tour)
+    for server in (tour.server, second):
+        tour.seen.update(interface.metrics(server.admin("/metrics")[2].decode()))
+    second.kill()
+
+    def problems():
+        return tour.admin("cluster status", code=None)["problems"]
+
+    wait_until(problems, SECONDS, "the lost node is reported", step=0.3)
+    tour.seen.update(interface.routes(tour.server, candidate_routes))
+    tour.server.kill()
+    tour.seen.update(interface.fields("log", next(r for r in tour.server.log_records() if r["message"] == "serving")))
+    return tour.seen

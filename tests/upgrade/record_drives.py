@@ -1,0 +1,284 @@
+"""Records the drive sets of a release: `record_drives.py FOLDER`, with the release's binary in GABION. See README.md.
+
+Each archive holds the drives and a manifest of requests with the release's own answers. Keys under kept/ never change, so those
+answers must stay the same. Keys under live/ are for recorded_drives.py to go on with.
+"""
+
+import base64
+import hashlib
+import json
+import sys
+import time
+from datetime import timedelta
+from pathlib import Path
+
+from answers import leaves, s3_answer
+from drive_set import SECONDS, DriveSet, exclusive
+from outcome import check, check_equal, run_test, say, wait_until
+from payload import stream
+from s3 import xml_text
+from server import ROOT
+from shifted import content_md5
+
+# Encrypted data does not compress, so the objects are as small as their storage form allows.
+INLINE, REPLICATED, CODED = 300, 8200, 128 * 1024 + 100
+CUSTOMER_KEY = stream(1, 32)
+SSE_C = {
+    "x-amz-server-side-encryption-customer-algorithm": "AES256",
+    "x-amz-server-side-encryption-customer-key": base64.b64encode(CUSTOMER_KEY).decode(),
+    "x-amz-server-side-encryption-customer-key-md5": content_md5(CUSTOMER_KEY)["content-md5"],
+}
+VERSIONING = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+DOCUMENTS = {
+    "tagging": "<Tagging><TagSet><Tag><Key>team</Key><Value>storage</Value></Tag></TagSet></Tagging>",
+    "lifecycle": "<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter><Prefix>kept/</Prefix></Filter>"
+    "<Expiration><Days>3650</Days></Expiration></Rule></LifecycleConfiguration>",
+    "cors": "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>https://example.com</AllowedOrigin>"
+    "</CORSRule></CORSConfiguration>",
+    "website": "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>",
+    "encryption": "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256"
+    "</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>",
+}
+# Fields of `gabion admin` that change while a cluster runs.
+VOLATILE = ("lastUsed", "leader", "objects", "rewrapping", "olderVersions", "stored", "removing", "members", "buckets")
+
+
+def policy(**statement):
+    return json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+
+
+def policy_file(**statement):
+    Path("policy.json").write_text(policy(**statement))
+    return "policy.json"
+
+
+class Recorder:
+    def __init__(self, drives):
+        self.drives = drives
+        self.keys = {"root": [ROOT.access_key, ROOT.secret_key]}
+        self.requests = []  # pairs of a request and what its answer must contain
+        self.commands = []
+        self.live = {}
+        self.seed = 100
+
+    def send(self, who, method, path, query=(), headers=None, body=b""):
+        answer = self.drives.client(self.keys[who]).request(method, path, query, headers, body)
+        check(answer.ok and not answer.error_code(), f"{method} {path} as {who}: {answer}")
+        return answer
+
+    def document(self, who, path, name, text):
+        self.drives.client(self.keys[who]).put_document(path, name, text)
+
+    def data(self, size):
+        self.seed += 1
+        return stream(self.seed, size)
+
+    def put(self, who, bucket, key, data, headers=None):
+        """Returns the version id, if there is one."""
+        answer = self.send(who, "PUT", f"/{bucket}/{key}", (), content_md5(data) | (headers or {}), data)
+        return answer.headers.get("x-amz-version-id")
+
+    def expect(self, who, bucket, key="", data=None, status=200, **request):
+        wanted = {".status": status} | ({} if data is None else {".sha256": hashlib.sha256(data).hexdigest()})
+        self.requests.append(({"who": who, "bucket": bucket, "key": key, **request}, wanted))
+
+    def store(self, who, bucket, key, size, headers=None):
+        data = self.data(size)
+        self.put(who, bucket, key, data, headers)
+        self.expect(who, bucket, key, data, headers={"x-amz-checksum-mode": "ENABLED"})
+        return data
+
+    def begin_upload(self, key, data):
+        """An upload with part 2 alone, since all parts but the last must have 5 MiB."""
+        upload = xml_text(self.send("acme", "POST", f"/plain/{key}", [("uploads", "")]).body, "UploadId")
+        answer = self.send("acme", "PUT", f"/plain/{key}", [("partNumber", "2"), ("uploadId", upload)], body=data)
+        return upload, answer.headers["etag"]
+
+    def remember(self, name, made):
+        self.keys[name] = [made["accessKey"], made["secretKey"]]
+
+    def manifest(self):
+        requests = []
+        for request, wanted in self.requests:
+            answer = s3_answer(self.drives.client(self.keys[request["who"]]), request)
+            check_equal({path: answer.get(path) for path in wanted}, wanted, f"the release's answer to {request}")
+            requests.append({"request": request, "answer": answer})
+        commands = []
+        for command in self.commands:
+            answer = {path: value for path, value in leaves(self.drives.admin(*command)) if not any(v in path for v in VOLATILE)}
+            commands.append({"command": command, "answer": answer})
+        described = {"nodes": len(self.drives.servers), "time": int(time.time()), "keys": self.keys, "live": self.live}
+        if (status := self.drives.run("--json", "upgrade", "status")).returncode == 0:  # 0.1.0 has no feature levels
+            described["level"] = json.loads(status.stdout)["level"]
+        return described | {"requests": requests, "commands": commands}
+
+
+def accounts(r):
+    admin, acme = r.drives.admin, ("--tenant", "acme")
+    r.remember("acme", admin("tenant", "create", "acme", "--email", "ops@example.com"))
+    r.remember("suspended", admin("tenant", "create", "suspended"))
+    admin("tenant", "suspend", "suspended")
+    admin("user", "create", *acme, "bob")
+    admin("group", "create", *acme, "readers")
+    admin("group", "add", *acme, "readers", "bob")
+    admin("policy", "create", *acme, "read", policy_file(Effect="Allow", Action="s3:GetObject", Resource="arn:aws:s3:::plain/*"))
+    admin("policy", "attach", *acme, "read", "--group", "readers")
+    assume = policy_file(Effect="Allow", Action="sts:AssumeRole", Principal={"AWS": "arn:aws:iam::acme:user/bob"})
+    admin("role", "create", *acme, "auditor", assume)
+    admin("policy", "attach", *acme, "AmazonS3ReadOnlyAccess", "--role", "auditor")
+    r.remember("bob", admin("key", "create", *acme, "bob"))
+    r.remember("disabled", admin("key", "create", *acme, "bob"))
+    admin("key", "disable", *acme, r.keys["disabled"][0])
+    admin("quota", "set", *acme, "--bytes", "1GiB")
+    admin("limit", "set", *acme, "--requests", "5000")
+    admin("kms", "create", *acme, "payroll")
+    r.commands += [["tenant", "ls"], ["kms", "ls"], ["range", "ls"], ["receipt", "key"], ["role", "show", *acme, "auditor"]]
+    r.commands += [[noun, "ls", *acme] for noun in ("user", "group", "key", "quota", "limit")]
+    r.commands += [["user", "show", *acme, "bob"], ["policy", "show", *acme, "read"]]
+    r.expect("suspended", "", status=403)
+    r.expect("disabled", "plain", "kept/inline", status=403)
+    r.expect("bob", "plain", status=403)
+
+
+def plain_objects(r):
+    for who in ("root", "acme"):
+        r.send(who, "PUT", "/plain")
+    r.store("root", "plain", "kept/inline", INLINE)  # the same name as another tenant's object
+    attributes = {"content-type": "image/png", "cache-control": "max-age=60", "x-amz-meta-owner": "bob"}
+    inline = r.store("acme", "plain", "kept/inline", INLINE, attributes | {"x-amz-tagging": "a=1&b=2", "x-amz-acl": "public-read"})
+    r.expect("bob", "plain", "kept/inline", inline)
+    r.store("acme", "plain", "kept/empty", 0)
+    r.store("acme", "plain", "kept/replicated", REPLICATED)
+    r.store("acme", "plain", "kept/reduced", REPLICATED, {"x-amz-storage-class": "REDUCED_REDUNDANCY"})
+    coded = r.store("acme", "plain", "kept/coded", CODED)
+    r.expect("acme", "plain", "kept/coded", coded[65000:66000], 206, headers={"range": "bytes=65000-65999"})
+    r.send("acme", "PUT", "/plain/kept/copy", headers={"x-amz-copy-source": "/plain/kept/coded"})
+    r.expect("acme", "plain", "kept/copy", coded)
+    digest = base64.b64encode(hashlib.sha256(inline).digest()).decode()
+    r.put("acme", "plain", "kept/checksum", inline, {"x-amz-checksum-sha256": digest})
+    r.expect("acme", "plain", "kept/checksum", inline, headers={"x-amz-checksum-mode": "ENABLED"})
+    for name, text in DOCUMENTS.items():
+        r.document("acme", "/plain", name, text)
+    deny = policy(Effect="Deny", Principal="*", Action="s3:GetObject", Resource="arn:aws:s3:::plain/kept/empty")
+    r.document("acme", "/plain", "policy", deny.replace('"*"', '{"AWS": "arn:aws:iam::acme:user/bob"}'))
+    r.expect("bob", "plain", "kept/empty", status=403)
+    for name in (*DOCUMENTS, "policy", "acl"):
+        r.expect("acme", "plain", query={name: ""})
+    for name in ("tagging", "acl"):
+        r.expect("acme", "plain", "kept/inline", query={name: ""})
+    r.expect("acme", "plain", query={"list-type": "2", "prefix": "kept/"})
+    r.expect("acme", "")
+
+
+def encrypted_objects(r):
+    kms = {"x-amz-server-side-encryption": "aws:kms", "x-amz-server-side-encryption-aws-kms-key-id": "payroll"}
+    r.store("acme", "plain", "kept/before-rotation", REPLICATED, kms)
+    r.drives.admin("kms", "rotate", "acme/payroll")
+    wait_until(lambda: r.drives.admin("kms", "ls").get("rewrapping", {}).get("ended"), SECONDS, "rewrapping ends", step=0.2)
+    r.store("acme", "plain", "kept/after-rotation", INLINE, kms)
+    secret = r.data(REPLICATED)
+    r.put("acme", "plain", "kept/sse-c", secret, SSE_C)
+    r.expect("acme", "plain", "kept/sse-c", secret, headers=SSE_C)
+    r.expect("acme", "plain", "kept/sse-c", status=400)
+
+
+def deduplicated_objects(r):
+    r.send("acme", "PUT", "/dedup")
+    r.drives.admin("dedup", "set", "on", "--tenant", "acme", "--bucket", "dedup")
+    time.sleep(1.5)  # settings reach every gateway within a second
+    data = r.store("acme", "dedup", "kept/twin", CODED)
+    r.live["twin"] = {"seed": r.seed, "size": CODED}
+    r.put("acme", "dedup", "live/twin", data)
+    r.expect("acme", "dedup", query={"list-type": "2", "prefix": "kept/"})
+
+
+def versions_and_locks(r):
+    r.send("acme", "PUT", "/versions")
+    null = r.data(INLINE)
+    r.put("acme", "versions", "kept/file", null)
+    r.expect("acme", "versions", "kept/file", null, query={"versionId": "null"})
+    r.document("acme", "/versions", "versioning", VERSIONING)
+    for key in ("kept/file", "kept/file", "kept/deleted"):
+        data = r.data(REPLICATED)
+        r.expect("acme", "versions", key, data, query={"versionId": r.put("acme", "versions", key, data)})
+    r.send("acme", "DELETE", "/versions/kept/deleted")
+    r.expect("acme", "versions", "kept/deleted", status=404)
+    r.expect("acme", "versions", query={"versions": "", "prefix": "kept/"})
+    r.expect("acme", "versions", query={"versioning": ""})
+    r.put("acme", "versions", "live/file", r.data(INLINE))
+    r.live["version"] = {"seed": r.seed, "size": INLINE}
+
+    r.send("acme", "PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"})
+    r.expect("acme", "locked", query={"object-lock": ""})
+    until = (r.drives.client(r.keys["acme"]).now() + timedelta(days=365)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    locks = {
+        "retention": {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": until},
+        "legal-hold": {"x-amz-object-lock-legal-hold": "ON"},
+    }
+    for name, headers in locks.items():
+        data = r.data(INLINE)
+        version = r.put("acme", "locked", f"kept/{name}", data, headers)
+        r.expect("acme", "locked", f"kept/{name}", status=403, method="DELETE", query={"versionId": version})
+        r.expect("acme", "locked", f"kept/{name}", data)
+        r.expect("acme", "locked", f"kept/{name}", query={name: ""})
+
+
+def uploads_and_appends(r):
+    data = r.data(REPLICATED)
+    upload, etag = r.begin_upload("kept/multipart", data)
+    parts = f"<CompleteMultipartUpload><Part><PartNumber>2</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
+    r.send("acme", "POST", "/plain/kept/multipart", [("uploadId", upload)], body=parts.encode())
+    r.expect("acme", "plain", "kept/multipart", data)
+    r.expect("acme", "plain", "kept/open", query={"uploadId": r.begin_upload("kept/open", r.data(INLINE))[0]})
+    r.expect("acme", "plain", query={"uploads": "", "prefix": "kept/"})
+    upload, etag = r.begin_upload("live/open", r.data(REPLICATED))
+    r.live["upload"] = {"seed": r.seed, "size": REPLICATED, "id": upload, "etag": etag}
+
+    data = r.data(INLINE + REPLICATED)
+    for key in ("kept/appended", "live/appended"):
+        r.put("acme", "plain", key, data[:INLINE])
+        r.put("acme", "plain", key, data[INLINE:], {"x-amz-write-offset-bytes": str(INLINE)})
+    r.expect("acme", "plain", "kept/appended", data)
+    r.live["appended"] = {"seed": r.seed, "size": len(data)}
+
+    data = r.data(INLINE)
+    r.put("acme", "plain", "kept/old-name", data)
+    r.send("acme", "PUT", "/plain/kept/renamed", [("renameObject", "")], {"x-amz-rename-source": "kept/old-name"})
+    r.expect("acme", "plain", "kept/renamed", data)
+    r.expect("acme", "plain", "kept/old-name", status=404)
+
+
+def record(directory, archive, nodes, killed):
+    drives = DriveSet(directory, nodes)
+    drives.create()
+    wait_until(lambda: not drives.servers[0].open_jobs(), SECONDS, "the ring is balanced", step=0.2)
+    recorder = Recorder(drives)
+    for step in (accounts, plain_objects, encrypted_objects, deduplicated_objects):
+        step(recorder)
+    drives.admin("range", "split", "--bucket", "acme:plain", "--key", "kept/d", "--yes", f"--wait={SECONDS}")
+    drives.stop()  # what came so far is in table files
+    drives.start()
+    versions_and_locks(recorder)
+    uploads_and_appends(recorder)
+    recorder.store("acme", "plain", "kept/last-write", INLINE)
+    manifest = recorder.manifest()
+    drives.kill() if killed else drives.stop()
+    # Table files share key prefixes between rows, so only the end of the name is certain to appear.
+    in_tables = any(b"ast-write" in path.read_bytes() for path in drives.files() if path.suffix == ".sst")
+    check_equal(in_tables, not killed, "whether the last write is in a table file rather than only in the log")
+    drives.pack(archive, manifest)
+    say(f"{archive.name}: {archive.stat().st_size} bytes, {len(manifest['requests'])} requests")
+
+
+def body(directory):
+    check(len(sys.argv) == 2, "usage: record_drives.py FOLDER")
+    folder = Path(sys.argv[1]).resolve()
+    folder.mkdir(parents=True, exist_ok=True)
+    with exclusive():
+        for nodes, size in ((1, "one-node"), (3, "three-nodes")):
+            for ending in ("stopped", "killed"):
+                record(directory / f"{size}-{ending}", folder / f"{size}-{ending}.tar.xz", nodes, ending == "killed")
+
+
+if __name__ == "__main__":
+    run_test(body)

@@ -1,0 +1,105 @@
+"""Drives written by an earlier release still open, and answer as that release did: before `upgrade finish`, after it, and after
+more writes and a restart. Arguments: archives; by default all that are recorded."""
+
+import sys
+import time
+from pathlib import Path
+
+from answers import differences, leaves, s3_answer
+from drive_set import SECONDS, DriveSet, exclusive, unpack
+from load import PART
+from outcome import check, check_equal, run_test, say, wait_until
+from payload import stream
+from s3 import Credentials
+
+
+def check_recorded(drives, manifest, when):
+    problems = []
+    for number, entry in enumerate(manifest["requests"]):
+        request = entry["request"]
+        answer = s3_answer(drives.client(manifest["keys"][request["who"]], node=number), request)
+        problems += [f"{request}: {text}" for text in differences(entry["answer"], answer)]
+    for entry in manifest["commands"]:
+        answer = dict(leaves(drives.admin(*entry["command"])))
+        problems += [f"{' '.join(entry['command'])}: {text}" for text in differences(entry["answer"], answer)]
+    check(not problems, f"{when}: {len(problems)} differences:\n" + "\n".join(problems[:10]))
+    bob = Credentials(*manifest["keys"]["bob"])
+    drives.admin("session", "assume-role", "arn:aws:iam::acme:role/auditor", "test", credentials=bob)
+
+
+def finish_upgrade(drives, manifest):
+    status = drives.admin("upgrade", "status")
+    check_equal(status["level"], manifest.get("level", 0), "the feature level of drives that were only opened")
+    if status["level"] == status["newestLevel"]:
+        return
+    wait_until(lambda: drives.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+    drives.admin("upgrade", "finish", "--yes")
+    check_equal(drives.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
+
+
+def continue_writing(drives, manifest):
+    """Changes what the release left under live/. Returns what must be readable from now on, by bucket and key."""
+    client, live = drives.client(manifest["keys"]["acme"]), manifest["live"]
+    old = {name: stream(item["seed"], item["size"]) for name, item in live.items()}
+    new, written = stream(1, PART), {}
+
+    def done(answer):
+        check(answer.ok and not answer.error_code(), f"a write after the upgrade: {answer}")
+        return answer
+
+    upload = [("uploadId", live["upload"]["id"])]
+    etags = [done(client.request("PUT", "/plain/live/open", [("partNumber", "1"), *upload], body=new)).headers["etag"]]
+    etags.append(live["upload"]["etag"])
+    parts = "".join(f"<Part><PartNumber>{n}</PartNumber><ETag>{etag}</ETag></Part>" for n, etag in enumerate(etags, 1))
+    completion = f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode()
+    done(client.request("POST", "/plain/live/open", upload, body=completion))
+    written["plain", "live/open"] = new + old["upload"]
+
+    done(client.put("plain", "live/appended", new[:500], {"x-amz-write-offset-bytes": str(len(old["appended"]))}))
+    written["plain", "live/appended"] = old["appended"] + new[:500]
+
+    done(client.put("dedup", "live/triplet", old["twin"]))
+    done(client.delete("dedup", "live/twin"))
+    written["dedup", "live/triplet"] = old["twin"]
+
+    version = done(client.put("versions", "live/file", new[:100])).headers["x-amz-version-id"]
+    done(client.request("DELETE", "/versions/live/file", [("versionId", version)]))
+    written["versions", "live/file"] = old["version"]
+
+    done(client.copy("plain", "live/copy", "versions", "live/file"))
+    written["plain", "live/copy"] = old["version"]
+    for size in (100, 20_000, 300_000):
+        done(client.put("plain", f"live/{size}", new[:size]))
+        written["plain", f"live/{size}"] = new[:size]
+    return written
+
+
+def open_and_upgrade(archive, directory):
+    manifest = unpack(archive, directory)
+    drives = DriveSet(directory, manifest["nodes"], shift=manifest["time"] + 60 - int(time.time()))
+    drives.start()
+    check_recorded(drives, manifest, f"{archive.name}, opened")
+    finish_upgrade(drives, manifest)
+    written = continue_writing(drives, manifest)
+    check_recorded(drives, manifest, f"{archive.name}, upgraded")
+    drives.kill() if "killed" in archive.name else drives.stop()
+    drives.start()
+    check_recorded(drives, manifest, f"{archive.name}, upgraded and restarted")
+    for (bucket, key), data in written.items():
+        check_equal(drives.client(manifest["keys"]["acme"]).get(bucket, key).body, data, f"{archive.name}: {bucket}/{key}")
+    drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
+    check_equal(drives.admin("repair", "lost")["items"], [], f"{archive.name}: lost objects")
+    drives.stop()
+    say(f"{archive.parent.name}/{archive.name}: {len(manifest['requests']) + len(manifest['commands'])} answers are unchanged")
+
+
+def body(directory):
+    archives = [Path(name).resolve() for name in sys.argv[1:]] or sorted(Path(__file__).resolve().parent.glob("*/*.tar.xz"))
+    check(archives, "no drive sets are recorded")
+    with exclusive():
+        for number, archive in enumerate(archives):
+            open_and_upgrade(archive, directory / str(number))
+
+
+if __name__ == "__main__":
+    run_test(body)
