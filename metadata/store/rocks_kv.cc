@@ -204,7 +204,6 @@ Result<void> RocksKv::write(const Changes& changes) {
     for (const auto& [key, value] : changes[i]) {
       has_buckets |= is_bucket_row(static_cast<Table>(i), key);
       if (!value && key.starts_with(records)) records_replaced_ = true;
-      if (!value) tombstones_->note_deletion(static_cast<Table>(i), key);
       const auto status = value ? batch.Put(families_[i], key, *value) : batch.Delete(families_[i], key);
       if (!status.ok()) return error_of(status, "batch");
     }
@@ -215,6 +214,7 @@ Result<void> RocksKv::write(const Changes& changes) {
   const auto status = db_->Write(options, &batch);
   if (has_buckets) buckets_.end_write();
   if (!status.ok()) return error_of(status, "write");
+  tombstones_->note_written(changes);
   return {};
 }
 

@@ -50,11 +50,14 @@ void TombstoneCompactor::note_step(Table table, std::string_view from, std::stri
   run.skipped += skipped;
 }
 
-void TombstoneCompactor::note_deletion(Table table, std::string_view key) {
-  const auto i = static_cast<std::size_t>(table);
-  if (++deletions_[i] % kDeletionsPerSample != 0) return;
-  const std::lock_guard lock(mutex_);
-  if (samples_[i].size() < kNotesMax) samples_[i].emplace(key);
+void TombstoneCompactor::note_written(const Changes& changes) {
+  for (std::size_t i = 0; i < kTables; ++i) {
+    for (const auto& [key, value] : changes[i]) {
+      if (value || ++deletions_[i] % kDeletionsPerSample != 0) continue;
+      const std::lock_guard lock(mutex_);
+      if (samples_[i].size() < kNotesMax) samples_[i].insert(key);
+    }
+  }
 }
 
 void TombstoneCompactor::work() {

@@ -38,8 +38,8 @@ class TombstoneCompactor {
   static std::uint64_t skipped_by_thread();
   // One step of a scan, from one key to the next live one, passed `skipped` tombstones. An empty `to` is the end of the table.
   void note_step(Table table, std::string_view from, std::string_view to, std::uint64_t skipped);
-  // Called by the one thread that writes.
-  void note_deletion(Table table, std::string_view key);
+  // Called by the one thread that writes, after the write.
+  void note_written(const Changes& changes);
 
  private:
   struct Run {

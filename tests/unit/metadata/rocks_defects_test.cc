@@ -1,8 +1,10 @@
 // Defects of RocksDB 7.8 that RocksKv has to work around.
-#include <atomic>
+#include <rocksdb/env.h>
+
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <thread>
 
 #include "metadata/store/rocks_kv.h"
@@ -33,6 +35,18 @@ void flip_first_byte(const std::filesystem::path& path) {
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
   const auto byte = static_cast<char>(file.get() ^ 0xff);
   file.seekp(0).put(byte);
+}
+
+// Occupies RocksDB's flush threads until `release` is ready.
+void hold_flushes(const std::shared_future<void>& release) {
+  rocksdb::Env* const env = rocksdb::Env::Default();
+  const auto wait = [](void* argument) {
+    const std::unique_ptr<std::shared_future<void>> future(static_cast<std::shared_future<void>*>(argument));
+    future->wait();
+  };
+  for (int i = 0; i < env->GetBackgroundThreads(rocksdb::Env::HIGH); ++i) {
+    env->Schedule(wait, new std::shared_future<void>(release), rocksdb::Env::HIGH);
+  }
 }
 
 }  // namespace
@@ -68,29 +82,25 @@ TEST_CASE("a scan that cannot read the start of a table file fails instead of en
   CHECK(files > 2);
 }
 
-// The first write after a flush changes one table, the second two. RocksDB's own flush for a checkpoint picks the tables
-// before it stops writers, so it could take half of the second.
+// RocksDB's own flush for a checkpoint picks the tables that have changes, then waits for an earlier flush, and only then stops
+// writers. A batch that arrives during the wait would be in the checkpoint for the picked tables alone.
 TEST_CASE("a checkpoint that is taken beside a writer holds whole batches") {
+  constexpr auto kUntilBlocked = std::chrono::milliseconds(200);
   const RocksFolder folder;
   const auto store = folder.open("db");
-  std::atomic<bool> stop{false};
-  std::thread writer([&] {
-    for (std::uint64_t n = 0; !stop; ++n) {
-      write_row(*store, {Table::other}, "noise", std::to_string(n));
-      if (n % 16 == 0) write_row(*store, {Table::other, Table::journal}, "batch", std::to_string(n));
-    }
-  });
-  int torn = 0;
-  for (int i = 0; i < 40; ++i) {
-    const std::string name = fmt::format("copy{}", i);
-    store->checkpoint(folder.path(name)).value();
-    const auto copy = folder.open(name);
-    const auto row = [&](Table table) { return copy->get(table, "batch", ReadMode::wait).value(); };
-    torn += row(Table::other) != row(Table::journal) ? 1 : 0;
-  }
-  stop = true;
-  writer.join();
-  CHECK(torn == 0);
+  std::promise<void> release;
+  hold_flushes(release.get_future().share());
+  write_row(*store, {Table::other}, "earlier", "row");
+  auto flushed = std::async(std::launch::async, [&] { return store->flush(); });
+  std::this_thread::sleep_for(kUntilBlocked);
+  auto copied = std::async(std::launch::async, [&] { return store->checkpoint(folder.path("copy")); });
+  std::this_thread::sleep_for(kUntilBlocked);
+  write_row(*store, {Table::other, Table::journal}, "batch", "row");
+  release.set_value();
+  REQUIRE(flushed.get().has_value());
+  REQUIRE(copied.get().has_value());
+  const auto copy = folder.open("copy");
+  CHECK(copy->get(Table::other, "batch", ReadMode::wait).value() == copy->get(Table::journal, "batch", ReadMode::wait).value());
 }
 
 }  // namespace gabion::metadata::test
