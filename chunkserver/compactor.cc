@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kMoveBytes = 4 * MiB;  // in memory at a time
 constexpr std::size_t kMoveRecords = 1024;
+constexpr std::uint64_t kActiveGarbageMin = 1 * MiB;  // less is not worth a new segment
 // How much more garbage makes a second look worth the reading.
 constexpr std::uint64_t kLookAgainShare = 16;
 // Of the time in which garbage is to be erased, what it may take to do that: very many segments may be due at once.
@@ -31,6 +32,21 @@ double Compactor::threshold() {
   const auto space = disk_.space();
   const bool nearly_full = space && space->available_bytes < 2 * writer_.reserve_bytes(*space);
   return nearly_full ? options_.compact_garbage / 2 : options_.compact_garbage;
+}
+
+// A small store may never fill its active segment. Tombstones count only when no other segment can need them: a mass deletion
+// fills the active segment with tombstones, and ending it would only move them to the next one.
+bool Compactor::is_active_segment_worth_ending() {
+  const SegmentNumber active = writer_.newest();
+  const SegmentStats stats = table_.get(active);
+  if (is_due(stats)) return true;
+  const bool alone = !table_.any_between(0, active, active);
+  if (stats.garbage_since == 0 && !alone) return false;
+  const std::uint64_t garbage = garbage_at_most(stats);
+  const std::uint64_t freed = garbage - std::min(garbage, alone ? 0 : stats.tombstone_bytes);
+  const bool has_removals = stats.garbage_since != 0 || stats.tombstone_bytes != 0;  // else it is all padding
+  return has_removals && freed >= kActiveGarbageMin &&
+         static_cast<double>(freed) >= threshold() * static_cast<double>(stats.bytes);
 }
 
 // Segments that are due, and then those that may have enough garbage, the most first. Tombstones count as garbage here: whether
@@ -60,7 +76,7 @@ std::vector<SegmentNumber> Compactor::candidates() {
 }
 
 task<Result<bool>> Compactor::run_once() {
-  if (is_due(table_.get(writer_.newest()))) CO_CHECK(co_await writer_.end_segment());
+  if (is_active_segment_worth_ending()) CO_CHECK(co_await writer_.end_segment());
   for (const SegmentNumber number : candidates()) {
     metrics_.compacting_segment.set(static_cast<std::int64_t>(number));
     auto compacted = co_await compact(number);

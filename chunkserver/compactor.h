@@ -2,7 +2,7 @@
 // segment, and then removes the segment. It takes segments with much garbage, and any whose garbage has been there for long.
 // Worth keeping is a put that the index points to, and a tombstone while another segment may still hold what it removed. A
 // segment is removed only when the index points to nothing in it any more; one that cannot be read, or whose live records cannot
-// be found, is left alone.
+// be found, is left alone. The active segment is ended early when it has enough garbage, and is then treated like any other.
 //
 // run_once() blocks and must run on the readers' executor, one call at a time. What is referred to must outlive it.
 #pragma once
@@ -37,6 +37,7 @@ class Compactor {
   std::vector<SegmentNumber> candidates();
   // Its oldest garbage is to be erased now.
   bool is_due(const SegmentStats& stats) const;
+  bool is_active_segment_worth_ending();
   double threshold();
   Result<bool> worth_keeping(SegmentNumber number, const ScannedRecord& record);
   task<Result<bool>> compact(SegmentNumber number);

@@ -5,7 +5,11 @@
 // stays. While orphans are looked for, entries of what lives on stay too: see orphans.h. A drive that was given up and left
 // the ring is not waited for. What a reader still reads, on this node or another,
 // is left alone. Every step may be repeated. In a cluster one node collects what is doomed; each erases what its own writers
-// abandoned. Thread-safe. `store` outlives it; call stop() before destruction.
+// abandoned.
+//
+// The queue is processed in rounds (collector_rounds.cc). Asking all nodes for their readers takes two heartbeats, so it is done
+// once for a round of many batches, and the next round is confirmed while the previous one is erased.
+// Thread-safe. `store` outlives it; call stop() before destruction.
 #pragma once
 
 #include <functional>
@@ -25,7 +29,8 @@ class Collector {
     Duration loan_age = metadata::kLoanAge;  // of manifests lent for a copy that was never ended
     Duration kept_age = std::chrono::hours(24);  // of blocks kept for a write that has neither committed nor ended since
     Duration journal_age = std::chrono::hours(7 * 24);  // who follows the journals has so long to hear of a change
-    std::size_t batch = 128;  // entries at once
+    std::size_t batch = 1000;         // entries in one metadata command
+    std::size_t round_batches = 128;  // batches in one round; bounds the memory
     // In a cluster: whether this node is the one that collects, and what the readers of all other gateways hold on to, as
     // they tell after the call began. Empty: it does, and there are none.
     std::function<bool()> collects_here = {};
@@ -45,19 +50,38 @@ class Collector {
   task<Result<std::uint64_t>> run_once(Context ctx);
 
  private:
+  static constexpr std::size_t kCommandsAtOnceMin = 2, kCommandsAtOnceMax = 64;
+  struct Batch;
+  struct Round;
+  struct Pass;
+
   task<void> cycle();
-  task<Result<std::uint64_t>> collect_doomed(Context ctx, metadata::GroupId group, Duration grace);
-  task<Result<std::uint64_t>> collect_batch(Context ctx, metadata::GroupId group, Duration grace,
-                                            std::vector<metadata::Doomed> entries);
-  task<Result<std::vector<metadata::ManifestId>>> confirm(Context ctx, metadata::GroupId group,
-                                                          std::vector<metadata::ManifestId> ids);
-  // Those of `ids` that another group has, live or doomed. An error when any does not answer.
+  bool collects_here() const { return !options_.collects_here || options_.collects_here(); }
+  task<Result<std::uint64_t>> collect_groups(Context ctx);
+  task<Result<void>> collect_group(Context ctx, Pass& pass);
+  task<Result<void>> read_round(Context ctx, Pass& pass, Round& round);
+  // Reads the next round and decides which of its entries may be erased. Erases nothing.
+  task<Result<void>> prepare_round(Context ctx, Pass& pass, Round& round);
+  task<Result<void>> erase_round(Context ctx, Pass& pass, Round& round);
+  task<Result<void>> confirm(Context ctx, metadata::GroupId group, Batch& batch);
+  // Removes from the batch's unreferenced entries those that the other group has, live or doomed.
+  task<Result<void>> exclude_shared(Context ctx, metadata::GroupId other, Batch& batch);
+  void decide(Batch& batch, const std::vector<metadata::ManifestId>& pinned_elsewhere);
+  task<Result<void>> erase_batch(Context ctx, Batch& batch);
+  task<Result<void>> finish_batch(Context ctx, Pass& pass, Batch& batch);
+  using BatchStep = std::function<task<Result<void>>(Batch&)>;
+  // Runs `step` on every batch, `at_once` at a time. Success means that no batch was left out.
+  task<Result<void>> for_each_batch(Round& round, std::size_t at_once, BatchStep step);
+  task<Result<void>> take_batches(Round& round, const BatchStep& step);
+  // Updates the backlog metric after `erased` entries, and adapts the concurrency to the rate of deletes meanwhile.
+  task<void> follow_backlog(Context ctx, std::uint64_t erased);
   task<Result<void>> refuse_late_copies(Context ctx, WallMicros doomed);
-  task<Result<std::vector<metadata::ManifestId>>> others_have(Context ctx, metadata::GroupId group,
-                                                              std::vector<metadata::ManifestId> ids);
   task<Result<std::vector<metadata::ManifestId>>> doomed_in(Context ctx, metadata::GroupId group,
                                                             std::vector<metadata::ManifestId> ids);
-  task<Result<void>> commit_in(Context ctx, std::vector<metadata::GroupId> groups, metadata::Command command);
+  // Repeats the command in each group while there is more to do, until `until`. One command at a time, so clients keep their
+  // share of the commits.
+  task<Result<void>> commit_in(Context ctx, std::vector<metadata::GroupId> groups, metadata::Command command,
+                               TimePoint until = TimePoint::max());
   // What deduplicated writes kept that commit nothing, and what large objects that are gone referred to.
   task<Result<void>> end_abandoned(Context ctx);
   task<Result<void>> drop_slices(Context ctx);
@@ -66,14 +90,18 @@ class Collector {
   task<Result<std::vector<metadata::ManifestId>>> pinned_elsewhere(Context ctx);
   task<Result<bool>> orphans_are_sought(Context ctx);
   task<std::uint64_t> collect_discards(Context ctx);
-  // True when every drive said that it has none of them any more.
-  task<bool> erase(Context ctx, std::vector<chunkserver::ShardKey> keys);
+  // True when every drive said that it has no shard of these blocks any more.
+  task<bool> erase(Context ctx, std::vector<Discard> blocks);
 
   Core& core_;
   const CollectorOptions options_;
   Background background_;
-  WallMicros cleaned_up_at_ = 0;  // used by one run_once() at a time
+  // Used by one run_once() at a time.
+  WallMicros cleaned_up_at_ = 0;
+  TimePoint retry_blocked_at_ = TimePoint::min();  // for entries that wait for a drive
+  std::size_t commands_at_once_ = kCommandsAtOnceMin;
   Counter erased_entries_, erased_blocks_, postponed_;
+  Gauge backlog_, lag_seconds_;
 };
 
 }  // namespace gabion::gateway::data

@@ -56,6 +56,22 @@ TEST_CASE("compaction frees what was removed and replaced and keeps every live s
   check_all();
 }
 
+TEST_CASE("compaction frees the garbage of the only segment, but does not end it for little") {
+  DriveOptions options = small_options();
+  options.segment_bytes = 32 * MiB;
+  World world(options);
+  for (std::uint64_t i = 0; i < 40; ++i) REQUIRE(world.put(i, pattern(i, 50'000)).has_value());
+  for (std::uint64_t i = 0; i < 18; ++i) REQUIRE(world.remove(i).has_value());
+  CHECK_FALSE(world.compact());  // 45% of it, but less than 1 MiB
+  for (std::uint64_t i = 18; i < 38; ++i) REQUIRE(world.remove(i).has_value());
+  CHECK(world.compact());
+  CHECK_FALSE(world.compact());
+  CHECK(world.status().segment_bytes < 110'000);
+  world.crash(sim::Crash::drop_all);
+  for (std::uint64_t i = 0; i < 38; ++i) CHECK(code_of(world.read(i)) == Errc::not_found);
+  for (std::uint64_t i = 38; i < 40; ++i) CHECK(world.read(i)->text() == pattern(i, 50'000));
+}
+
 TEST_CASE("what was stored before a position is told from what came later, also after compaction and a new index") {
   World world;
   for (std::uint64_t i = 0; i < 40; ++i) REQUIRE(world.put(i, pattern(i, 5000)).has_value());
