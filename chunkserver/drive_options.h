@@ -20,6 +20,7 @@ class DriveCalls;
 namespace gabion::chunkserver {
 
 struct DriveOptions {
+  std::string name = {};  // in errors for clients, such as "n1/disk2"; empty: the drive's ID
   // 0: the 128th part of the drive, between 32 and 256 MiB.
   std::uint64_t segment_bytes = 0;
   // One write and one sync carry at most so much.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/disk/drive_full.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
@@ -201,7 +202,7 @@ void DriveWriter::refuse_puts_without_space(Works& works) {
       left -= work->bytes_max;
       return false;
     }
-    work->result = Error(Errc::exhausted, "the drive is full");
+    work->result = drive_full("drive " + (options_.name.empty() ? drive_.to_hex() : options_.name));
     metrics_.refused_full.add();
     return true;
   };

@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/cluster_setup.h"
+#include "server/cluster/retry.h"
 #include "server/config/addresses.h"
 #include "server/config/cgroup.h"
 #include "server/keys/audit_key.h"
@@ -120,6 +121,7 @@ Result<void> Storage::enter(Enrolled enrolled, const GetEnv& getenv) {
   secrets_ = std::move(enrolled.secrets);
   membership_ = std::move(enrolled.membership);
   self_ = node_of(membership_);
+  drives_.set_node(self_);
   drives_.adopt(std::move(enrolled.drives));
   TRY_OK(format_replacements(std::move(enrolled.replacements), getenv));
   if (membership_.certificate().empty()) return {};
@@ -180,13 +182,21 @@ Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fres
     });
   }
   drives_.open_engines();
+  drives_.log_shared_devices();
   layout_->serve_local_drives();
+  std::map<DriveId, std::string> paths;
+  for (const auto& drive : drives_.all()) paths[drive->id()] = drive->open.path;
+  if (auto told = block_on(background_.executor(), announce_paths(metadata(), state, self(), std::move(paths))); !told) {
+    LOG(error, "serve", "cannot record the new paths of the drives; status shows the old ones until the next start",
+        field("error", told.error().message));
+  }
   if (!fresh || !is_chunkserver(config_)) return {};
   std::vector<metadata::DriveInfo> drives;
   for (const auto& drive : drives_.all()) {
     if (drive->up) drives.push_back(describe_drive(drive->open, self()));
   }
-  return block_on(background_.executor(), announce_drives(metadata(), self(), std::move(drives), clock_));
+  const auto announce = [&] { return announce_drives(metadata(), self(), drives, clock_); };
+  return block_on(background_.executor(), retry_transient<void>(clock_, rng_, "add this node's drives", announce));
 }
 
 void Storage::mark_cluster_complete() {
@@ -289,6 +299,7 @@ void Storage::open_data_path() {
       *blocks_, gateway::data::OrphanSweeper::SweepOptions{.memory_bytes = config_.orphans_memory_bytes});
   gateway::data::Collector::CollectorOptions collect;
   collect.grace = std::chrono::seconds(config_.gc_grace_seconds);
+  collect.interval = std::min(collect.interval, collect.grace);
   collect.collects_here = [this] { return duties_->collects_here(); };
   collect.pinned_elsewhere = [this](Context ctx) { return duties_->pinned_elsewhere(ctx); };
   collector_ = std::make_unique<gateway::data::Collector>(*blocks_, std::move(collect));
@@ -329,6 +340,7 @@ void Storage::start() {
   events_->start();
   rotation_->start(background_.executor());
   spawn(background_.executor(), gate_, "watch", watch());
+  spawn(background_.executor(), gate_, "watch the metadata space", watch_metadata_space());
   spawn(background_.executor(), gate_, "keep the membership", keep_membership());
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());
   spawn(background_.executor(), gate_, "ask failed drives", ask_failed_drives());
@@ -394,6 +406,13 @@ task<void> Storage::watch() {
   }
 }
 
+task<void> Storage::watch_metadata_space() {
+  while (!stopping_ && metadata_->member() != nullptr) {
+    co_await metadata_->member()->check_space();
+    co_await clock_.sleep(kAskInterval);
+  }
+}
+
 // Drives on other nodes fail with their node and come back with it.
 task<void> Storage::ask_failed_drives() {
   while (!stopping_) {
@@ -422,7 +441,7 @@ task<void> Storage::give_up_hanging_drives() {
 std::string Storage::metadata_problem(const DriveId& drive) const {
   if (metadata_->member() == nullptr) return {};
   for (const auto& replica : metadata_->member()->status().log) {
-    if (replica.drive == drive && !replica.healthy) return replica.error;
+    if (replica.drive == drive && !replica.healthy && !replica.suspended) return replica.error;
   }
   return {};
 }

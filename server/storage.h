@@ -129,6 +129,7 @@ class Storage {
   // Notes in the cluster's state that this node has taken a step of a change of the authority.
   task<void> follow_authority();
   task<void> watch();
+  task<void> watch_metadata_space();
   task<void> ask_failed_drives();
   task<void> give_up_hanging_drives();
   std::string metadata_problem(const DriveId& drive) const;

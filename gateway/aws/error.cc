@@ -3,6 +3,7 @@
 #include <ostream>
 #include <stdexcept>
 
+#include "common/disk/drive_full.h"
 #include "common/encoding.h"
 
 namespace gabion::gateway::s3 {
@@ -19,14 +20,14 @@ void throw_exception_from_error(const S3Error& error, const boost::source_locati
 }
 
 // The texts of lower layers name drives, nodes and paths. They are for the log; a client gets the text of the code,
-// except where the request itself was at fault.
+// except where the request itself was at fault, or a drive is full.
 S3Error to_s3(const Error& error) {
   switch (error.code) {
     case Errc::invalid: return S3Error(kInvalidArgument, error.message);
     case Errc::too_large: return S3Error(kEntityTooLarge);
     case Errc::denied: return S3Error(kAccessDenied);
     case Errc::conflict: return S3Error(kConditionalRequestConflict);
-    case Errc::exhausted: return S3Error(kSlowDown);
+    case Errc::exhausted: return is_drive_full(error) ? S3Error(kSlowDown, error.message) : S3Error(kSlowDown);
     case Errc::unavailable:
     case Errc::not_leader:
     case Errc::cancelled: return S3Error(kServiceUnavailable);

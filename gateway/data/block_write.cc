@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "common/planted_bugs.h"
 
@@ -97,6 +98,7 @@ void BlockWrite::put_failed(unsigned index, std::optional<std::size_t> drive, co
   core_.metrics.put_errors.add();
   if (drive) targets_.refuse(index, *drive);
   if (error.code == Errc::exhausted) full_drives_ = true;
+  if (is_drive_full(error)) out_of_space_ = error;
   if (error.code == Errc::conflict && !followed_) {
     if (!stale_) ring_late_ = core_.deps.clock.now() + core_.options.straggler_wait;
     stale_ = true;
@@ -176,6 +178,7 @@ std::vector<unsigned> BlockWrite::not_at_home() const {
 
 Error BlockWrite::refusal() const {
   core_.metrics.writes_refused.add();
+  if (out_of_space_) return *out_of_space_;
   if (full_drives_) return {Errc::exhausted, "too many drives are full or busy to store the data safely"};
   if (stale_) return {Errc::unavailable, "the drives use a newer ring that this node has not received yet"};
   const auto view = core_.deps.placement.view();

@@ -72,6 +72,7 @@ class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
   std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   TimePoint alarm_ = TimePoint::min();
   bool full_drives_ = false;
+  std::optional<Error> out_of_space_;  // names one of them
   bool stale_ = false;     // a drive knows a newer ring
   TimePoint ring_late_;    // by then that ring must be here
   bool followed_ = false;  // and the block went on by it

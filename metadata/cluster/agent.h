@@ -43,7 +43,7 @@ struct Orders {
   unsigned repair_count = 0;  // 0: none
   bool paused = false;        // repairs, and every job
   std::vector<NodeId> up;     // nodes that are, as the leader hears
-  std::map<NodeId, unsigned> leading;  // how many groups each of those leads
+  std::map<NodeId, unsigned> leading;  // how many groups each of those leads that has room to lead
 };
 Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& reply);
 

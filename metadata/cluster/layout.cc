@@ -117,10 +117,11 @@ const DriveInfo* find_drive(const ClusterState& state, const DriveId& drive) {
   return nullptr;
 }
 
-std::string drive_name(const DriveInfo& drive) {
-  std::string_view path = drive.path();
+std::string drive_name(const DriveInfo& drive) { return drive_name(NodeId{drive.node()}, drive.path()); }
+
+std::string drive_name(NodeId node, std::string_view path) {
   while (path.ends_with('/')) path.remove_suffix(1);
-  return fmt::format("n{}/{}", drive.node(), path.substr(path.rfind('/') + 1));
+  return fmt::format("{}/{}", to_string(node), path.substr(path.rfind('/') + 1));
 }
 
 bool in_use(const ClusterState& state, const DriveInfo& drive) {
@@ -300,6 +301,21 @@ Result<Change> replace_drive(ClusterState state, const DriveId& id, DriveInfo fr
   drives.push_back(std::move(fresh));
   TRY_OK(append_drives(state, node, std::move(drives)));
   return with_ring(before, std::move(state), std::move(summary), facts);
+}
+
+bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId, std::string>& paths) {
+  bool changed = false;
+  for (DriveInfo& drive : *state.mutable_drives()) {
+    const auto id = DriveId::from_raw(drive.id());
+    if (!id || NodeId{drive.node()} != node) continue;
+    const auto has_its_path = [&](const auto& present) { return present.second == drive.path(); };
+    std::string path = drive.path();
+    if (const auto present = paths.find(*id); present != paths.end()) path = present->second;
+    else if (!drive.out() && std::any_of(paths.begin(), paths.end(), has_its_path)) path = "missing-" + id->to_hex().substr(0, 8);
+    changed = changed || path != drive.path();
+    drive.set_path(std::move(path));
+  }
+  return changed;
 }
 
 Result<Change> rebalance(ClusterState state, const Facts& facts) {

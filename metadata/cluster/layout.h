@@ -9,6 +9,7 @@
 // under way.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,9 @@ Result<Change> mark_drive_out(ClusterState state, const DriveId& drive, const Fa
 Result<Change> remove_drive(ClusterState state, const DriveId& drive, const Facts& facts);
 // `fresh` takes over from one that is lost or to go.
 Result<Change> replace_drive(ClusterState state, const DriveId& drive, DriveInfo fresh, const Facts& facts);
+// Records where the node's drives are mounted now. A drive that is missing, and whose path another drive has taken, gets the path
+// "missing-" and the start of its ID, so that its name no longer points to a healthy drive. False: nothing changed.
+bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId, std::string>& paths);
 // The ring computed anew, for better balance, and everything looked at again.
 Result<Change> rebalance(ClusterState state, const Facts& facts);
 
@@ -76,6 +80,7 @@ Result<Change> rebalance(ClusterState state, const Facts& facts);
 const NodeInfo* find_node(const ClusterState& state, NodeId node);
 const DriveInfo* find_drive(const ClusterState& state, const DriveId& drive);
 std::string drive_name(const DriveInfo& drive);  // "n3/disk1"
+std::string drive_name(NodeId node, std::string_view path);
 // It takes new data.
 bool in_use(const ClusterState& state, const DriveInfo& drive);
 // No ring that is kept has a place for it: nothing that is acknowledged depends on it.

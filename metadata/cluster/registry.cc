@@ -6,6 +6,11 @@
 
 namespace gabion::metadata::cluster {
 
+bool is_out_of_metadata_space(const Heartbeat& heartbeat) {
+  const auto& full = heartbeat.full_metadata_drives();
+  return std::any_of(full.begin(), full.end(), [](const FullDriveReport& drive) { return !drive.suspended(); });
+}
+
 void Registry::clear() {
   const std::lock_guard lock(mutex_);
   since_ = clock_.now();
@@ -85,6 +90,7 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   for (const auto& [other, known] : known_) {
     if (known.out || !up(other)) continue;
     reply.add_up(static_cast<std::uint32_t>(other));
+    if (is_out_of_metadata_space(heard_.at(other).last)) continue;
     auto& leading = *reply.add_leading();
     leading.set_node(static_cast<std::uint32_t>(other));
     leading.set_groups(static_cast<std::uint32_t>(heard_.at(other).last.groups_size()));
@@ -156,6 +162,10 @@ std::vector<NodeStatus> Registry::nodes() const {
     status.up = up(node);
     if (!status.up) status.down_for = silence(node);
     if (const auto heard = heard_.find(node); heard != heard_.end()) status.last = heard->second.last;
+    status.silent_for = silence(node);
+    for (const auto& [drive, owner] : drives_) {
+      if (owner == node) status.drives.insert(drive);
+    }
     out.push_back(std::move(status));
   }
   return out;

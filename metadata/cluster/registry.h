@@ -21,7 +21,12 @@ struct NodeStatus {
   bool up = false;
   Duration down_for{0};
   Heartbeat last;  // empty when nothing was heard yet
+  Duration silent_for{0};   // since `last`
+  std::set<DriveId> drives;  // that the state lists for the node, except those that are out
 };
+
+// A full metadata drive keeps the node from accepting new objects as a leader.
+bool is_out_of_metadata_space(const Heartbeat& heartbeat);
 
 class Registry {
  public:

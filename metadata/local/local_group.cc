@@ -1,6 +1,7 @@
 #include "metadata/local/local_group.h"
 
 #include "common/check.h"
+#include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/loans.h"
 #include "metadata/state/reads.h"
@@ -106,7 +107,9 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   if (command.time_us() == 0 || command.time_us() > now + kAheadMax) command.set_time_us(now);
   CO_CHECK(check_timely(command, now));
   command.mutable_origin();  // see apply::Step
-  CO_TRY(const auto encoded, co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command)));
+  auto proposed = co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command));
+  if (!proposed && is_drive_full(proposed.error())) co_return co_await options_.name_full_drive(proposed.error());
+  CO_TRY(const auto encoded, std::move(proposed));
   CommandResult result;
   GABION_CHECK(result.ParseFromString(encoded), "results are encoded by us");
   if (result.outcome() == MOVED) co_return Error(Errc::moved, "the key has moved to another metadata group");

@@ -17,6 +17,7 @@ class LocalGroup final : public Metadata {
     StateHost::Options state;  // but for the storage
     Executor commit;
     Counter* moves = nullptr;  // of the state away from a drive that failed
+    std::function<task<Error>(Error)> name_full_drive;  // completes a drive_full() error
   };
   explicit LocalGroup(Options options) : options_(std::move(options)) {}
   ~LocalGroup() override = default;

@@ -243,6 +243,7 @@ task<Result<void>> LocalMetadata::forget_now(std::vector<ManifestId> manifests) 
   }
   for (LocalGroup* group : groups()) {
     for (const StateCopyStatus& copy : group->state().status()) {
+      if (done && copy.suspended) done = Error(Errc::exhausted, "a full drive has an old copy of the metadata");
       if (done && copy.healthy && !copy.error.empty()) done = Error(Errc::unavailable, copy.error);
     }
   }
@@ -293,6 +294,7 @@ LocalGroup& LocalMetadata::member(GroupId id) {
   options.state.splits = this;
   options.commit = options_.commit;
   options.moves = &options_.metrics->moves;
+  options.name_full_drive = [this](Error error) { return name_full_drive(std::move(error)); };
   group = std::make_unique<LocalGroup>(std::move(options));
   return *group;
 }

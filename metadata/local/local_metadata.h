@@ -23,6 +23,13 @@ struct MetadataDrive {
   std::string path;   // of the disk's root in the real file system, for RocksDB
   Executor executor;  // for the log's writes and syncs on this drive
   WatchedDrive watched;
+  std::string name;  // for clients and operators, such as "n1/disk2"; empty: the ID
+};
+
+// A metadata drive that is full, or has not got its copy back since it was.
+struct FullMetadataDrive {
+  std::string name;
+  bool suspended = false;  // the node writes without it; false: the node rejects new objects
 };
 
 // Of all groups together.
@@ -81,6 +88,10 @@ class LocalMetadata final : private SplitHost {
 
   // The owner noticed that a drive is gone or was wiped: go on without it.
   task<Result<void>> fail_drive(DriveId drive, std::string why);
+  // Suspends the copy on a full drive if two others have room, and resumes it when the drive has room again. The owner calls this
+  // twice a second, one call at a time.
+  task<void> check_space();
+  std::vector<FullMetadataDrive> full_drives() const;  // as the last check_space() found them
   // Copies the states to all drives and cuts the log, now.
   task<void> checkpoint();
   // Nothing is left on the drives of this node of records that were erased or replaced before the call, nor of `manifests`, which
@@ -117,11 +128,22 @@ class LocalMetadata final : private SplitHost {
   task<Result<void>> forget_now(std::vector<ManifestId> manifests);
   Result<void> purge(const std::vector<ManifestId>& manifests);
   task<Result<void>> fail_now(std::size_t drive, std::string why);
+  using FreeBytes = std::vector<std::optional<std::uint64_t>>;  // by drive; nullopt: it has failed or does not answer
+  task<FreeBytes> free_bytes();
+  task<void> check_space_now();
+  bool can_continue_without(std::size_t drive, const FreeBytes& free) const;
+  task<void> suspend_drive(std::size_t drive);
+  task<void> resume_drive(std::size_t drive, std::uint64_t free);
+  task<void> let_states_follow_log();
+  // `error`, with the name of the drive that is full. On any executor.
+  task<Error> name_full_drive(Error error);
+  std::string drive_name(std::size_t drive) const;
 
   LocalMetadataOptions options_;
   std::unique_ptr<StateStorages> states_;
   mutable std::mutex mutex_;
   std::map<GroupId, std::unique_ptr<LocalGroup>> groups_;  // guarded by mutex_
+  std::vector<FullMetadataDrive> full_;                    // likewise
   LocalGroup* const root_;
   std::unique_ptr<MirroredLog> log_;
   std::unique_ptr<raft::RaftNode> node_;
@@ -129,6 +151,7 @@ class LocalMetadata final : private SplitHost {
   // On the commit executor.
   bool started_ = false;
   bool stopped_ = false;
+  TimePoint next_resume_ = TimePoint::min();
   std::set<GroupId> opening_;    // right now
   std::set<GroupId> coming_;     // as soon as they can be opened
   std::set<GroupId> preparing_;  // their states are being made by who is divided

@@ -54,7 +54,7 @@ bool MirroredLog::healthy(std::size_t drive) const {
 std::vector<LogReplicaStatus> MirroredLog::status() const {
   const std::lock_guard lock(status_mutex_);
   std::vector<LogReplicaStatus> out;
-  for (const Replica& replica : replicas_) out.push_back({replica.id, replica.healthy, replica.error});
+  for (const Replica& replica : replicas_) out.push_back({replica.id, replica.healthy, replica.error, replica.suspended});
   return out;
 }
 
@@ -63,6 +63,7 @@ void MirroredLog::set_failed(std::size_t replica, std::string why) {
       field("error", why));
   const std::lock_guard lock(status_mutex_);
   replicas_[replica].healthy = false;
+  replicas_[replica].suspended = false;
   replicas_[replica].error = std::move(why);
 }
 
@@ -296,6 +297,7 @@ task<void> MirroredLog::truncate(std::uint64_t index) {
 }
 
 task<void> MirroredLog::fail(std::size_t drive, std::string why) {
+  if (replicas_[drive].suspended) set_failed(drive, why);
   if (!replicas_[drive].healthy) co_return;
   set_failed(drive, std::move(why));
   std::vector<std::size_t> failed(1, drive);

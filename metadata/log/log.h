@@ -45,6 +45,7 @@ struct LogReplicaStatus {
   DriveId drive;
   bool healthy = false;
   std::string error;  // why not
+  bool suspended = false;  // it is only out because its drive is full
 };
 
 class MirroredLog {
@@ -74,6 +75,11 @@ class MirroredLog {
   task<void> truncate(std::uint64_t index);
   // Takes a drive out, as after a failed sync.
   task<void> fail(std::size_t drive, std::string why);
+  // Takes a full drive out in the same way, unless too few would remain. Unlike a failed one it can be resumed.
+  task<void> suspend(std::size_t drive);
+  // Makes a suspended replica equal to the others, and a member again. After an error it is still suspended, unless its drive
+  // failed.
+  task<Result<void>> resume(std::size_t drive);
   // Records durably that all was acknowledged, so that the next opening notices the slightest loss.
   task<void> close();
 
@@ -82,6 +88,7 @@ class MirroredLog {
   std::uint64_t last_index() const { return next_index_ - 1; }
   std::uint64_t bytes() const { return bytes_; }
   bool healthy(std::size_t drive) const;
+  bool suspended(std::size_t drive) const;
   std::vector<LogReplicaStatus> status() const;
 
  private:
@@ -95,6 +102,7 @@ class MirroredLog {
     DriveCalls* calls;
     std::optional<LogReplica> files;
     bool healthy = false;
+    bool suspended = false;
     std::string error;
   };
   struct Outcome {
@@ -126,12 +134,15 @@ class MirroredLog {
   // Undoes what was refused because of `why`, and gives the error for the caller.
   task<Error> take_back(Operation operation, std::vector<std::size_t> failed, Error why);
   task<Result<MergedSegment>> read_merged(std::uint64_t first, std::uint64_t last);
+  // Any error but a full drive fails the replica.
+  task<Result<void>> run_on_suspended(std::size_t replica, Operation operation);
+  task<Result<void>> copy_segments_to(std::size_t replica);
   std::uint64_t last_of_segment(std::uint64_t first) const;
 
   const std::size_t required_;
   const std::size_t segment_bytes_;
   std::vector<Replica> replicas_;
-  mutable std::mutex status_mutex_;  // of `healthy` and `error`, which only the owner's executor changes
+  mutable std::mutex status_mutex_;  // of `healthy`, `suspended` and `error`, which only the owner's executor changes
 
   LogId id_;
   LogId opening_;  // random, names the branches that this process begins

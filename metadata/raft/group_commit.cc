@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "common/planted_bugs.h"
 #include "metadata/raft/group.h"
@@ -143,7 +144,7 @@ void NodeGroup::submit(std::vector<Proposal*> proposals) {
   const bool tight = journal_.tight();
   refuse(proposals, [room, tight](const Proposal& proposal) {
            return room == Room::none || (proposal.purpose == Purpose::takes_space && (room == Room::reserve || tight));
-         }, Error(Errc::exhausted, "a drive that holds metadata is full"));
+         }, drive_full("a metadata drive"));
   if (proposals.empty()) return;
   Batch batch;
   batch.start = clock_.now();
@@ -186,7 +187,7 @@ void NodeGroup::tell_in_flight(const Error& error) {
 
 void NodeGroup::on_full() {
   tell_in_flight(Error(Errc::unknown_outcome, "a drive of the metadata log is full"));
-  refuse_waiting(Error(Errc::exhausted, "a drive of the metadata log is full"));
+  refuse_waiting(drive_full("a metadata drive"));
 }
 
 // What is under way may take as long as there is no majority. Those who wait for it need not.

@@ -172,6 +172,16 @@ task<void> Journal::fail_drive(std::size_t drive, std::string why) {
   co_await log_.fail(drive, std::move(why));
 }
 
+task<void> Journal::suspend_drive(std::size_t drive) {
+  const auto turn = co_await turn_.take();
+  co_await log_.suspend(drive);
+}
+
+task<Result<void>> Journal::resume_drive(std::size_t drive) {
+  const auto turn = co_await turn_.take();
+  co_return co_await log_.resume(drive);
+}
+
 std::uint64_t Journal::oldest_needed() const {
   std::uint64_t oldest = log_.last_index();  // the base itself
   for (const auto& [group, image] : images_) {

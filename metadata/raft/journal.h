@@ -78,6 +78,8 @@ class Journal {
   // Writes down what is needed no more, and drops whole segments that have nothing else.
   task<Result<void>> cut(std::map<GroupId, Cut> cuts);
   task<void> fail_drive(std::size_t drive, std::string why);
+  task<void> suspend_drive(std::size_t drive);
+  task<Result<void>> resume_drive(std::size_t drive);
 
  private:
   friend class JournalReader;

@@ -181,6 +181,10 @@ task<Result<void>> RaftNode::forget() {
 
 task<void> RaftNode::fail_log_drive(std::size_t drive, std::string why) { return journal_->fail_drive(drive, std::move(why)); }
 
+task<void> RaftNode::suspend_log_drive(std::size_t drive) { return journal_->suspend_drive(drive); }
+
+task<Result<void>> RaftNode::resume_log_drive(std::size_t drive) { return journal_->resume_drive(drive); }
+
 task<void> RaftNode::hand_over(Duration within) {
   Context ctx;
   ctx.deadline = options_.clock->now() + within;

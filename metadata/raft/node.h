@@ -90,6 +90,9 @@ class RaftNode {
   void checkpoint_soon();
   // Takes a drive of the log out, as after a failed sync.
   task<void> fail_log_drive(std::size_t drive, std::string why);
+  // MirroredLog::suspend() and resume(), between two appends.
+  task<void> suspend_log_drive(std::size_t drive);
+  task<Result<void>> resume_log_drive(std::size_t drive);
   // The log took something it cannot take back or is lost: this node is no member any more until it is opened again.
   // Thread-safe.
   std::optional<Error> failure() const;

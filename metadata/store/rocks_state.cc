@@ -17,7 +17,6 @@ constexpr std::string_view kIncoming = "incoming";  // a state that comes from a
 constexpr std::string_view kOutgoing = "outgoing";  // one that goes to one, and its number
 const std::string kBallast = kRootState + "/ballast";
 constexpr std::size_t kCopyChunk = MiB;
-constexpr std::uint64_t kBallastBytes = 32 * MiB;  // what a flush needs at most
 constexpr std::uint64_t kOpeningBytes = 4 * MiB;   // RocksDB begins with new files of its own
 
 // The file `current`: magic, version, length and CRC32C of the fields, then the fields.
@@ -211,7 +210,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
   // The primary may have moved here since; its state is not overwritten.
   if (!slots_[to].store.expired()) return Error(Errc::conflict, "the state of this drive is open");
   TRY_OK(make_root(to));
-  shared_.ballast(to)->give(kBallastBytes);
+  shared_.ballast(to)->give(RocksDrives::kBallastBytes);
   auto old = load(to);
   if (!old && old.error().code != Errc::corrupt) return old.error();
   const bool related = old && *old && (*old)->lineage == source.lineage;
@@ -304,7 +303,7 @@ void RocksStateStorage::remove_others(std::size_t drive, const std::string& keep
 
 Room RocksStateStorage::room(std::size_t drive) {
   const auto space = places_[drive].disk->space();
-  if (!space || space->available_bytes >= kBallastBytes) return Room::ample;  // an error shows itself elsewhere
+  if (!space || space->available_bytes >= RocksDrives::kBallastBytes) return Room::ample;  // an error shows itself elsewhere
   const std::uint64_t need = shared_.unflushed_bytes(drive) + RocksKv::kFlushExtra;
   return space->available_bytes + shared_.ballast(drive)->held() >= need ? Room::reserve : Room::none;
 }

@@ -306,13 +306,37 @@ task<Result<void>> StateHost::prepare(SplitRange split) {
 
 task<Result<void>> StateHost::follow_log() {
   for (std::size_t i = 0; i < copies_.size(); ++i) {
+    if (copies_[i].suspended && !log_->suspended(i)) {
+      const bool resumed = log_->healthy(i);
+      const std::lock_guard lock(mutex_);
+      copies_[i].suspended = false;
+      copies_[i].healthy = resumed;
+      copies_[i].error = "the copy is out of date";  // so it does not keep the log; the next checkpoint renews it
+    }
     if (!copies_[i].healthy || log_->healthy(i)) continue;
     const bool alone = std::none_of(copies_.begin(), copies_.end(), [this, i](const StateCopyStatus& copy) {
       return &copy != &copies_[i] && copy.healthy && copy.covered + 1 >= entries_->first();
     });
-    if (!alone) CO_CHECK(co_await fail_now(i, "the log on this drive has failed"));
+    if (alone) continue;
+    const bool suspended = log_->suspended(i);
+    {
+      const std::lock_guard lock(mutex_);
+      copies_[i].suspended = suspended;
+    }
+    CO_CHECK(co_await fail_now(i, suspended ? "the drive is full" : "the log on this drive has failed"));
   }
   co_return Result<void>();
+}
+
+task<Result<void>> StateHost::follow_log_now() {
+  const auto turn = co_await turn_.take();
+  co_return co_await follow_log();
+}
+
+bool StateHost::can_continue_on(std::size_t drive) const {
+  const std::lock_guard lock(mutex_);
+  const StateCopyStatus& copy = copies_[drive];
+  return copy.healthy && copy.error.empty() && copy.covered + 1 >= entries_->first();
 }
 
 task<Result<std::vector<std::string>>> StateHost::apply(std::uint64_t index, std::vector<std::string> commands) {

@@ -49,6 +49,7 @@ struct StateCopyStatus {
   bool primary = false;  // the one that is open
   std::uint64_t covered = 0;  // all entries up to here are durable in it
   std::string error;
+  bool suspended = false;  // with the log on its drive, and resumes with it
 };
 
 class StateHost final : public raft::ReplicatedState {
@@ -98,6 +99,10 @@ class StateHost final : public raft::ReplicatedState {
   // `seen` cannot be read: moves away from it, unless that was done already.
   task<Result<void>> move_away(std::shared_ptr<const StateView> seen, std::string why);
   std::vector<StateCopyStatus> status() const;
+  // The drive has a copy that the log can bring up to date. On the commit executor.
+  bool can_continue_on(std::size_t drive) const;
+  // The log has suspended or resumed a drive: the copy there follows now, instead of with the next entry.
+  task<Result<void>> follow_log_now();
 
   // Runs what blocks, and owns all that it uses, for the state on a drive; on `executor` where nobody watches that.
   template <class Function>

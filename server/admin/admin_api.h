@@ -27,6 +27,9 @@ class ClusterControl {
 
   // Only the leader knows who is up and how far jobs are; the rest is answered by it as well.
   virtual task<Result<ClusterView>> view(Context ctx) = 0;
+  // A node counts as up for some seconds after it has stopped. This waits briefly for a new heartbeat of each node, and marks
+  // those that send none as silent.
+  virtual task<Result<ClusterView>> confirmed_view(Context ctx) = 0;
   virtual task<Result<std::vector<RaftGroupView>>> raft(Context ctx) = 0;
 
   // Makes a cluster of a node that is alone. `listen` is the address of its cluster port; empty: as configured.

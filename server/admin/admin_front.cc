@@ -17,7 +17,7 @@ namespace {
 // Plans change nothing, and reading the audit log or what was used does not either.
 bool changes_something(const gateway::http::RequestHead& head) {
   return head.method != "GET" && !head.path().ends_with("/plans") && !head.path().ends_with("/audit/records") &&
-         !UsageApi::tenant_of(head.path());
+         !head.path().ends_with("/nodes/ok-to-stop") && !UsageApi::tenant_of(head.path());
 }
 
 // Who operates the cluster may ask for everything, the root user of a tenant for what that has used and for the limits within it.

@@ -1,6 +1,7 @@
 #include "server/admin/admin_json.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -8,6 +9,8 @@
 #include "common/text.h"
 #include "server/admin/cluster_health.h"
 #include "server/admin/data_health.h"
+#include "server/admin/node_health.h"
+#include "server/admin/voters.h"
 
 namespace gabion::serve {
 namespace {
@@ -113,6 +116,20 @@ object space_json(const ClusterView& view, const Space& space) {
   return out;
 }
 
+// What an operator should know, and what does not change the health.
+array notices_json(const ClusterView& view) {
+  array out;
+  for (const SharedDevice& shared : shared_devices(view)) {
+    object item;
+    item["code"] = "SHARED_DEVICE";
+    item["message"] = fmt::format("{} drives are on the same device ({}) and fail together: {}", shared.drives.size(),
+                                  shared.device, fmt::join(shared.drives, ", "));
+    item["drives"] = array(shared.drives.begin(), shared.drives.end());
+    out.push_back(std::move(item));
+  }
+  return out;
+}
+
 object layout_json(const LayoutView& layout) {
   object out;
   out["drives"] = layout.drives;
@@ -154,21 +171,20 @@ object cluster_json(const ClusterView& view) {
   out["version"] = view.version;
   out["clustered"] = view.clustered;
   out["leader"] = view.leader == NodeId{} ? "" : gabion::to_string(view.leader);
-  std::uint64_t nodes = 0, nodes_up = 0, members = 0, members_up = 0;
+  std::uint64_t nodes = 0, nodes_up = 0;
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;
     ++nodes;
     nodes_up += node.up ? 1 : 0;
-    members += node.metadata ? 1 : 0;
-    members_up += node.metadata && node.up ? 1 : 0;
   }
   const Space space = space_of(view, NodeId{});
   out["nodes"] = nodes;
   out["nodesUp"] = nodes_up;
   out["drives"] = space.drives;
   out["drivesUp"] = space.drives_up;
-  out["metadataMembers"] = members;
-  out["metadataMembersUp"] = members_up;
+  const VoterCount voters = count_voters(view);
+  out["metadataMembers"] = voters.all;
+  out["metadataMembersUp"] = voters.up;
   out["groups"] = view.groups.size();
   out["groupsLed"] = std::count_if(view.groups.begin(), view.groups.end(), [](const auto& g) { return g.leader != NodeId{}; });
   out["storageClass"] = fmt::format("{}+{}", view.data_shards, view.parity_shards);
@@ -196,6 +212,7 @@ object cluster_json(const ClusterView& view) {
     item["action"] = problem.action;
     list.push_back(std::move(item));
   }
+  out["notices"] = notices_json(view);
   array& jobs = out["jobs"].emplace_array();
   for (const JobView& job : view.jobs) {
     if (job.state == JobState::running || job.state == JobState::paused) jobs.push_back(job_json(job));
@@ -226,7 +243,7 @@ object node_json(const ClusterView& view, const NodeView& node) {
   return out;
 }
 
-object drive_json(const DriveView& drive) {
+object drive_json(const ClusterView& view, const DriveView& drive) {
   object out;
   out["name"] = drive.name;
   out["id"] = drive.id.to_hex();
@@ -243,6 +260,9 @@ object drive_json(const DriveView& drive) {
   }
   out["weight"] = drive.weight;
   out["places"] = drive.places;
+  out["full"] = drive.full;
+  out["device"] = drive.device;
+  out["sharedDevice"] = shares_device(view, drive);
   return out;
 }
 
@@ -257,7 +277,7 @@ object ring_json(const ClusterView& view) {
   for (const std::uint64_t epoch : view.ring.previous_epochs) previous.emplace_back(epoch);
   array& drives = out["drives"].emplace_array();
   for (const DriveView& drive : view.drives) {
-    if (!drive.out || drive.places != 0) drives.push_back(drive_json(drive));
+    if (!drive.out || drive.places != 0) drives.push_back(drive_json(view, drive));
   }
   return out;
 }
@@ -402,6 +422,10 @@ Result<Change> change_of(const object& request) {
   if (names_node(change.kind)) {
     TRY(const std::string node, text_of(request, "node"));
     TRY(change.node, node_of(node));
+  }
+  if (const auto* allow = request.if_contains("allowFewerVoters")) {
+    if (!allow->is_bool()) return Error(Errc::invalid, "\"allowFewerVoters\" must be true or false");
+    change.allow_fewer_voters = allow->get_bool();
   }
   if (names_drive(change.kind)) {
     TRY(change.drive, text_of(request, "drive"));

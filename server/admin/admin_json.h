@@ -17,7 +17,7 @@ boost::json::object document(std::string_view kind);
 
 boost::json::object cluster_json(const ClusterView& view);
 boost::json::object node_json(const ClusterView& view, const NodeView& node);
-boost::json::object drive_json(const DriveView& drive);
+boost::json::object drive_json(const ClusterView& view, const DriveView& drive);
 boost::json::object ring_json(const ClusterView& view);
 boost::json::object capacity_json(const ClusterView& view);
 boost::json::object classes_json(const std::vector<ClassView>& classes);

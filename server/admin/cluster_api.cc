@@ -10,6 +10,7 @@
 #include "common/text.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/cluster_health.h"
+#include "server/admin/ok_to_stop.h"
 #include "server/admin/range_json.h"
 #include "server/admin/upgrade_api.h"
 
@@ -93,11 +94,40 @@ task<Result<object>> nodes(ClusterControl& control, Context ctx, Call) {
   co_return out;
 }
 
+Result<std::vector<NodeId>> nodes_in(const object& body, const ClusterView& view) {
+  const Error malformed(Errc::invalid, "\"nodes\" must be a non-empty list of node names such as n3");
+  const auto* names = body.if_contains("nodes");
+  if (names == nullptr || !names->is_array() || names->get_array().empty()) return malformed;
+  std::vector<NodeId> out;
+  for (const auto& name : names->get_array()) {
+    if (!name.is_string()) return malformed;
+    TRY(const NodeId id, node_of(name.get_string()));
+    if (std::none_of(view.nodes.begin(), view.nodes.end(), [id](const NodeView& node) { return node.id == id; })) {
+      return Error(Errc::not_found, fmt::format("there is no node {}", to_string(id)));
+    }
+    if (std::find(out.begin(), out.end(), id) == out.end()) out.push_back(id);
+  }
+  return out;
+}
+
+task<Result<object>> ok_to_stop(ClusterControl& control, Context ctx, Call call) {
+  CO_TRY(const ClusterView view, co_await control.confirmed_view(ctx));
+  CO_TRY(const std::vector<NodeId> stopping, nodes_in(call.body, view));
+  const std::vector<StopObstacle> obstacles = stop_obstacles(view, stopping);
+  object out = document("StopCheck");
+  out["ok"] = obstacles.empty();
+  auto& names = out["nodes"].emplace_array();
+  for (const NodeId node : stopping) names.emplace_back(to_string(node));
+  auto& reasons = out["reasons"].emplace_array();
+  for (const StopObstacle& found : obstacles) reasons.push_back(object{{"code", found.code}, {"message", found.message}});
+  co_return out;
+}
+
 task<Result<object>> drives(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   object out = document("DriveList");
   auto& items = out["items"].emplace_array();
-  for (const DriveView& drive : view.drives) items.push_back(drive_json(drive));
+  for (const DriveView& drive : view.drives) items.push_back(drive_json(view, drive));
   co_return out;
 }
 
@@ -279,7 +309,7 @@ task<Result<object>> ranges(ClusterControl& control, Context ctx, Call) {
   co_return ranges_json(view);
 }
 
-task<Result<object>> split(ClusterControl& control, Context ctx, Call call) {
+task<Result<object>> tell_split(ClusterControl& control, Context ctx, Call call) {
   const auto group = parse_u64(call.argument);
   if (!group || *group > UINT32_MAX) {
     co_return Error(Errc::invalid, fmt::format("'{}' is not a group number", call.argument));
@@ -364,6 +394,7 @@ task<Result<object>> own_audit(ClusterControl& control, Context ctx, Call call) 
 constexpr std::array kRoutes = {
     Route{"GET", "cluster", tell_cluster},    Route{"POST", "cluster/init", init},
     Route{"POST", "cluster/tokens", grant_join}, Route{"GET", "nodes", nodes},
+    Route{"POST", "nodes/ok-to-stop", ok_to_stop},
     Route{"GET", "drives", drives},           Route{"GET", "ring", tell_ring},
     Route{"GET", "capacity", capacity},       Route{"GET", "repair", repair},
     Route{"GET", "jobs", jobs},               Route{"GET", "jobs/*", job},
@@ -376,7 +407,7 @@ constexpr std::array kRoutes = {
     Route{"POST", "changes", apply},          Route{"GET", "raft", tell_raft},
     Route{"POST", "raft/transfer", transfer}, Route{"POST", "self/transfer", hand_over, true},
     Route{"GET", "ranges", ranges},           Route{"POST", "ranges/plans", plan_split},
-    Route{"POST", "ranges/splits", begin_split}, Route{"GET", "ranges/splits/*", split},
+    Route{"POST", "ranges/splits", begin_split}, Route{"GET", "ranges/splits/*", tell_split},
     Route{"POST", "self/drives", local_drive, true}, Route{"GET", "self", self, true},
     Route{"POST", "self/audit", own_audit, true}, Route{"POST", "repair", set_repair},
     Route{"GET", "audit", tell_audit},        Route{"POST", "audit/records", audit_records},

@@ -32,6 +32,8 @@ using metadata::ClusterState;
 constexpr Duration kCountTime = std::chrono::seconds(4);
 constexpr Duration kCountTimeOfOne = std::chrono::seconds(1);
 constexpr Duration kLeaderPatience = std::chrono::seconds(3);
+constexpr Duration kHeartbeatWait = std::chrono::seconds(3);
+constexpr Duration kHeartbeatPoll = std::chrono::milliseconds(50);
 constexpr Duration kMemberPatience = std::chrono::seconds(1);
 
 void drop_expired(ClusterState& state, WallMicros now) {
@@ -88,6 +90,23 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   const SurveySources sources{*options_.metadata, records_, *options_.clock, options_.key_destroyed};
   CO_CHECK(co_await survey_stored(sources, ctx, state.state, view));
   co_return view;
+}
+
+task<Result<ClusterView>> NodeClusterControl::confirmed_view(Context ctx) {
+  const TimePoint asked = options_.clock->now();
+  std::vector<NodeId> silent;
+  for (;;) {
+    const Duration waited = options_.clock->now() - asked;
+    silent.clear();
+    for (const NodeReport& report : options_.reports()) {
+      if (report.up && (!report.heard || report.silent_for > waited)) silent.push_back(report.node);
+    }
+    if (silent.empty() || waited >= kHeartbeatWait) break;
+    co_await options_.clock->sleep(kHeartbeatPoll);
+  }
+  CO_TRY(ClusterView seen, co_await view(ctx));
+  for (NodeView& node : seen.nodes) node.silent = std::find(silent.begin(), silent.end(), node.id) != silent.end();
+  co_return seen;
 }
 
 // A cluster in trouble must be looked at above all: a group that does not answer is left out.
@@ -193,7 +212,8 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
   const std::uint64_t rate = state.background().bytes_per_second();
   out.bytes_per_second = rate != 0 ? rate : options_.bytes_per_second;
   out.facts.now_us = options_.clock->wall();
-  for (const RaftGroupView& group : group_views(state)) {
+  out.groups = group_views(state);
+  for (const RaftGroupView& group : out.groups) {
     if (group.members.empty()) out.unknown_groups.push_back(group.group);
     for (const RaftMemberView& member : group.members) out.members.push_back(member.node);
   }

@@ -48,6 +48,7 @@ class NodeClusterControl final : public ClusterControl {
   NodeId self() const override { return options_.self(); }
   NodeId leader() const override { return options_.leader(); }
   task<Result<ClusterView>> view(Context ctx) override;
+  task<Result<ClusterView>> confirmed_view(Context ctx) override;
   task<Result<std::vector<RaftGroupView>>> raft(Context ctx) override;
   task<Result<void>> init(Context ctx, std::string listen) override;
   task<Result<JoinGrant>> grant_join(Context ctx, Duration valid) override;

@@ -7,6 +7,7 @@
 
 #include "common/span_text.h"
 #include "server/admin/data_health.h"
+#include "server/admin/node_health.h"
 
 namespace gabion::serve {
 namespace {
@@ -183,6 +184,7 @@ std::vector<Problem> problems(const ClusterView& view) {
   clock_problems(view, out);
   job_problems(view, out);
   authority_problems(view, out);
+  add_voter_and_space_problems(view, out);
   return errors_first(out);
 }
 

@@ -13,6 +13,12 @@
 
 namespace gabion::serve {
 
+// A metadata drive that is full, or has not got its copy back since it was.
+struct FullDriveView {
+  std::string name;
+  bool suspended = false;  // the node writes without it
+};
+
 struct NodeView {
   NodeId id{};
   std::string address;  // HOST:PORT of its cluster port
@@ -29,6 +35,8 @@ struct NodeView {
   std::uint64_t audit_lost = 0;  // records since it started
   std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
   std::uint64_t foreign_rows = 0;  // rows of another key that its metadata store returned since it started
+  std::vector<FullDriveView> full_metadata_drives;
+  bool silent = false;  // it still counts as up, but sent no heartbeat while ClusterControl::confirmed_view() waited
 };
 
 struct DriveView {
@@ -48,6 +56,9 @@ struct DriveView {
   WallMicros erase_by = 0;       // when that will be gone at the latest
   double weight = 0;
   std::uint32_t places = 0;  // in the ring
+  bool full = false;         // it takes no new shards
+  std::string device;        // "sda"; empty: not known
+  std::string machine;       // within which the name of the device is unique
 };
 
 struct WorkerView {
@@ -173,6 +184,7 @@ struct Change {
   std::string path;   // of add_drive and replace_drive: the empty directory
   std::string storage_class;  // of *_class
   std::string profile;        // of set_class: "4+2"
+  bool allow_fewer_voters = false;  // of drain_node
 };
 
 struct LayoutView {

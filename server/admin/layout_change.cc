@@ -13,6 +13,7 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
 #include "server/admin/view_of_state.h"
+#include "server/admin/voters.h"
 
 namespace gabion::serve {
 namespace {
@@ -170,6 +171,20 @@ void warn_of_class(const cluster::Plan& plan, const PlanFacts& facts, std::uint6
                                  format_size(most), format_size(capacity)));
 }
 
+// A node that is given up is lost already: the plan says what that means, and does not stand in the way of the recovery.
+Result<void> check_voters(const ClusterState& before, const ClusterState& after, const Change& change, const PlanFacts& facts,
+                          std::vector<std::string>& warnings) {
+  const std::size_t now = settled_voters(before, facts.groups, facts.up), left = settled_voters(after, facts.groups, facts.up);
+  if (left >= now) return {};
+  const std::string effect = fmt::format("the metadata would go from {} voters to {}, and could not survive the loss of {}", now,
+                                         left, left == 1 ? "that node" : "either");
+  if (change.kind == ChangeKind::drain_node && !change.allow_fewer_voters) {
+    return Error(Errc::denied, effect + ": first add a node with the metadata role, or pass --allow-fewer-voters");
+  }
+  warnings.push_back(effect);
+  return {};
+}
+
 bool shrinks(ChangeKind kind) { return kind == ChangeKind::drain_node || kind == ChangeKind::drain_drive; }
 
 }  // namespace
@@ -189,6 +204,7 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   PlannedChange out;
   Plan& plan = out.plan;
   const ClusterState after = cluster::when_narrow(next.state);
+  TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
   if (shrinks(change.kind)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
   if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
   else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);

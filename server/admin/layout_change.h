@@ -18,6 +18,7 @@ struct PlanFacts {
   std::vector<DriveId> working;          // drives, as their nodes say
   std::vector<NodeId> up;                // or not known to be down
   std::vector<NodeId> members;           // of any group of the metadata, whatever the state says
+  std::vector<RaftGroupView> groups;
   std::vector<std::uint32_t> unknown_groups;  // whose members nobody tells
   std::vector<std::string> classes_in_use;    // for remove_class
 };
@@ -27,7 +28,8 @@ struct PlannedChange {
   metadata::ClusterState state;  // after it
 };
 
-// `fresh` is the drive that add_drive and replace_drive bring. denied when the data would not fit any more.
+// `fresh` is the drive that add_drive and replace_drive bring. denied when the data would not fit any more, and
+// when a drain would leave the metadata fewer voters, unless the change allows that.
 Result<PlannedChange> plan_change(const metadata::ClusterState& state, const Change& change,
                                   std::optional<metadata::DriveInfo> fresh, const PlanFacts& facts);
 

@@ -3,18 +3,39 @@
 #include <algorithm>
 #include <map>
 
+#include "common/bytes.h"
 #include "metadata/cluster/controller.h"
 
 namespace gabion::serve {
 namespace {
 
-DriveReport drive_report(const metadata::cluster::DriveReport& heard) {
+constexpr std::uint64_t kDriveFullBelow = 8 * MiB;  // beyond the drive's reserve: the largest shard may not fit
+
+using FileSystem = std::pair<std::string, std::uint64_t>;  // the machine, and its number there
+
+std::map<FileSystem, std::uint64_t> drives_by_file_system(const std::vector<metadata::cluster::NodeStatus>& nodes) {
+  std::map<FileSystem, std::uint64_t> counts;
+  for (const metadata::cluster::NodeStatus& node : nodes) {
+    for (const auto& drive : node.last.drives()) {
+      const bool counted = node.drives.contains(DriveId::from_raw(drive.id()).value_or(DriveId{}));
+      if (counted && !drive.machine().empty() && drive.total_bytes() != 0) ++counts[{drive.machine(), drive.file_system()}];
+    }
+  }
+  return counts;
+}
+
+DriveReport drive_report(const metadata::cluster::DriveReport& heard, const std::map<FileSystem, std::uint64_t>& sharing) {
+  const auto shared = sharing.find({heard.machine(), heard.file_system()});
+  const std::uint64_t drives = shared == sharing.end() ? 1 : shared->second;
   DriveReport out;
   out.id = DriveId::from_raw(heard.id()).value_or(DriveId{});
   out.up = !heard.failed();
-  out.capacity = heard.total_bytes();
+  out.capacity = heard.total_bytes() / drives;
   out.used = heard.shard_bytes();
-  out.available = heard.available_bytes();
+  out.available = heard.available_bytes() / drives;
+  out.full = heard.total_bytes() != 0 && heard.available_bytes() < kDriveFullBelow;
+  out.device = heard.device();
+  out.machine = heard.machine();
   out.shards = heard.shards();
   out.garbage_since = heard.garbage_since_us();
   out.erase_by = heard.erase_by_us();
@@ -58,6 +79,7 @@ RaftGroupView group_view(NodeId leader, const metadata::cluster::GroupReport& he
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes) {
   const Duration down_after = metadata::cluster::ControllerOptions().down_after;
+  const auto sharing = drives_by_file_system(nodes);
   std::vector<NodeReport> out;
   for (const metadata::cluster::NodeStatus& status : nodes) {
     NodeReport report;
@@ -73,7 +95,11 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.metadata_copies = status.last.metadata_copies();
     report.foreign_rows = status.last.foreign_rows();
     report.clock_ahead = status.last.clock_ahead_us();
-    for (const auto& drive : status.last.drives()) report.drives.push_back(drive_report(drive));
+    for (const auto& drive : status.last.drives()) report.drives.push_back(drive_report(drive, sharing));
+    for (const auto& drive : status.last.full_metadata_drives()) {
+      report.full_metadata_drives.push_back({drive.name(), drive.suspended()});
+    }
+    report.silent_for = status.silent_for;
     for (const auto& group : status.last.groups()) report.groups.push_back(group_view(status.node, group));
     for (const auto& job : status.last.jobs()) report.jobs.push_back(job_report(job));
     out.push_back(std::move(report));

@@ -14,7 +14,10 @@ namespace gabion::serve {
 struct DriveReport {
   DriveId id;
   bool up = false;
+  // Drives on one file system have equal shares of its capacity and free space, so that sums count it once.
   std::uint64_t capacity = 0, used = 0, available = 0, shards = 0;
+  bool full = false;
+  std::string device, machine;  // as in DriveView
   WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none
   WallMicros erase_by = 0;       // when that will be gone at the latest
 };
@@ -29,6 +32,8 @@ struct NodeReport {
   bool up = false;
   bool heard = false;  // since this node leads
   std::uint64_t down_seconds = 0;
+  Duration silent_for{0};  // since its last heartbeat
+  std::vector<FullDriveView> full_metadata_drives;
   bool audit_failing = false;
   std::uint64_t audit_lost = 0;
   std::int64_t clock_ahead = 0;

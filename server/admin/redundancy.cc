@@ -8,6 +8,7 @@
 #include <set>
 
 #include "maintenance/coding.h"
+#include "server/admin/node_health.h"
 
 namespace gabion::serve {
 namespace {
@@ -114,7 +115,9 @@ std::string redundancy_text(const ClusterView& view, const Redundancy& redundanc
   const std::string_view subject = overall.drives == 0 ? "some objects"
                                    : any_lost          ? "every object that is not lost"
                                                        : "every object";
-  return fmt::format("{} {}{}", subject, tolerance_text(overall), overall == redundancy.data ? "" : " (limited by the metadata)");
+  const std::string_view limit = overall == redundancy.data ? "" : " (limited by the metadata)";
+  const bool shared = overall.drives != 0 && !shared_devices(view).empty();
+  return fmt::format("{} {}{}{}", subject, tolerance_text(overall), limit, shared ? "; drives on one device fail together" : "");
 }
 
 }  // namespace gabion::serve

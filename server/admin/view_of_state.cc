@@ -39,6 +39,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.metadata_copies = out.up ? report->metadata_copies : 0;
   out.foreign_rows = out.up ? report->foreign_rows : 0;
   out.clock_ahead = out.up ? report->clock_ahead : 0;
+  if (out.up) out.full_metadata_drives = report->full_metadata_drives;
   return out;
 }
 
@@ -66,6 +67,9 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
     out.used = drive.used;
     out.available = drive.available;
     out.shards = drive.shards;
+    out.full = drive.full;
+    out.device = drive.device;
+    out.machine = drive.machine;
     out.garbage_since = drive.garbage_since;
     out.erase_by = drive.erase_by;
   }

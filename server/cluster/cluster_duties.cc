@@ -109,6 +109,7 @@ task<Heartbeat> ClusterDuties::report() {
   heartbeat.set_oldest_write_ring(workers_->core.write_rings.oldest().value_or(0));
   heartbeat.set_oldest_move_ring(workers_->core.move_rings.oldest().value_or(0));
   report_drives(heartbeat);
+  report_full_drives(heartbeat);
   report_jobs(heartbeat);
   report_groups(heartbeat);
   if (const auto* const member = options_.metadata.member()) {
@@ -132,12 +133,25 @@ void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
     report->set_failed(!drive->up);
     report->set_total_bytes(drive->total_bytes);
     report->set_available_bytes(drive->available_bytes);
+    report->set_machine(drive->open.location.machine);
+    report->set_file_system(drive->open.location.file_system);
+    report->set_device(drive->open.location.device);
     report->set_shards(drive->shards);
     report->set_shard_bytes(drive->shard_bytes);
     const WallMicros garbage = drive->garbage_since;
     report->set_garbage_since_us(garbage);
     if (garbage != 0) report->set_erase_by_us(garbage + options_.config.erase_within_seconds * 1'000'000);
   }
+}
+
+void ClusterDuties::report_full_drives(Heartbeat& heartbeat) const {
+  if (options_.metadata.member() == nullptr) return;
+  for (const metadata::FullMetadataDrive& drive : options_.metadata.member()->full_drives()) {
+    auto* const report = heartbeat.add_full_metadata_drives();
+    report->set_name(drive.name);
+    report->set_suspended(drive.suspended);
+  }
+  spread_->set_full(metadata::cluster::is_out_of_metadata_space(heartbeat));
 }
 
 void ClusterDuties::report_jobs(Heartbeat& heartbeat) const {

@@ -70,6 +70,7 @@ class ClusterDuties {
  private:
   task<metadata::cluster::Heartbeat> report();
   void report_drives(metadata::cluster::Heartbeat& heartbeat) const;
+  void report_full_drives(metadata::cluster::Heartbeat& heartbeat) const;
   void report_jobs(metadata::cluster::Heartbeat& heartbeat) const;
   void report_groups(metadata::cluster::Heartbeat& heartbeat) const;
   task<void> follow(metadata::Metadata::VersionedClusterState current);

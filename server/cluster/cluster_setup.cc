@@ -85,6 +85,18 @@ task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, st
   co_return Result<void>();
 }
 
+task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
+                                  std::map<DriveId, std::string> paths) {
+  if (!cluster::update_drive_paths(state, node, paths)) co_return Result<void>();
+  const auto update = [&](metadata::ClusterState& current) -> Result<void> {
+    cluster::update_drive_paths(current, node, paths);
+    return {};
+  };
+  CO_CHECK(co_await cluster::edit_state(metadata, Context{}, update));
+  LOG(info, "serve", "the mount points of drives have changed; their names follow the new paths");
+  co_return Result<void>();
+}
+
 task<Result<void>> replace_drive(metadata::Metadata& metadata, DriveId lost, metadata::DriveInfo fresh, Clock& clock) {
   const auto replace = [&](metadata::ClusterState& state) -> Result<void> {
     TRY(auto change, cluster::replace_drive(std::move(state), lost, fresh, facts_at(clock)));

@@ -2,6 +2,7 @@
 // drive in the place of a lost one, opens the cluster to others. Each may be repeated after an interruption.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,10 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
 // Those that the cluster does not know yet. They take data at once, and get their share of what there is.
 task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, std::vector<metadata::DriveInfo> drives,
                                    Clock& clock);
+
+// Records where this node's drives are mounted now, if `state` says otherwise.
+task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
+                                  std::map<DriveId, std::string> paths);
 
 // `fresh` takes the places of the drive `lost`.
 task<Result<void>> replace_drive(metadata::Metadata& metadata, DriveId lost, metadata::DriveInfo fresh, Clock& clock);

@@ -16,6 +16,7 @@
 #include "common/result.h"
 #include "common/rng.h"
 #include "erasure/codec.h"
+#include "server/cluster/devices.h"
 #include "server/config/config.h"
 
 namespace gabion::serve {
@@ -25,6 +26,7 @@ struct OpenDrive {
   std::uint32_t position = 0;  // in the list given
   std::unique_ptr<PosixDisk> disk;
   chunkserver::Identity identity;
+  DeviceLocation location = locate_directory(path);
 };
 
 struct DriveSet {

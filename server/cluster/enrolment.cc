@@ -7,6 +7,7 @@
 #include "common/async.h"
 #include "common/log.h"
 #include "server/cluster/joining.h"
+#include "server/cluster/retry.h"
 
 namespace gabion::serve {
 namespace {
@@ -48,6 +49,10 @@ Result<void> check_drives(erasure::Profile profile, const Config& config) {
 
 // It has the first copy of everything.
 Result<void> check_founder(const Config& config) {
+  if (config.cluster_create == "no") {
+    return Error(Errc::invalid, "all drives are empty and cluster.create is no: check that the disks are mounted. To create a "
+                                "new cluster on them, start once with --cluster-create yes");
+  }
   const metadata::NodeInfo node = describe_node(config);
   if (node.metadata() && node.chunkserver()) return {};
   return Error(Errc::invalid, "the first node of a cluster needs the metadata and chunkserver roles; to join an existing cluster "
@@ -114,8 +119,9 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
       return make_new_cluster(rng)(begun, drives);
     }
     LOG(info, "serve", "joining a cluster", field("at", config.cluster_join.front()));
-    TRY(JoinKey key, keep_join_key(drives));
-    TRY(joined, block_on(executor, join_cluster(config, std::move(key), clock)));
+    TRY(const JoinKey key, keep_join_key(drives));
+    const auto join = [&] { return join_cluster(config, key, clock); };
+    TRY(joined, block_on(executor, retry_transient<Joined>(clock, rng, "join", join)));
     const auto cluster = ClusterId::from_raw(joined->reply.state().cluster_id());
     if (!cluster) return Error(Errc::corrupt, "the join response has no cluster ID");
     return *cluster;

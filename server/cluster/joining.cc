@@ -11,6 +11,7 @@
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/authority_change.h"
+#include "server/cluster/retry.h"
 #include "server/config/addresses.h"
 
 namespace gabion::serve {
@@ -126,7 +127,10 @@ task<Result<Joined>> join_cluster(const Config& config, JoinKey key, Clock& cloc
     auto reply = co_await rpc::ask_to_join(ctx, address, token.authority, request.SerializeAsString(), clock);
     if (!reply) {
       // It may have been admitted all the same: any node tells it so when it asks again.
-      last = Error(reply.error().code, fmt::format("{} rejected the join request: {}", at, reply.error().message));
+      // A final answer, such as an invalid token, is not hidden by another node that is unreachable.
+      if (is_transient(last.code)) {
+        last = Error(reply.error().code, fmt::format("cannot join through {}: {}", at, reply.error().message));
+      }
       continue;
     }
     if (!joined.reply.ParseFromString(reply->header)) {

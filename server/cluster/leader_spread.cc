@@ -1,6 +1,7 @@
 #include "server/cluster/leader_spread.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "common/log.h"
 
@@ -8,6 +9,7 @@ namespace gabion::serve {
 namespace {
 
 constexpr Duration kTick = std::chrono::milliseconds(100);
+constexpr Duration kFullInterval = std::chrono::seconds(1);
 constexpr Duration kHandoverTime = std::chrono::seconds(10);
 
 using metadata::raft::GroupStatus;
@@ -16,8 +18,9 @@ using metadata::raft::MemberRole;
 }  // namespace
 
 std::optional<Handover> next_handover(NodeId self, const std::vector<GroupStatus>& groups,
-                                      const std::map<NodeId, unsigned>& leading, const std::set<NodeId>& leaving) {
-  const auto own = static_cast<unsigned>(std::count_if(groups.begin(), groups.end(), [](const auto& g) { return g.leads; }));
+                                      const std::map<NodeId, unsigned>& leading, const std::set<NodeId>& leaving, bool full) {
+  const auto led = std::count_if(groups.begin(), groups.end(), [](const auto& g) { return g.leads; });
+  const unsigned own = full ? std::numeric_limits<unsigned>::max() : static_cast<unsigned>(led);
   std::optional<Handover> out;
   unsigned fewest = own;
   // Group 0 last: whoever leads that has to hear of everybody anew.
@@ -53,29 +56,32 @@ void LeaderSpread::hear(std::map<NodeId, unsigned> leading) {
 task<void> LeaderSpread::run() {
   while (!stopping_) {
     co_await look();
-    for (Duration slept{}; slept < options_.interval && !stopping_; slept += kTick) co_await options_.clock->sleep(kTick);
+    for (Duration slept{}; slept < (full_ ? kFullInterval : options_.interval) && !stopping_; slept += kTick) {
+      co_await options_.clock->sleep(kTick);
+    }
   }
 }
 
 task<void> LeaderSpread::look() {
+  const bool full = full_;
   std::optional<Handover> next;
   {
     const std::lock_guard lock(mutex_);
-    next = next_handover(options_.self, options_.groups(), leading_, leaving_);
+    next = next_handover(options_.self, options_.groups(), leading_, leaving_, full);
   }
   if (!next) {
     since_.reset();
     co_return;
   }
   if (!since_) since_ = options_.clock->now();
-  if (options_.clock->now() - *since_ < options_.patience) co_return;
+  if (!full && options_.clock->now() - *since_ < options_.patience) co_return;
   since_.reset();
   Context ctx;
   ctx.deadline = options_.clock->now() + kHandoverTime;
   const auto done = co_await options_.hand_over(ctx, *next);
   if (done) {
-    LOG(info, "cluster", "transferred group leadership to a node that leads fewer groups", field("group", next->group),
-        field("node", to_string(next->to)));
+    LOG(info, "cluster", "transferred group leadership", field("group", next->group), field("node", to_string(next->to)),
+        field("reason", full ? "a metadata drive of this node is full" : "that node leads fewer groups"));
   } else {
     LOG(debug, "cluster", "cannot transfer group leadership", field("group", next->group), field("error", done.error().message));
   }

@@ -1,14 +1,17 @@
 #include "server/cluster/local_drives.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <future>
+#include <map>
 #include <utility>
 
 #include "common/async.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/cluster/layout.h"
 #include "server/config/descriptors.h"
 
 namespace gabion::serve {
@@ -46,6 +49,16 @@ void LocalDrives::adopt(std::vector<OpenDrive> drives) {
   for (OpenDrive& open : drives) adopt_one(std::move(open));
 }
 
+void LocalDrives::log_shared_devices() const {
+  std::map<std::string, std::vector<std::string>> paths;  // by device
+  for (const auto& drive : drives_) paths[drive->open.location.device].push_back(drive->open.path);
+  for (const auto& [device, shared] : paths) {
+    if (device.empty() || shared.size() < 2) continue;
+    LOG(info, "serve", "notice: several drives are on one device and will fail together", field("device", device),
+        field("drives", fmt::format("{}", fmt::join(shared, ", "))));
+  }
+}
+
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
   drives_.push_back(std::make_unique<LocalDrive>(std::move(open), clock_));
   return *drives_.back();
@@ -69,6 +82,7 @@ Result<void> LocalDrives::open_engine(LocalDrive& drive) {
   TRY(drive.index, chunkserver::RocksIndex::open(drive.open.path + "/index", drive.id(), index_shared_));
   chunkserver::DriveOptions options;
   options.compact_bytes_per_second = config_.compaction_bytes_per_second;
+  options.name = metadata::cluster::drive_name(node_, drive.open.path);
   options.calls = &drive.calls;
   options.open_segments = descriptor_budget(config_).open_segments;
   options.patient_readers = drive.patient->executor();

@@ -53,6 +53,10 @@ class LocalDrives {
  public:
   LocalDrives(const Config& config, Clock& clock, MetricsRegistry& registry);
 
+  // For the names of the drives. Before engines are opened.
+  void set_node(NodeId node) { node_ = node; }
+  // Logs a notice for each device that holds several drives.
+  void log_shared_devices() const;
   // Takes the drives over, with threads and no engines yet.
   void adopt(std::vector<OpenDrive> drives);
   // Those that the cluster does not count any more: they are not opened.
@@ -90,6 +94,7 @@ class LocalDrives {
   const Config& config_;
   Clock& clock_;
   MetricsRegistry& registry_;
+  NodeId node_{};
   chunkserver::RocksShared index_shared_;
   std::vector<std::unique_ptr<LocalDrive>> drives_;
   std::vector<std::unique_ptr<LocalDrive>> dropped_;  // the metadata's log may still be on them

@@ -11,6 +11,7 @@
 #include "common/async.h"
 #include "metadata/raft/raft.h"
 #include "metadata/records.pb.h"
+#include "server/admin/voters.h"
 
 namespace gabion::serve {
 
@@ -28,8 +29,6 @@ struct MemberCandidate {
   bool up = false;
   bool leaving = false;  // draining or out
 };
-
-inline constexpr std::size_t kVotersWanted = 3;
 
 // Pure. `members` as the group has them; `self` leads it. Candidates that are not listed are no nodes of the cluster any more.
 MemberStep next_member_step(NodeId self, const std::vector<metadata::raft::Member>& members,

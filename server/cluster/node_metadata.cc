@@ -4,6 +4,7 @@
 #include "server/config/descriptors.h"
 
 #include "common/async.h"
+#include "metadata/cluster/layout.h"
 
 namespace gabion::serve {
 namespace {
@@ -38,6 +39,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
     if (!drive->open.identity.metadata) continue;
     options.drives.emplace_back(drive->id(), drive->open.disk.get(), drive->open.path, drive->log->executor(),
                                 metadata::WatchedDrive{&drive->calls, drive->readers.get_executor(), drive->asking->executor()});
+    options.drives.back().name = metadata::cluster::drive_name(self, drive->open.path);
   }
   if (options.drives.empty()) return Error(Errc::unavailable, "none of the metadata drives is present");
   options.self = self;

@@ -155,6 +155,9 @@ const std::array kOptions = {
     Option{"cluster.token", "--token", "GABION_CLUSTER_TOKEN",
            "one-time join token from `gabion admin cluster token`; needed only for the first start",
            &Config::cluster_token},
+    Option{"cluster.create", "--cluster-create", "GABION_CLUSTER_CREATE",
+           "create a new cluster when all drives are empty: yes or no; no protects against disks that are not mounted",
+           &Config::cluster_create},
     Option{"cluster.domain", "--domain-path", "GABION_CLUSTER_DOMAIN",
            "failure domains above the node, widest first, e.g. zone, rack; all nodes need the same number of levels",
            &Config::cluster_domain},
@@ -381,6 +384,9 @@ Result<void> check(const Config& config) {
   }
   if (!gateway::s3::parse_ownership(config.object_ownership)) {
     return Error(Errc::invalid, "s3.object_ownership must be BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
+  }
+  if (config.cluster_create != "yes" && config.cluster_create != "no") {
+    return Error(Errc::invalid, "cluster.create must be yes or no");
   }
   if (config.create_again != "yes" && config.create_again != "no") {
     return Error(Errc::invalid, "s3.create_again must be yes or no");

@@ -61,6 +61,7 @@ struct Config {
   std::string cluster_advertise;             // what other nodes connect to; empty: cluster_listen
   std::vector<std::string> cluster_join;     // nodes of the cluster to join, any of which will do
   std::string cluster_token;
+  std::string cluster_create = "yes";
   std::vector<std::string> cluster_domain;   // failure domain above the node, widest first
   std::vector<std::string> cluster_roles = {"gateway", "metadata", "chunkserver"};
   std::uint64_t cluster_out_after_seconds = 600;

@@ -22,6 +22,7 @@ gabion_fault(syscall_sweep)
 # Disks that lie, fail, fill up or are gone.
 gabion_fault(bit_flips)
 gabion_fault(drive_full)
+gabion_fault(metadata_drive_full)
 gabion_fault(failed_sync)
 gabion_fault(failing_drive)
 gabion_fault(hanging_drive)

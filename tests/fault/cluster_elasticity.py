@@ -45,11 +45,12 @@ def add_odd_drive(cluster, name):
 
 def drain_and_remove(cluster, name):
     number = cluster.number_of(name)
-    plan = cluster.admin_json("node", "drain", number, "--dry-run")
+    override = ["--allow-fewer-voters"] if name == "n1" else []  # only the first three nodes have the metadata role
+    plan = cluster.admin_json("node", "drain", number, *override, "--dry-run")
     check(plan["placesMoved"] <= 1.1 * plan["placesMinimum"] + 8,
           f"draining {number} moves {plan['placesMoved']} places, {plan['placesMinimum']} would do")
     cluster.admin("node", "remove", number, "--yes", code=5)  # refused while it is in use
-    cluster.admin("node", "drain", number, "--yes", "--wait=300", timeout=900)
+    cluster.admin("node", "drain", number, *override, "--yes", "--wait=300", timeout=900)
     cluster.admin("node", "remove", number, "--yes")
     cluster.kill(name, signal="TERM")
     for drive in Path(cluster.nodes[name]["drives"][0]).parent.iterdir():

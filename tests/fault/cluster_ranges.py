@@ -123,7 +123,7 @@ def leaves(trouble):
     leader = cluster.number_of(cluster.leader())
     number = next(m for m in members if m != leader)
     name = trouble.name_of(number)
-    cluster.admin("node", "drain", number, "--yes", "--wait=180", timeout=240)
+    cluster.admin("node", "drain", number, "--allow-fewer-voters", "--yes", "--wait=180", timeout=240)
 
     def removed():
         done = cluster.admin("node", "remove", number, "--yes", code=None)

@@ -52,7 +52,7 @@ def body(directory):
         drives = [point / "drive" for point in disks.points]
         server, ledger = filled(directory / "server", drives=drives)
         client = server.s3()
-        for number in (3,):  # one without metadata: a full metadata drive refuses new objects, see docs/operate/drives.md
+        for number in (3,):  # one without metadata; metadata_drive_full.py fills the others
             disks.fill(disks.points[number])
             put_all(ledger, client, BUCKET, (300, 50_000, 1 * MIB), prefix="one-full", count=3)
             check_sweep(ledger, client, f"drive {number + 1} full")

@@ -54,6 +54,7 @@ def drives(cluster, ledger):
 
 
 def nodes(cluster, ledger):
+    wait_until(lambda: cluster.admin("node", "ok-to-stop", "n4", code=None).returncode == 0, 60, "n4 may stop", step=0.5)
     cluster.admin("node", "drain", "n4", "--yes")
     check_equal([n["state"] for n in cluster.admin_json("node", "ls")["items"] if n["name"] == "n4"], ["draining"], "n4")
     cluster.admin("node", "undrain", "n4", "--yes", "--wait=120", timeout=180)
@@ -65,7 +66,8 @@ def leader(cluster, ledger):
     """The node that leads leaves the cluster: it hands over, leaves the metadata and gives its data away."""
     name = cluster.leader()
     number = cluster.number_of(name)
-    cluster.admin("node", "drain", number, "--yes", "--wait=120", timeout=180)
+    cluster.admin("node", "drain", number, "--yes", code=5)  # no other node can take its vote
+    cluster.admin("node", "drain", number, "--allow-fewer-voters", "--yes", "--wait=120", timeout=180)
     cluster.wait_jobs()
     wait_until(lambda: number not in [m["node"] for m in cluster.admin_json("raft", "status")["items"][0]["members"]], 30,
                "the drained node leaves the metadata", step=0.3)

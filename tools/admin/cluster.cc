@@ -37,6 +37,10 @@ std::string status_text(const Session& session, const boost::json::object& body)
     out += fmt::format("{:<9} {}  {}{}\n", text_of(problem, "severity"), text_of(problem, "code"), text_of(problem, "message"),
                        action.empty() ? "" : "  → " + action);
   }
+  for (const auto& item : list_of(body, "notices")) {
+    if (!item.is_object()) continue;
+    out += fmt::format("notice    {}  {}\n", text_of(item.get_object(), "code"), text_of(item.get_object(), "message"));
+  }
   if (flag_of(object_of(body, "authority"), "changing")) out += fmt::format("authority {}\n", authority_line(body));
   for (const auto& item : list_of(body, "jobs")) {
     if (item.is_object()) out += fmt::format("job       {}   {}\n", job_line(session, item.get_object()),
@@ -69,6 +73,9 @@ std::string status_lines(const boost::json::object& body) {
     const auto& problem = item.get_object();
     add("problem", fmt::format("{}\t{}\t{}\t{}", text_of(problem, "severity"), text_of(problem, "code"),
                                text_of(problem, "message"), text_of(problem, "action")));
+  }
+  for (const auto& item : list_of(body, "notices")) {
+    if (item.is_object()) add("notice", text_of(item.get_object(), "code") + "\t" + text_of(item.get_object(), "message"));
   }
   return out;
 }

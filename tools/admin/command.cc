@@ -30,7 +30,7 @@ struct Given {
   TenantWish tenant_wish;
   LimitWish limits;
   AuditChoice audit;
-  std::vector<std::string> files;
+  std::vector<std::string> files, nodes;
   std::string known;
   UsageChoice usage;
   BillChoice bill;
@@ -183,11 +183,17 @@ void Builder::node() {
                          [given = given_, what](Session& session) { return node_change(session, what, given->name); });
     command->add_option("NODE", given_->name, "node name, e.g. n3")->required();
     plan_flags(command);
+    return command;
   };
-  change("drain", Verb::drain, "Move all data off a node");
+  change("drain", Verb::drain, "Move all data off a node")
+      ->add_flag("--allow-fewer-voters", given_->options.allow_fewer_voters, "drain even if the metadata loses a voter");
   change("undrain", Verb::undrain, "Stop draining a node and place data on it again");
   change("give-up", Verb::give_up, "Mark a node as lost and rebuild its data on other nodes");
   change("remove", Verb::remove, "Remove a drained or lost node from the cluster");
+  verb(parent, "ok-to-stop", "Check that nodes can stop without losing a quorum or access to data; exits with 5 if not",
+       [given = given_](Session& session) { return node_ok_to_stop(session, given->nodes); })
+      ->add_option("NODE", given_->nodes, "names of the nodes to stop together, e.g. n3")
+      ->required();
 }
 
 void Builder::drive() {

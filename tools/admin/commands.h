@@ -26,6 +26,7 @@ int node_list(Session& session);
 int node_add(Session& session, std::uint64_t valid_seconds);
 enum class Verb { drain, undrain, give_up, remove };
 int node_change(Session& session, Verb verb, const std::string& node);
+int node_ok_to_stop(Session& session, const std::vector<std::string>& nodes);
 
 int drive_list(Session& session);
 int drive_change(Session& session, Verb verb, const std::string& drive);

@@ -82,10 +82,30 @@ int node_change(Session& session, Verb verb, const std::string& node) {
   boost::json::object change;
   change["kind"] = word + "-node";
   change["node"] = node;
-  const int ended = make_change(session, std::move(change), fmt::format("gabion admin node {} {}", word, node));
+  std::string command = fmt::format("gabion admin node {} {}", word, node);
+  if (session.options.allow_fewer_voters) {
+    change["allowFewerVoters"] = true;
+    command += " --allow-fewer-voters";
+  }
+  const int ended = make_change(session, std::move(change), command);
   const bool leaves = verb == Verb::drain || verb == Verb::give_up;
   const bool waits = leaves && session.options.wait && !session.options.dry_run;
   return waits && ended == static_cast<int>(Exit::ok) ? wait_until_it_left(session, node) : ended;
+}
+
+int node_ok_to_stop(Session& session, const std::vector<std::string>& nodes) {
+  boost::json::object request;
+  request["nodes"] = boost::json::array(nodes.begin(), nodes.end());
+  const Answer answer = session.client.post("nodes/ok-to-stop", request);
+  const int shown = session.show(answer, [](const boost::json::object& check) {
+    const char* const verdict = flag_of(check, "ok") ? "ok" : "NOT ok";
+    std::string text = fmt::format("{} to stop {}\n", verdict, joined(list_of(check, "nodes"), ", "));
+    for (const auto& reason : list_of(check, "reasons")) {
+      if (reason.is_object()) text += fmt::format("  {}\n", text_of(reason.get_object(), "message"));
+    }
+    return text;
+  });
+  return shown != static_cast<int>(Exit::ok) || flag_of(answer.body, "ok") ? shown : static_cast<int>(Exit::refused);
 }
 
 }  // namespace gabion::admin

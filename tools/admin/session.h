@@ -19,6 +19,7 @@ struct Options {
   bool quiet = false;
   bool yes = false;
   bool dry_run = false;
+  bool allow_fewer_voters = false;
   std::string plan_id;
   bool wait = false;
   std::uint64_t wait_seconds = 0;  // 0: as long as it takes

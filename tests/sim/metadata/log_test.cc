@@ -211,6 +211,79 @@ TEST_CASE("after a kill the log opens on a full drive, in the space of the spare
   CHECK(log->last_index() == 1);
 }
 
+TEST_CASE("a suspended replica lets the log continue, and has everything once it is resumed") {
+  Fixture fixture(3);
+  std::vector<std::string> expected;
+  auto log = fixture.open().value();
+  const auto append = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      expected.push_back(text(static_cast<int>(expected.size())));
+      REQUIRE(fixture.append(*log, {expected.back()}).has_value());
+    }
+  };
+  append(10);
+  REQUIRE(fixture.world.run(log->hold_spare()));
+  fixture.fill(0);
+  fixture.world.run(log->suspend(0));
+  append(30);
+  CHECK(fixture.world.run(log->resume(0)).error().code == Errc::exhausted);
+  CHECK(log->suspended(0));
+  fixture.disks[0]->set_capacity(1ull << 40);
+  REQUIRE(fixture.world.run(log->resume(0)).has_value());
+  CHECK(log->healthy(0));
+  append(10);
+  log.reset();
+  for (auto& disk : fixture.disks) disk->crash(sim::Crash::drop_all);
+  CHECK(fixture.all(*fixture.open({false, true, true}).value()) == expected);
+}
+
+TEST_CASE("a suspended replica is not believed alone, is not resumed after a failure, and is never the last one") {
+  Fixture fixture(2);
+  auto log = fixture.open().value();
+  fixture.world.run(log->suspend(0));
+  fixture.world.run(log->suspend(1));
+  CHECK(log->healthy(1));
+  REQUIRE(fixture.append(*log, {"one"}).has_value());
+  fixture.disks[0]->fail_sync_after(0);
+  CHECK_FALSE(fixture.world.run(log->resume(0)).has_value());
+  CHECK_FALSE(log->suspended(0));
+  CHECK_FALSE(fixture.world.run(log->resume(0)).has_value());
+  log.reset();
+  CHECK(fixture.open({false, true}).error().code == Errc::unavailable);
+}
+
+TEST_CASE("a suspended replica loses nothing when the power fails at any step of its return") {
+  for (const int gone : {-1, 0, 1}) {  // the drive that is missing afterwards
+    bool completed = false;
+    for (std::uint64_t steps = 0; !completed; ++steps) {
+      INFO("missing drive " << gone << ", power cut after " << steps);
+      Fixture fixture(3);
+      std::vector<std::string> expected;
+      auto log = fixture.open().value();
+      for (int i = 0; i < 16; ++i) {
+        if (i == 4) fixture.world.run(log->suspend(0));
+        expected.push_back(text(i));
+        REQUIRE(fixture.append(*log, {text(i)}).has_value());
+      }
+      // The others write only the new members, which the returning replica does last.
+      fixture.disks[0]->cut_power_after(steps);
+      for (std::size_t i = 1; i < 3; ++i) fixture.disks[i]->cut_power_after(steps % 2 == 0 ? steps % 13 : 1000);
+      completed = fixture.world.run(log->resume(0)).has_value() && steps % 2 == 1;
+      if (fixture.append(*log, {"last"}).has_value()) expected.emplace_back("last");
+      log.reset();
+      for (auto& disk : fixture.disks) disk->crash(sim::Crash::random);
+      const bool only_member_gone = gone == 0 && steps % 2 == 0;  // two drives failed and the third is missing
+      if (only_member_gone) continue;
+      auto opened = fixture.open({gone == 0, gone == 1, false});
+      REQUIRE(opened.has_value());
+      auto found = fixture.all(**opened);
+      REQUIRE(found.size() >= expected.size());
+      found.resize(expected.size());
+      CHECK(found == expected);
+    }
+  }
+}
+
 TEST_CASE("too few working replicas refuse everything") {
   Fixture fixture(3);
   auto log = fixture.open({}, 2).value();

@@ -93,6 +93,7 @@ class FakeControl final : public serve::ClusterControl {
     }
     co_return cluster;
   }
+  task<Result<serve::ClusterView>> confirmed_view(Context ctx) override { return view(ctx); }
   task<Result<std::vector<serve::RaftGroupView>>> raft(Context) override {
     const bool left = leaving != NodeId{} && looks_until_left-- <= 0;
     serve::RaftGroupView group;

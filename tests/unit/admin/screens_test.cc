@@ -149,9 +149,10 @@ TEST_CASE("drives, ring, capacity, raft") {
   rig.control.cluster.drives.resize(1);
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
   CHECK(rig.out ==
-        "DRIVE     STATE  CAPACITY   USED      FREE      SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        ID\n"
+        "DRIVE     STATE  CAPACITY   USED      FREE      SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        "
+        "ID                                DEVICE\n"
         "n1/disk1  up     100.0 GiB  10.0 GiB  90.0 GiB  5000    -               -          1024    100.0   /mnt/disk1  "
-        "01000000000000000000000000000000\n");
+        "01000000000000000000000000000000  -\n");
   CHECK(rig.admin(admin::ring_show) == Exit::ok);
   CHECK(rig.out ==
         "epoch 9   1024 partitions of 6 places   imbalance 1.2%   0 crowded rows\n"
@@ -168,9 +169,10 @@ TEST_CASE("drives, ring, capacity, raft") {
   rig.control.cluster.drives[0].capacity = 0;
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
   CHECK(rig.out ==
-        "DRIVE     STATE  CAPACITY  USED  FREE  SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        ID\n"
+        "DRIVE     STATE  CAPACITY  USED  FREE  SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        "
+        "ID                                DEVICE\n"
         "n1/disk1  up     -         -     -     -       -               -          1024    100.0   /mnt/disk1  "
-        "01000000000000000000000000000000\n");
+        "01000000000000000000000000000000  -\n");
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
         "NODE   RAW  USED  USED%  FREE  FREE AT 4+2  SAVED\n"

@@ -32,6 +32,12 @@ std::vector<GroupStatus> led_by(NodeId self, std::vector<std::uint32_t> leaders)
 
 }  // namespace
 
+TEST_CASE("a node with a full metadata drive gives away even its only group, to a node with room") {
+  const NodeId self{1};
+  CHECK(next_handover(self, led_by(self, {1, 2, 2}), {{NodeId{2}, 2}}, {}, true) == Handover{0, NodeId{2}});
+  CHECK(next_handover(self, led_by(self, {1}), {}, {}, true) == std::nullopt);
+}
+
 TEST_CASE("a group goes to the voter that leads the fewest, when that is two less at least") {
   const NodeId self{1};
   const auto groups = led_by(self, {1, 1, 1, 2});

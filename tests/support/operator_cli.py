@@ -1,0 +1,54 @@
+"""Runs `gabion admin` against a Server, and joins further Servers to it."""
+
+import json
+import subprocess
+
+from outcome import check, wait_until
+from server import ROOT, Server, binary, clean_environment, free_port
+
+
+def admin(server, *arguments, code=0):
+    """The finished process. With code=None any exit code is accepted."""
+    environment = clean_environment(server.directory)
+    environment.update(GABION_ROOT_ACCESS_KEY=ROOT.access_key, GABION_ROOT_SECRET_KEY=ROOT.secret_key)
+    command = [binary(), "admin", "--endpoint", server.admin_endpoint, *arguments]
+    done = subprocess.run(
+        command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, check=False
+    )
+    check(code in (None, done.returncode), f"{' '.join(arguments)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+    return done
+
+
+def admin_json(server, *arguments):
+    return json.loads(admin(server, "--json", *arguments).stdout)
+
+
+def wait_status(server, condition, what, seconds=90):
+    """Waits until `cluster status` meets the condition, and returns that status."""
+
+    def met():
+        done = admin(server, "--json", "cluster", "status", code=None)
+        status = json.loads(done.stdout) if done.returncode == 0 else None
+        return status if status and condition(status) else None
+
+    return wait_until(met, seconds, what, step=0.3)
+
+
+def problems(status):
+    """The messages of the health problems, by code."""
+    found = {}
+    for problem in status["problems"]:
+        found[problem["code"]] = found.get(problem["code"], "") + problem["message"] + "\n"
+    return found
+
+
+def founder(directory, drives):
+    """A running node that others can join."""
+    return Server(directory, drives=drives, arguments=["--cluster-listen", f"127.0.0.1:{free_port()}"]).start()
+
+
+def joiner(first, directory, drives, *arguments):
+    """A node with a token for the cluster of the founder `first`. It is not started."""
+    token = admin(first, "cluster", "token").stdout.strip()
+    joining = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", first.arguments[1], "--token", token]
+    return Server(directory, drives=drives, arguments=[*joining, *arguments])

@@ -1,0 +1,170 @@
+// The metadata's voters in plans, status and ok-to-stop; full drives and shared devices in status.
+#include "server/admin/voters.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "server/admin/admin_json.h"
+#include "server/admin/node_health.h"
+#include "server/admin/ok_to_stop.h"
+#include "tests/unit/admin/control_rig.h"
+
+namespace gabion::test {
+namespace {
+
+using Codes = std::vector<std::string>;
+
+// n1 leads group 0; every voter has all 1,000 entries.
+void set_voters(ControlRig& rig, const std::vector<std::uint32_t>& nodes) {
+  serve::RaftGroupView group;
+  group.leader = NodeId{1};
+  group.term = 1;
+  group.last_index = group.committed = 1000;
+  for (const std::uint32_t node : nodes) group.members.push_back({NodeId{node}, serve::RaftRole::voter, 1000});
+  rig.reports[0].groups = {group};
+}
+
+void give_metadata_role(ControlRig& rig, int index) {
+  auto current = rig.state();
+  current.state.mutable_nodes(index)->set_metadata(true);
+  rig.store(std::move(current.state), current.version);
+}
+
+template <class Items>
+Codes codes_in(const Items& items) {
+  Codes codes;
+  for (const auto& item : items) codes.push_back(item.code);
+  return codes;
+}
+
+std::vector<serve::Problem> own_problems(const serve::ClusterView& view) {
+  std::vector<serve::Problem> found = serve::problems(view);
+  std::erase_if(found, [](const serve::Problem& problem) {
+    return !problem.code.ends_with("_FULL") && !problem.code.ends_with("_SUSPENDED") && !problem.code.ends_with("_VOTERS");
+  });
+  return found;
+}
+
+}  // namespace
+
+TEST_CASE("voters: a drain that costs one needs an override, unless a node that is up can take its place") {
+  ControlRig rig;
+  set_voters(rig, {1, 2, 3});
+  Change drain = of_node(ChangeKind::drain_node, 3);
+  const auto refused = rig.plan(drain);
+  REQUIRE(refused.has_error());
+  CHECK(refused.error().code == Errc::denied);
+  CHECK(refused.error().message.starts_with("the metadata would go from 3 voters to 2"));
+  drain.allow_fewer_voters = true;
+  const auto allowed = rig.plan(drain);
+  REQUIRE(allowed.has_value());
+  REQUIRE(allowed->warnings.size() == 1);
+  CHECK(allowed->warnings[0].starts_with("the metadata would go from 3 voters to 2"));
+  drain.allow_fewer_voters = false;
+  CHECK(rig.apply(drain, allowed->id).error().code == Errc::denied);
+
+  give_metadata_role(rig, 3);
+  CHECK(rig.plan(drain).value().warnings.empty());
+  rig.reports[3].up = false;
+  CHECK(rig.plan(drain).error().code == Errc::denied);
+}
+
+TEST_CASE("voters: giving up a lost one is not refused, and the plan says what remains") {
+  ControlRig rig;
+  set_voters(rig, {1, 2, 3});
+  rig.reports[2].up = false;
+  const auto plan = rig.plan(of_node(ChangeKind::give_up_node, 3));
+  REQUIRE(plan.has_value());
+  REQUIRE(plan->warnings.size() == 1);
+  CHECK(plan->warnings[0].starts_with("the metadata would go from 3 voters to 2"));
+}
+
+TEST_CASE("voters: status counts them instead of roles, and warns of too few") {
+  ControlRig rig;
+  give_metadata_role(rig, 3);
+  set_voters(rig, {1, 2, 3});
+  rig.reports[1].up = false;
+  const auto status = serve::cluster_json(rig.view());
+  CHECK(status.at("metadataMembers") == 3);
+  CHECK(status.at("metadataMembersUp") == 2);
+  CHECK(own_problems(rig.view()).empty());
+  set_voters(rig, {1});
+  CHECK(codes_in(own_problems(rig.view())) == Codes{"METADATA_TOO_FEW_VOTERS"});
+}
+
+TEST_CASE("voters: nodes may stop only if a quorum of those that are caught up remains") {
+  ControlRig rig;
+  set_voters(rig, {1, 2, 3});
+  serve::ClusterView view = rig.view();
+  const auto quorum_lost = [&](const std::vector<NodeId>& stopping) {
+    const Codes codes = codes_in(serve::stop_obstacles(view, stopping));
+    return std::count(codes.begin(), codes.end(), "QUORUM_LOST") == 1;
+  };
+  CHECK_FALSE(quorum_lost({NodeId{1}}));
+  CHECK(quorum_lost({NodeId{1}, NodeId{2}}));
+  view.groups[0].members[2].matched = 990;
+  CHECK_FALSE(quorum_lost({NodeId{2}}));
+  view.groups[0].members[2].matched = 500;
+  REQUIRE(quorum_lost({NodeId{2}}));
+  CHECK(serve::stop_obstacles(view, {NodeId{2}})[0].message ==
+        "metadata group 0 needs 2 of its 3 voters and would have 1: n2 would stop, n3 is 500 entries behind");
+  CHECK_FALSE(quorum_lost({NodeId{3}}));
+  view = rig.view();
+  view.nodes[2].silent = true;
+  CHECK(quorum_lost({NodeId{2}}));
+  view = rig.view();
+  view.nodes[2].full_metadata_drives = {{"n3/disk1", false}};
+  CHECK(quorum_lost({NodeId{2}}));
+  view.groups[0].leader = NodeId{};
+  CHECK(serve::stop_obstacles(view, {NodeId{6}}).at(0).code == "GROUP_UNKNOWN");
+}
+
+TEST_CASE("full drives are problems, and errors where they stop writes") {
+  ControlRig rig;
+  set_voters(rig, {1, 2, 3});
+  rig.reports[0].full_metadata_drives = {{"n1/disk1", true}};
+  rig.reports[1].full_metadata_drives = {{"n2/disk1", false}};
+  rig.reports[5].drives[0].full = true;
+  CHECK(codes_in(own_problems(rig.view())) == Codes{"METADATA_COPY_SUSPENDED", "METADATA_DRIVE_FULL", "DRIVE_FULL"});
+  CHECK(serve::health(own_problems(rig.view())) == serve::Health::warn);
+  rig.reports[0].full_metadata_drives.push_back({"n1/disk2", false});
+  CHECK(own_problems(rig.view()).front().message == "metadata drive n1/disk2 is full: new objects are rejected");
+  CHECK(serve::health(own_problems(rig.view())) == serve::Health::error);
+  rig.reports[0].full_metadata_drives.clear();
+  for (std::size_t node = 0; node < 4; ++node) {
+    for (auto& drive : rig.reports[node].drives) drive.full = true;
+  }
+  CHECK(serve::health(own_problems(rig.view())) == serve::Health::error);
+}
+
+TEST_CASE("a file system counts once, and drives of one device are flagged, but only within one machine") {
+  struct Mounted {
+    std::uint32_t node, drive;
+    std::string machine;
+    std::uint64_t file_system;
+  };
+  // Two directories of one partition, another partition of that device, and the same numbers on another machine.
+  const std::vector<Mounted> mounts{{1, 1, "a", 7}, {1, 2, "a", 7}, {2, 1, "a", 8}, {3, 1, "b", 7}};
+  std::vector<metadata::cluster::NodeStatus> nodes(3);
+  for (const Mounted& mounted : mounts) {
+    auto& node = nodes[mounted.node - 1];
+    node.node = NodeId{mounted.node};
+    node.up = true;
+    node.drives.insert(drive_id(mounted.node, mounted.drive));
+    auto& drive = *node.last.add_drives();
+    drive.set_id(std::string(drive_id(mounted.node, mounted.drive).raw()));
+    drive.set_total_bytes(100 * GiB);
+    drive.set_available_bytes(60 * GiB);
+    drive.set_machine(mounted.machine);
+    drive.set_file_system(mounted.file_system);
+    drive.set_device("sda");
+  }
+  ControlRig rig;
+  rig.reports = serve::reports_of(nodes);
+  const auto status = serve::cluster_json(rig.view());
+  CHECK(status.at("capacity").at("rawBytes") == 300 * GiB);
+  CHECK(status.at("capacity").at("availableBytes") == 180 * GiB);
+  REQUIRE(status.at("notices").as_array().size() == 1);
+  CHECK(status.at("notices").at(0).at("drives") == boost::json::array{"n1/disk1", "n1/disk2", "n2/disk1"});
+}
+
+}  // namespace gabion::test
