@@ -40,8 +40,9 @@ class Store:
         self.writes = 0
         wide = min(WIDE_OBJECTS, objects * 4 // 5) // len(TENANTS)
         small = -(-objects // len(TENANTS)) - wide
-        self.bulk = [KeySet(tenant, f"{tenant}/wide/", WIDE_BYTES, WIDE_BYTES, wide, wide) for tenant in TENANTS]
-        self.bulk += [KeySet(tenant, f"{tenant}/small/", 64, 512, small, small) for tenant in TENANTS]
+        sets = [KeySet(tenant, f"{tenant}/wide/", WIDE_BYTES, WIDE_BYTES, wide, wide) for tenant in TENANTS]
+        sets += [KeySet(tenant, f"{tenant}/small/", 64, 512, small, small) for tenant in TENANTS]
+        self.bulk = {keys.prefix: keys for keys in sets}
         table_size = max(64 * KIB, len(TENANTS) * (wide * WIDE_BYTES + small * 500) // TABLES_WANTED)
         # Variables rather than flags: a release that does not know them still starts.
         environment = [f"GABION_METADATA_TABLE_SIZE={table_size}", f"GABION_METADATA_OPEN_FILES={OPEN_FILES}"]
@@ -90,7 +91,7 @@ class Store:
                 for number in range(3):
                     self.put(client, tenant, MIXED, f"sized/{size}-{number}", size)
             self.put(client, tenant, MIXED, "large", LARGE_SIZES[tenant], multipart=tenant != "default")
-        for keys in self.bulk:
+        for keys in self.bulk.values():
             # The prefill of --op get writes each key once, and retries. Every release has it. A report means that it succeeded.
             size = f"{keys.least}-{keys.most}"
             self.bench(keys, "--op", "get", "--size", size, "--unsigned-payload", "--warmup", "0", "--duration", "1ms")

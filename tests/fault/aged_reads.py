@@ -51,9 +51,9 @@ class Reader:
 def hot_key(reader):
     """One key again and again, between reads of cold keys: its neighbours, or those of another tenant."""
     store = reader.store
-    for keys in store.bulk:
+    for keys in store.bulk.values():
         for turn in range(reader.sample // 2):
-            hot = store.random.choice(store.bulk) if turn % 2 else keys
+            hot = store.random.choice(list(store.bulk.values())) if turn % 2 else keys
             reader.expect_bulk(hot, 0)
             reader.expect_bulk(hot, 0)
             reader.expect_bulk(keys, store.random.randrange(keys.written))
@@ -61,7 +61,7 @@ def hot_key(reader):
 
 def list_then_get(reader):
     """As `aws s3 sync` does, after another object was read. One page is at the end of the live keys."""
-    for keys in reader.store.bulk:
+    for keys in reader.store.bulk.values():
         for _ in range(2):
             reader.expect_bulk(keys, 0)
         starts = [reader.store.random.randrange(keys.live) for _ in range(-(-reader.sample // PAGE))]
@@ -75,7 +75,7 @@ def list_then_get(reader):
 def missing_keys(reader):
     """Keys that sort between stored ones, and keys that only another tenant has."""
     store = reader.store
-    for keys in store.bulk:
+    for keys in store.bulk.values():
         other = TENANTS[TENANTS.index(keys.tenant) - 1]
         for _ in range(reader.sample // 3):
             key = keys.key(store.random.randrange(keys.written))
@@ -103,7 +103,7 @@ def all_sizes(reader):
 def copies(reader):
     """Copies cold objects to another bucket, which rewraps their keys, and then reads both."""
     store = reader.store
-    for keys in store.bulk:
+    for keys in store.bulk.values():
         for _ in range(3):
             number = store.random.randrange(keys.live)
             target = f"{keys.prefix}{store.random.randrange(8)}"

@@ -17,7 +17,7 @@ from datetime import timedelta
 from aged_model import BULK, MIXED, SIZES, TENANTS, Store, retried, succeed
 from aged_reads import read_like_clients
 from outcome import check, check_equal, run_test, say, wait_until
-from ranges import split, wait_settled
+from ranges import begin_split, settled
 from s3 import Unknown
 from shifted import DAY, content_md5, shifted_environment
 
@@ -65,12 +65,23 @@ def kill(store):
         store.objects["acme", MIXED, key] = data
 
 
+def split_in_half(store, keys):
+    """Does not wait for the two groups to remove each other's rows: the next rounds run while they do."""
+    group = begin_split(store.cluster, f"{keys.tenant}:{BULK}", keys.key(keys.live // 2))
+
+    def serves():
+        return any(item["group"] == group and item["leader"] for item in store.admin("range", "ls")["items"])
+
+    wait_until(serves, store.patience, f"the new group {group} has a leader", step=0.2)
+
+
+def wait_for_splits(store):
+    wait_until(lambda: settled(store.cluster), store.patience, "the groups have removed the rows that moved", step=0.3)
+
+
 def split_range(store):
     """The new group starts from a copy of the tables, none of which it has opened."""
-    keys = store.bulk[1]
-    count = len(store.admin("range", "ls")["items"])
-    split(store.cluster, f"{keys.tenant}:{BULK}", keys.key(keys.live // 2), seconds=store.patience)
-    wait_settled(store.cluster, count + 1, seconds=store.patience)
+    split_in_half(store, store.bulk["globex/small/"])
 
 
 def rotate_keys(store):
@@ -85,9 +96,10 @@ def rotate_keys(store):
 
 
 def delete_most(store):
-    """All but a hundredth of one tenant's small objects and a third of its wide ones."""
-    client = store.client("globex")
-    for keys, share in ((store.bulk[5], 100), (store.bulk[2], 3)):
+    """Leaves a hundredth of one set of keys, and a fifth of two others."""
+    for prefix, share in (("globex/small/", 100), ("globex/wide/", 5), ("default/wide/", 5)):
+        keys = store.bulk[prefix]
+        client = store.client(keys.tenant)
         left = max(10, keys.live // share)
         for start in range(left, keys.live, 1000):
             batch = [keys.key(number) for number in range(start, min(start + 1000, keys.live))]
@@ -155,15 +167,14 @@ def join_nodes(store):
 
 def return_after_split(store):
     """A member that was down during a split receives the new group's state when it returns."""
-    cluster, keys = store.cluster, store.bulk[2]
-    count = len(store.admin("range", "ls")["items"])
+    cluster = store.cluster
+    wait_for_splits(store)
     lead_everything(store, "n1")
     cluster.kill("n2")
-    split(cluster, f"{keys.tenant}:{BULK}", keys.key(keys.live // 2), seconds=store.patience)
+    split_in_half(store, store.bulk["globex/wide/"])
     store.churn()
     cluster.start("n2")
     cluster.wait_up()
-    wait_settled(cluster, count + 1, seconds=store.patience)
     return lead_everything(store, "n2")
 
 
@@ -175,7 +186,7 @@ def kill_all(store):
 
 def read_everything(store):
     """Not a sample: every byte of every bulk object."""
-    for keys in store.bulk:
+    for keys in store.bulk.values():
         report = store.bench(keys, "--op", "get", "--verify", "--no-prefill", "--once")
         check_equal(report["errors"], {}, f"errors in reading everything under {keys.prefix}")
         check_equal(report["operations"]["GET"]["count"], keys.live, f"verified objects under {keys.prefix}")
@@ -183,9 +194,10 @@ def read_everything(store):
 
 def deep_scrub(store):
     """The cluster's own verification agrees with the model."""
+    wait_for_splits(store)
     store.cluster.admin("scrub", "start", "--deep", "--wait", timeout=store.patience)
     findings = store.admin("scrub", "status")["job"]["findings"]
-    stored = sum(keys.live for keys in store.bulk) + sum(data is not None for data in store.objects.values())
+    stored = sum(keys.live for keys in store.bulk.values()) + sum(data is not None for data in store.objects.values())
     check_equal(findings["verifiedObjects"], stored, f"objects that the deep scrub verified: {findings}")
     check_equal(store.admin("repair", "lost")["items"], [], "lost objects")
 
@@ -219,7 +231,8 @@ def body(directory):
     with store.cluster:
         began = time.monotonic()
         store.fill()
-        say(f"{sum(keys.written for keys in store.bulk)} objects of {len(TENANTS)} tenants, {time.monotonic() - began:.1f} s")
+        written = sum(keys.written for keys in store.bulk.values())
+        say(f"{written} objects of {len(TENANTS)} tenants, {time.monotonic() - began:.1f} s")
         run_round(store, restart)
         say(f"{store.tables()} table files")
         check(store.tables() >= TABLES_MIN, f"the store must have at least {TABLES_MIN} table files")

@@ -145,7 +145,8 @@ def plain_objects(r):
         r.send(who, "PUT", "/plain")
     r.store("root", "plain", "kept/inline", INLINE)  # the same name as another tenant's object
     attributes = {"content-type": "image/png", "cache-control": "max-age=60", "x-amz-meta-owner": "bob"}
-    inline = r.store("acme", "plain", "kept/inline", INLINE, attributes | {"x-amz-tagging": "a=1&b=2", "x-amz-acl": "public-read"})
+    attributes |= {"x-amz-tagging": "a=1&b=2", "x-amz-acl": "public-read"}
+    inline = r.store("acme", "plain", "kept/inline", INLINE, attributes)
     r.expect("bob", "plain", "kept/inline", inline)
     r.store("acme", "plain", "kept/empty", 0)
     r.store("acme", "plain", "kept/replicated", REPLICATED)
