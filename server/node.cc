@@ -92,8 +92,8 @@ class Front {
 Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry)
     : config_(config), storage_(storage), clock_(clock), rng_(rng),
       body_memory_(storage.memory(), clock, std::chrono::seconds(config.memory_wait_seconds)), threads_(threads),
-      sessions_(storage.secrets().master_key, storage.directory(), rng), web_(clock), providers_(web_, clock),
-      backend_{storage.directory(), storage.accounts(), sessions_, providers_, clock, rng},
+      sessions_(storage.secrets().master_key, storage.tenancy().directory(), rng), web_(clock), providers_(web_, clock),
+      backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng},
       console_(backend_, storage.metadata(), storage.audit()),
       admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_,
              [this] { return failure(); }) {
@@ -118,11 +118,11 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       [this](Context ctx, gateway::s3::Delivery delivery) { return s3_->deliver(ctx, std::move(delivery)); });
   reports_->add_to(registry);
   gateway::s3::SettleUsage settle_usage;
-  if (config.usage_durable == "yes") settle_usage = [this] { return storage_.bookkeeper().settle(); };
+  if (config.usage_durable == "yes") settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
   s3_ = std::make_unique<gateway::s3::S3Handler>(
       s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng, [] { return t_md5_lanes; },
       [this] { return serving_ && storage_.ready(); }, s3_metrics_,
-      gateway::s3::Companions{storage.audit(), &storage.meter(), &storage.limiter(),
+      gateway::s3::Companions{storage.audit(), &storage.tenancy().meter(), &storage.tenancy().limiter(),
                               [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
                                 return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
                                                                              std::move(code));

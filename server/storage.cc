@@ -25,7 +25,6 @@ constexpr Duration kWatchInterval = std::chrono::seconds(2);
 constexpr Duration kAskInterval = std::chrono::milliseconds(500);
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
 constexpr const char* kTenant = "default";
-constexpr WallMicros kMicrosPerSecond = 1'000'000;
 
 std::size_t memory_budget(const Config& config) {
   if (config.memory_bytes != 0) return config.memory_bytes;
@@ -72,8 +71,12 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   join_service_ = std::make_unique<JoinService>(metadata(), secrets_, clock_, rng_);
   port_->router().add({rpc::Method::join}, *join_service_);
   open_rotation();
-  open_accounts();
-  open_keys();
+  tenancy_ = std::make_unique<Tenancy>(Tenancy::Needs{config_, secrets_, metadata(), clock_, rng_, accounts_thread_.executor(),
+                                                      io_threads_, [this](const auto& record) { rotation_->hear(record); }});
+  keys_ = std::make_unique<gateway::data::KeyStore>(secrets_.master_key, metadata(), clock_, rng_);
+  maintenance_ = std::make_unique<NodeMaintenance>(NodeMaintenance::Needs{
+      config_, self(), *metadata_, metadata(), *keys_, version_ids_, clock_, rng_, moving_.executor(), background_.executor(),
+      accounts_thread_.executor(), [this]() -> ClusterDuties& { return *duties_; }});
   open_administration();
   layout_ = std::make_unique<ClusterLayout>(*port_, drives_, self(), clock_);
   duties_ = std::make_unique<ClusterDuties>(
@@ -92,9 +95,10 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY_OK(open_drives(current.state, fresh));
   TRY(current, wait_for_cluster());
   TRY_OK(layout_->apply(current.state));
-  share_limits(current.state);
+  tenancy_->share_limits(current.state);
   open_data_path();
-  open_books();
+  maintenance_->attach(*blocks_);
+  tenancy_->open_ledger(*blocks_, cluster_, self(), [this] { return duties_->collects_here(); });
   // A wrong master key must be found out now, not at the first read.
   auto key = block_on(background_.executor(), keys_->tenant_key(Context{}, kTenant));
   if (!key) return Error(Errc::invalid, "the master key is not the one this cluster was created with: " + key.error().message);
@@ -282,61 +286,13 @@ void Storage::open_data_path() {
   layout_->service().watch_reads(clock_, [pace = &blocks_->core().pace](Duration took) {
     pace->client_read(gateway::data::Pace::Where::drive, took);
   });
-  health_records_ = std::make_unique<gateway::data::HealthRecords>(metadata());
-  gateway::data::CensusTaker::CensusOptions census;
-  census.leads = [this] { return duties_->collects_here(); };
-  census.destroyed = [this](std::string_view wrapped) { return keys_->is_destroyed(wrapped); };
-  census_ = std::make_unique<gateway::data::CensusTaker>(metadata(), *health_records_, clock_, std::move(census));
-  repairer_ = std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{});
-  rebalancer_ = std::make_unique<gateway::data::Rebalancer>(*blocks_, *repairer_, gateway::data::Rebalancer::RebalanceOptions{});
-  reencoder_ = std::make_unique<gateway::data::Reencoder>(*blocks_, gateway::data::Reencoder::ReencodeOptions{});
-  object_scrubber_ = std::make_unique<gateway::data::ObjectScrubber>(blocks_->core(), *health_records_, version_ids_);
-  loss_watch_ = std::make_unique<gateway::data::LossWatch>(blocks_->core(), *object_scrubber_, *repairer_,
-                                                           [this] { return duties_->collects_here(); });
-  scrubber_ = std::make_unique<gateway::data::Scrubber>(*blocks_, *repairer_,
-                                                        gateway::data::Scrubber::ScrubOptions{.objects = object_scrubber_.get()});
-  sweeper_ = std::make_unique<gateway::data::OrphanSweeper>(
-      *blocks_, gateway::data::OrphanSweeper::SweepOptions{.memory_bytes = config_.orphans_memory_bytes});
-  gateway::data::Collector::CollectorOptions collect;
-  collect.grace = std::chrono::seconds(config_.gc_grace_seconds);
-  collect.interval = std::min(collect.interval, collect.grace);
-  collect.collects_here = [this] { return duties_->collects_here(); };
-  collect.pinned_elsewhere = [this](Context ctx) { return duties_->pinned_elsewhere(ctx); };
-  collector_ = std::make_unique<gateway::data::Collector>(*blocks_, std::move(collect));
-  gateway::upkeep::Lifecycle::LifecycleOptions lifecycle;
-  lifecycle.node = static_cast<std::uint32_t>(self());
-  lifecycle.day = config_.lifecycle_day_seconds * kMicrosPerSecond;
-  lifecycle.interval = config_.lifecycle_interval_seconds * kMicrosPerSecond;
-  lifecycle.data = blocks_.get();
-  lifecycle.bytes = &blocks_->core().work_limit;
-  lifecycle_ = std::make_unique<gateway::upkeep::Lifecycle>(metadata(), clock_, rng_, lifecycle);
-}
-
-void Storage::open_books() {
-  auto sheets = gateway::usage::open_shared_sheets(fmt::format("{}-{}", cluster_.to_hex(), to_string(self())));
-  if (sheets) meter_.keep_in(*std::move(sheets));
-  else LOG(warn, "usage", "a crash would lose the last seconds of traffic metering", field("error", sheets.error().message));
-  gateway::usage::Bookkeeper::Options options;
-  options.metadata = &metadata();
-  options.data = blocks_.get();
-  options.meter = &meter_;
-  options.clock = &clock_;
-  options.source = fmt::format("{}-{:016x}", to_string(self()), rng_.next());
-  options.leads = [this] { return duties_->collects_here(); };
-  bookkeeper_ = std::make_unique<gateway::usage::Bookkeeper>(std::move(options));
 }
 
 void Storage::start() {
   if (audit_) audit_->start();
   drives_.start();
-  directory_->start();
-  limiter_->start();
+  tenancy_->start();
   keys_->start(accounts_thread_.executor());
-  repairer_->start(moving_.executor());
-  rebalancer_->start(moving_.executor());
-  reencoder_->start(moving_.executor());
-  scrubber_->start(moving_.executor());
-  sweeper_->start(moving_.executor());
   events_->start();
   rotation_->start(background_.executor());
   spawn(background_.executor(), gate_, "watch", watch());
@@ -345,22 +301,15 @@ void Storage::start() {
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());
   spawn(background_.executor(), gate_, "ask failed drives", ask_failed_drives());
   spawn(background_.executor(), gate_, "give up hanging drives", give_up_hanging_drives());
-  duties_->start(background_.executor(),
-                 {blocks_->core(), *repairer_, *rebalancer_, *reencoder_, *scrubber_, *sweeper_, *rewrapper_},
+  duties_->start(background_.executor(), maintenance_->start(),
                  [this](const metadata::Metadata::VersionedClusterState& current) {
-                   lifecycle_->set_paused(current.state.background().paused());
+                   maintenance_->set_paused(current.state.background().paused());
                    return keep_state(current);
                  });
   block_on(background_.executor(), duties_->wait_for_time());
   // They remove what is over, and write down when.
-  traces_->start(accounts_thread_.executor());
-  rewrapper_->start(moving_.executor());
-  census_->start(moving_.executor());
-  loss_watch_->start(moving_.executor());
-  destroyer_->start(moving_.executor());
-  collector_->start(background_.executor());
-  bookkeeper_->start(background_.executor());
-  lifecycle_->start(moving_.executor());
+  maintenance_->start_timed();
+  tenancy_->bookkeeper().start(background_.executor());
   started_ = true;
 }
 
@@ -375,10 +324,10 @@ void Storage::stop() {
   membership_changed_.set();
   // Together: where the metadata is out of reach, each may take its whole patience, and those not told yet would begin again.
   Gate needing_the_lead, moving_data;
-  const auto begin_to_stop = [&executor](Gate& gate, auto&... parts) { (spawn(executor, gate, "stop", parts->stop()), ...); };
-  begin_to_stop(needing_the_lead, bookkeeper_, rotation_, directory_, limiter_, traces_, destroyer_, rewrapper_, duties_,
-                lifecycle_, census_);
-  begin_to_stop(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_, loss_watch_);
+  tenancy_->begin_stop(executor, needing_the_lead);
+  spawn(executor, needing_the_lead, "stop", rotation_->stop());
+  spawn(executor, needing_the_lead, "stop", duties_->stop());
+  maintenance_->begin_stop(needing_the_lead, moving_data);
   events_->stop();
   block_on(executor, needing_the_lead.close());
   blocks_->core().work_limit.set(0);  // nobody waits for his turn any more
@@ -418,7 +367,7 @@ task<void> Storage::ask_failed_drives() {
   while (!stopping_) {
     Context ctx;
     ctx.deadline = clock_.now() + kAskInterval;
-    if (co_await layout_->placement().refresh_failed(ctx)) repairer_->wake();
+    if (co_await layout_->placement().refresh_failed(ctx)) maintenance_->wake_repair();
     co_await clock_.sleep(kAskInterval);
   }
 }
@@ -460,16 +409,8 @@ task<void> Storage::lose_drive(LocalDrive& drive, std::string why) {
 void Storage::register_metrics() {
   registry_.add("gabion_drives", "Drives of the cluster.", "", [this] { return double(drives_total()); });
   blocks_->core().metrics.add_to(registry_, *memory_);
-  repairer_->add_to(registry_);
-  rebalancer_->add_to(registry_);
-  reencoder_->add_to(registry_);
-  census_->add_to(registry_);
-  loss_watch_->add_to(registry_);
-  collector_->add_to(registry_);
-  sweeper_->add_to(registry_);
-  limiter_->add_to(registry_);
-  lifecycle_->add_to(registry_);
-  rewrapper_->add_to(registry_);
+  maintenance_->add_to(registry_);
+  tenancy_->limiter().add_to(registry_);
 }
 
 }  // namespace gabion::serve

@@ -1,6 +1,7 @@
 // Storage is everything of a node below the gateway's dialects: its drives with their engines, its part in the metadata, its
-// place in the cluster, the keys, the data path, repair and collection. open() blocks; everything else is called from one
-// thread unless it says otherwise. The configuration, the clock, the randomness and the registry outlive it.
+// place in the cluster, the keys and the data path. It starts and stops Tenancy and NodeMaintenance, which have the other
+// services. open() blocks; everything else is called from one thread unless it says otherwise. The configuration, the clock, the
+// randomness and the registry outlive it.
 #pragma once
 
 #include <boost/asio/strand.hpp>
@@ -15,19 +16,6 @@
 #include "common/metrics.h"
 #include "common/steered_clock.h"
 #include "gateway/data/block_store.h"
-#include "gateway/iam/passwords.h"
-#include "gateway/upkeep/lifecycle.h"
-#include "gateway/usage/bookkeeper.h"
-#include "maintenance/census.h"
-#include "maintenance/collector.h"
-#include "maintenance/destroyer.h"
-#include "maintenance/loss_watch.h"
-#include "maintenance/orphans.h"
-#include "maintenance/rebalance.h"
-#include "maintenance/reencode.h"
-#include "maintenance/repair.h"
-#include "maintenance/rewrap.h"
-#include "maintenance/scrub.h"
 #include "server/admin/administration.h"
 #include "server/cluster/cluster_duties.h"
 #include "server/cluster/cluster_layout.h"
@@ -39,9 +27,10 @@
 #include "server/config/config.h"
 #include "server/config/threads.h"
 #include "server/keys/master_key_rotation.h"
-#include "server/keys/trace_eraser.h"
 #include "server/node_audit.h"
 #include "server/node_events.h"
+#include "server/node_maintenance.h"
+#include "server/tenancy.h"
 
 namespace gabion::serve {
 
@@ -69,12 +58,8 @@ class Storage {
   const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
   NodeId self() const { return self_; }
   std::uint16_t cluster_port() const { return port_->port(); }
-  gateway::iam::Directory& directory() { return *directory_; }
-  gateway::iam::Accounts& accounts() { return *accounts_; }
-  gateway::limits::Limiter& limiter() { return *limiter_; }
+  Tenancy& tenancy() { return *tenancy_; }
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
-  gateway::usage::Meter& meter() { return meter_; }
-  gateway::usage::Bookkeeper& bookkeeper() { return *bookkeeper_; }
   gateway::http::Handler& administration() { return administration_->http(); }
   erasure::Profile profile() const { return layout_->profile(); }
   std::size_t drives_up() const { return layout_->placement().view()->up_count(); }
@@ -101,15 +86,8 @@ class Storage {
   Result<void> tell_description(const metadata::ClusterState& state);
   void mark_cluster_complete();
   void open_data_path();
-  void open_books();
   void register_metrics();
 
-  void open_accounts();
-  // Among the gateways of the cluster, also those that do not answer for a while.
-  void share_limits(const metadata::ClusterState& state);
-  void open_keys();
-  // Nothing is left of erased records, and of these manifests, in what this node has of the metadata.
-  task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
   void open_administration();
   void open_rotation();
   // Where this node finds them at its next start. On the background executor.
@@ -164,33 +142,14 @@ class Storage {
   std::unique_ptr<ClusterLayout> layout_;
   std::unique_ptr<ClusterDuties> duties_;
   std::unique_ptr<JoinService> join_service_;
-  std::unique_ptr<gateway::limits::Limiter> limiter_;
-  std::unique_ptr<gateway::iam::Directory> directory_;
-  IoThread passwords_thread_{"passwords", kMovingNiceness};  // hashing them takes a processor for long
-  std::unique_ptr<gateway::iam::Passwords> passwords_;
-  std::unique_ptr<gateway::iam::Accounts> accounts_;
+  std::unique_ptr<Tenancy> tenancy_;
   std::unique_ptr<MasterKeyRotation> rotation_;
   std::unique_ptr<gateway::data::KeyStore> keys_;
-  std::unique_ptr<gateway::data::Rewrapper> rewrapper_;
-  std::unique_ptr<gateway::data::Destroyer> destroyer_;
-  std::unique_ptr<TraceEraser> traces_;
   std::optional<gateway::audit::SigningKey> receipts_;
   std::unique_ptr<Administration> administration_;
   std::unique_ptr<gateway::data::MemoryBudget> memory_;
   std::unique_ptr<gateway::data::BlockStore> blocks_;
-  std::unique_ptr<gateway::data::HealthRecords> health_records_;
-  std::unique_ptr<gateway::data::CensusTaker> census_;
-  std::unique_ptr<gateway::data::Repairer> repairer_;
-  std::unique_ptr<gateway::data::Rebalancer> rebalancer_;
-  std::unique_ptr<gateway::data::Reencoder> reencoder_;
-  std::unique_ptr<gateway::data::ObjectScrubber> object_scrubber_;
-  std::unique_ptr<gateway::data::LossWatch> loss_watch_;
-  std::unique_ptr<gateway::data::Scrubber> scrubber_;
-  std::unique_ptr<gateway::data::OrphanSweeper> sweeper_;
-  std::unique_ptr<gateway::data::Collector> collector_;
-  gateway::usage::Meter meter_;
-  std::unique_ptr<gateway::usage::Bookkeeper> bookkeeper_;
-  std::unique_ptr<gateway::upkeep::Lifecycle> lifecycle_;
+  std::unique_ptr<NodeMaintenance> maintenance_;
   std::unique_ptr<NodeEvents> events_;
 };
 

@@ -12,12 +12,12 @@ void Storage::open_rotation() {
   options.keep = [this](std::vector<SecretKey> keys) {
     return run_on(background_.executor(), keep_master_keys(std::move(keys)));
   };
-  options.wrap_anew = {[this](Context ctx) { return accounts_->seal_anew(ctx); },
+  options.wrap_anew = {[this](Context ctx) { return tenancy_->accounts().seal_anew(ctx); },
                        [this](Context ctx) { return keys_->wrap_keys_anew(ctx); },
                        [this](Context ctx) { return wrap_authority_anew(ctx); }};
   options.self = [this] { return self(); };
   options.leader = [this] { return metadata_->leader(); };
-  options.catch_up = [this](Context ctx) { return directory_->catch_up(ctx); };
+  options.catch_up = [this](Context ctx) { return tenancy_->directory().catch_up(ctx); };
   options.ask = [this](Context ctx, NodeId node, AdminRequest request) {
     return ask_node(*port_, ctx, node, std::move(request));
   };

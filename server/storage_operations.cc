@@ -19,67 +19,6 @@ constexpr std::uint64_t kAssumedRate = 64 * MiB;  // of a node without a limit, 
 
 }  // namespace
 
-void Storage::open_accounts() {
-  gateway::limits::Limiter::Options limits;
-  limits.metadata = &metadata();
-  limits.clock = &clock_;
-  limits.executor = accounts_thread_.executor();
-  limits.threads = io_threads_;
-  limits.turns = config_.turns;
-  limits.worked = [processors = usable_processors()] { return processor_time() / processors; };
-  limiter_ = std::make_unique<gateway::limits::Limiter>(limits);
-  gateway::iam::Directory::Options directory;
-  directory.tell = [this](const auto& tenants) { limiter_->follow(tenants); };
-  directory.metadata = &metadata();
-  directory.master = secrets_.master_key;
-  directory.root_key = secrets_.access_key;
-  directory.root_secret = secrets_.secret_key;
-  directory.clock = &clock_;
-  directory.executor = accounts_thread_.executor();
-  directory.others = [this](const metadata::Record& record) { rotation_->hear(record); };
-  directory_ = std::make_unique<gateway::iam::Directory>(std::move(directory));
-  gateway::iam::Accounts::Options accounts;
-  accounts.metadata = &metadata();
-  accounts.directory = directory_.get();
-  accounts.clock = &clock_;
-  accounts.rng = &rng_;
-  passwords_ = std::make_unique<gateway::iam::Passwords>(passwords_thread_.executor(), clock_, rng_);
-  accounts.passwords = passwords_.get();
-  accounts_ = std::make_unique<gateway::iam::Accounts>(accounts);
-}
-
-void Storage::share_limits(const metadata::ClusterState& state) {
-  const auto gateways = std::count_if(state.nodes().begin(), state.nodes().end(),
-                                      [](const auto& node) { return node.gateway() && !node.out(); });
-  limiter_->set_gateways(static_cast<unsigned>(gateways));
-}
-
-void Storage::open_keys() {
-  keys_ = std::make_unique<gateway::data::KeyStore>(secrets_.master_key, metadata(), clock_, rng_);
-  const auto works_here = [this] { return duties_->collects_here(); };
-  gateway::data::Rewrapper::RewrapOptions rewrap;
-  rewrap.works_here = works_here;
-  rewrapper_ = std::make_unique<gateway::data::Rewrapper>(metadata(), *keys_, clock_, std::move(rewrap));
-  gateway::data::Destroyer::DestroyerOptions destroy;
-  destroy.works_here = works_here;
-  destroy.oldest_garbage = [this](const metadata::ClusterState& state) {
-    const auto* const controller = duties_->controller();
-    return controller == nullptr ? std::nullopt : oldest_garbage(state, reports_of(controller->nodes()));
-  };
-  destroyer_ = std::make_unique<gateway::data::Destroyer>(metadata(), *keys_, clock_, rng_, std::move(destroy));
-  const auto has_reached = [this](std::uint64_t revision) {
-    const std::uint64_t applied = metadata_->member() == nullptr ? 0 : metadata_->member()->status().commands;
-    return applied == 0 || applied >= revision;  // 0: it has nothing of the metadata
-  };
-  const auto rewrite = [this](std::vector<metadata::ManifestId> gone) { return forget_erased(std::move(gone)); };
-  traces_ = std::make_unique<TraceEraser>(self(), *keys_, clock_, has_reached, rewrite);
-}
-
-task<Result<void>> Storage::forget_erased(std::vector<metadata::ManifestId> gone) {
-  if (metadata_->member() == nullptr) co_return Result<void>();
-  co_return co_await metadata_->member()->forget_erased(std::move(gone));
-}
-
 void Storage::open_administration() {
   Administration::Options administration;
   ClusterControlOptions& options = administration.control;
@@ -109,18 +48,18 @@ void Storage::open_administration() {
   options.rng = &rng_;
   options.bytes_per_second = config_.repair_bytes_per_second != 0 ? config_.repair_bytes_per_second : kAssumedRate;
   administration.peers = port_.get();
-  administration.directory = directory_.get();
-  administration.accounts = accounts_.get();
-  administration.limiter = limiter_.get();
-  administration.keys = {keys_.get(), destroyer_.get(), accounts_.get(), &metadata(), &*receipts_, &clock_,
+  administration.directory = &tenancy_->directory();
+  administration.accounts = &tenancy_->accounts();
+  administration.limiter = &tenancy_->limiter();
+  administration.keys = {keys_.get(), &maintenance_->destroyer(), &tenancy_->accounts(), &metadata(), &*receipts_, &clock_,
                          std::chrono::seconds(config_.gc_grace_seconds), std::chrono::seconds(config_.erase_within_seconds),
-                         directory_.get()};
+                         &tenancy_->directory()};
   administration.keys.backups = [this](Context ctx, gateway::data::Destruction what) {
     return rotation_->backups(ctx, std::move(what));
   };
   administration.region = config_.region;
   administration.audit = audit();
-  administration.books = [this] { return started_ ? &bookkeeper_->books() : nullptr; };
+  administration.books = [this] { return started_ ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
   port_->router().add({rpc::Method::admin}, *administration_);
 }
@@ -214,7 +153,7 @@ task<Result<void>> Storage::write_membership_up(Membership membership) {
 task<void> Storage::keep_state(metadata::Metadata::VersionedClusterState current) {
   if (current.version <= membership_.version()) co_return;
   join_service_->follow(current.state);
-  share_limits(current.state);
+  tenancy_->share_limits(current.state);
   *membership_.mutable_state() = std::move(current.state);
   membership_.set_version(current.version);
   membership_changed_.set();

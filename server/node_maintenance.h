@@ -1,0 +1,79 @@
+// NodeMaintenance is a node's background work on stored data: repair, rebalance, re-encoding, scrub, garbage collection,
+// lifecycle rules, and the rotation and destruction of keys. Called from one thread. Everything that it is given must outlive it.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "gateway/upkeep/lifecycle.h"
+#include "maintenance/census.h"
+#include "maintenance/collector.h"
+#include "maintenance/destroyer.h"
+#include "maintenance/loss_watch.h"
+#include "maintenance/orphans.h"
+#include "maintenance/rebalance.h"
+#include "maintenance/reencode.h"
+#include "maintenance/repair.h"
+#include "maintenance/rewrap.h"
+#include "maintenance/scrub.h"
+#include "server/cluster/cluster_duties.h"
+#include "server/keys/trace_eraser.h"
+
+namespace gabion::serve {
+
+class NodeMaintenance {
+ public:
+  struct Needs {
+    const Config& config;
+    NodeId self{};
+    NodeMetadata& node_metadata;
+    metadata::Metadata& metadata;
+    gateway::data::KeyStore& keys;
+    const OpaqueIds& version_ids;
+    Clock& clock;
+    Rng& rng;
+    Executor moving;                         // for work that goes through all data
+    Executor background;                     // for the garbage collector
+    Executor accounts;                       // for work that must never wait for a drive
+    std::function<ClusterDuties&()> duties;  // not called before start()
+  };
+  explicit NodeMaintenance(Needs needs);
+
+  // The data path is opened later than the admin API, which needs the destroyer.
+  void attach(gateway::data::BlockStore& blocks);
+  void add_to(MetricsRegistry& registry);
+
+  // The workers of the cluster's jobs.
+  ClusterDuties::Workers start();
+  // The work that goes by the time, once this node knows the cluster's.
+  void start_timed();
+  void set_paused(bool paused) { lifecycle_->set_paused(paused); }
+  // What enters `needing_the_lead` must end before this node hands over its leaderships.
+  void begin_stop(Gate& needing_the_lead, Gate& moving_data);
+
+  gateway::data::Destroyer& destroyer() { return *destroyer_; }
+  void wake_repair() { repairer_->wake(); }
+
+ private:
+  // Removes erased records, and these manifests, from this node's metadata files.
+  task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
+
+  const Needs needs_;
+  gateway::data::BlockStore* blocks_ = nullptr;
+  std::unique_ptr<gateway::data::Rewrapper> rewrapper_;
+  std::unique_ptr<gateway::data::Destroyer> destroyer_;
+  std::unique_ptr<TraceEraser> traces_;
+  std::unique_ptr<gateway::data::HealthRecords> health_records_;
+  std::unique_ptr<gateway::data::CensusTaker> census_;
+  std::unique_ptr<gateway::data::Repairer> repairer_;
+  std::unique_ptr<gateway::data::Rebalancer> rebalancer_;
+  std::unique_ptr<gateway::data::Reencoder> reencoder_;
+  std::unique_ptr<gateway::data::ObjectScrubber> object_scrubber_;
+  std::unique_ptr<gateway::data::LossWatch> loss_watch_;
+  std::unique_ptr<gateway::data::Scrubber> scrubber_;
+  std::unique_ptr<gateway::data::OrphanSweeper> sweeper_;
+  std::unique_ptr<gateway::data::Collector> collector_;
+  std::unique_ptr<gateway::upkeep::Lifecycle> lifecycle_;
+};
+
+}  // namespace gabion::serve
