@@ -15,16 +15,38 @@ std::string upgrade_summary(const boost::json::object& status) {
   return fmt::format("Feature level {}. Level {} has to wait: {}\n", level, newest, text_of(status, "blockedBy"));
 }
 
+// Null for a node that is down, and while the leader runs a program that cannot tell.
+void add_stop_checks(Session& session, boost::json::object& status) {
+  boost::json::value* const nodes = status.if_contains("nodes");
+  if (nodes == nullptr || !nodes->is_array()) return;
+  for (boost::json::value& item : nodes->get_array()) {
+    if (!item.is_object()) continue;
+    boost::json::object& node = item.get_object();
+    node["canStop"] = nullptr;
+    if (!flag_of(node, "up")) continue;
+    boost::json::object request;
+    request["nodes"].emplace_array().emplace_back(text_of(node, "name"));
+    const Answer check = session.client.post("nodes/ok-to-stop", request);
+    if (check.exit == Exit::ok) node["canStop"] = flag_of(check.body, "ok");
+  }
+}
+
+std::string can_stop_text(const boost::json::object& node) {
+  if (!is_told(node, "canStop")) return "-";
+  return flag_of(node, "canStop") ? "yes" : "no";
+}
+
 int upgrade_status(Session& session) {
-  const Answer answer = session.client.get("upgrade");
+  Answer answer = session.client.get("upgrade");
+  add_stop_checks(session, answer.body);
   const int exit = session.show_table(answer, [](const boost::json::object& status) {
-    Table table({"NODE", "STATE", "PROGRAM", "LEVEL MAX"});
+    Table table({"NODE", "STATE", "PROGRAM", "LEVEL MAX", "CAN STOP"});
     for (const auto& item : list_of(status, "nodes")) {
       if (!item.is_object()) continue;
       const auto& node = item.get_object();
       const bool up = flag_of(node, "up");
       table.add({text_of(node, "name"), up ? "up" : "down", or_dash(text_of(node, "program")),
-                 up ? std::to_string(number_of(node, "levelMax")) : "-"});
+                 up ? std::to_string(number_of(node, "levelMax")) : "-", can_stop_text(node)});
     }
     return table;
   });
