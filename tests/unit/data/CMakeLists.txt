@@ -3,3 +3,4 @@ gabion_test(data_test unit
     newer_ring_test.cc orphans_test.cc pace_test.cc reencode_test.cc repair_test.cc round_trip_test.cc write_test.cc
   LINK maintenance metadata)
 gabion_test(keys_test unit SOURCES destroyer_test.cc frozen_writer_test.cc keys_test.cc rewrap_test.cc LINK maintenance metadata)
+gabion_test(health_test unit SOURCES census_test.cc object_scrub_test.cc LINK maintenance metadata)

@@ -1,0 +1,15 @@
+"""Reads the JSON of `gabion admin cluster status`."""
+
+
+def codes(status):
+    return {problem["code"] for problem in status["problems"]}
+
+
+def survives(status):
+    """The numbers of nodes and of drives that every object survives."""
+    return status["redundancy"]["survivesNodes"], status["redundancy"]["survivesDrives"]
+
+
+def settled(status):
+    """No job is open, nothing is wrong, and the redundancy is known."""
+    return status["health"] == "ok" and not status["jobs"] and status["redundancy"]["known"]

@@ -1,0 +1,201 @@
+// What status says can be lost, over real rings and a real metadata state.
+#include "server/admin/redundancy.h"
+
+#include <boost/json.hpp>
+#include <catch2/catch_test_macros.hpp>
+
+#include "control_rig.h"
+#include "maintenance/health_records.h"
+#include "metadata/level.h"
+#include "server/admin/cluster_health.h"
+#include "server/admin/lost_json.h"
+
+namespace gabion::test {
+namespace {
+
+// Six nodes of two drives with 4+2, so each block has one shard on every node.
+class RedundancyRig : public ControlRig {
+ public:
+  RedundancyRig() {
+    metadata::Command command;
+    command.mutable_create_bucket()->set_name("data");
+    bucket_ = metadata.apply(std::move(command)).bucket().id();
+  }
+
+  // `missing` shards wait for repair.
+  void put(erasure::Profile profile, const std::string& storage_class = "", const std::vector<unsigned>& missing = {}) {
+    constexpr std::uint32_t kSize = 1 * MiB;
+    metadata::Command command;
+    metadata::PutObject& put = *command.mutable_put_object();
+    put.set_bucket(bucket_);
+    put.set_key(std::to_string(++objects_));
+    put.mutable_version()->set_size(kSize);
+    put.mutable_version()->set_storage_class(storage_class);
+    metadata::Manifest& manifest = *put.mutable_manifest();
+    manifest.set_size(kSize);
+    manifest.set_wrapped_key("key");
+    manifest.set_storage_class(storage_class);
+    manifest.set_data_shards(profile.data);
+    manifest.set_parity_shards(profile.parity);
+    manifest.set_ring_epoch(state().state.ring_epoch());
+    metadata::Block& block = *manifest.add_blocks();
+    block.set_id(std::string(BlockId::random(rng).raw()));
+    block.set_length(kSize);
+    if (!missing.empty()) put.add_intents()->set_block(block.id());
+    for (const unsigned shard : missing) put.mutable_intents(0)->add_shards(shard);
+    REQUIRE(metadata.apply(std::move(command)).outcome() == metadata::APPLIED);
+  }
+
+  // The rig has no Raft groups: n1 to n3 vote, each with three copies of the log.
+  serve::ClusterView status() {
+    serve::ClusterView out = view();
+    out.groups.assign(1, {});
+    for (std::uint32_t n = 1; n <= 3; ++n) {
+      out.groups[0].members.push_back({NodeId{n}, serve::RaftRole::voter, 1});
+      out.nodes[n - 1].metadata_copies = 3;
+    }
+    return out;
+  }
+  std::string sentence() {
+    const serve::ClusterView now = status();
+    return serve::redundancy_text(now, serve::redundancy_of(now));
+  }
+  std::optional<serve::Problem> problem(std::string_view code) {
+    for (const serve::Problem& found : serve::problems(status())) {
+      if (found.code == code) return found;
+    }
+    return std::nullopt;
+  }
+  serve::Readable without(std::vector<NodeId> nodes) { return serve::readable_without(status(), nodes); }
+  void set_level(metadata::Level level) {
+    auto current = state();
+    current.state.set_level(level);
+    store(std::move(current.state), current.version);
+  }
+
+ private:
+  metadata::BucketId bucket_ = 0;
+  unsigned objects_ = 0;
+};
+
+}  // namespace
+
+TEST_CASE("redundancy: the metadata quorum limits what the data would survive") {
+  RedundancyRig rig;
+  rig.put({4, 2});
+  CHECK(serve::redundancy_of(rig.status()).data == ring::Tolerance{2, 2});
+  CHECK(rig.sentence() == "every object survives 1 node or 2 drives (limited by the metadata)");
+  rig.reports[0].up = false;
+  CHECK(rig.sentence() == "every object survives 1 drive, but not the loss of a node (limited by the metadata)");
+}
+
+TEST_CASE("redundancy: drives that are down count by the shards that they hold") {
+  RedundancyRig rig;
+  rig.put({4, 2});
+  rig.reports[4].up = rig.reports[5].up = false;  // four drives, two shards of each block
+  CHECK_FALSE(rig.problem("DATA_UNAVAILABLE"));
+  CHECK(rig.sentence() == "some objects may not survive the loss of 1 drive");
+  CHECK(rig.without({}) == serve::Readable::yes);
+  CHECK(rig.without({NodeId{5}}) == serve::Readable::yes);
+  CHECK(rig.without({NodeId{4}}) == serve::Readable::no);
+  rig.reports[3].drives[0].up = false;
+  CHECK(rig.problem("DATA_UNAVAILABLE"));
+  CHECK(rig.sentence() == "some objects may be unreadable now");
+}
+
+TEST_CASE("redundancy: data of an older profile is reported with its size and its risk") {
+  RedundancyRig rig;
+  rig.set_level(0);
+  rig.put({4, 2});
+  rig.put({1, 0});
+  rig.put({1, 0});
+  const auto problem = rig.problem("DATA_UNDERPROTECTED");
+  REQUIRE(problem);
+  CHECK(problem->message == "2.0 MiB of STANDARD (4+2) is still stored as 1+0 and may not survive the loss of 1 drive");
+  CHECK(problem->action.ends_with("gabion admin upgrade finish"));
+  CHECK(rig.without({NodeId{6}}) == serve::Readable::no);
+  rig.reports[5].drives[1].up = false;
+  CHECK(rig.problem("DATA_UNAVAILABLE"));
+}
+
+TEST_CASE("redundancy: a weaker class counts only once it is in use") {
+  RedundancyRig rig;
+  CHECK(serve::redundancy_of(rig.status()).data.drives == 2);
+  rig.put({4, 1}, "REDUCED_REDUNDANCY");
+  CHECK(serve::redundancy_of(rig.status()).data.drives == 1);
+  CHECK_FALSE(rig.problem("DATA_UNDERPROTECTED"));
+}
+
+TEST_CASE("redundancy: pending repairs lower the figure and raise no false alarm") {
+  RedundancyRig rig;
+  rig.put({4, 2}, "", {0});
+  CHECK(rig.sentence() == "every object survives 1 node or 1 drive");
+  rig.put({4, 2}, "", {0, 1, 2});
+  CHECK(rig.sentence() == "some objects may be unreadable until their blocks are repaired");
+  CHECK(rig.without({}) == serve::Readable::no);
+  CHECK_FALSE(rig.problem("DATA_UNAVAILABLE"));
+}
+
+TEST_CASE("redundancy: a node that was marked out counts as lost until the rebuild is done") {
+  RedundancyRig rig;
+  rig.put({4, 2});
+  const auto current = rig.state();
+  rig.store(metadata::cluster::mark_node_out(current.state, NodeId{6}, {})->state, current.version);
+  CHECK(serve::redundancy_of(rig.status()).data.drives == 1);
+  auto rebuilt = rig.state();
+  rebuilt.state.clear_previous_rings();
+  rig.store(rebuilt.state, rebuilt.version);
+  CHECK(serve::redundancy_of(rig.status()).data.drives == 2);
+}
+
+TEST_CASE("redundancy: a store too large to count on the spot is unknown until the census has a record") {
+  RedundancyRig rig;
+  for (int i = 0; i < 1100; ++i) rig.put({4, 2});
+  CHECK(rig.sentence() == "not known: the stored data is being counted");
+  CHECK(rig.problem("REDUNDANCY_UNKNOWN"));
+  CHECK(rig.without({NodeId{6}}) == serve::Readable::unknown);
+  const auto census = run(gateway::data::take_census(
+      rig.metadata, {}, rig.state().state, [](std::string_view) { return false; }, [](std::size_t) { return true; }));
+  gateway::data::HealthRecords records(rig.metadata);
+  REQUIRE(run(records.write({}, std::string(gateway::data::kCensusRecord), census->SerializeAsString())));
+  CHECK(rig.without({NodeId{6}}) == serve::Readable::yes);
+  rig.reports[2].drives.clear();  // as after a leader change
+  CHECK(rig.sentence() == "not known: n3 has not reported its drives yet");
+}
+
+TEST_CASE("lost objects come in sorted pages, and make the health an error") {
+  RedundancyRig rig;
+  gateway::data::HealthRecords records(rig.metadata);
+  const std::size_t count = serve::kLostObjectsPerPage + 1;
+  for (std::size_t i = 0; i < count; ++i) {
+    gateway::data::LostObject lost;
+    lost.set_tenant("acme");
+    lost.set_bucket("acme:photos");
+    lost.set_key(fmt::format("{:05}", count - i));
+    lost.set_damage(gateway::data::DAMAGE_CORRUPT);
+    REQUIRE(run(records.write({}, fmt::format("{}{}", gateway::data::kLostRecords, i), lost.SerializeAsString())));
+  }
+  const auto first = run(rig.control.lost_objects({}, "")).value();
+  CHECK(first.at("items").as_array().size() == serve::kLostObjectsPerPage);
+  CHECK(first.at("items").at(0).at("key") == "00001");
+  CHECK(first.at("items").at(0).at("bucket") == "photos");
+  const auto second = run(rig.control.lost_objects({}, std::string(first.at("next").as_string()))).value();
+  CHECK(second.at("items").at(0).at("key") == "01001");
+  CHECK_FALSE(second.contains("next"));
+  CHECK(run(rig.control.lost_objects({}, "zz")).error().code == Errc::invalid);
+  CHECK(serve::problems(rig.status()).front().message == "1001 objects are damaged");
+  CHECK(serve::health(serve::problems(rig.status())) == serve::Health::error);
+}
+
+TEST_CASE("a deep scrub is refused until the upgrade is finished") {
+  RedundancyRig rig;
+  rig.set_level(0);
+  const auto refused = run(rig.control.start_deep_scrub({}));
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.ends_with("gabion admin upgrade finish"));
+  rig.set_level(metadata::kLevelBoundRows);
+  REQUIRE(run(rig.control.start_deep_scrub({})));
+  CHECK(rig.view().jobs.back().deep);
+}
+
+}  // namespace gabion::test
