@@ -91,10 +91,10 @@ task<Result<void>> LossWatch::review_entry(Context ctx, Entry entry, Reread rere
   if (!due) {
     const auto now = co_await core_.deps.metadata.version(ctx, lost.bucket_id(), lost.key(), lost.version_id(),
                                                           metadata::Metadata::With::manifest);
-    if (!now && now.error().code != Errc::not_found && now.error().code != Errc::corrupt) co_return now.error();
+    if (!now && now.error().code != Errc::not_found && !is_damaged_row(now.error())) co_return now.error();
     const bool unchanged =
         now ? now->version.sequence() == lost.sequence() && !core_.deps.keys.is_destroyed(now->manifest.wrapped_key())
-            : now.error().code == Errc::corrupt;
+            : is_damaged_row(now.error());
     if (unchanged) co_return Result<void>();
   }
   // Also after an overwrite: an append changes the sequence and keeps the damage.

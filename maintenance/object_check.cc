@@ -40,7 +40,7 @@ class ObjectAttempt {
     return {Errc::corrupt, std::move(reason)};
   }
   Error metadata_failure(const Error& error) {
-    if (error.code != Errc::corrupt && error.code != Errc::not_found) return error;
+    if (!is_damaged_row(error) && error.code != Errc::not_found) return error;
     return conclude(State::damaged, DAMAGE_CORRUPT, "its metadata is damaged: " + error.message);
   }
   Error data_failure(const Error& error) {

@@ -29,6 +29,9 @@ struct ObjectVerdict {
   std::uint64_t sequence = 0, size = 0;
 };
 
+// The metadata answered, but a row is damaged or belongs to another object. It reports a manifest of the wrong size as internal.
+inline bool is_damaged_row(const Error& error) { return error.code == Errc::corrupt || error.code == Errc::internal; }
+
 // Waits while the work is paused. False: it is to stop.
 using MayContinue = std::function<task<bool>()>;
 

@@ -109,7 +109,7 @@ task<Result<bool>> ObjectScrubber::uses_manifests(Context ctx, const Running& ru
   const auto object = co_await core_.deps.metadata.version(ctx, name.bucket, std::move(name.key), std::move(name.version_id),
                                                            metadata::Metadata::With::manifest);
   if (!object && object.error().code == Errc::not_found) co_return false;
-  if (!object && object.error().code == Errc::corrupt) co_return true;
+  if (!object && is_damaged_row(object.error())) co_return true;
   if (!object) co_return object.error();
   const std::set<metadata::ManifestId>& wanted = *running.what.manifests;
   const auto& slices = object->manifest.slices();

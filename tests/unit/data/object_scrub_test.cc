@@ -73,13 +73,15 @@ TEST_CASE("a deep scrub finds wrong keys, wrong bytes, missing shards and damage
     w.put("wrong bytes " + name, w.text(size), HealthWorld::version_of(w.text(size)));
   }
   for (const char* key : {"degraded", "no shards", "bad row"}) w.put(key, w.text(300'000));
+  w.put("wrong size", w.text(100), HealthWorld::version_of(w.text(99)));
   w.lose_shards("degraded", 2);
   w.lose_shards("no shards", 3);
   w.metadata.failing["bad row"] = Errc::corrupt;
   const ScrubReport report = w.scrub();
   CHECK(report.verified_objects() == 4);
-  CHECK(report.lost_objects() == 8);
+  CHECK(report.lost_objects() == 9);
   LostByKey expected{{"no shards", Damage::DAMAGE_CORRUPT}, {"bad row", Damage::DAMAGE_CORRUPT}};
+  expected["wrong size"] = Damage::DAMAGE_CORRUPT;
   for (const std::string size : {"100", "20000", "300000"}) {
     expected["wrong key " + size] = Damage::DAMAGE_CORRUPT;
     expected["wrong bytes " + size] = Damage::DAMAGE_MISMATCH;
