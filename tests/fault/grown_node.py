@@ -36,6 +36,8 @@ def grow(server, admin):
         drive = server.directory / f"drive{number}"
         drive.mkdir()
         admin.run("drive", "add", "n1", str(drive), "--yes")
+        # The start of that job changes the cluster, which would make the next plan stale.
+        wait_until(lambda: any(job["type"] == "reencode" for job in status(admin)["jobs"]), PATIENCE, "a job re-encodes", step=0.2)
         server.drives.append(drive)
     check_underprotected(admin, IN_BLOCKS, "with four drives")
     check("problem\twarn\tDATA_UNDERPROTECTED\t" in admin.run("cluster", "status"), "piped status does not name the problem")

@@ -103,7 +103,8 @@ def metadata(cluster):
     cluster.admin("raft", "transfer", "--to", other)
     for looking in (("cluster", "status"), ("node", "ls"), ("ring", "show"), ("repair", "status"), ("range", "ls"),
                     ("capacity",), ("scrub", "status"), ("orphans", "status"), ("lifecycle", "status"),
-                    ("orphans", "start", "--wait=60"), ("scrub", "start", "--wait=60")):
+                    ("orphans", "start", "--wait=60"), ("scrub", "start", "--wait=60"), ("upgrade", "finish", "--yes"),
+                    ("scrub", "start", "--deep", "--wait=60"), ("repair", "lost")):
         cluster.admin(*looking)
 
 

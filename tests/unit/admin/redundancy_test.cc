@@ -67,7 +67,10 @@ class RedundancyRig : public ControlRig {
     return std::nullopt;
   }
   serve::Readable without(std::vector<NodeId> nodes) { return serve::readable_without(status(), nodes); }
-  void set_level(metadata::Level level) {
+  void raise_level(metadata::Level level) {
+    metadata::Command command;
+    command.mutable_raise_level()->set_level(level);
+    metadata.apply(std::move(command));
     auto current = state();
     current.state.set_level(level);
     store(std::move(current.state), current.version);
@@ -105,7 +108,6 @@ TEST_CASE("redundancy: drives that are down count by the shards that they hold")
 
 TEST_CASE("redundancy: data of an older profile is reported with its size and its risk") {
   RedundancyRig rig;
-  rig.set_level(0);
   rig.put({4, 2});
   rig.put({1, 0});
   rig.put({1, 0});
@@ -189,11 +191,10 @@ TEST_CASE("lost objects come in sorted pages, and make the health an error") {
 
 TEST_CASE("a deep scrub is refused until the upgrade is finished") {
   RedundancyRig rig;
-  rig.set_level(0);
   const auto refused = run(rig.control.start_deep_scrub({}));
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message.ends_with("gabion admin upgrade finish"));
-  rig.set_level(metadata::kLevelBoundRows);
+  rig.raise_level(metadata::kLevelBoundRows);
   REQUIRE(run(rig.control.start_deep_scrub({})));
   CHECK(rig.view().jobs.back().deep);
 }

@@ -14,7 +14,7 @@ using gateway::data::Coding;
 using gateway::data::Reencoder;
 
 struct CensusWorld : HealthWorld {
-  CensusWorld() {
+  explicit CensusWorld(metadata::Level level = metadata::kLevelBoundRows) : HealthWorld(level) {
     taker.start(world.executor());
     reencoder.start(world.executor());
   }
@@ -95,13 +95,12 @@ TEST_CASE("underprotected data is counted and re-encoded, and other data is left
 }
 
 TEST_CASE("data of the previous release is counted at once and re-encoded after the upgrade is finished") {
-  CensusWorld w;
-  w.edit([](metadata::ClusterState& state) { state.set_level(0); });
+  CensusWorld w(0);
   w.put_as({2, 1}, "old", 300'000);
   w.lead();
   CHECK(w.underprotected() == 300'000);
   CHECK(w.state().jobs().empty());
-  w.edit([](metadata::ClusterState& state) { state.set_level(metadata::kLevelBoundRows); });
+  w.raise_level(metadata::kLevelBoundRows);
   w.lead();
   CHECK(w.state().jobs_size() == 1);
 }

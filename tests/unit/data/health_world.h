@@ -32,13 +32,11 @@ class FaultyMetadata final : public MemoryMetadata {
 
 class HealthWorld {
  public:
-  HealthWorld() {
+  explicit HealthWorld(metadata::Level level = metadata::kLevelBoundRows) {
     log::set_level(log::Level::error);
     for (int i = 0; i < 6; ++i) drives.push_back(std::make_unique<FakeShardStore>(&world.clock(), &world.rng()));
-    edit([](metadata::ClusterState& state) {
-      state = metadata::cluster::test::cluster_of(1, 6);
-      state.set_level(metadata::kLevelBoundRows);
-    });
+    edit([](metadata::ClusterState& state) { state = metadata::cluster::test::cluster_of(1, 6); });
+    if (level != 0) raise_level(level);
     use_profile({4, 2});
     metadata::Command command;
     command.mutable_create_bucket()->set_name("data");
@@ -58,6 +56,12 @@ class HealthWorld {
       return Result<void>();
     };
     REQUIRE(world.run(metadata::cluster::edit_state(metadata, {}, apply)).has_value());
+  }
+  void raise_level(metadata::Level level) {
+    metadata::Command command;
+    command.mutable_raise_level()->set_level(level);
+    metadata.apply(std::move(command));
+    edit([level](metadata::ClusterState& state) { state.set_level(level); });
   }
   // Of the blocks that are written from now on. The cluster state is not changed.
   void use_profile(erasure::Profile profile) {
