@@ -4,7 +4,7 @@ re-encoded. The same follows an operator's class change. In the end every object
 import json
 import shutil
 
-from health import codes, settled, survives
+from health import codes, settled, summary, survives
 from load import KIB, MIB, check_sweep
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
@@ -45,7 +45,7 @@ def grow(server, admin):
     check_underprotected(admin, IN_BLOCKS, "after a restart")
     admin.run("repair", "resume")
     wait_until(lambda: settled(status(admin)), PATIENCE, "the old data is re-encoded", step=0.3)
-    check_equal(status(admin)["redundancy"]["summary"], "every object survives 2 drives, but not the loss of a node", "the summary")
+    check_equal(summary(status(admin)), "every object survives 2 drives, but not the loss of a node", "the summary")
 
 
 def change_class(server, admin):

@@ -10,6 +10,11 @@ def survives(status):
     return status["redundancy"]["survivesNodes"], status["redundancy"]["survivesDrives"]
 
 
+def summary(status):
+    """The safety line without the remark that the drives of a test share a device."""
+    return status["redundancy"]["summary"].partition(";")[0]
+
+
 def settled(status):
     """No job is open, nothing is wrong, and the redundancy is known."""
     return status["health"] == "ok" and not status["jobs"] and status["redundancy"]["known"]
