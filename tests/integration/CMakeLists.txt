@@ -46,3 +46,6 @@ gabion_integration(cluster_ranges)
 gabion_integration(cluster_roles)
 gabion_integration(cluster_voters)
 gabion_integration(bench)
+
+# The generated pages of the manual are those of this binary.
+gabion_script_test(integration.references integration ${PROJECT_SOURCE_DIR}/tools/generate-references $<TARGET_FILE:gabion> --check)

@@ -41,18 +41,18 @@ int applied(Session& session, const Answer& answer) {
   return static_cast<int>(Exit::ok);
 }
 
-int apply(Session& session, const Planned& planned, const std::string& plan_id) {
+// Gives nullopt instead of failing when the plan is stale and `may_replan`.
+std::optional<int> apply(Session& session, const Planned& planned, const std::string& plan_id, bool may_replan) {
   boost::json::object body = planned.request;
   body["planId"] = plan_id;
   const Answer answer = session.client.post(planned.changes, body);
+  if (may_replan && answer.exit == Exit::conflict && answer.message.starts_with("the plan is stale")) return std::nullopt;
   return answer.exit == Exit::ok ? planned.done(answer) : session.fail(answer);
 }
 
-}  // namespace
-
-int plan_and_apply(Session& session, const Planned& planned) {
+std::optional<int> plan_once(Session& session, const Planned& planned, bool may_replan) {
   const Options& options = session.options;
-  if (!options.plan_id.empty() && !options.dry_run) return apply(session, planned, options.plan_id);
+  if (!options.plan_id.empty() && !options.dry_run) return apply(session, planned, options.plan_id, false);
   const Answer answer = session.client.post(planned.plans, planned.request);
   if (answer.exit != Exit::ok) return session.fail(answer);
   const boost::json::object& plan = answer.body;
@@ -71,9 +71,19 @@ int plan_and_apply(Session& session, const Planned& planned) {
     session.terminal.out(planned.text(plan));
   }
   if (options.dry_run) return static_cast<int>(Exit::ok);
-  if (decided || session.terminal.confirm("Apply?")) return apply(session, planned, id);
+  if (decided || session.terminal.confirm("Apply?")) return apply(session, planned, id, decided && may_replan);
   session.note(fmt::format("Apply:  {} --plan-id {}\n", planned.command, id));
   return static_cast<int>(Exit::no_change);
+}
+
+}  // namespace
+
+// The cluster changes its own state when it starts or ends a job. --yes accepts any plan, so that is no reason to fail.
+int plan_and_apply(Session& session, const Planned& planned) {
+  constexpr int kPlansMax = 5;
+  for (int plans = 1;; ++plans) {
+    if (const auto exit = plan_once(session, planned, plans < kPlansMax)) return *exit;
+  }
 }
 
 int make_change(Session& session, boost::json::object change, const std::string& command) {

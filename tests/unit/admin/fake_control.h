@@ -152,7 +152,12 @@ class FakeControl final : public serve::ClusterControl {
     plan.warnings = {"5 drives hold 4+2 only when two shards share a drive's node"};
     co_return plan;
   }
+  int changes_before_apply = 0;  // so many plans go stale
   task<Result<serve::Applied>> apply(Context ctx, serve::Change change, std::string plan_id) override {
+    if (changes_before_apply-- > 0) {
+      const std::lock_guard lock(mutex);
+      ++cluster.version;
+    }
     CO_TRY(const serve::Plan current, co_await plan(ctx, change));
     const std::lock_guard lock(mutex);
     if (current.id != plan_id) co_return Error(Errc::conflict, "the plan is stale: the cluster has changed since; plan again");

@@ -208,6 +208,19 @@ TEST_CASE("a plan is shown and nothing done without a yes") {
   CHECK(rig.control.cluster.version == 41);
 }
 
+TEST_CASE("with --yes a plan that has gone stale is made again, a few times") {
+  ScreensRig rig;
+  rig.options.yes = true;
+  rig.control.changes_before_apply = 2;
+  CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::ok);
+  rig.control.changes_before_apply = 100;
+  CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::conflict);
+  rig.options.yes = false;
+  rig.says_yes = true;
+  rig.control.changes_before_apply = 1;
+  CHECK(rig.admin(admin::node_change, admin::Verb::drain, "n4") == Exit::conflict);
+}
+
 TEST_CASE("a plan is applied when the user says so, by its id or with --yes") {
   ScreensRig rig;
   rig.says_yes = true;
