@@ -22,7 +22,7 @@ TEST_CASE("no acknowledged write is lost or changed under random faults, repair 
   const std::uint64_t first = number_from("GABION_SIM_FIRST", 1);
   const std::uint64_t count = number_from("GABION_SIM_SEEDS", 60);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    const auto violation = run_data_simulation({seed, {}});
+    const auto violation = run_data_simulation({seed});
     INFO("GABION_SIM_FIRST=" << seed << " GABION_SIM_SEEDS=1: " << violation.value_or("nothing"));
     REQUIRE(!violation);
   }

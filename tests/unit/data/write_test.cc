@@ -95,9 +95,9 @@ TEST_CASE("too few drives: unavailable, with the number that is needed; full dri
     bool works;
     std::string says;
   };
-  for (const Case& c : {Case{{1, 0}, 1, false, "takes 1"}, Case{{1, 1}, 1, false, "takes 2"}, Case{{2, 1}, 1, false, "takes 3"},
-                        Case{{2, 2}, 2, true, ""}, Case{{2, 2}, 3, false, "takes 2"}, Case{{4, 2}, 3, true, ""},
-                        Case{{4, 2}, 4, false, "takes 3"}, Case{{8, 3}, 7, true, ""}, Case{{8, 3}, 8, false, "takes 4"}}) {
+  for (const Case& c : {Case{{1, 0}, 1, false, "needs 1"}, Case{{1, 1}, 1, false, "needs 2"}, Case{{2, 1}, 1, false, "needs 3"},
+                        Case{{2, 2}, 2, true, ""}, Case{{2, 2}, 3, false, "needs 2"}, Case{{4, 2}, 3, true, ""},
+                        Case{{4, 2}, 4, false, "needs 3"}, Case{{8, 3}, 7, true, ""}, Case{{8, 3}, 8, false, "needs 4"}}) {
     for (const bool full : {false, true}) {
       DataWorldOptions options;
       options.profile = c.profile;
