@@ -1,6 +1,13 @@
 // What many files include and we never change, compiled once.
 #pragma once
 
+// std::stable_sort of libstdc++ 12 calls a function that the same library deprecates, and clang 19 warns about that.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+#include <algorithm>
+#include <memory>
+#pragma GCC diagnostic pop
+
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/bind_executor.hpp>
@@ -21,7 +28,6 @@
 #include <google/protobuf/repeated_field.h>
 #include <openssl/evp.h>
 
-#include <algorithm>
 #include <array>
 #include <atomic>
 #include <charconv>
@@ -32,7 +38,6 @@
 #include <functional>
 #include <future>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <random>
