@@ -23,8 +23,11 @@ DeadlineSweeper::~DeadlineSweeper() {
 }
 
 task<void> DeadlineSweeper::run() {
+  constexpr Duration kStopCheck = std::chrono::milliseconds(100);  // a server that stops waits for this loop
   while (!stopped_) {
-    co_await clock_.sleep(interval_);
+    for (Duration left = interval_; left > Duration::zero() && !stopped_; left -= kStopCheck) {
+      co_await clock_.sleep(std::min(left, kStopCheck));
+    }
     sweep(clock_.now());
   }
 }
