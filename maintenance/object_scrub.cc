@@ -86,6 +86,7 @@ task<Result<void>> ObjectScrubber::scan_bucket(Context ctx, Running& running) {
       if (deep || version.size > kInlineMax) running.queue.push_back(std::move(version));
     }
     std::vector<task<Result<void>>> lanes;
+    lanes.reserve(kObjectsScrubbedAtOnce);
     for (std::size_t i = 0; i < kObjectsScrubbedAtOnce; ++i) lanes.push_back(work_on_queue(ctx, running));
     for (const Result<void>& lane : co_await gather(std::move(lanes))) CO_CHECK(lane);
     if (!page->truncated) break;

@@ -119,7 +119,7 @@ Result<Sender> find_client(const std::vector<Header>& headers, const Sender& pro
   const std::string elements = joined_lines(headers, kForwarded);
   if (accepted == ProxyHeaders::forwarded) return from_forwarded(elements, proxy, trusted);
   if (accepted == ProxyHeaders::x_forwarded || elements.empty()) return from_x_forwarded(addresses, schemes, proxy, trusted);
-  const Result<Sender> standard = from_forwarded(elements, proxy, trusted);
+  Result<Sender> standard = from_forwarded(elements, proxy, trusted);
   if (addresses.empty() && schemes.empty()) return standard;
   const Result<Sender> legacy = from_x_forwarded(addresses, schemes, proxy, trusted);
   const bool agree = standard && legacy && standard->endpoint.ip.address == legacy->endpoint.ip.address &&

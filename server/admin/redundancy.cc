@@ -65,7 +65,9 @@ ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& g
     if (member.role != RaftRole::voter) continue;
     ++voters;
     const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == member.node; });
-    if (node != view.nodes.end() && node->up && member.matched != 0) copies.push_back(std::max<int>(1, node->metadata_copies));
+    if (node != view.nodes.end() && node->up && member.matched != 0) {
+      copies.push_back(std::max(1, static_cast<int>(node->metadata_copies)));
+    }
   }
   if (group.lost) return {-1, -1};
   const int spare = static_cast<int>(copies.size()) - (voters / 2 + 1);

@@ -263,9 +263,10 @@ def children(pid):
 
 
 def alive(pid):
-    """Whether the process still holds its files: not gone and not a zombie."""
+    """Whether the process still holds its files. Its first thread can be a zombie while others are still ending."""
     try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in ("Z", "X")
+        is_zombie = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] in ("Z", "X")
+        return not is_zombie or len(os.listdir(f"/proc/{pid}/task")) > 1
     except OSError:
         return False
 
