@@ -1,4 +1,5 @@
 // Defects of RocksDB 7.8 that RocksKv has to work around.
+#include <fmt/format.h>
 #include <rocksdb/env.h>
 
 #include <catch2/catch_test_macros.hpp>

@@ -1,4 +1,6 @@
 // Deleted rows must not make later work slow. The cost is counted in tombstones that RocksDB steps over, not in time.
+#include <fmt/format.h>
+
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 #include <set>
