@@ -172,8 +172,11 @@ struct Rig {
       request.bucket = bucket.id();
       for (const ListedObject& object : world.run(metadata.list_objects(ctx(), request)).value().objects) {
         all += object.key;
-        const Object found = world.run(metadata.object(ctx(), bucket.id(), object.key, Metadata::With::manifest)).value();
+        const Object found = world.run(metadata.object(ctx(), bucket.id(), object.key, Metadata::With::version)).value();
         all += found.version.SerializeAsString();
+        // Read by itself: random copies do not have the size of the manifest that they share.
+        if (found.version.manifest() == 0) continue;
+        all += world.run(metadata.manifest(ctx(), kRootGroup, found.version.manifest())).value().SerializeAsString();
       }
       const auto entries = world.run(metadata.journal(ctx(), kRootGroup, bucket.id(), 0, 10'000)).value();
       for (const JournalEntry& entry : entries) all += entry.SerializeAsString();

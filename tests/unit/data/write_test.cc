@@ -129,7 +129,7 @@ TEST_CASE("copies never share a drive") {
   w.drives[4]->faults.down = true;
   const auto alone = w.write(content_of(w, 50'000));
   REQUIRE(!alone.has_value());
-  CHECK(alone.error().message.find("takes 2") != std::string::npos);
+  CHECK(alone.error().message.find("needs 2") != std::string::npos);
 }
 
 TEST_CASE("a slow drive does not hold up a block that is safe, and its shard leaves an intent") {
