@@ -330,6 +330,8 @@ TEST_CASE("questions that make no sense are refused") {
   StateReadRequest read;
   read.set_lease(opened.lease());
   read.set_length(1);
+  // A checkpoint of RocksDB 9 begins with an empty log file.
+  while (opened.files(static_cast<int>(read.file())).size() == 0) read.set_file(read.file() + 1);
   CHECK(ask(kTarget, rpc::Method::snapshot_read, read.SerializeAsString()).has_value());
   CHECK(ask(NodeId{9}, rpc::Method::snapshot_read, read.SerializeAsString()).error().code == Errc::not_found);
   read.set_offset(UINT64_MAX);
