@@ -25,8 +25,11 @@ def script(client, ledger):
             return True  # what it would copy was refused
         return perform(ledger, client, kind, BUCKET, key, size, source, value)
     try:
-        client.create_bucket(BUCKET)
+        # The injected error can hit the creation itself. The second attempt succeeds, or finds that the first did.
+        answers = [client.create_bucket(BUCKET) for _ in range(2)]
     except Unknown:
+        return
+    if not any(answer.ok for answer in answers):
         return
     steps = [("put", "inline", 700), ("put", "small", 30 * KIB), ("put", "coded", 400 * KIB), ("put", "blocks", 9 * MIB),
              ("copy", "copied", 0, "coded"), ("put", "small", 60 * KIB), ("delete", "coded"), ("delete", "inline"),
