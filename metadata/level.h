@@ -12,6 +12,8 @@ using Level = std::uint32_t;
 // Level 0 is release 0.1.0.
 // Level 1: rows are bound to their keys, deep scrub, and re-encoding of old data into a safer class.
 inline constexpr Level kLevelBoundRows = 1;
+// Also level 1: what the Swift API stores (links, expiry, attributes, documents), counts of buckets, and listings in reverse.
+inline constexpr Level kLevelSwift = 1;
 
 inline constexpr Level kNewestLevel = 1;
 

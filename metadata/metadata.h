@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,6 +55,11 @@ struct ListedObject {
   ChecksumAlgorithm checksum_algorithm = CHECKSUM_NONE;
   bool checksum_composite = false;
   std::string owner;
+  // Only when the request asks for `attributes`. See Version.
+  std::string content_type = {};
+  WallMicros posted = 0;
+  WallMicros delete_at = 0;
+  std::shared_ptr<const ObjectLink> link = nullptr;
 };
 
 struct ListRequest {
@@ -66,10 +72,18 @@ struct ListRequest {
   std::string range_from;
   std::string range_to;
   bool broken_off = false;  // `after` is the last key of a page that was broken off: nothing else is skipped
+  // --- From kLevelSwift on: older nodes ignore these. ---
+  std::string before = {};  // keys less than this; empty: no bound
+  // The same entries in descending order: `after` stays the lower bound, and the next page is asked for with `before` set to
+  // ObjectPage.last, also after a page that was broken off. So Swift's marker is `before`, and its end_marker `after`.
+  bool reverse = false;
+  // Swift's rule for `after`: it hides a common prefix only if it is equal to it, not if it is a key under it.
+  bool exact_after = false;
+  bool attributes = false;  // see ListedObject
 };
 
 struct ObjectPage {
-  std::vector<ListedObject> objects;         // ascending by bytes
+  std::vector<ListedObject> objects;         // ascending by bytes; descending with `reverse`, as the next
   std::vector<std::string> common_prefixes;  // ascending by bytes
   bool truncated = false;
   std::string last;  // the key or common prefix to pass as `after` for the next page; set when anything was listed
@@ -95,6 +109,12 @@ struct ListVersionsRequest {
   std::size_t limit = 1000;    // versions and common prefixes together
   std::string range_from;      // as in ListRequest
   std::string range_to;
+  // --- From kLevelSwift on: older nodes ignore these. ---
+  std::string before = {};  // keys less than this; empty: no bound
+  // Keys descend, and the oldest version of each comes first. The markers still say where the page begins: at keys less than
+  // `key_marker`, or, with a version, at newer versions of this key. Pages go on by VersionPage.next_*_marker as usual.
+  bool reverse = false;
+  bool attributes = false;  // see ListedObject
 };
 
 struct ListedVersion : ListedObject {
@@ -161,6 +181,53 @@ struct Statistics {
   std::vector<DeduplicatedBytes> deduplicated;  // ascending by domain, of those that have any
 };
 
+struct CountRequest {
+  std::vector<BucketId> buckets;  // in any order
+  std::string range_from = {};    // for one group, which must have this row key (see RangeInfo); gateways leave it empty
+};
+
+// The current versions of a bucket that are not delete markers, and the sum of their Version.size. Exact: every change that was
+// acknowledged before the read is included. Zero for a bucket that does not exist.
+struct BucketCount {
+  std::uint64_t objects = 0;
+  std::uint64_t bytes = 0;
+  // False for a while after `upgrade finish` in a group with very many objects: CountCurrent has not passed the bucket yet, and
+  // the numbers are too low.
+  bool complete = true;
+  friend bool operator==(const BucketCount&, const BucketCount&) = default;
+};
+
+struct CountPage {
+  std::vector<BucketCount> counts;  // in the order of CountRequest.buckets
+  // From one group: where its keys end (empty: with the last), and `counts` are its terms of a sum over all groups, modulo 2^64.
+  std::string range_to;
+};
+
+// How far a reader of the expiry index has come: {} is the beginning. Opaque.
+struct ExpiryPosition {
+  std::string row;
+  std::uint64_t order = 0;
+};
+
+struct ExpiredRequest {
+  ExpiryPosition after;  // what was indexed behind this position since is returned as well
+  WallMicros until = 0;  // objects that expired before this time
+  std::size_t limit = 1000;
+};
+
+struct ExpiredObject {
+  BucketId bucket = 0;
+  std::string key;
+  WallMicros delete_at = 0;
+};
+
+struct ExpiredPage {
+  std::vector<ExpiredObject> objects;
+  ExpiryPosition next;
+  bool more = false;
+  bool counting = false;  // the group needs CountCurrent commands, which the same background task sends
+};
+
 class Metadata {
  public:
   virtual ~Metadata() = default;
@@ -219,6 +286,14 @@ class Metadata {
   // What changed in the records of group 0 since a position, at least `limit` of them where there are as many.
   virtual task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) = 0;
   virtual task<Result<Statistics>> statistics(Context ctx) = 0;  // of all groups together
+
+  // --- From kLevelSwift on. The defaults are for implementations that serve only a part of this interface. ---
+  // One read for each group that has any of the buckets, however many buckets and objects there are.
+  virtual task<Result<CountPage>> counts(Context, CountRequest) { co_return Error(Errc::internal, "counts are not served here"); }
+  // The group's objects that have expired and are not deleted yet, the earliest first.
+  virtual task<Result<ExpiredPage>> expired(Context, GroupId, ExpiredRequest) {
+    co_return Error(Errc::internal, "the expiry index is not served here");
+  }
 };
 
 }  // namespace gabion::metadata

@@ -1,6 +1,7 @@
 // What of the accounts is sealed by the master key, sealed anew when another takes its place.
 #include "common/log.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/tenant_secrets.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -30,6 +31,9 @@ class Resealing {
 
 Result<void> reseal_all(TenantData& data, Resealing resealing) {
   resealing.reseal_keys(*data.tenant.mutable_keys());
+  Tenant& tenant = data.tenant;
+  if (!tenant.swift().empty()) resealing.reseal(*tenant.mutable_swift(), swift_owner(tenant));
+  if (!tenant.document_key().empty()) resealing.reseal(*tenant.mutable_document_key(), document_key_owner(tenant));
   const auto users = data.users.all();
   for (const auto& [name, user] : users) {
     User changed = *user;

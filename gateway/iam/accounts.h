@@ -112,6 +112,15 @@ class Accounts {
   // conflict while it has buckets. Goes on where an earlier call was broken off.
   task<Result<void>> delete_tenant(Context ctx, IdentityPtr by, std::string name);
 
+  // --- Swift. The caller has authorized the request. conflict, naming `upgrade finish`, below metadata::kLevelSwift ---
+  // Compare-and-swap of SwiftAccount::content: `edit` changes the newest content in place, and is called again if another change
+  // came first. Its error is returned. too_large above 64 KiB. CredentialSource::swift_account() has it here on return.
+  using SwiftEdit = std::function<Result<void>(std::string& content)>;
+  task<Result<void>> change_swift(Context ctx, std::string tenant_name, SwiftEdit edit);
+  // Seals a small secret for a document of one of the tenant's buckets; CredentialSource::open_secret() opens it, also after the
+  // master key was rotated. `purpose` binds it to its place, such as the bucket's name.
+  task<Result<std::string>> seal_secret(Context ctx, std::string tenant_name, std::string secret, std::string purpose);
+
   // --- Limits: of the tenant for who operates the cluster, of its users and buckets for its root as well ---
   using LimitsEdit = std::function<void(Limits&)>;
   // A bucket need not exist yet.

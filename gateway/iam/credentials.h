@@ -61,6 +61,12 @@ struct TenantTraits {
   bool suspended = false;      // its buckets answer nobody
 };
 
+// What the Swift API keeps in a tenant. Changed with Accounts::change_swift().
+struct SwiftAccount {
+  std::string content;        // opaque here; empty: none was set
+  WallMicros created_us = 0;  // of the tenant; 0 for the default one
+};
+
 // Thread-safe; answers from memory.
 class CredentialSource {
  public:
@@ -80,6 +86,14 @@ class CredentialSource {
   virtual std::string tenant_of_email(std::string_view) const { return {}; }
   // Of what is stored in the tenant's buckets without naming one; empty: STANDARD.
   virtual std::string default_class(std::string_view) const { return {}; }
+  // not_found: there is no such tenant. denied: no master key of this node opens it.
+  virtual Result<SwiftAccount> swift_account(std::string_view /*tenant*/) const { return SwiftAccount(); }
+  // Opens what Accounts::seal_secret() made with the same tenant and purpose. not_found: the tenant's key is not known here, as
+  // it may have been made a moment ago at another gateway: catch_up() and ask once more. denied: it is damaged or foreign.
+  virtual Result<std::string> open_secret(std::string_view /*tenant*/, std::string_view /*sealed*/,
+                                          std::string_view /*purpose*/) const {
+    return Error(Errc::not_found, "the tenant has no document key");
+  }
   // False when somebody may have been shut out without its being known here: catch_up() first, and refuse everybody when it
   // fails.
   virtual bool current() const { return true; }

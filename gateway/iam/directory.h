@@ -48,6 +48,8 @@ class Directory final : public CredentialSource {
   TenantTraits traits(std::string_view tenant_name) const override;
   std::string tenant_of_email(std::string_view email) const override;
   std::string default_class(std::string_view tenant_name) const override;
+  Result<SwiftAccount> swift_account(std::string_view tenant_name) const override;
+  Result<std::string> open_secret(std::string_view tenant_name, std::string_view sealed, std::string_view purpose) const override;
   bool current() const override;
   // Everything that was committed before the call is known after it.
   task<Result<void>> catch_up(Context ctx) override;

@@ -1,7 +1,7 @@
 // How accounts are named among the records of group 0. Part of the format. Pure.
 //   iam/tenants             written anew whenever a tenant comes or goes
 //   iam/tenant/ID           written anew whenever anything of the tenant changes
-//   iam/user/ID/NAME        and group, role, policy, device, provider, bucket (its limits); names in lower case
+//   iam/user/ID/NAME        and group, role, policy, device, provider, bucket (its limits); all but buckets in lower case
 //   iam/used/ID/ACCESSKEY
 //   iam/gone/NAME           of a tenant that was deleted
 #pragma once

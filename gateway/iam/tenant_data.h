@@ -7,25 +7,27 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include "common/text.h"
 #include "gateway/iam/accounts.pb.h"
 
 namespace gabion::gateway::iam {
 
-// Entities of one kind, by name. As in AWS, two names that differ in the case of letters are the same.
+// Entities of one kind, by name. As in AWS, two names that differ in the case of letters are the same. Not so for
+// buckets, as Swift tells such containers apart.
 template <class T>
 class Named {
  public:
   using Map = std::map<std::string, std::shared_ptr<const T>, std::less<>>;  // by names in lower case
 
   const T* find(std::string_view name) const {
-    const auto it = all_.find(to_lower(name));
+    const auto it = all_.find(key_of(name));
     return it == all_.end() ? nullptr : it->second.get();
   }
   // To be changed; nullptr: there is none.
   T* edit(std::string_view name) {
-    const auto it = all_.find(to_lower(name));
+    const auto it = all_.find(key_of(name));
     if (it == all_.end()) return nullptr;
     auto copy = std::make_shared<T>(*it->second);
     T* const entity = copy.get();
@@ -33,17 +35,21 @@ class Named {
     return entity;
   }
   void put(T entity) {
-    std::string name = to_lower(entity.name());
+    std::string name = key_of(entity.name());
     all_[std::move(name)] = std::make_shared<const T>(std::move(entity));
   }
   void put(std::string lower_name, std::shared_ptr<const T> entity) { all_[std::move(lower_name)] = std::move(entity); }
   void erase(std::string_view name) {
-    if (const auto it = all_.find(to_lower(name)); it != all_.end()) all_.erase(it);
+    if (const auto it = all_.find(key_of(name)); it != all_.end()) all_.erase(it);
   }
   std::size_t size() const { return all_.size(); }
   const Map& all() const { return all_; }
 
  private:
+  static std::string key_of(std::string_view name) {
+    return std::is_same_v<T, BucketLimits> ? std::string(name) : to_lower(name);
+  }
+
   Map all_;
 };
 

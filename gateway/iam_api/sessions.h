@@ -33,6 +33,10 @@ class Sessions final : public CredentialSource {
   TenantTraits traits(std::string_view tenant) const override { return directory_.traits(tenant); }
   std::string tenant_of_email(std::string_view email) const override { return directory_.tenant_of_email(email); }
   std::string default_class(std::string_view tenant) const override { return directory_.default_class(tenant); }
+  Result<SwiftAccount> swift_account(std::string_view tenant) const override { return directory_.swift_account(tenant); }
+  Result<std::string> open_secret(std::string_view tenant, std::string_view sealed, std::string_view purpose) const override {
+    return directory_.open_secret(tenant, sealed, purpose);
+  }
   bool current() const override { return directory_.current(); }
   task<Result<void>> catch_up(Context ctx) override { return directory_.catch_up(ctx); }
 

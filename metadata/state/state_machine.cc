@@ -48,6 +48,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kRaiseLevel:
       tx.totals().level = std::max<std::uint64_t>(tx.totals().level, command.raise_level().level());
       return CommandResult();
+    case Command::kCountCurrent: return CommandResult();
     case Command::OP_NOT_SET: break;
   }
   return Error(Errc::internal, "a command without an operation was dispatched");
