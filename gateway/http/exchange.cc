@@ -25,6 +25,14 @@ std::string_view RequestHead::get(std::string_view name) const {
   return value == nullptr ? std::string_view() : std::string_view(*value);
 }
 
+task<Result<void>> Exchange::begin_chunked(int) {
+  co_return Error(Errc::internal, "chunked responses are unsupported by this exchange");
+}
+
+task<Result<void>> Exchange::end_chunked() {
+  co_return Error(Errc::internal, "chunked responses are unsupported by this exchange");
+}
+
 std::string_view reason_phrase(int status) {
   switch (status) {
     case 100:
@@ -43,6 +51,8 @@ std::string_view reason_phrase(int status) {
       return "Reset Content";
     case 206:
       return "Partial Content";
+    case 207:
+      return "Multi-Status";
     case 300:
       return "Multiple Choices";
     case 301:
@@ -91,10 +101,14 @@ std::string_view reason_phrase(int status) {
       return "Expectation Failed";
     case 422:
       return "Unprocessable Content";
+    case 423:
+      return "Locked";
     case 429:
       return "Too Many Requests";
     case 498:
       return "Rate Limit Exceeded";
+    case 499:
+      return "Client Disconnect";
     case 500:
       return "Internal Server Error";
     case 501:

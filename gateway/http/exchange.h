@@ -76,13 +76,18 @@ class Exchange {
   virtual void set_header(std::string_view name, std::string_view value) = 0;
 
   // Sends status, headers and the whole body. For HEAD, 204 and 304 the body is not sent (Content-Length
-  // still tells its size for HEAD). Exactly one of respond() or begin() is called once.
+  // still tells its size for HEAD). Exactly one of respond(), begin() or begin_chunked() is called once.
   virtual task<Result<void>> respond(int status, std::string body) = 0;
   // Sends status and headers for a body of exactly `content_length` bytes that write() calls then deliver.
   virtual task<Result<void>> begin(int status, std::uint64_t content_length) = 0;
   // `piece` must stay valid until it returns. For HEAD nothing is sent.
   virtual task<Result<void>> write(Bytes piece) = 0;
-  virtual bool responded() const = 0;           // respond() or begin() was called
+  // Sends status and headers at once for a body of unknown length, which write() calls deliver and end_chunked() completes.
+  // If the handler returns without end_chunked(), the connection is closed without the final chunk, so the client sees an
+  // incomplete response. For HTTP/1.0 clients, closing the connection ends the body. The request body may still be read.
+  virtual task<Result<void>> begin_chunked(int status);
+  virtual task<Result<void>> end_chunked();
+  virtual bool responded() const = 0;           // respond(), begin() or begin_chunked() was called
   virtual int status() const = 0;               // the status sent; 0 before
   // Whose request it is, told as soon as it is proved: connections are shared among tenants, and of who is not known
   // among addresses.

@@ -1,5 +1,6 @@
 #include "gateway/http/parser.h"
 
+#include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/version.hpp>
 #include <cstring>
@@ -53,6 +54,36 @@ bool lists(std::string_view value, std::string_view element) {
 }
 
 std::string_view to_view(beast::string_view text) { return {text.data(), text.size()}; }
+
+bool is_non_ascii(char c) { return static_cast<unsigned char>(c) > 0x7f; }
+
+bool is_swift_metadata(std::string_view name) {
+  for (const std::string_view prefix : {"x-object-meta-", "x-container-meta-", "x-account-meta-", "x-remove-object-meta-",
+                                        "x-remove-container-meta-", "x-remove-account-meta-"}) {
+    if (equals_ignoring_case(name.substr(0, prefix.size()), prefix)) return true;
+  }
+  return false;
+}
+
+// Swift clients send metadata names as raw UTF-8, which HTTP does not allow. Such a name cannot affect framing, so Beast parses
+// a copy of the head in which those bytes are masked.
+struct MaskedHead {
+  explicit MaskedHead(std::string_view head) {
+    unsigned char all_bits = 0;
+    for (const char c : head) all_bits |= static_cast<unsigned char>(c);
+    if (all_bits <= 0x7f) return;
+    text = head;
+    std::size_t index = 0;
+    for (std::size_t at = head.find('\n') + 1; at < head.size(); at = head.find('\n', at) + 1, ++index) {
+      const std::string_view name = head.substr(at, head.find_first_of(":\n", at) - at);
+      if (!is_swift_metadata(name)) continue;
+      names.emplace_back(index, name);
+      std::replace_if(&text[at], &text[at + name.size()], is_non_ascii, '_');
+    }
+  }
+  std::string text;                                             // empty: the head is ASCII
+  std::vector<std::pair<std::size_t, std::string_view>> names;  // as sent, by the index of the header
+};
 
 // Beast's request grammar. It sees a head only when it is whole, and nothing after it.
 class HeadGrammar final : public beast::http::basic_parser<true> {
@@ -230,6 +261,8 @@ Parse RequestParser::State::parse(ByteView whole, const ParserLimits& limits, Re
   head.chunked = false;
   HeadGrammar grammar(limits, head);
   ErrorCode error;
+  const MaskedHead masked(as_text(whole));
+  if (!masked.text.empty()) whole = as_bytes(masked.text);
   const std::size_t parsed = grammar.put({whole.data(), whole.size()}, error);
   version = grammar.version();
   using Code = beast::http::error;
@@ -237,6 +270,7 @@ Parse RequestParser::State::parse(ByteView whole, const ParserLimits& limits, Re
   if (error == Code::bad_content_length || error == Code::multiple_content_length) return refuse(kBadLength);
   if (error == Code::bad_transfer_encoding) return refuse(kBadEncoding);
   if (error || parsed != whole.size() || !grammar.is_header_done()) return refuse(kMalformed);
+  for (const auto& [index, name] : masked.names) head.headers[index].name = to_lower(name);
   return check_head(head);
 }
 

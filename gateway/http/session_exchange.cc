@@ -1,5 +1,7 @@
 #include "gateway/http/session_exchange.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "common/check.h"
@@ -64,7 +66,7 @@ void SessionExchange::reset() {
   client_time_ = ClientTime();
   drain_deadline_ = TimePoint::max();
   status_ = 0;
-  await_continue_ = body_failed_ = write_failed_ = close_ = draining_ = gives_way_ = false;
+  await_continue_ = body_failed_ = write_failed_ = close_ = draining_ = gives_way_ = open_ended_ = false;
 }
 
 void SessionExchange::make_ids() {
@@ -170,7 +172,7 @@ task<Result<ByteView>> SessionExchange::read_body() {
   if (body_failed_) co_return Error(Errc::invalid, "the body of the request has failed before");
   // Also for a body of no bytes: some clients take a final answer without 100 for a refusal and lose count of answers.
   if (parser_.body_done() && !await_continue_) co_return ByteView();
-  if (await_continue_ && input_.empty()) {
+  if (await_continue_ && input_.empty() && !responded()) {
     const ByteView piece = as_bytes(kContinue);
     if (auto sent = co_await send({&piece, 1}); !sent)
       co_return fail_body(sent.error().code, sent.error().message);
@@ -223,13 +225,17 @@ bool SessionExchange::must_close() const {
   return !parser_.body_done() && parser_.body_left() > host_.limits().drain_bytes;
 }
 
-void SessionExchange::compose_head(int status, std::uint64_t content_length) {
+void SessionExchange::compose_head(int status, std::optional<std::uint64_t> content_length) {
   GABION_CHECK(!responded(), "a request is answered once");
   GABION_CHECK(status >= 200 && status <= 599, "not the status of a final response");
   reserved_memory_.clear();  // a client that reads slowly must not hold the budget
   status_ = status;
-  body_length_ = content_length;
+  body_length_ = content_length.value_or(0);
   close_ = must_close();
+  if (!content_length && sends_body()) {
+    if (parser_.is_http_10()) close_ = true;
+    else header_lines_ += "Transfer-Encoding: chunked\r\n";
+  }
   ResponseHead head;
   head.status = status;
   head.date = host_.date();
@@ -286,17 +292,42 @@ task<Result<void>> SessionExchange::begin(int status, std::uint64_t content_leng
   co_return co_await send_head_with({});
 }
 
+task<Result<void>> SessionExchange::begin_chunked(int status) {
+  compose_head(status, std::nullopt);
+  open_ended_ = true;
+  co_return co_await send_head_with({});
+}
+
+// An empty chunk is the final one.
+task<Result<void>> SessionExchange::send_chunk(ByteView data) {
+  const std::string size = fmt::format("{:x}\r\n", data.size());
+  const ByteView pieces[] = {as_bytes(size), data, as_bytes(std::string_view("\r\n"))};
+  co_return co_await send(pieces);
+}
+
+task<Result<void>> SessionExchange::end_chunked() {
+  GABION_CHECK(open_ended_, "begin_chunked() comes before end_chunked()");
+  if (write_failed_) co_return Error(Errc::end_of_stream, "the response has failed before");
+  open_ended_ = false;
+  body_length_ = bytes_out_;
+  if (!sends_body() || parser_.is_http_10()) co_return Result<void>();
+  co_return co_await send_chunk({});
+}
+
 task<Result<void>> SessionExchange::write(Bytes piece) {
   GABION_CHECK(responded(), "begin() comes before write()");
   if (!sends_body()) co_return Result<void>();
   if (write_failed_) co_return Error(Errc::end_of_stream, "the response has failed before");
-  GABION_CHECK(piece.size() <= body_length_ - bytes_out_, "more is written than was announced");
+  GABION_CHECK(open_ended_ || piece.size() <= body_length_ - bytes_out_, "more is written than was announced");
   ByteView rest = piece.view();
   while (!rest.empty()) {
     const ByteView part = rest.first(std::min(rest.size(), kWritePiece));
     rest = rest.subspan(part.size());
     if (!out_.empty()) {
       CO_CHECK(co_await send_head_with(part));
+    } else if (open_ended_ && !parser_.is_http_10()) {
+      CO_CHECK(co_await send_chunk(part));
+      bytes_out_ += part.size();
     } else {
       CO_CHECK(co_await send({&part, 1}));
       bytes_out_ += part.size();
@@ -317,7 +348,7 @@ task<bool> SessionExchange::finish() {
   visit_.reset();
   if (!responded())
     co_await refuse(500, "InternalError", "We encountered an internal error. Please try again.");
-  if (sends_body() && bytes_out_ != body_length_) co_return false;
+  if (sends_body() && (open_ended_ || bytes_out_ != body_length_)) co_return false;
   if (close_ || write_failed_ || body_failed_) co_return false;
   if (parser_.body_done()) co_return true;
   co_return co_await drain_body();

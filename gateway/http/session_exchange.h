@@ -56,6 +56,8 @@ class SessionExchange final : public Exchange {
   task<Result<void>> respond(int status, std::string body) override;
   task<Result<void>> begin(int status, std::uint64_t content_length) override;
   task<Result<void>> write(Bytes piece) override;
+  task<Result<void>> begin_chunked(int status) override;
+  task<Result<void>> end_chunked() override;
   bool responded() const override { return status_ != 0; }
   void set_tenant(std::string_view name) override {
     if (share_ != nullptr) share_->prove(name);
@@ -86,7 +88,8 @@ class SessionExchange final : public Exchange {
   task<Result<void>> send_head_with(ByteView first);
   task<bool> drain_body();
   void make_ids();
-  void compose_head(int status, std::uint64_t content_length);
+  task<Result<void>> send_chunk(ByteView data);
+  void compose_head(int status, std::optional<std::uint64_t> content_length);
   bool must_close() const;
   bool sends_body() const;
   Error fail_body(Errc code, std::string text);
@@ -119,6 +122,7 @@ class SessionExchange final : public Exchange {
   bool close_ = false;     // said so, or must
   bool draining_ = false;  // the server is stopping
   bool gives_way_ = false;
+  bool open_ended_ = false;  // between begin_chunked() and end_chunked()
 };
 
 }  // namespace gabion::gateway::http

@@ -97,6 +97,16 @@ struct Config {
   std::vector<std::string> trusted_proxies;  // addresses and CIDR ranges
   std::string proxy_headers = "auto";
   std::vector<std::string> proxy_protocol;  // names of ports
+  std::string swift_api = "on";
+  std::string swift_url;  // empty: the scheme and host of each request
+  std::uint64_t swift_token_seconds = 86400;
+  std::vector<std::string> swift_domains;
+  std::string keystone_url;  // empty: no external Keystone
+  std::string keystone_ca_file;
+  std::vector<std::string> keystone_projects;  // PROJECT_ID=TENANT
+  std::vector<std::string> keystone_operator_roles = {"admin", "member", "swiftoperator"};
+  std::vector<std::string> keystone_reader_roles = {"reader"};
+  std::vector<std::string> keystone_reseller_roles;
 
   bool speaks_tls() const { return !tls_certificates.empty() || !acme_directory.empty(); }
   bool takes_customer_keys_over_http() const {

@@ -108,6 +108,14 @@ class FakeExchange final : public gateway::http::Exchange {
     if (peer_gone_) co_return Error(Errc::end_of_stream, "the client is gone");
     co_return Result<void>();
   }
+  task<Result<void>> begin_chunked(int status) override { return begin(status, UINT64_MAX); }
+  // Afterwards content_length() is the size of the body. Until then it is UINT64_MAX.
+  task<Result<void>> end_chunked() override {
+    GABION_CHECK(content_length_ == UINT64_MAX, "begin_chunked() comes before end_chunked()");
+    if (peer_gone_) co_return Error(Errc::end_of_stream, "the client is gone");
+    content_length_ = response_body_.size();
+    co_return Result<void>();
+  }
   task<Result<void>> write(Bytes piece) override {
     GABION_CHECK(responded(), "begin() comes before write()");
     if (peer_gone_) co_return Error(Errc::end_of_stream, "the client is gone");

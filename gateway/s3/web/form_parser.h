@@ -11,17 +11,17 @@
 #include "common/bytes.h"
 #include "gateway/aws/error.h"
 #include "gateway/http/exchange.h"
+#include "gateway/http/form_reader.h"
 
 namespace gabion::gateway::s3 {
 
 inline constexpr std::size_t kFormFieldsBytesMax = 20 * KiB;  // all that comes before the content of the file
 
-// The boundary that a Content-Type of multipart/form-data names; nullopt for anything else.
-std::optional<std::string> form_boundary(std::string_view content_type);
+using http::form_boundary;
 
 class FormParser {
  public:
-  explicit FormParser(std::string_view boundary) : delimiter_(std::string("\r\n--").append(boundary)) {}
+  explicit FormParser(std::string_view boundary) : reader_(boundary) {}
 
   // Takes from `input` until the content of the file begins: true; or until the input is used up: false. MalformedPOSTRequest,
   // also when the form ends without a file; MaxPostPreDataLengthExceededError.
@@ -33,22 +33,17 @@ class FormParser {
 
   // Then: the next bytes of the file, as a view of `input` or of the parser. Empty when the input is used up, or at the end.
   ByteView read_file(ByteView& input);
-  bool ended() const { return at_delimiter_; }
+  bool ended() const { return reader_.at_delimiter(); }
 
  private:
   enum class State { value, head, file };
-  ByteView read_content(ByteView& input);
   S3Result<> read_head(ByteView& input);
-  S3Result<> begin_part();
   S3Result<> count(std::size_t bytes);
 
-  const std::string delimiter_;
-  // The delimiter of the first part may be the very first bytes, without the line end before it.
-  std::size_t matched_ = 2;     // bytes of a delimiter that came at the end of the last input
-  bool at_delimiter_ = false;   // it was taken whole
+  http::FormReader reader_;
   State state_ = State::value;  // what comes before the first part is read like the value of a field that has no name
   std::size_t used_ = 0;        // of kFormFieldsBytesMax
-  std::string head_, name_, value_, file_name_;
+  std::string name_, value_, file_name_;
   http::RequestHead fields_;
 };
 

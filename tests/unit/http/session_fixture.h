@@ -35,6 +35,12 @@ class ScriptedHandler final : public Handler {
       co_await stream(exchange, 1'000'000, 1'000'000);
     } else if (path == "/truncated") {
       co_await stream(exchange, 1000, 400);
+    } else if (path == "/chunked" || path == "/chunked-truncated") {
+      co_await exchange.begin_chunked(200);
+      for (const std::string_view piece : {"hello, ", "", "chunked world"}) {
+        co_await exchange.write(Bytes::unowned(as_bytes(piece)));
+      }
+      if (path == "/chunked") co_await exchange.end_chunked();
     } else if (path == "/slow") {
       co_await world_.clock().sleep(1h);
       co_await exchange.respond(200, "at last");

@@ -13,7 +13,7 @@ DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_stor
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
 S3 = BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep", "gateway/usage/meter.h", "gateway/http/exchange.h",
                                      "gateway/iam", "gateway/limits", "gateway/policy", "gateway/data/data_store.h",
-                                     "gateway/audit/trail.h", "gateway/http/parsed_body.h"]
+                                     "gateway/audit/trail.h", "gateway/http/parsed_body.h", "gateway/http/form_reader.h"]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
