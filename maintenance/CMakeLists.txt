@@ -2,4 +2,4 @@
 gabion_protobuf(maintenance_records SOURCES health.proto)
 
 gabion_component(maintenance
-  LINK common gateway_aws gateway_data gateway_s3_records maintenance_records metadata_cluster metadata_records)
+  LINK common gateway_aws gateway_data gateway_objects_records maintenance_records metadata_cluster metadata_records)

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "gateway/s3/encryption.pb.h"
+#include "gateway/objects/encryption.pb.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kAppendsTriedMax = 1000;
 
 bool has_customer_key(const metadata::Version& version) {
-  s3::ObjectEncryption encryption;
+  objects::ObjectEncryption encryption;
   return encryption.ParseFromString(version.encryption()) && !encryption.nonce().empty();
 }
 

@@ -80,6 +80,7 @@ class Front {
   const gateway::iam::api::Backend backend_;
   gateway::console::Console console_;
   std::unique_ptr<NodeReports> reports_;
+  std::unique_ptr<gateway::objects::Layer> layer_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::optional<gateway::s3::Replays> replays_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
@@ -100,7 +101,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
   s3_options_.version_ids = storage.version_ids();
-  s3_options_.object_ownership = *gateway::s3::parse_ownership(config.object_ownership);
+  s3_options_.object_ownership = *gateway::objects::parse_ownership(config.object_ownership);
   s3_options_.create_again = config.create_again == "yes";
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
@@ -115,19 +116,19 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   }
   reports_ = std::make_unique<NodeReports>(
       NodeReports::ReportsNeeds{config, storage.self(), storage.metadata(), storage.data(), clock, rng, s3_options_.version_ids},
-      [this](Context ctx, gateway::s3::Delivery delivery) { return s3_->deliver(ctx, std::move(delivery)); });
+      [this](Context ctx, gateway::objects::Delivery delivery) { return deliver(*layer_, ctx, std::move(delivery)); });
   reports_->add_to(registry);
-  gateway::s3::SettleUsage settle_usage;
-  if (config.usage_durable == "yes") settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
-  s3_ = std::make_unique<gateway::s3::S3Handler>(
-      s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng, [] { return t_md5_lanes; },
-      [this] { return serving_ && storage_.ready(); }, s3_metrics_,
-      gateway::s3::Companions{storage.audit(), &storage.tenancy().meter(), &storage.tenancy().limiter(),
-                              [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
-                                return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial),
-                                                                             std::move(code));
-                              },
-                              &reports_->access_log(), std::move(settle_usage), [this] { return failure(); }});
+  gateway::objects::Companions companions{storage.audit(), &storage.tenancy().meter(), &storage.tenancy().limiter()};
+  companions.second_factor = [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
+    return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial), std::move(code));
+  };
+  companions.access_log = &reports_->access_log();
+  if (config.usage_durable == "yes") companions.settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
+  companions.md5_lanes = [] { return t_md5_lanes; };
+  layer_ = std::make_unique<gateway::objects::Layer>(s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng,
+                                                     std::move(companions));
+  const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
+  s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.max_skew = s3_options_.max_skew;

@@ -24,13 +24,13 @@ class NodeReports {
   // `deliver` is called after start() alone.
   NodeReports(const ReportsNeeds& needs, gateway::reports::Deliver deliver);
 
-  gateway::s3::AccessLog& access_log() { return access_log_; }
+  gateway::objects::AccessLog& access_log() { return access_log_; }
   void add_to(MetricsRegistry& registry) const;
   void start();
   void stop();  // once no request is under way any more. Blocks
 
  private:
-  gateway::s3::AccessLog access_log_;
+  gateway::objects::AccessLog access_log_;
   gateway::usage::Books books_;
   gateway::reports::LogKeeper keeper_;
   gateway::reports::LogCarrier carrier_;

@@ -65,6 +65,7 @@ struct TenantTraits {
 struct SwiftAccount {
   std::string content;        // opaque here; empty: none was set
   WallMicros created_us = 0;  // of the tenant; 0 for the default one
+  std::string tenant_id = {};
 };
 
 // Thread-safe; answers from memory.

@@ -7,12 +7,12 @@
 #include <string>
 
 #include "common/text.h"
-#include "gateway/s3/delivery.h"
+#include "gateway/objects/delivery.h"
 
 namespace gabion::gateway::reports {
 
-// S3Handler::deliver().
-using Deliver = std::function<task<s3::S3Result<>>(Context ctx, s3::Delivery delivery)>;
+// objects::deliver().
+using Deliver = std::function<task<s3::S3Result<>>(Context ctx, objects::Delivery delivery)>;
 
 // denied: the bucket does not take it, which may stay so. exhausted: not at this rate. All else passes.
 inline Error delivery_error(const s3::S3Error& error) {

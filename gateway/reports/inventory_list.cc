@@ -8,7 +8,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "gateway/s3/bucket/inventory_body.h"
-#include "gateway/s3/names.h"
+#include "gateway/objects/names.h"
 
 namespace gabion::gateway::reports {
 namespace {
@@ -28,7 +28,7 @@ std::string uuid_of(std::string_view text) {
 InventoryList::InventoryList(ListNeeds needs, metadata::Bucket bucket, ListProgress& progress)
     : needs_(std::move(needs)),
       bucket_(std::move(bucket)),
-      name_(s3::parse_bucket_name(bucket_.name(), {}).bucket),
+      name_(objects::parse_bucket_name(bucket_.name(), {}).bucket),
       progress_(progress),
       inventory_(progress.inventory()),
       columns_(inventory_) {
@@ -144,7 +144,7 @@ task<Result<void>> InventoryList::finish_file(Context ctx) {
 }
 
 task<Result<void>> InventoryList::write_manifest(Context ctx) {
-  const std::string target(s3::parse_bucket_name(inventory_.target(), {}).bucket);
+  const std::string target(objects::parse_bucket_name(inventory_.target(), {}).bucket);
   boost::json::array files;
   std::string links;
   for (const ListProgress::File& file : progress_.files()) {
@@ -176,19 +176,18 @@ task<Result<void>> InventoryList::write_manifest(Context ctx) {
 }
 
 task<Result<void>> InventoryList::deliver(Context ctx, std::string key, std::string type, std::string body) {
-  s3::Delivery delivery;
-  delivery.sender.name = s3::kInventoryService;
+  objects::Delivery delivery;
+  delivery.sender.name = objects::kInventoryService;
   delivery.sender.source_bucket = bucket_.name();
   delivery.sender.source_account = bucket_.owner();
   delivery.bucket = inventory_.target();
   delivery.key = std::move(key);
-  delivery.headers.push_back({"content-type", std::move(type)});
-  const std::string& owner = inventory_.target_account();
-  if (!owner.empty()) delivery.headers.push_back({"x-amz-expected-bucket-owner", owner});
-  if (!inventory_.encryption().empty()) delivery.headers.push_back({"x-amz-server-side-encryption", inventory_.encryption()});
-  if (!inventory_.encryption_key().empty()) {
-    delivery.headers.push_back({"x-amz-server-side-encryption-aws-kms-key-id", inventory_.encryption_key()});
-  }
+  delivery.content_type = std::move(type);
+  if (!inventory_.target_account().empty()) delivery.expected_owner = inventory_.target_account();
+  using Method = objects::EncryptionChoice::Method;
+  const std::string& method = inventory_.encryption();
+  if (!method.empty()) delivery.encryption.method = method == "aws:kms" ? Method::named_key : Method::tenant_key;
+  delivery.encryption.key_id = inventory_.encryption_key();
   delivery.body = std::move(body);
   const auto stored = co_await needs_.deliver(ctx, std::move(delivery));
   if (!stored) co_return delivery_error(stored.error());

@@ -7,10 +7,9 @@
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/aws/checksum.h"
-#include "gateway/s3/acl.h"
-#include "gateway/s3/conditions.h"
-#include "gateway/s3/encryption.pb.h"
-#include "gateway/s3/versions.h"
+#include "gateway/objects/acl.h"
+#include "gateway/objects/encryption.pb.h"
+#include "gateway/objects/versions.h"
 
 namespace gabion::gateway::reports {
 namespace {
@@ -19,14 +18,14 @@ using Row = InventoryRow;
 
 std::string truth(bool value) { return value ? "true" : "false"; }
 
-s3::ObjectEncryption encryption_of(const Row& row) {
-  s3::ObjectEncryption out;
+objects::ObjectEncryption encryption_of(const Row& row) {
+  objects::ObjectEncryption out;
   if (!out.ParseFromString(row.version.encryption())) out.Clear();
   return out;
 }
 
 std::string encryption_status(const Row& row) {
-  const s3::ObjectEncryption encryption = encryption_of(row);
+  const objects::ObjectEncryption encryption = encryption_of(row);
   if (!encryption.nonce().empty()) return "SSE-C";
   return encryption.named_key() ? "SSE-KMS" : "SSE-S3";
 }
@@ -48,13 +47,13 @@ const std::string& owner_of(const Row& row, const std::string& bucket_owner) {
 std::string access_control_list(const Row& row) {
   boost::json::array grants;
   const std::string bucket_owner(row.owner);
-  for (const s3::Grant& grant : s3::acl_of_object(row.version.acl(), owner_of(row, bucket_owner)).grants) {
-    const std::string_view group = s3::group_uri(grant.grantee);
+  for (const objects::Grant& grant : objects::acl_of_object(row.version.acl(), owner_of(row, bucket_owner)).grants) {
+    const std::string_view group = objects::group_uri(grant.grantee);
     boost::json::object& entry = grants.emplace_back(boost::json::object()).get_object();
     if (group.empty()) entry["canonicalId"] = grant.grantee;
     else entry["uri"] = group;
     entry["type"] = group.empty() ? "CanonicalUser" : "Group";
-    entry["permission"] = s3::name_of(grant.permission);
+    entry["permission"] = objects::name_of(grant.permission);
   }
   boost::json::object list;
   list["version"] = "2022-11-10";
@@ -69,12 +68,13 @@ std::string nothing(const Row&) { return {}; }
 constexpr InventoryColumns::Column kColumns[] = {
     {"Bucket", false, [](const Row& row) { return std::string(row.bucket); }},
     {"Key", false, [](const Row& row) { return percent_encode(row.listed.key, Slash::keep); }},
-    {"VersionId", false, [](const Row& row) { return s3::version_text(row.version_ids, row.listed.version_id); }},
+    {"VersionId", false, [](const Row& row) { return objects::version_text(row.version_ids, row.listed.version_id); }},
     {"IsLatest", false, [](const Row& row) { return truth(row.listed.current); }},
     {"IsDeleteMarker", false, [](const Row& row) { return truth(row.listed.delete_marker); }},
     {"Size", false, [](const Row& row) { return unless_marker(row, std::to_string(row.listed.size)); }},
     {"LastModifiedDate", false, [](const Row& row) { return iso_date(row.listed.modified / 1'000'000 * 1'000'000); }},
-    {"ETag", false, [](const Row& row) { return unless_marker(row, s3::etag_text(row.listed.etag, row.listed.etag_parts)); }},
+    {"ETag", false,
+     [](const Row& row) { return unless_marker(row, objects::etag_text(row.listed.etag, row.listed.etag_parts)); }},
     {"StorageClass", false,
      [](const Row& row) { return unless_marker(row, row.listed.storage_class.empty() ? "STANDARD" : row.listed.storage_class); }},
     {"IsMultipartUploaded", false, [](const Row& row) { return unless_marker(row, truth(row.listed.etag_parts != 0)); }},

@@ -8,8 +8,8 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/reports/log_keeper.h"
-#include "gateway/s3/acl.h"
-#include "gateway/s3/names.h"
+#include "gateway/objects/acl.h"
+#include "gateway/objects/names.h"
 
 namespace gabion::gateway::reports {
 namespace {
@@ -56,7 +56,7 @@ std::string log_key(const LogObject& object) {
   const std::string time = by_event ? "00-00-00" : fmt::format("{}-{}-{}", date.hour(), date.minute(), date.second());
   std::string folder;
   if (by_event || to.key_format() == s3::Logging::DELIVERY_TIME) {
-    const std::string_view bucket = s3::parse_bucket_name(object.page.bucket(), {}).bucket;
+    const std::string_view bucket = objects::parse_bucket_name(object.page.bucket(), {}).bucket;
     folder = fmt::format("{}/{}/{}/{}/{}/{}/", object.page.owner(), object.region, bucket, date.year(), date.month(), date.day());
   }
   return fmt::format("{}{}{}-{}-{}-{}-{}", to.prefix(), folder, date.year(), date.month(), date.day(), time, object.unique);
@@ -95,7 +95,7 @@ task<void> LogCarrier::cycle() {
 
 task<Result<void>> LogCarrier::carry(Context ctx) {
   const WallMicros until = clock_.wall() - std::min(clock_.wall(), kLateness);
-  const std::string end = log_pages_from(s3::beginning_of_period(until, options_.period));
+  const std::string end = log_pages_from(objects::beginning_of_period(until, options_.period));
   // Most clusters have no access logs: nobody needs to work.
   CO_TRY(const auto first, co_await books_.list(ctx, log_pages_from(0), end, 1));
   if (first.empty()) co_return Result<void>();
@@ -149,17 +149,17 @@ task<Result<std::size_t>> LogCarrier::carry_some(Context ctx, std::vector<std::s
   }
   const WallMicros period = period_of(names.front());
   const std::string unique = unique_name(names, taken);
-  s3::Delivery delivery;
-  delivery.sender.name = s3::kLogService;
+  objects::Delivery delivery;
+  delivery.sender.name = objects::kLogService;
   delivery.sender.source_bucket = first.bucket();
   delivery.sender.source_account = first.owner();
   delivery.sender.grants = first.to().grants();
   delivery.bucket = first.to().target();
   // The last period of a day may be a short one.
-  const WallMicros delivered = s3::beginning_of_period(period + options_.period, options_.period);
+  const WallMicros delivered = objects::beginning_of_period(period + options_.period, options_.period);
   delivery.key = log_key({first, options_.region, period, delivered, unique});
-  delivery.headers.push_back({"content-type", "text/plain"});
-  delivery.headers.push_back({"x-amz-expected-bucket-owner", first.owner()});  // the name may be another tenant's by now
+  delivery.content_type = "text/plain";
+  delivery.expected_owner = first.owner();
   delivery.body = std::move(lines);
   const auto stored = co_await deliver_(ctx, std::move(delivery));
   if (!stored) co_return delivery_error(stored.error());

@@ -32,7 +32,7 @@ std::string log_page_name(WallMicros period, metadata::BucketId bucket, std::str
 
 std::string log_pages_from(WallMicros period) { return fmt::format("log/{:010}/", period / kSecond); }
 
-LogKeeper::LogKeeper(s3::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source)
+LogKeeper::LogKeeper(objects::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source)
     : log_(log), books_(books), metadata_(metadata), clock_(clock), source_(std::move(source)), background_(clock, kInterval) {}
 
 void LogKeeper::start(const Executor& executor) {
@@ -56,7 +56,7 @@ task<void> LogKeeper::cycle(Duration patience) {
 task<Result<void>> LogKeeper::write(Context ctx) {
   // While something waits, what comes stays where its size is bounded.
   if (waiting_.empty()) {
-    for (s3::LoggedRequests& requests : log_.take()) {
+    for (objects::LoggedRequests& requests : log_.take()) {
       std::string lines = std::move(requests.lines);
       while (!lines.empty()) {
         requests.lines = take_lines(lines);
@@ -75,7 +75,7 @@ task<Result<void>> LogKeeper::write(Context ctx) {
 }
 
 task<Result<void>> LogKeeper::write_page(Context ctx, const Waiting& waiting) {
-  const s3::LoggedRequests& requests = waiting.requests;
+  const objects::LoggedRequests& requests = waiting.requests;
   const auto document = co_await metadata_.document(ctx, requests.bucket, metadata::DOCUMENT_LOGGING);
   if (!document && document.error().code == Errc::not_found) co_return Result<void>();  // there is to be no log any more
   if (!document) co_return document.error();

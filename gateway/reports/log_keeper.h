@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/background.h"
-#include "gateway/s3/access_log.h"
+#include "gateway/objects/access_log.h"
 #include "gateway/usage/books.h"
 
 namespace gabion::gateway::reports {
@@ -22,7 +22,7 @@ class LogKeeper {
   static constexpr Duration kInterval = std::chrono::seconds(5);
 
   // `source` names this run of this node.
-  LogKeeper(s3::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source);
+  LogKeeper(objects::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source);
 
   void start(const Executor& executor);
   task<void> stop();  // once no request is under way any more
@@ -31,13 +31,13 @@ class LogKeeper {
 
  private:
   struct Waiting {
-    s3::LoggedRequests requests;
+    objects::LoggedRequests requests;
     std::uint64_t number = 0;
   };
   task<void> cycle(Duration patience);
   task<Result<void>> write_page(Context ctx, const Waiting& waiting);
 
-  s3::AccessLog& log_;
+  objects::AccessLog& log_;
   usage::Books& books_;
   metadata::Metadata& metadata_;
   Clock& clock_;

@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "gateway/aws/xml.h"
-#include "gateway/s3/acl.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
 

@@ -81,12 +81,6 @@ S3Result<> check_all(const Request& request, const ConditionNames& names, const 
 
 }  // namespace
 
-std::string etag_text(std::string_view md5, std::uint32_t parts) {
-  std::string out = hex_encode(as_bytes(md5));
-  if (parts > 0) out.append("-").append(std::to_string(parts));
-  return out;
-}
-
 std::string_view unquoted(std::string_view etag) {
   if (etag.starts_with("W/")) etag.remove_prefix(2);
   if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"') etag = etag.substr(1, etag.size() - 2);

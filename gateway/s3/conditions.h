@@ -13,9 +13,6 @@
 
 namespace gabion::gateway::s3 {
 
-// The entity tag of a version without quotes: hex, with "-N" for multipart objects.
-std::string etag_text(std::string_view md5, std::uint32_t parts);
-inline std::string etag_text(const metadata::Version& version) { return etag_text(version.etag(), version.etag_parts()); }
 inline std::string quoted_etag(std::string_view etag) { return "\"" + std::string(etag) + "\""; }
 // Without the quotes and a weak mark, if there are any.
 std::string_view unquoted(std::string_view etag);

@@ -1,6 +1,5 @@
 #include "gateway/s3/configuration.h"
 
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/respond.h"
 
 namespace gabion::gateway::s3 {
@@ -11,18 +10,15 @@ task<S3Result<std::string>> read_configuration(Request& request, std::size_t byt
 }
 
 task<S3Result<>> respond_removed(const Service& service, Request& request, metadata::DocumentKind kind) {
-  if (document_revision(request.bucket.record, kind) != 0) CO_CHECK(co_await set_document(service, request, kind, {}));
+  CO_CHECK(co_await service.buckets.set_document(request, kind, {}));
   co_await request.exchange.respond(204, {});
   co_return S3Result<>();
 }
 
 task<S3Result<>> respond_document(const Service& service, Request& request, metadata::DocumentKind kind,
                                   const ErrorCode& absent) {
-  const metadata::Bucket& bucket = request.bucket.record;
-  if (document_revision(bucket, kind) == 0) co_return S3Error(absent).with("BucketName", request.target.bucket);
-  auto document = co_await service.metadata.document(request.context, bucket.id(), kind);
-  if (!document && document.error().code == Errc::not_found) co_return S3Error(absent).with("BucketName", request.target.bucket);
-  if (!document) co_return failure(request, document.error());
+  CO_TRY(auto document, co_await service.buckets.document(request, kind));
+  if (!document) co_return S3Error(absent).with("BucketName", request.target.bucket);
   co_return co_await respond_xml(request, std::move(*document->mutable_content()));
 }
 

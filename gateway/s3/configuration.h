@@ -1,5 +1,5 @@
 // What the operations on a bucket's configuration have in common: the body that sets it, and the answers about the document that
-// it is kept as (set_document() in catalog.h). References must outlive the tasks.
+// it is kept as. References must outlive the tasks.
 #pragma once
 
 #include <string>

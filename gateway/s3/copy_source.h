@@ -1,4 +1,4 @@
-// The source of CopyObject and UploadPartCopy: naming it, finding it, checking its conditions.
+// The source of CopyObject and UploadPartCopy: naming it, and checking its conditions.
 #pragma once
 
 #include <optional>
@@ -22,18 +22,10 @@ struct CopySource {
 // version is meant. InvalidArgument for anything else.
 S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds& version_ids = {});
 
-// The source's bucket: it exists, is whose x-amz-source-expected-bucket-owner says, and the sender may read the source there.
-task<S3Result<KnownBucket>> find_source_bucket(const Service& service, const Request& request, CopySource source);
-// The object with its manifest, for which the x-amz-copy-source-if-* conditions hold; the answer names its version. References
-// must outlive the tasks.
-task<S3Result<metadata::Object>> find_source(const Service& service, const Request& request,
-                                             const KnownBucket& bucket, CopySource source);
+// That header, x-amz-source-expected-bucket-owner, and the client's key for the source.
+S3Result<objects::Source> read_copy_source(const Service& service, const Request& request);
 
-using WrappedKeys = google::protobuf::RepeatedPtrField<metadata::WrappedAnew>;
-// For the command of a copy that shares these bytes of the source: without them it would be lost with the key of that bucket.
-task<S3Result<WrappedKeys>> keys_for_copy(const Service& service, const Request& request, const metadata::Bucket& from,
-                                          const metadata::Object& source, ByteRange range);
-// For the access log of the source's bucket, once the copy is made.
-void note_source(Request& request, const KnownBucket& bucket, const CopySource& source, std::uint64_t size);
+// Checks the x-amz-copy-source-if-* conditions, and names the source's version in the response.
+S3Result<> accept_source(const Service& service, const Request& request, const objects::OpenObject& source);
 
 }  // namespace gabion::gateway::s3

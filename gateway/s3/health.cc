@@ -25,7 +25,8 @@ bool is_health_check(const http::RequestHead& head, const std::vector<std::strin
 
 task<void> answer_health_check(Request& request, const Service& service) {
   const bool liveness = is_one_of(kLive, request.head.path());
-  const bool healthy = liveness ? !service.failure || service.failure() == nullptr : !service.ready || service.ready();
+  const Health& health = service.health;
+  const bool healthy = liveness ? !health.failure || health.failure() == nullptr : !health.ready || health.ready();
   const char* const problem = liveness ? "restart needed\n" : "not ready\n";  // only the admin port gives the reason
   request.exchange.set_header("Content-Type", "text/plain");
   request.exchange.set_header("Cache-Control", "no-store");

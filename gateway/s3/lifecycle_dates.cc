@@ -21,7 +21,7 @@ RulesPtr parse_rules(std::string_view text) {
 // nullptr when they cannot be had: the request does not depend on them.
 task<RulesPtr> find_lifecycle_rules(const Service& service, const Request& request) {
   const metadata::Bucket& bucket = request.bucket.record;
-  auto rules = co_await service.documents.find(request.context, bucket, metadata::DOCUMENT_LIFECYCLE, &parse_rules);
+  auto rules = co_await service.buckets.setting(request, bucket, metadata::DOCUMENT_LIFECYCLE, &parse_rules);
   co_return rules ? *std::move(rules) : nullptr;
 }
 

@@ -3,7 +3,6 @@
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html
 #pragma once
 
-#include "gateway/s3/bucket_documents.h"
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
 

@@ -3,7 +3,6 @@
 #include "common/log.h"
 #include "common/text.h"
 #include "gateway/s3/access.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/lock_bodies.h"
 
@@ -15,7 +14,7 @@ constexpr std::string_view kLockUntil = "x-amz-object-lock-retain-until-date";
 constexpr std::string_view kLegalHold = "x-amz-object-lock-legal-hold";
 constexpr std::size_t kSentLockBytesMax = 4 * KiB;
 
-S3Result<> read_retention(const Service& service, const Request& request, metadata::Lock& lock) {
+S3Result<> read_retention(const Service& service, const Request& request, objects::WriteOptions& options) {
   const std::string* mode = request.find_header(kLockMode);
   const std::string* until = request.find_header(kLockUntil);
   if (!mode && !until) return {};
@@ -29,52 +28,27 @@ S3Result<> read_retention(const Service& service, const Request& request, metada
   const auto time = parse_iso_date(*until);
   if (!time) return invalid_argument("The retain until date must be provided in ISO 8601 format", kLockUntil, *until);
   if (*time <= service.clock.wall()) return invalid_argument("The retain until date must be in the future!", kLockUntil, *until);
-  TRY_OK(authorize(service, request, request.bucket, "s3:PutObjectRetention", request.target.key));
-  lock.set_mode(*known);
-  lock.set_until_us(*time);
+  options.retention.emplace().set_mode(*known);
+  options.retention->set_until_us(*time);
   return {};
 }
 
-S3Result<> read_legal_hold(const Service& service, const Request& request, metadata::Lock& lock) {
+S3Result<> read_legal_hold(const Request& request, objects::WriteOptions& options) {
   const std::string* hold = request.find_header(kLegalHold);
   if (!hold) return {};
   if (*hold != "ON" && *hold != "OFF") return invalid_argument("Legal Hold must be either of 'ON' or 'OFF'", kLegalHold, *hold);
-  TRY_OK(authorize(service, request, request.bucket, "s3:PutObjectLegalHold", request.target.key));
-  lock.set_legal_hold(*hold == "ON");
+  options.legal_hold = *hold == "ON";
   return {};
-}
-
-// What the bucket locks by default. Where it cannot be read any more nothing is stored: it would not be locked.
-task<S3Result<DefaultRetention>> default_retention(const Service& service, const Request& request) {
-  const metadata::Bucket& bucket = request.bucket.record;
-  if (document_revision(bucket, metadata::DOCUMENT_OBJECT_LOCK) == 0) co_return DefaultRetention();
-  auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_OBJECT_LOCK);
-  if (!document && document.error().code == Errc::not_found) co_return DefaultRetention();
-  if (!document) co_return failure(request, document.error());
-  auto retention = parse_lock_configuration(std::move(*document->mutable_content()));
-  if (retention) co_return *retention;
-  LOG(error, "s3", "the object lock configuration of a bucket cannot be read", field("bucket", bucket.id()));
-  co_return S3Error(kInternalError);
 }
 
 }  // namespace
 
-S3Result<> read_lock(const Service& service, const Request& request, metadata::Version& version) {
-  version.clear_lock();
+S3Result<> read_lock(const Service& service, const Request& request, objects::WriteOptions& options) {
   const bool asked = request.has_header(kLockMode) || request.has_header(kLockUntil) || request.has_header(kLegalHold);
   if (!asked) return {};
-  if (!request.bucket.record.object_lock()) return S3Error(kInvalidRequest, "Bucket is missing Object Lock Configuration");
-  TRY_OK(read_retention(service, request, *version.mutable_lock()));
-  return read_legal_hold(service, request, *version.mutable_lock());
-}
-
-task<S3Result<>> retain_by_default(const Service& service, const Request& request, metadata::Version& version) {
-  if (version.lock().mode() != metadata::LOCK_NONE) co_return S3Result<>();
-  CO_TRY(const DefaultRetention retention, co_await default_retention(service, request));
-  if (retention.mode == metadata::LOCK_NONE) co_return S3Result<>();
-  version.mutable_lock()->set_mode(retention.mode);
-  version.mutable_lock()->set_until_us(retention.until(service.clock.wall()));
-  co_return S3Result<>();
+  TRY_OK(objects::check_lockable(request.bucket.record));
+  TRY_OK(read_retention(service, request, options));
+  return read_legal_hold(request, options);
 }
 
 task<S3Result<metadata::Lock>> read_sent_lock(Request& request) {
@@ -89,7 +63,7 @@ task<S3Result<metadata::Lock>> read_sent_lock(Request& request) {
 void set_lock_headers(const Service& service, const Request& request, const metadata::Version& version) {
   if (!version.has_lock()) return;
   const auto may = [&](std::string_view action) {
-    return authorize(service, request, request.bucket, action, request.target.key).has_value();
+    return service.objects.allows(request, action, request.target.key);
   };
   const metadata::Lock& lock = version.lock();
   if (lock.mode() != metadata::LOCK_NONE && may("s3:GetObjectRetention")) {
@@ -99,9 +73,15 @@ void set_lock_headers(const Service& service, const Request& request, const meta
   if (may("s3:GetObjectLegalHold")) request.exchange.set_header(kLegalHold, lock.legal_hold() ? "ON" : "OFF");
 }
 
-bool bypasses_governance(const Service& service, const Request& request, std::string_view key) {
-  return equals_ignoring_case(request.header("x-amz-bypass-governance-retention"), "true") &&
-         authorize(service, request, request.bucket, "s3:BypassGovernanceRetention", key).has_value();
+bool asks_to_bypass_governance(const Request& request) {
+  return equals_ignoring_case(request.header("x-amz-bypass-governance-retention"), "true");
+}
+
+objects::RemoveOptions read_remove_options(const Request& request) {
+  objects::RemoveOptions out;
+  out.bypass_governance = asks_to_bypass_governance(request);
+  out.mfa = request.header("x-amz-mfa");
+  return out;
 }
 
 }  // namespace gabion::gateway::s3

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/text.h"
+#include "gateway/s3/vocabulary.h"
 
 namespace gabion::gateway::s3 {
 namespace {

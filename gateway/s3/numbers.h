@@ -8,8 +8,6 @@
 
 namespace gabion::gateway::s3 {
 
-inline constexpr std::uint32_t kPartNumberMax = 10000;
-
 // The partNumber parameter: 1 to 10000.
 S3Result<std::uint32_t> parse_part_number(std::string_view text);
 // How many entries a listing may have: the parameter `name`, 1000 when it is absent and at most.

@@ -171,16 +171,6 @@ std::string encode_metadata_value(std::string_view value) {
   return out.append("?=");
 }
 
-S3Result<> choose_storage_class(const Service& service, Request& request) {
-  const std::string* const named = request.find_header("x-amz-storage-class");
-  const std::string wanted(named ? *named : class_text(service.credentials.default_class(request.bucket.record.owner())));
-  const bool exists = wanted == kStandardClass || service.data.has_class(wanted);
-  if (named && !exists) return S3Error(kInvalidStorageClass).with("StorageClassRequested", wanted);
-  // The owner's may have been removed.
-  request.storage_class = exists && wanted != kStandardClass ? wanted : std::string();
-  return {};
-}
-
 S3Result<> read_redirect_location(const Request& request, metadata::Version& version) {
   auto& headers = *version.mutable_headers();
   const auto is_redirect = [](const metadata::Pair& header) { return header.name() == kRedirect; };
@@ -203,7 +193,6 @@ const std::string* redirect_location(const metadata::Version& version) {
 }
 
 S3Result<> read_object_headers(const Request& request, metadata::Version& version) {
-  version.set_storage_class(request.storage_class);
   version.set_content_type(std::string(request.head.get("content-type")));
   for (const StoredHeader& header : kStoredHeaders) {
     std::string value = request.joined_header(header.name).value_or("");

@@ -14,11 +14,7 @@ namespace gabion::gateway::s3 {
 inline constexpr std::string_view kDefaultContentType = "binary/octet-stream";
 inline constexpr std::size_t kUserMetadataMax = 2 * KiB;  // names and values together
 
-// Which storage class what the request makes is to have, noted in Request.storage_class: the one that it names, or else the one
-// that the owner of the bucket has for this. InvalidStorageClass for what this cluster does not have.
-S3Result<> choose_storage_class(const Service& service, Request& request);
-
-// Reads Content-Type, the stored headers, x-amz-meta-* and the storage class that was chosen into `version`. MetadataTooLarge.
+// Reads Content-Type, the stored headers and x-amz-meta-* into `version`. MetadataTooLarge.
 S3Result<> read_object_headers(const Request& request, metadata::Version& version);
 
 // Where browsers are sent that ask a website for the object: x-amz-website-redirect-location, which copies do not take over.

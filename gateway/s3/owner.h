@@ -22,11 +22,11 @@ inline std::string owner_markup(std::string_view tenant) {
   return "<Owner>" + identity_markup(tenant) + "</Owner>";
 }
 
-// Whom what a request writes is counted for among the users of a tenant: see Version.writer.
-inline std::string writer_of(const Request& request) {
-  const iam::Identity* who = request.authentication.identity.get();
-  const bool is_user = who && (who->kind == iam::Identity::Kind::user || who->kind == iam::Identity::Kind::service);
-  return is_user ? who->id : std::string();
+// The tenant that owns an upload: its initiator's where the bucket has ACLs, or else the bucket owner's.
+inline const std::string& owner_of(const Request& request, const metadata::Upload& upload) {
+  const bool has_acls = request.bucket.ownership != Ownership::bucket_owner_enforced;
+  const std::string& owner = upload.attributes().owner();
+  return has_acls && !owner.empty() ? owner : request.bucket.record.owner();
 }
 
 inline void write_owner(XmlWriter& xml, std::string_view tenant) { xml.raw(owner_markup(tenant)); }

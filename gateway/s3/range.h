@@ -8,15 +8,9 @@
 #include <string_view>
 
 #include "gateway/aws/error.h"
+#include "gateway/s3/vocabulary.h"
 
 namespace gabion::gateway::s3 {
-
-struct ByteRange {
-  ByteRange() = default;
-  ByteRange(std::uint64_t o, std::uint64_t l) : offset(o), length(l) {}
-  std::uint64_t offset = 0;
-  std::uint64_t length = 0;
-};
 
 // The part of `size` bytes that the header asks for; nullopt when it asks for the whole (absent, malformed, several
 // ranges). InvalidRange when nothing of it exists.

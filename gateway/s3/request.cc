@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "gateway/s3/names.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -18,17 +17,6 @@ bool is_hoistable(std::string_view name) {
   if (name == "x-amz-sdk-checksum-algorithm" || name == "x-amz-trailer") return false;
   return std::find(std::begin(kSignatureParameters), std::end(kSignatureParameters), name) ==
          std::end(kSignatureParameters);
-}
-
-// Whether reading the key as a path would leave the bucket. Such a key is never stored: other tools would obey it.
-bool climbs_out(std::string_view key) {
-  int depth = 0;
-  for (const std::string_view segment : split(key, '/')) {
-    if (segment == "..") --depth;
-    else if (segment != ".") ++depth;
-    if (depth < 0) return true;
-  }
-  return false;
 }
 
 }  // namespace
@@ -48,14 +36,8 @@ S3Result<Target> find_target(std::string_view path, std::string_view host, const
   if (out.bucket.empty()) return out;
   if (!is_addressable_bucket_name(out.bucket)) return S3Error(kInvalidBucketName).with("BucketName", out.bucket);
   if (!out.key.empty()) TRY_OK(check_key(out.key));
-  if (climbs_out(out.key)) return S3Error(kInvalidURI);
+  if (objects::climbs_out(out.key)) return S3Error(kInvalidURI);
   return out;
-}
-
-std::string_view address_of(std::string_view peer) {
-  peer = peer.substr(0, peer.rfind(':'));
-  if (peer.starts_with('[') && peer.ends_with(']')) return peer.substr(1, peer.size() - 2);
-  return peer;
 }
 
 const std::string* Request::find_parameter(std::string_view name) const {

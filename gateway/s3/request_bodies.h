@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "gateway/aws/error.h"
 #include "gateway/s3/request.h"
+#include "gateway/s3/vocabulary.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::s3 {
@@ -30,12 +31,6 @@ struct DeleteBody {
 };
 S3Result<DeleteBody> parse_delete(std::string body);
 
-struct PartToComplete {
-  PartToComplete() = default;
-  std::uint32_t number = 0;
-  std::string etag;  // without quotes
-  metadata::Checksum checksum;
-};
 // In the order given, which the caller checks. At least one.
 S3Result<std::vector<PartToComplete>> parse_complete(std::string body);
 

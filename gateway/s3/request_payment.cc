@@ -3,7 +3,6 @@
 
 #include "gateway/aws/xml.h"
 #include "gateway/s3/access.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
@@ -14,30 +13,16 @@ namespace {
 constexpr std::size_t kPaymentBytesMax = 4 * KiB;
 constexpr std::string_view kRoot = "RequestPaymentConfiguration";
 
-// A bucket has the document only while requesters pay.
-bool requester_pays(const metadata::Bucket& bucket) {
-  return document_revision(bucket, metadata::DOCUMENT_REQUEST_PAYMENT) != 0;
-}
-
-bool sender_pays(const Request& request, const metadata::Bucket& bucket) {
-  return requester_pays(bucket) && !is_own(request, bucket);
-}
-
 }  // namespace
 
-S3Result<> check_payer(const Request& request, const metadata::Bucket& bucket) {
-  if (!sender_pays(request, bucket)) return {};
-  if (!request.authentication.identity || request.header("x-amz-request-payer") != "requester") return S3Error(kAccessDenied);
-  return {};
-}
-
 void set_payer_header(Request& request) {
-  if (sender_pays(request, request.bucket.record)) request.exchange.set_header("x-amz-request-charged", "requester");
+  if (requester_pays(request, request.bucket.record)) request.exchange.set_header("x-amz-request-charged", "requester");
 }
 
 task<S3Result<>> get_bucket_request_payment(const Service&, Request& request) {
   XmlWriter xml(kRoot);
-  xml.text("Payer", requester_pays(request.bucket.record) ? "Requester" : "BucketOwner");
+  const bool is_set = document_revision(request.bucket.record, metadata::DOCUMENT_REQUEST_PAYMENT) != 0;
+  xml.text("Payer", is_set ? "Requester" : "BucketOwner");
   co_return co_await respond_xml(request, std::move(xml).finish());
 }
 
@@ -47,7 +32,7 @@ task<S3Result<>> put_bucket_request_payment(const Service& service, Request& req
   const std::string payer = document.root().child("Payer").exists() ? document.root().child("Payer").text() : std::string();
   if (payer != "Requester" && payer != "BucketOwner") co_return S3Error(kMalformedXML);
   std::string text = payer == "Requester" ? document.canonical() : std::string();
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_REQUEST_PAYMENT, std::move(text)));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_REQUEST_PAYMENT, std::move(text)));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

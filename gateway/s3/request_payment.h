@@ -7,9 +7,7 @@
 
 namespace gabion::gateway::s3 {
 
-// AccessDenied where the sender would have to pay and has not agreed to.
-S3Result<> check_payer(const Request& request, const metadata::Bucket& bucket);
-// Tells him that he pays. Only for who may use the bucket: others do not learn that it exists.
+// Tells the caller that it pays. Only for who may use the bucket: others do not learn that it exists.
 void set_payer_header(Request& request);
 
 }  // namespace gabion::gateway::s3

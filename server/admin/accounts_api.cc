@@ -10,7 +10,7 @@
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
 #include "gateway/policy/decide.h"
-#include "gateway/s3/bucket_access.h"
+#include "gateway/objects/bucket_access.h"
 #include "server/admin/accounts_json.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/json_texts.h"
@@ -85,7 +85,7 @@ task<Result<object>> change_tenant(AccountsCall& call) {
   }
   if (const auto* block = call.body.if_contains("blockPublicAccess")) {
     if (!block->is_bool()) co_return Error(Errc::invalid, "\"blockPublicAccess\" must be true or false");
-    change.public_access = block->get_bool() ? gateway::s3::PublicAccessBlock::everything().encode() : std::string();
+    change.public_access = block->get_bool() ? gateway::objects::PublicAccessBlock::everything().encode() : std::string();
   }
   CO_CHECK(co_await call.accounts.change_tenant(call.ctx, call.by(), call.names[0], std::move(change)));
   co_return co_await show_tenant(call);

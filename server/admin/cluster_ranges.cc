@@ -6,7 +6,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
-#include "gateway/s3/names.h"
+#include "gateway/objects/names.h"
 #include "metadata/cluster/splits.h"
 
 namespace gabion::serve {
@@ -88,9 +88,9 @@ Result<PlannedSplit> plan_split(const ClusterState& state, const SplitWish& wish
   const auto bucket = std::find_if(facts.buckets.begin(), facts.buckets.end(),
                                    [&](const metadata::Bucket& b) { return b.name() == wish.bucket; });
   if (bucket == facts.buckets.end()) return Error(Errc::not_found, fmt::format("there is no bucket '{}'", wish.bucket));
-  if (wish.key.size() > gateway::s3::kKeyBytesMax || wish.key.find('\0') != wish.key.npos) {
+  if (wish.key.size() > gateway::objects::kKeyBytesMax || wish.key.find('\0') != wish.key.npos) {
     return Error(Errc::invalid, fmt::format("invalid object key: a key has at most {} bytes and no NUL byte",
-                                            gateway::s3::kKeyBytesMax));
+                                            gateway::objects::kKeyBytesMax));
   }
   PlannedSplit out;
   out.state = state;

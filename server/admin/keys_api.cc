@@ -7,7 +7,7 @@
 
 #include "common/text.h"
 #include "gateway/data/keys/key_edits.h"
-#include "gateway/s3/names.h"
+#include "gateway/objects/names.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
@@ -159,7 +159,7 @@ Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants
     return Error(Errc::invalid, "specify \"tenant\", \"tenant\" and \"bucket\", or \"tenant\", \"bucket\" and \"object\"");
   }
   what.set_tenant(tenant);
-  if (!bucket.empty()) what.set_bucket(gateway::s3::bucket_record(tenants, bucket, tenant));
+  if (!bucket.empty()) what.set_bucket(gateway::objects::bucket_record(tenants, bucket, tenant));
   what.set_object(name);
   what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
   return what;

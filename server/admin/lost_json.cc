@@ -4,7 +4,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/s3/names.h"
+#include "gateway/objects/names.h"
 #include "server/admin/admin_json.h"
 
 namespace gabion::serve {
@@ -24,7 +24,7 @@ std::string_view damage_name(gateway::data::Damage damage) {
 boost::json::object lost_object_json(const LostObject& lost) {
   boost::json::object out;
   out["tenant"] = lost.tenant();
-  out["bucket"] = gateway::s3::parse_bucket_name(lost.bucket(), {}).bucket;
+  out["bucket"] = gateway::objects::parse_bucket_name(lost.bucket(), {}).bucket;
   out["key"] = lost.key();
   out["version"] = lost.version_text();
   out["bytes"] = lost.size();

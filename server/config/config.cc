@@ -8,7 +8,7 @@
 
 #include "common/text.h"
 #include "gateway/http/address.h"
-#include "gateway/s3/bucket_access.h"
+#include "gateway/objects/bucket_access.h"
 #include "server/config/addresses.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
@@ -382,7 +382,7 @@ Result<void> check(const Config& config) {
   if (config.log_format != "auto" && config.log_format != "text" && config.log_format != "json") {
     return Error(Errc::invalid, "log.format must be auto, text or json");
   }
-  if (!gateway::s3::parse_ownership(config.object_ownership)) {
+  if (!gateway::objects::parse_ownership(config.object_ownership)) {
     return Error(Errc::invalid, "s3.object_ownership must be BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
   }
   if (config.cluster_create != "yes" && config.cluster_create != "no") {

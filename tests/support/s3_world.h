@@ -119,8 +119,8 @@ struct S3World {
 
   explicit S3World(gateway::s3::Options options = {}, gateway::audit::Trail* audit = nullptr)
       : metadata(clock), data(metadata),
-        handler(std::move(options), metadata, data, credentials, clock, rng, [] { return nullptr; },
-                [this] { return ready; }, metrics, {audit, &meter, nullptr, &check_code}) {}
+        layer(options, metadata, data, credentials, clock, rng, {audit, &meter, nullptr, &check_code}),
+        handler(std::move(options), layer, metrics, {[this] { return ready; }}) {}
 
   Answer run(FakeExchange& exchange) {
     sim::SimWorld world(1);
@@ -187,6 +187,7 @@ struct S3World {
   bool ready = true;
   gateway::s3::S3Metrics metrics;
   gateway::usage::Meter meter;
+  gateway::objects::Layer layer;
   gateway::s3::S3Handler handler;
   gateway::http::Handler* front = &handler;  // what answers: a test may put another one there
 };

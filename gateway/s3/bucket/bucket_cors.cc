@@ -1,6 +1,5 @@
 // Put, Get and DeleteBucketCors: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketCors.html
 #include "gateway/aws/xml.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/web/cors.h"
@@ -21,7 +20,7 @@ task<S3Result<>> put_bucket_cors(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kCorsBytesMax));
   CO_TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "CORSConfiguration"));
   CO_CHECK(parse_cors(document));
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_CORS, document.canonical()));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_CORS, document.canonical()));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

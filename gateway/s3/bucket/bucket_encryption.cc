@@ -1,8 +1,6 @@
 // Get, Put and DeleteBucketEncryption: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketEncryption.html
 // Every bucket has a default; one that says no more than what is always done is not stored.
 #include "gateway/aws/xml.h"
-#include "gateway/s3/bucket_documents.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
@@ -50,20 +48,6 @@ S3Result<> read_rule(const XmlElement& rule, std::string_view owner, ObjectEncry
   return {};
 }
 
-task<S3Result<>> set_default(const Service& service, Request& request, const ObjectEncryption& encryption) {
-  const metadata::Bucket& bucket = request.bucket.record;
-  std::string content = encryption.SerializeAsString();
-  if (!content.empty() || document_revision(bucket, metadata::DOCUMENT_ENCRYPTION) != 0) {
-    metadata::Command command;
-    auto& document = *command.mutable_set_document();
-    document.set_bucket(bucket.id());
-    document.set_kind(metadata::DOCUMENT_ENCRYPTION);
-    document.set_content(std::move(content));
-    CO_CHECK(co_await commit(service, request, std::move(command)));
-  }
-  co_return S3Result<>();
-}
-
 }  // namespace
 
 S3Result<ObjectEncryption> parse_bucket_encryption(std::string body, std::string_view owner) {
@@ -76,7 +60,8 @@ S3Result<ObjectEncryption> parse_bucket_encryption(std::string body, std::string
 }
 
 task<S3Result<>> get_bucket_encryption(const Service& service, Request& request) {
-  CO_TRY(const ObjectEncryption encryption, co_await default_encryption(service, request));
+  CO_TRY(const auto document, co_await service.buckets.document(request, metadata::DOCUMENT_ENCRYPTION));
+  const ObjectEncryption encryption = document ? *objects::decode_default_encryption(document->content()) : ObjectEncryption();
   XmlWriter xml("ServerSideEncryptionConfiguration");
   xml.open("Rule");
   xml.open("ApplyServerSideEncryptionByDefault");
@@ -93,13 +78,13 @@ task<S3Result<>> put_bucket_encryption(const Service& service, Request& request)
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kEncryptionBytesMax));
   CO_TRY(const ObjectEncryption encryption, parse_bucket_encryption(std::move(body), request.bucket.record.owner()));
-  CO_CHECK(co_await set_default(service, request, encryption));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_ENCRYPTION, encryption.SerializeAsString()));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }
 
 task<S3Result<>> delete_bucket_encryption(const Service& service, Request& request) {
-  CO_CHECK(co_await set_default(service, request, ObjectEncryption()));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_ENCRYPTION, {}));
   co_await request.exchange.respond(204, {});
   co_return S3Result<>();
 }

@@ -3,12 +3,9 @@
 #include <algorithm>
 
 #include "gateway/aws/xml_fields.h"
+#include "gateway/objects/delivery.h"
 #include "gateway/s3/bucket/inventory_body.h"
-#include "gateway/s3/bucket_documents.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
-#include "gateway/s3/delivery.h"
-#include "gateway/s3/names.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 
@@ -32,10 +29,8 @@ struct KnownInventories {
 
 task<S3Result<KnownInventories>> read_inventories(const Service& service, const Request& request) {
   KnownInventories out;
-  const metadata::BucketId bucket = request.bucket.record.id();
-  const auto document = co_await service.metadata.document(request.context, bucket, metadata::DOCUMENT_INVENTORY);
-  if (!document && document.error().code == Errc::not_found) co_return out;
-  if (!document) co_return failure(request, document.error());
+  CO_TRY(const auto document, co_await service.buckets.document(request, metadata::DOCUMENT_INVENTORY));
+  if (!document) co_return out;
   out.revision = document->revision();
   if (!out.all.ParseFromString(document->content())) {
     co_return failure(request, Error(Errc::corrupt, "the inventories of a bucket cannot be read"));
@@ -45,17 +40,11 @@ task<S3Result<KnownInventories>> read_inventories(const Service& service, const 
 
 // False: they are others by now.
 task<S3Result<bool>> replace_inventories(const Service& service, const Request& request, const KnownInventories& next) {
-  metadata::Command command;
-  metadata::SetDocument& document = *command.mutable_set_document();
-  document.set_bucket(request.bucket.record.id());
-  document.set_kind(metadata::DOCUMENT_INVENTORY);
-  document.set_revision(next.revision);
-  document.set_content(next.all.SerializeAsString());
-  const auto result = co_await service.metadata.commit(request.context, std::move(command));
-  if (!result && result.error().code == Errc::too_large) co_return S3Error(kTooManyInventories);
-  if (!result) co_return failure(request, result.error());
-  if (result->outcome() == metadata::STALE) co_return false;
-  if (result->outcome() != metadata::APPLIED) co_return refusal(request, *result);
+  const auto set =
+      co_await service.buckets.set_document(request, metadata::DOCUMENT_INVENTORY, next.all.SerializeAsString(), next.revision);
+  if (!set && set.error().code == &kEntityTooLarge) co_return S3Error(kTooManyInventories);
+  if (!set && set.error().code == &objects::kChangedMeanwhile) co_return false;
+  CO_CHECK(set);
   co_return true;
 }
 
@@ -80,13 +69,14 @@ S3Result<> add_inventory(Inventories& to, Inventory inventory) {
 
 task<S3Result<>> check_list_target(const Service& service, const Request& request, Inventory& inventory) {
   const metadata::Bucket& source = request.bucket.record;
-  ServiceCaller sender;
-  sender.name = kInventoryService;
+  objects::ServiceCaller sender;
+  sender.name = objects::kInventoryService;
   sender.source_bucket = source.name();
   sender.source_account = source.owner();
   const std::string name = inventory.target(), account = inventory.target_account();
   const std::string folder = inventory_folder(inventory, parse_bucket_name(source.name(), {}).bucket);
-  const auto target = co_await find_report_target(service, request, std::move(sender), name, folder);
+  const auto named = objects::BucketRef::parse(name);
+  const auto target = co_await service.buckets.find_report_target(request, std::move(sender), named, folder);
   if (!target && target.error().code->status >= 500) co_return target.error();
   if (!target || (!account.empty() && account != target->record.owner())) {
     co_return S3Error(kInvalidListTarget).with("DestinationBucket", name);

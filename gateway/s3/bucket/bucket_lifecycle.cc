@@ -1,8 +1,8 @@
 // Get, Put and DeleteBucketLifecycleConfiguration, and their older forms GetBucketLifecycle and PutBucketLifecycle:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketLifecycleConfiguration.html
+#include "common/storage_classes.h"
 #include "gateway/s3/bucket/lifecycle_body.h"
-#include "gateway/s3/bucket_documents.h"
-#include "gateway/s3/catalog.h"
+#include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 
@@ -33,7 +33,8 @@ S3Result<> check_classes(const Service& service, const upkeep::Rules& rules) {
   for (const upkeep::Rule& rule : rules.rules()) {
     for (const auto* transitions : {&rule.transitions(), &rule.noncurrent_transitions()}) {
       for (const upkeep::Transition& transition : *transitions) {
-        if (service.data.has_class(transition.storage_class())) continue;
+        const std::string& name = transition.storage_class();
+        if (name != kStandardClass && service.buckets.has_storage_class(name)) continue;
         return S3Error(kInvalidStorageClass).with("StorageClassRequested", transition.storage_class());
       }
     }
@@ -44,11 +45,8 @@ S3Result<> check_classes(const Service& service, const upkeep::Rules& rules) {
 }  // namespace
 
 task<S3Result<>> get_bucket_lifecycle(const Service& service, Request& request) {
-  const metadata::Bucket& bucket = request.bucket.record;
-  if (document_revision(bucket, metadata::DOCUMENT_LIFECYCLE) == 0) co_return no_lifecycle(request);
-  const auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_LIFECYCLE);
-  if (!document && document.error().code == Errc::not_found) co_return no_lifecycle(request);
-  if (!document) co_return failure(request, document.error());
+  CO_TRY(const auto document, co_await service.buckets.document(request, metadata::DOCUMENT_LIFECYCLE));
+  if (!document) co_return no_lifecycle(request);
   upkeep::Rules rules;
   if (!rules.ParseFromString(document->content())) {
     co_return failure(request, Error(Errc::corrupt, "the lifecycle rules of a bucket cannot be read"));
@@ -58,28 +56,20 @@ task<S3Result<>> get_bucket_lifecycle(const Service& service, Request& request) 
 }
 
 task<S3Result<>> put_bucket_lifecycle(const Service& service, Request& request) {
-  // Rules would remove versions without a second factor.
-  if (request.bucket.record.mfa_delete()) {
-    co_return S3Error(kInvalidRequest, "Cannot put lifecycle configuration on a bucket that has MFA enabled");
-  }
   CO_TRY(const bool small_transitions, wants_small_transitions(request));
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kLifecycleBytesMax));
   CO_TRY(upkeep::Rules rules, parse_lifecycle(std::move(body), service.rng));
   CO_CHECK(check_classes(service, rules));
   rules.set_small_transitions(small_transitions);
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_LIFECYCLE, rules.SerializeAsString()));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_LIFECYCLE, rules.SerializeAsString()));
   request.exchange.set_header(kTransitionSize, transition_size(rules));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }
 
 task<S3Result<>> delete_bucket_lifecycle(const Service& service, Request& request) {
-  if (document_revision(request.bucket.record, metadata::DOCUMENT_LIFECYCLE) != 0) {
-    CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_LIFECYCLE, {}));
-  }
-  co_await request.exchange.respond(204, {});
-  co_return S3Result<>();
+  co_return co_await respond_removed(service, request, metadata::DOCUMENT_LIFECYCLE);
 }
 
 }  // namespace gabion::gateway::s3

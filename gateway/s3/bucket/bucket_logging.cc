@@ -1,12 +1,6 @@
 // Get and PutBucketLogging: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketLogging.html
-#include "gateway/s3/acl.h"
 #include "gateway/s3/bucket/logging_body.h"
-#include "gateway/s3/bucket_documents.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
-#include "gateway/s3/delivery.h"
-#include "gateway/s3/names.h"
-#include "gateway/s3/new_access.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 
@@ -21,15 +15,16 @@ constexpr ErrorCode kInvalidLogTarget{"InvalidTargetBucketForLogging", 400,
 // Refused now rather than written nowhere later.
 task<S3Result<>> check_log_target(const Service& service, const Request& request, Logging& logging) {
   const metadata::Bucket& source = request.bucket.record;
-  ServiceCaller sender;
-  sender.name = kLogService;
+  objects::ServiceCaller sender;
+  sender.name = objects::kLogService;
   sender.source_bucket = source.name();
   sender.source_account = source.owner();
   const std::string name = logging.target();
-  const auto target = co_await find_report_target(service, request, std::move(sender), name, logging.prefix());
+  const auto named = objects::BucketRef::parse(name);
+  const auto target = co_await service.buckets.find_report_target(request, std::move(sender), named, logging.prefix());
   if (!target && target.error().code->status >= 500) co_return target.error();
   if (!target || target->record.owner() != source.owner()) co_return S3Error(kInvalidLogTarget).with("TargetBucket", name);
-  if (!logging.grants().empty()) CO_CHECK(check_acl(*target, *decode_acl(logging.grants())));
+  if (!logging.grants().empty()) CO_CHECK(check_acl(*target, source.owner(), *decode_acl(logging.grants())));
   logging.set_target(target->record.name());
   co_return S3Result<>();
 }
@@ -37,14 +32,10 @@ task<S3Result<>> check_log_target(const Service& service, const Request& request
 }  // namespace
 
 task<S3Result<>> get_bucket_logging(const Service& service, Request& request) {
-  const metadata::Bucket& bucket = request.bucket.record;
+  CO_TRY(const auto document, co_await service.buckets.document(request, metadata::DOCUMENT_LOGGING));
   std::optional<Logging> logging;
-  if (document_revision(bucket, metadata::DOCUMENT_LOGGING) != 0) {
-    const auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_LOGGING);
-    if (!document && document.error().code != Errc::not_found) co_return failure(request, document.error());
-    if (document && !logging.emplace().ParseFromString(document->content())) {
-      co_return failure(request, Error(Errc::corrupt, "the logging configuration of a bucket cannot be read"));
-    }
+  if (document && !logging.emplace().ParseFromString(document->content())) {
+    co_return failure(request, Error(Errc::corrupt, "the logging configuration of a bucket cannot be read"));
   }
   if (logging) logging->set_target(std::string(parse_bucket_name(logging->target(), {}).bucket));
   co_return co_await respond_xml(request, logging_xml(logging));
@@ -55,7 +46,7 @@ task<S3Result<>> put_bucket_logging(const Service& service, Request& request) {
   CO_TRY(auto logging, parse_logging(std::move(body), service.credentials));
   if (logging) CO_CHECK(co_await check_log_target(service, request, *logging));
   const std::string text = logging ? logging->SerializeAsString() : std::string();
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_LOGGING, text));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_LOGGING, text));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

@@ -2,8 +2,6 @@
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
 #include "common/text.h"
 #include "gateway/s3/bucket/notification_body.h"
-#include "gateway/s3/bucket_documents.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 
@@ -15,11 +13,8 @@ constexpr std::size_t kNotificationBytesMax = 512 * KiB;  // 100 notifications w
 // None when the bucket has no such document.
 task<S3Result<upkeep::Notifications>> read_notifications(const Service& service, const Request& request) {
   upkeep::Notifications out;
-  const metadata::Bucket& bucket = request.bucket.record;
-  if (document_revision(bucket, metadata::DOCUMENT_NOTIFICATION) == 0) co_return out;
-  const auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_NOTIFICATION);
-  if (!document && document.error().code == Errc::not_found) co_return out;
-  if (!document) co_return failure(request, document.error());
+  CO_TRY(const auto document, co_await service.buckets.document(request, metadata::DOCUMENT_NOTIFICATION));
+  if (!document) co_return out;
   if (!out.ParseFromString(document->content())) {
     co_return failure(request, Error(Errc::corrupt, "the notifications of a bucket cannot be read"));
   }
@@ -61,7 +56,7 @@ task<S3Result<>> put_bucket_notification(const Service& service, Request& reques
   CO_TRY(const auto before, co_await read_notifications(service, request));
   set_beginnings(request, notifications, before, service.clock.wall());
   // An empty text: there is to be none.
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

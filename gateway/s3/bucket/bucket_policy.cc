@@ -8,10 +8,7 @@
 #include "gateway/policy/policy.h"
 #include "gateway/policy/statement.h"
 #include "gateway/s3/access.h"
-#include "gateway/s3/acl.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
-#include "gateway/s3/names.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/routes.h"
@@ -19,10 +16,11 @@
 namespace gabion::gateway::s3 {
 namespace {
 
+using objects::kMalformedPolicy;
+
 constexpr std::size_t kPolicyBytesMax = 64 * KiB;  // with white space, which does not count as the policy's size
 constexpr std::string_view kArnOfBuckets = "arn:aws:s3:::";
 constexpr std::string_view kConfirm = "x-amz-confirm-remove-self-bucket-access";
-constexpr ErrorCode kMalformedPolicy{"MalformedPolicy", 400, "Policies must be valid JSON and the first byte must be '{'"};
 constexpr ErrorCode kNoPolicy{"NoSuchBucketPolicy", 404, "The bucket policy does not exist"};
 
 // What AWS has for buckets and objects beside the actions of routes. Policies may name what cannot be done here.
@@ -97,11 +95,8 @@ S3Result<iam::PolicyPtr> parse_policy(std::string_view text, std::string_view bu
 }  // namespace
 
 task<S3Result<>> get_bucket_policy(const Service& service, Request& request) {
-  const metadata::Bucket& bucket = request.bucket.record;
-  if (document_revision(bucket, metadata::DOCUMENT_POLICY) == 0) co_return no_policy(request);
-  auto document = co_await service.metadata.document(request.context, bucket.id(), metadata::DOCUMENT_POLICY);
-  if (!document && document.error().code == Errc::not_found) co_return no_policy(request);
-  if (!document) co_return failure(request, document.error());
+  CO_TRY(auto document, co_await service.buckets.document(request, metadata::DOCUMENT_POLICY));
+  if (!document) co_return no_policy(request);
   request.exchange.set_header("Content-Type", "application/json");
   co_await request.exchange.respond(200, std::move(*document->mutable_content()));
   co_return S3Result<>();
@@ -118,14 +113,7 @@ task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
     CO_CHECK(check_principals(*policy, service.credentials, bucket.owner()));
   }
   const bool confirmed = equals_ignoring_case(request.header(kConfirm), "true");
-  if (!confirmed && !could_change_policy(service, request, policy)) {
-    co_return S3Error(kMalformedPolicy, "This policy would keep you from changing it again. To confirm that, send the header " +
-                                            std::string(kConfirm) + ": true");
-  }
-  if (request.bucket.block.block_public_policy && policy->is_public()) {
-    co_return S3Error(kAccessDenied, "The policy is public, which the public access block of the bucket does not allow.");
-  }
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_POLICY, std::move(body)));
+  CO_CHECK(co_await service.buckets.set_policy(request, std::move(body), policy, confirmed));
   co_await request.exchange.respond(204, {});
   co_return S3Result<>();
 }

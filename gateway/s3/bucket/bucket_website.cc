@@ -1,6 +1,5 @@
 // Put, Get and DeleteBucketWebsite: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketWebsite.html
 #include "gateway/aws/xml.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/web/website.h"
@@ -21,7 +20,7 @@ task<S3Result<>> put_bucket_website(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kWebsiteBytesMax));
   CO_TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "WebsiteConfiguration"));
   CO_CHECK(parse_website(document));
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_WEBSITE, document.canonical()));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_WEBSITE, document.canonical()));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

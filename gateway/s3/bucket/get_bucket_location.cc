@@ -1,6 +1,5 @@
 // GetBucketLocation: https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetBucketLocation.html
 #include "gateway/aws/xml.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 

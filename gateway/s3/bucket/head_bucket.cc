@@ -1,5 +1,4 @@
 // HeadBucket: https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/operations.h"
 
 namespace gabion::gateway::s3 {

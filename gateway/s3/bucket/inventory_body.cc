@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "gateway/aws/xml_fields.h"
-#include "gateway/s3/names.h"
 
 namespace gabion::gateway::s3 {
 namespace {

@@ -3,8 +3,6 @@
 
 #include "common/text.h"
 #include "gateway/aws/xml.h"
-#include "gateway/s3/catalog.h"
-#include "gateway/s3/names.h"
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
@@ -45,12 +43,18 @@ S3Result<BucketQuery> read_buckets_query(const Request& request) {
 // Within its tenant.
 std::string_view name_of(const metadata::Bucket& bucket) { return parse_bucket_name(bucket.name(), {}).bucket; }
 
+// Swift allows names that no S3 request could address.
+bool is_addressable(const metadata::Bucket& bucket) {
+  return name_of(bucket).find(':') == std::string_view::npos && is_addressable_bucket_name(name_of(bucket));
+}
+
 std::string to_xml(const Service& service, std::string_view owner, const BucketQuery& query,
                    const std::vector<metadata::Bucket>& page, bool truncated) {
   XmlWriter xml("ListAllMyBucketsResult", XmlWriter::Namespace::s3, 512 + page.size() * 128);
   write_owner(xml, owner);
   xml.open("Buckets");
   for (const metadata::Bucket& bucket : page) {
+    if (!is_addressable(bucket)) continue;
     xml.open("Bucket");
     xml.text("Name", name_of(bucket));
     xml.date("CreationDate", bucket.created_us());
@@ -67,14 +71,14 @@ std::string to_xml(const Service& service, std::string_view owner, const BucketQ
 
 task<S3Result<>> list_buckets(const Service& service, Request& request) {
   CO_TRY(const BucketQuery query, read_buckets_query(request));
-  const std::string& tenant = request.authentication.identity->tenant;
+  const std::string& tenant = request.identity->tenant;
   std::vector<metadata::Bucket> page;
   if (query.region.empty() || query.region == service.options.region) {
-    // One more, to know whether there are more.
-    const std::string prefix = bucket_record(service.credentials, query.prefix, tenant);
-    auto found = co_await service.metadata.owned_buckets(request.context, {tenant, prefix, query.after, query.limit + 1});
-    if (!found) co_return failure(request, found.error());
-    page = *std::move(found);
+    objects::BucketQuery asked;
+    asked.prefix = query.prefix;
+    asked.after = query.after;
+    asked.limit = query.limit + 1;  // one more, to know whether there are more
+    CO_TRY(page, co_await service.buckets.list(request, asked));
   }
   const bool truncated = page.size() > query.limit;
   if (truncated) page.resize(query.limit);

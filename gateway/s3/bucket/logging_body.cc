@@ -2,7 +2,6 @@
 
 #include "gateway/aws/xml_fields.h"
 #include "gateway/s3/acl_request.h"
-#include "gateway/s3/names.h"
 
 namespace gabion::gateway::s3 {
 namespace {

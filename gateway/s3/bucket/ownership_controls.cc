@@ -1,8 +1,6 @@
 // Get, Put and DeleteBucketOwnershipControls:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketOwnershipControls.html
 #include "gateway/aws/xml.h"
-#include "gateway/s3/catalog.h"
-#include "gateway/s3/new_access.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 
@@ -37,18 +35,14 @@ task<S3Result<>> put_bucket_ownership_controls(const Service& service, Request& 
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kOwnershipBytesMax));
   CO_TRY(const Ownership ownership, parse_controls(std::move(body)));
-  if (request.bucket.acl) CO_CHECK(check_bucket_acl(ownership, *request.bucket.acl, request.bucket.record.owner()));
-  // What holds without a document needs none.
-  const bool is_default = ownership == Ownership::bucket_owner_enforced;
-  std::string content(is_default ? std::string_view() : name_of(ownership));
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_OWNERSHIP, std::move(content)));
+  CO_CHECK(co_await service.buckets.set_ownership(request, ownership));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }
 
 // Without the setting a bucket is what all were before there was one: everybody owns what he writes, and ACLs count.
 task<S3Result<>> delete_bucket_ownership_controls(const Service& service, Request& request) {
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_OWNERSHIP, std::string(name_of(Ownership::removed))));
+  CO_CHECK(co_await service.buckets.set_ownership(request, Ownership::removed));
   co_await request.exchange.respond(204, {});
   co_return S3Result<>();
 }

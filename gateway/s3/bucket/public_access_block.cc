@@ -1,7 +1,7 @@
 // Get, Put and DeletePublicAccessBlock: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutPublicAccessBlock.html
 #include "common/text.h"
 #include "gateway/aws/xml.h"
-#include "gateway/s3/catalog.h"
+#include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
 
@@ -39,12 +39,11 @@ S3Result<PublicAccessBlock> parse_block(std::string body) {
 
 // What the bucket itself has: KnownBucket.block has that of its tenant, too.
 task<S3Result<>> get_public_access_block(const Service& service, Request& request) {
-  const auto block = co_await service.documents.find(request.context, request.bucket.record, metadata::DOCUMENT_PUBLIC_ACCESS,
-                                                     &decode_public_access_block);
-  if (!block) co_return failure(request, block.error());
-  if (!*block) co_return S3Error(kNoBlock).with("BucketName", request.target.bucket);
+  CO_TRY(const auto document, co_await service.buckets.document(request, metadata::DOCUMENT_PUBLIC_ACCESS));
+  if (!document) co_return S3Error(kNoBlock).with("BucketName", request.target.bucket);
+  const auto block = objects::decode_public_access_block(document->content());
   XmlWriter xml("PublicAccessBlockConfiguration");
-  for (const Switch& each : kSwitchNames) xml.boolean(each.name, (**block).*each.member);
+  for (const Switch& each : kSwitchNames) xml.boolean(each.name, (*block).*each.member);
   co_return co_await respond_xml(request, std::move(xml).finish());
 }
 
@@ -52,17 +51,13 @@ task<S3Result<>> put_public_access_block(const Service& service, Request& reques
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kAccessBlockBytesMax));
   CO_TRY(const PublicAccessBlock block, parse_block(std::move(body)));
-  CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_PUBLIC_ACCESS, block.encode()));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_PUBLIC_ACCESS, block.encode()));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }
 
 task<S3Result<>> delete_public_access_block(const Service& service, Request& request) {
-  if (document_revision(request.bucket.record, metadata::DOCUMENT_PUBLIC_ACCESS) != 0) {
-    CO_CHECK(co_await set_document(service, request, metadata::DOCUMENT_PUBLIC_ACCESS, {}));
-  }
-  co_await request.exchange.respond(204, {});
-  co_return S3Result<>();
+  co_return co_await respond_removed(service, request, metadata::DOCUMENT_PUBLIC_ACCESS);
 }
 
 }  // namespace gabion::gateway::s3

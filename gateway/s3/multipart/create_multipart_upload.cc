@@ -1,17 +1,13 @@
 // CreateMultipartUpload: https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateMultipartUpload.html
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
-#include "gateway/s3/encrypted_data.h"
+#include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
-#include "gateway/s3/new_access.h"
 #include "gateway/s3/object_headers.h"
-#include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/respond.h"
-#include "gateway/s3/uploads.h"
-#include "gateway/s3/write_check.h"
+#include "gateway/s3/write_headers.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -48,40 +44,25 @@ S3Result<> read_checksum_plan(const Request& request, metadata::Upload& upload) 
 
 task<S3Result<>> create_multipart_upload(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
-  metadata::Command command;
-  auto& create = *command.mutable_create_upload();
-  auto& upload = *create.mutable_upload();
-  CO_CHECK(read_checksum_plan(request, upload));
-  CO_CHECK(choose_storage_class(service, request));
-  CO_CHECK(read_object_headers(request, *upload.mutable_attributes()));
-  CO_CHECK(read_lock(service, request, *upload.mutable_attributes()));
-  CO_CHECK(set_owner_and_acl(service, request, *upload.mutable_attributes()));
-  CO_CHECK(read_tags(service, request, *upload.mutable_attributes()));
-  CO_TRY(const Encryption encryption, co_await choose_encryption(service, request));
-  CO_CHECK(co_await check_named_key(service, request, encryption));
-  keep_encryption(encryption, *upload.mutable_attributes());
-  const metadata::Bucket& bucket = request.bucket.record;
-  const std::string id = new_upload_id(service.clock, service.rng);
-  create.set_bucket(bucket.id());
-  keep_demanded_headers(request, upload);
-  upload.set_id(id);
-  upload.set_key(request.target.key);
-  upload.set_initiated_us(service.clock.wall());
-  upload.mutable_attributes()->set_writer(writer_of(request));
-  const auto algorithm = upload.checksum_algorithm();
-  const bool composite = upload.checksum_composite();
-  CO_CHECK(co_await commit(service, request, std::move(command)));
+  metadata::Upload plan;
+  CO_CHECK(read_checksum_plan(request, plan));
+  const auto algorithm = plan.checksum_algorithm();
+  const bool composite = plan.checksum_composite();
+  CO_TRY(objects::WriteOptions options, read_write_options(service, request));
+  CO_CHECK(read_attributes(request, options.attributes));
+  CO_TRY(const auto begun, co_await service.uploads.begin(request, request.target.key, options, algorithm, composite));
+
   if (has_lifecycle(request)) co_await tell_abortion(service, request, service.clock.wall());
 
   if (const ChecksumKind* kind = checksum_kind(algorithm)) {
     request.exchange.set_header("x-amz-checksum-algorithm", kind->name);
     request.exchange.set_header("x-amz-checksum-type", checksum_type(composite));
   }
-  set_encryption_headers(request, encryption);
+  set_encryption_headers(request, begun.encryption);
   XmlWriter xml("InitiateMultipartUploadResult");
   xml.text("Bucket", request.target.bucket);
   xml.text("Key", request.target.key);
-  xml.text("UploadId", id);
+  xml.text("UploadId", begun.id);
   co_return co_await respond_xml(request, std::move(xml).finish());
 }
 

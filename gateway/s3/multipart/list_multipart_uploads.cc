@@ -1,12 +1,10 @@
 // ListMultipartUploads: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListMultipartUploads.html
 #include "common/storage_classes.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/listing.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/respond.h"
-#include "gateway/s3/uploads.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -52,20 +50,15 @@ std::string to_xml(const Service& service, const Request& request, const Listing
   return std::move(xml).finish();
 }
 
-task<S3Result<metadata::UploadPage>> read_uploads(const Service& service, const Request& request,
-                                               metadata::BucketId bucket, const ListingQuery& query,
-                                               const UploadMarkers& markers) {
-  if (query.limit == 0) co_return metadata::UploadPage();
+task<S3Result<metadata::UploadPage>> read_uploads(const Service& service, const Request& request, const ListingQuery& query,
+                                                  const UploadMarkers& markers) {
   metadata::ListUploadsRequest list;
-  list.bucket = bucket;
   list.prefix = query.prefix;
   list.delimiter = query.delimiter;
   list.key_marker = markers.key;
   list.upload_id_marker = markers.upload_id;
   list.limit = query.limit;
-  auto page = co_await service.metadata.list_uploads(request.context, std::move(list));
-  if (!page) co_return failure(request, page.error());
-  co_return *std::move(page);
+  return service.uploads.list(request, std::move(list));
 }
 
 }  // namespace
@@ -78,8 +71,7 @@ task<S3Result<>> list_multipart_uploads(const Service& service, Request& request
   if (!markers.key.empty()) {
     CO_TRY(markers.upload_id, read_position(request, "upload-id-marker"));
   }
-  const metadata::Bucket& bucket = request.bucket.record;
-  CO_TRY(const auto page, co_await read_uploads(service, request, bucket.id(), query, markers));
+  CO_TRY(const auto page, co_await read_uploads(service, request, query, markers));
   co_return co_await respond_xml(request, to_xml(service, request, query, markers, page));
 }
 

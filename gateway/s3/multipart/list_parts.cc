@@ -3,16 +3,15 @@
 
 #include "common/storage_classes.h"
 #include "common/text.h"
-#include "gateway/s3/lifecycle_dates.h"
-#include "gateway/s3/catalog.h"
+#include "gateway/s3/access.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/listing.h"
 #include "gateway/s3/numbers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/respond.h"
-#include "gateway/s3/uploads.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -78,14 +77,8 @@ std::string to_xml(const Service& service, const Request& request, const PartsQu
 
 task<S3Result<>> list_parts(const Service& service, Request& request) {
   CO_TRY(const PartsQuery query, read_parts_query(request));
-  const metadata::Bucket& bucket = request.bucket.record;
-  // An empty page still has to know that the upload exists.
-  const std::size_t limit = std::max<std::size_t>(query.limit, 1);
-  CO_TRY(auto page, co_await find_part_page(service, request, bucket.id(), query.marker, limit));
-  if (query.limit == 0) {
-    page.parts.clear();
-    page.truncated = false;
-  }
+  const objects::UploadRef upload = requested_upload(request);
+  CO_TRY(const auto page, co_await service.uploads.list_parts(request, upload, query.marker, query.limit));
   if (has_lifecycle(request)) co_await tell_abortion(service, request, page.upload.initiated_us());
   co_return co_await respond_xml(request, to_xml(service, request, query, page));
 }

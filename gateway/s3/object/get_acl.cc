@@ -1,7 +1,6 @@
 // GetBucketAcl and GetObjectAcl: https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObjectAcl.html
 #include "gateway/aws/xml.h"
 #include "gateway/s3/acl_request.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
@@ -35,7 +34,7 @@ task<S3Result<>> get_bucket_acl(const Service&, Request& request) {
 }
 
 task<S3Result<>> get_object_acl(const Service& service, Request& request) {
-  CO_TRY(const auto object, co_await find_requested(service, request, metadata::Metadata::With::version));
+  CO_TRY(const auto object, co_await find_requested(service, request, "s3:GetObjectAcl"));
   // Without ACLs everything is the bucket owner's, whoever wrote it and whatever he granted.
   const std::string& bucket_owner = request.bucket.record.owner();
   if (request.bucket.ownership == Ownership::bucket_owner_enforced) {

@@ -1,14 +1,12 @@
 // GetObject and HeadObject: https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html
 #include "common/text.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
-#include "gateway/s3/encrypted_data.h"
+#include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/numbers.h"
 #include "gateway/s3/object_headers.h"
-#include "gateway/s3/object_tags.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/range.h"
 #include "gateway/s3/versions.h"
@@ -28,7 +26,7 @@ struct Selection {
   std::uint32_t parts_count = 0;  // of a multipart object that was asked for by part number
   metadata::Checksum checksum;
   std::uint32_t checksum_parts = 0;
-  Encryption encryption;
+  const Encryption* encryption = nullptr;
 };
 
 S3Result<Selection> select_part(const Request& request, const metadata::Object& object) {
@@ -78,7 +76,7 @@ S3Result<Selection> select_bytes(const Request& request, const metadata::Object&
 
 void set_head(Request& request, const metadata::Version& version, const Selection& selection) {
   set_object_headers(request, version);
-  set_encryption_headers(request, selection.encryption);
+  set_encryption_headers(request, *selection.encryption);
   if (equals_ignoring_case(request.header("x-amz-checksum-mode"), "ENABLED")) {
     set_checksum_headers(request, selection.checksum, selection.checksum_parts);
   }
@@ -90,7 +88,7 @@ void set_head(Request& request, const metadata::Version& version, const Selectio
   }
 }
 
-task<Result<std::string>> read_all(data::Reader& reader, std::size_t expected) {
+task<S3Result<std::string>> read_all(objects::Reader& reader, std::size_t expected) {
   std::string out;
   out.reserve(expected);
   while (true) {
@@ -102,54 +100,56 @@ task<Result<std::string>> read_all(data::Reader& reader, std::size_t expected) {
 
 // Sends the bytes as they come. The first piece is read before the head is sent, so that an object that cannot be read is
 // an error and not a broken body; a failure after that can only end the connection.
-task<S3Result<>> send_stream(Request& request, data::Reader& reader, const metadata::Version& version,
+task<S3Result<>> send_stream(Request& request, objects::Reader& reader, const metadata::Version& version,
                              const Selection& selection) {
   auto piece = co_await reader.next();
-  if (!piece) co_return failure(request, piece.error());
+  if (!piece) co_return piece.error();
   set_head(request, version, selection);
   auto sent = co_await request.exchange.begin(selection.status, selection.range.length);
   while (sent && piece && !piece->empty()) {
     sent = co_await request.exchange.write(*piece);
     if (sent) piece = co_await reader.next();
   }
-  if (!piece) failure(request, piece.error());
   co_return S3Result<>();
 }
 
 // `reader`: nullptr when no bytes are selected.
-task<S3Result<>> send_body(Request& request, data::Reader* reader, const metadata::Version& version, const Selection& selection) {
+task<S3Result<>> send_body(Request& request, objects::Reader* reader, const metadata::Version& version,
+                           const Selection& selection) {
   const std::uint64_t length = selection.range.length;
   if (length > kBufferedMax) co_return co_await send_stream(request, *reader, version, selection);
   std::string body;
   if (length > 0) {
-    auto read = co_await read_all(*reader, length);
-    if (!read) co_return failure(request, read.error());
-    body = *std::move(read);
+    CO_TRY(body, co_await read_all(*reader, length));
   }
   set_head(request, version, selection);
   co_await request.exchange.respond(selection.status, std::move(body));
   co_return S3Result<>();
 }
 
+void set_tagging_count(const Service& service, Request& request, const metadata::Version& version) {
+  if (version.tags().empty() || !service.objects.allows(request, "s3:GetObjectTagging", request.target.key, &version)) return;
+  request.exchange.set_header("x-amz-tagging-count", std::to_string(version.tags_size()));
+}
+
 task<S3Result<>> answer(const Service& service, Request& request, bool with_body) {
   const bool needs_manifest = with_body || request.has_parameter("partNumber");
-  const auto with = needs_manifest ? metadata::Metadata::With::manifest : metadata::Metadata::With::version;
-  auto found = co_await find_requested(service, request, with);
-  if (!found) co_return found.error();
-  metadata::Object& object = *found;
-  request.object_size = object.version.size();
-  CO_TRY(Encryption encryption, encryption_to_read(service, request, object.version));
+  auto opened = co_await open_requested(service, request, needs_manifest);
+  if (!opened) co_return opened.error();
+  const metadata::Object& object = opened->stored;
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));
   if (outcome == ReadOutcome::not_modified) co_return co_await respond_not_modified(request, object.version);
   CO_TRY(Selection selection, select_bytes(request, object));
-  selection.encryption = std::move(encryption);
-  std::unique_ptr<data::Reader> reader;
+  selection.encryption = &opened->encryption;
+  std::unique_ptr<objects::Reader> reader;
   if (const ByteRange& range = selection.range; with_body && range.length > 0) {
-    CO_TRY(reader, co_await open_reader(service, request, selection.encryption, object, range.offset, range.length));
+    CO_TRY(reader, co_await service.objects.read_once(request, *opened, range));
   }
-  set_lock_headers(service, request, object.version);
-  set_tagging_count(service, request, object.version);
-  if (has_lifecycle(request)) co_await tell_expiration(service, request, object.version);
+  // The lock and the tags are those of the key that was asked for.
+  const metadata::Version& named = opened->symlink ? *opened->symlink : object.version;
+  set_lock_headers(service, request, named);
+  set_tagging_count(service, request, named);
+  if (has_lifecycle(request)) co_await tell_expiration(service, request, named);
   if (with_body) co_return co_await send_body(request, reader.get(), object.version, selection);
   set_head(request, object.version, selection);
   co_await request.exchange.begin(selection.status, selection.range.length);
@@ -161,7 +161,7 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
 task<S3Result<>> get_object(const Service& service, Request& request) {
   for (int attempt = 1;; ++attempt) {
     auto answered = co_await answer(service, request, true);
-    if (answered || answered.error().code != &kReplacedMeanwhile || attempt == kReadAttempts) co_return answered;
+    if (answered || answered.error().code != &objects::kReplacedMeanwhile || attempt == kReadAttempts) co_return answered;
     // The answer names the version already. It takes a deletion for good or a transition there, and the client asks again.
     if (keeps_versions(request.bucket.record) || request.has_parameter("versionId")) co_return answered;
   }

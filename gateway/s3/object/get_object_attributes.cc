@@ -3,7 +3,6 @@
 
 #include "common/storage_classes.h"
 #include "common/text.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/encryption.h"
@@ -86,8 +85,8 @@ task<S3Result<>> get_object_attributes(const Service& service, Request& request)
   CO_TRY(const auto attributes, read_attributes(request));
   CO_TRY(const auto limit, read_number(request, "x-amz-max-parts", kPartsPerPageMax));
   CO_TRY(const auto marker, read_number(request, "x-amz-part-number-marker", 0));
-  CO_TRY(const auto object, co_await find_requested(service, request, metadata::Metadata::With::manifest));
-  CO_CHECK(encryption_to_read(service, request, object.version));
+  CO_TRY(const auto opened, co_await open_requested(service, request, true, "s3:GetObjectAttributes"));
+  const metadata::Object& object = opened.stored;
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));
   if (outcome == ReadOutcome::not_modified) co_return co_await respond_not_modified(request, object.version);
   const auto wants = [&](std::string_view name) {

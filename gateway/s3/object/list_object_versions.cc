@@ -1,6 +1,5 @@
 // ListObjectVersions: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectVersions.html
 #include "common/storage_classes.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/listing.h"
@@ -8,6 +7,7 @@
 #include "gateway/s3/respond.h"
 #include "gateway/s3/version_operations.h"
 #include "gateway/s3/versions.h"
+#include "gateway/s3/vocabulary.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -43,25 +43,13 @@ S3Result<VersionMarkers> read_markers(const Request& request) {
 
 task<S3Result<metadata::VersionPage>> read_versions(const Service& service, const Request& request, const ListingQuery& query,
                                                 const VersionMarkers& markers) {
-  if (query.limit == 0) co_return metadata::VersionPage();
   metadata::ListVersionsRequest list;
-  list.bucket = request.bucket.record.id();
   list.prefix = query.prefix;
   list.delimiter = query.delimiter;
   list.key_marker = markers.key;
   list.version_marker = markers.version;
-  // Anybody can make up an id that is not encrypted, and would find the numbers behind the others by where the page begins. So
-  // unless there is such a version, the key is listed from its newest.
-  if (markers.version && !markers.version->empty() && (markers.version->front() & OpaqueIds::kHidden) == 0) {
-    const auto named = co_await service.metadata.version(request.context, list.bucket, markers.key, *markers.version,
-                                                         metadata::Metadata::With::version);
-    if (!named && named.error().code != Errc::not_found) co_return failure(request, named.error());
-    if (!named) list.version_marker = std::string(OpaqueIds::kBytes, '\xff');
-  }
   list.limit = query.limit;
-  auto page = co_await service.metadata.list_versions(request.context, std::move(list));
-  if (!page) co_return failure(request, page.error());
-  co_return *std::move(page);
+  return service.objects.list_versions(request, std::move(list));
 }
 
 void write_content(XmlWriter& xml, const metadata::ListedVersion& version) {
@@ -102,11 +90,9 @@ std::string to_xml(const Request& request, const ListingQuery& query, const Vers
   if (!query.delimiter.empty()) write_name(xml, "Delimiter", query.delimiter, query.encoding);
   xml.boolean("IsTruncated", page.truncated);
   if (query.encoding == KeyEncoding::url) xml.text("EncodingType", "url");
-  // Without ACLs everything is the bucket owner's, whoever wrote it.
-  const bool has_acls = request.bucket.ownership != Ownership::bucket_owner_enforced;
   const std::string& bucket_owner = request.bucket.record.owner();
   for (const auto& version : page.versions) {
-    write_version(xml, request, version, query.encoding, has_acls && !version.owner.empty() ? version.owner : bucket_owner);
+    write_version(xml, request, version, query.encoding, version.owner.empty() ? bucket_owner : version.owner);
   }
   write_common_prefixes(xml, page.common_prefixes, query.encoding);
   return std::move(xml).finish();

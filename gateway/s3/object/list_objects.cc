@@ -1,8 +1,6 @@
 // ListObjects and ListObjectsV2: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html
 #include "common/text.h"
-#include "gateway/s3/catalog.h"
 #include "gateway/s3/listing.h"
-#include "gateway/s3/names.h"
 #include "gateway/s3/numbers.h"
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/operations.h"
@@ -30,34 +28,16 @@ S3Result<std::string> read_marker(const Request& request, const ListingQuery& qu
 
 enum class Patience { limited, endless };  // endless: the client could not be told where to go on
 
-// Keys that were deleted take time where their versions are kept: when there are too many for one page of the metadata, the next
-// one is asked for, until there is something to tell.
-task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Request& request,
-                                               metadata::BucketId bucket, const ListingQuery& query,
+task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Request& request, const ListingQuery& query,
                                                std::string after, Patience patience = Patience::limited) {
-  if (query.limit == 0) co_return metadata::ObjectPage();
   metadata::ListRequest list;
-  list.bucket = bucket;
   list.prefix = query.prefix;
   list.delimiter = query.delimiter;
   list.after = std::move(after);
   list.limit = query.limit;
   list.broken_off = list.after.ends_with(kBrokenOff);
   if (list.broken_off) list.after.pop_back();
-  const TimePoint until = service.clock.now() + service.options.list_patience;
-  auto page = co_await service.metadata.list_objects(request.context, list);
-  while (page && page->broken_off) {
-    if (patience == Patience::limited && service.clock.now() >= until) break;
-    list.after = std::move(page->last);
-    list.broken_off = true;
-    page = co_await service.metadata.list_objects(request.context, list);
-  }
-  if (!page) co_return failure(request, page.error());
-  // Without ACLs everything is the bucket owner's, whoever wrote it.
-  if (request.bucket.ownership == Ownership::bucket_owner_enforced) {
-    for (metadata::ListedObject& object : page->objects) object.owner.clear();
-  }
-  co_return *std::move(page);
+  return service.objects.list(request, std::move(list), patience == Patience::limited);
 }
 
 XmlWriter begin_result(const Request& request, const ListingQuery& query, const metadata::ObjectPage& page) {
@@ -108,7 +88,7 @@ task<S3Result<>> list_objects(const Service& service, Request& request) {
   CO_TRY(const std::string marker, read_marker(request, query));
   const metadata::Bucket& bucket = request.bucket.record;
   const bool can_go_on = query.delimiter.empty() || query.encoding == KeyEncoding::url;
-  CO_TRY(const auto page, co_await read_page(service, request, bucket.id(), query, marker,
+  CO_TRY(const auto page, co_await read_page(service, request, query, marker,
                                              can_go_on ? Patience::limited : Patience::endless));
   XmlWriter xml = begin_result(request, query, page);
   write_name(xml, "Marker", marker, query.encoding);
@@ -127,7 +107,7 @@ task<S3Result<>> list_objects_v2(const Service& service, Request& request) {
   CO_TRY(const ListingQuery query, read_listing_query(request, "max-keys"));
   CO_TRY(const V2Query v2, read_v2_query(request));
   const metadata::Bucket& bucket = request.bucket.record;
-  CO_TRY(const auto page, co_await read_page(service, request, bucket.id(), query, v2.after));
+  CO_TRY(const auto page, co_await read_page(service, request, query, v2.after));
   XmlWriter xml = begin_result(request, query, page);
   if (request.has_parameter("start-after")) write_name(xml, "StartAfter", v2.start_after, query.encoding);
   if (v2.token) xml.text("ContinuationToken", *v2.token);

@@ -6,7 +6,6 @@
 #include "common/text.h"
 #include "gateway/aws/claimed_key.h"
 #include "gateway/aws/xml.h"
-#include "gateway/s3/names.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/web/cors.h"
 
@@ -31,7 +30,7 @@ CorsRulesPtr read_rules(std::string_view text) {
 
 // Whose buckets the request means. A preflight request is not signed, but that of a presigned URL has its key in the query.
 std::string tenant_of(const Service& service, const Request& request) {
-  if (request.authentication.identity) return request.authentication.identity->tenant;
+  if (request.identity) return request.identity->tenant;
   const auto claimed = service.credentials.find(claimed_access_key(request.head), request.parameter("X-Amz-Security-Token"));
   return claimed && claimed->identity ? claimed->identity->tenant : std::string(iam::kDefaultTenant);
 }
@@ -41,12 +40,13 @@ task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& reques
   metadata::Bucket bucket = request.bucket.record;
   if (request.target.bucket.empty()) co_return CorsRulesPtr();
   if (bucket.id() == 0) {
-    std::string name = bucket_record(service.credentials, request.target.bucket, tenant_of(service, request));
-    auto found = co_await service.metadata.bucket(request.context, std::move(name));
-    if (!found || service.credentials.traits(found->owner()).suspended) co_return CorsRulesPtr();
-    bucket = *std::move(found);
+    objects::BucketRef named = objects::BucketRef::parse(request.target.bucket);
+    if (named.tenant.empty()) named.tenant = tenant_of(service, request);
+    auto found = co_await service.buckets.peek(request, named);
+    if (!found || !*found) co_return CorsRulesPtr();
+    bucket = std::move((*found)->record);
   }
-  auto rules = co_await service.documents.find(request.context, bucket, metadata::DOCUMENT_CORS, &read_rules);
+  auto rules = co_await service.buckets.setting(request, bucket, metadata::DOCUMENT_CORS, &read_rules);
   co_return rules ? *std::move(rules) : CorsRulesPtr();
 }
 

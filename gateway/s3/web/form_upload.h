@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "gateway/aws/authenticate.h"
-#include "gateway/s3/relayed_exchange.h"
+#include "gateway/http/relayed_exchange.h"
 #include "gateway/s3/web/form_parser.h"
 #include "gateway/s3/web/form_policy.h"
 
 namespace gabion::gateway::s3 {
 
-class FormUpload final : public RelayedExchange {
+class FormUpload final : public http::RelayedExchange {
  public:
   // Whether a request is one: a POST of multipart/form-data that names no sub-resource.
   static bool is_one(const http::RequestHead& head);

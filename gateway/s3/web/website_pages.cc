@@ -7,13 +7,9 @@
 #include "common/text.h"
 #include "gateway/aws/uri.h"
 #include "gateway/aws/xml.h"
-#include "gateway/limits/limiter.h"
 #include "gateway/s3/access.h"
-#include "gateway/s3/catalog.h"
-#include "gateway/s3/limits.h"
-#include "gateway/s3/names.h"
 #include "gateway/s3/object_headers.h"
-#include "gateway/s3/relayed_exchange.h"
+#include "gateway/http/relayed_exchange.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/web/cross_origin.h"
 #include "gateway/s3/web/website.h"
@@ -37,13 +33,11 @@ WebsitePtr read_website(std::string_view text) {
 
 // Whether the bucket exists without one is nobody's business.
 task<S3Result<WebsitePtr>> find_website(const Service& service, Request& request) {
-  auto bucket = co_await service.metadata.bucket(
-      request.context, bucket_record(service.credentials, request.target.bucket, iam::kDefaultTenant));
-  if (!bucket && bucket.error().code != Errc::not_found) co_return failure(request, bucket.error());
-  if (!bucket || service.credentials.traits(bucket->owner()).suspended) co_return S3Error(kNoWebsitePage);
-  request.bucket.record = *std::move(bucket);
-  auto website =
-      co_await service.documents.find(request.context, request.bucket.record, metadata::DOCUMENT_WEBSITE, &read_website);
+  const auto named = objects::BucketRef::parse(request.target.bucket);
+  CO_TRY(auto bucket, co_await service.buckets.peek(request, named));
+  if (!bucket) co_return S3Error(kNoWebsitePage);
+  request.bucket = *std::move(bucket);
+  auto website = co_await service.buckets.setting(request, request.bucket.record, metadata::DOCUMENT_WEBSITE, &read_website);
   if (!website) co_return failure(request, website.error());
   if (!*website) co_return S3Error(kNoWebsitePage);
   co_return *std::move(website);
@@ -66,8 +60,10 @@ task<S3Result<metadata::Version>> find_page(const Service& service, Request& req
   CO_CHECK(check_key(request.target.key));
   CO_TRY(request.route, find_route(request));
   CO_CHECK(co_await admit(service, request));
-  CO_TRY(auto object, co_await find_object(service, request, request.bucket, request.target.key,
-                                           metadata::Metadata::With::version));
+  objects::ReadOptions options;
+  options.with_content = false;
+  const objects::ObjectRef page(request.target.key);
+  CO_TRY(auto object, co_await service.objects.inspect(request, "s3:GetObject", page, options));
   co_return std::move(object.version);
 }
 
@@ -78,7 +74,7 @@ task<S3Result<>> send_page(const Service& service, Request& request) {
 }
 
 // Sends another object with the status of an error, and always the whole of it.
-class ErrorPage final : public RelayedExchange {
+class ErrorPage final : public http::RelayedExchange {
  public:
   ErrorPage(http::Exchange& inner, int status) : RelayedExchange(inner), status_(status), head_(inner.head()) {
     std::erase_if(head_.headers,
@@ -117,13 +113,6 @@ task<bool> is_folder(const Service& service, Request& request, std::string index
   co_return (co_await find_page(service, request)).has_value();
 }
 
-// Others have its turn meanwhile.
-task<void> hold_page(const Service& service, const Request& request) {
-  request.permit->rest();
-  co_await hold_refusal(service, request);
-  request.permit->go_on();
-}
-
 // What is answered in place of the page that cannot be sent.
 task<S3Result<>> answer_failure(const Service& service, Request& request, WebsitePtr website, std::string key, S3Error error) {
   const int status = error.code->status;
@@ -132,7 +121,7 @@ task<S3Result<>> answer_failure(const Service& service, Request& request, Websit
     co_return co_await redirect(request, 302, "/" + percent_encode(key, Slash::keep) + "/");
   }
   const RoutingRule* const rule = find_rule(*website, key, status);
-  if (status == 403 && (rule || !website->error.empty())) co_await hold_page(service, request);
+  if (status == 403 && (rule || !website->error.empty())) co_await request.hold_refusal(service.clock);
   if (rule) co_return co_await redirect(request, rule->redirect, key, rule->prefix);
   if (!website->error.empty()) {
     ErrorPage exchange(request.exchange, status);
@@ -153,7 +142,7 @@ task<S3Result<>> answer(const Service& service, Request& request) {
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service, request);
   if (request.head.method != "GET" && request.head.method != "HEAD") co_return method_not_allowed(request, {});
   CO_TRY(const WebsitePtr website, co_await find_website(service, request));
-  CO_CHECK(co_await begin_within_limits(request));
+  CO_CHECK(co_await service.buckets.admit(request));
   if (request.head.find("origin")) co_await allow_cross_origin(service, request);
   if (website->redirect_all) co_return co_await redirect(request, *website->redirect_all, key, {});
   if (const RoutingRule* rule = find_rule(*website, key, 0)) {
@@ -190,7 +179,7 @@ task<S3Result<>> answer_from_website(const Service& service, Request& request, s
   request.website = true;
   auto result = co_await answer(service, request);
   if (result || request.exchange.responded()) co_return result;
-  co_await hold_page(service, request);
+  co_await request.hold_refusal(service.clock);
   co_await respond_html(request, result.error());
   co_return result;
 }

@@ -10,11 +10,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace gabion;
   if (size == 0) return 0;
   const std::string text(reinterpret_cast<const char*>(data + 1), size - 1);
-  GABION_CHECK(!gateway::s3::is_key_context(text) || text.find('\n') == text.npos, "a context can be sent as a header");
+  GABION_CHECK(!gateway::objects::is_key_context(text) || text.find('\n') == text.npos, "a context can be sent as a header");
   std::string name;
   if (data[0] % 2 == 0) {
     if (const auto parsed = gateway::s3::parse_bucket_encryption(text, "acme")) name = parsed->key();
-  } else if (const auto parsed = gateway::s3::parse_key_id(text, "acme")) {
+  } else if (const auto parsed = gateway::objects::parse_key_id(text, "acme")) {
     name = *parsed;
   }
   GABION_CHECK(name.find_first_of(": ") == std::string::npos && name.size() <= 255, "a key's name is short and no ARN");

@@ -8,7 +8,7 @@
 #include "common/encoding.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/copy_source.h"
-#include "gateway/s3/names.h"
+#include "gateway/s3/vocabulary.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/range.h"

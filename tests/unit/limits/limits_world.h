@@ -53,7 +53,7 @@ class LimitsWorld {
     handler = std::make_unique<gateway::s3::S3Handler>(
         with_websites, base.metadata, base.data, base.credentials, base.clock, base.rng, [] { return nullptr; },
         [] { return true; }, metrics,
-        gateway::s3::Companions{nullptr, nullptr, limiter.get()});
+        gateway::objects::Companions{nullptr, nullptr, limiter.get()});
     tell();
   }
   // The limits in `acme` are known at once.

@@ -74,17 +74,18 @@ struct ReportsWorld {
   }
 
   S3World s3;
-  s3::AccessLog log{kPeriod};
-  s3::S3Handler handler{{}, s3.metadata, s3.data, s3.credentials, s3.clock, s3.rng, [] { return nullptr; }, [] { return true; },
-                        s3.metrics, {nullptr, &s3.meter, nullptr, &S3World::check_code, &log}};
+  objects::AccessLog log{kPeriod};
+  objects::Layer layer{{}, s3.metadata, s3.data, s3.credentials, s3.clock, s3.rng,
+                       {nullptr, &s3.meter, nullptr, &S3World::check_code, &log}};
+  s3::S3Handler handler{{}, layer, s3.metrics, {}};
   usage::Books books{s3.metadata, s3.data, "$reports"};
   int refuse_deliveries = 0;
   const s3::ErrorCode* refusal = &s3::kServiceUnavailable;
   int delivered = 0;
-  reports::Deliver deliver = [this](Context ctx, s3::Delivery delivery) -> task<s3::S3Result<>> {
+  reports::Deliver deliver = [this](Context ctx, objects::Delivery delivery) -> task<s3::S3Result<>> {
     if (refuse_deliveries != 0 && --refuse_deliveries == 0) co_return s3::S3Error(*refusal);
     ++delivered;
-    co_return co_await handler.deliver(ctx, std::move(delivery));
+    co_return co_await objects::deliver(layer, ctx, std::move(delivery));
   };
   reports::LogKeeper keeper{log, books, s3.metadata, s3.clock, "n1"};
   reports::LogCarrier carrier{books, s3.metadata, s3.clock, deliver, {1, "us-east-1", kPeriod}};
@@ -189,7 +190,7 @@ TEST_CASE("a client's key in a URL is in no log") {
 }
 
 TEST_CASE("a flood loses lines of its own tenant alone") {
-  s3::AccessLog log(kPeriod);
+  objects::AccessLog log(kPeriod);
   metadata::Bucket flooded, quiet;
   flooded.set_id(1);
   flooded.set_owner("flood");
@@ -215,8 +216,8 @@ TEST_CASE("logs have the names that were asked for") {
   CHECK(key(s3::Logging::DELIVERY_TIME) == "p/acme/us-east-1/box/2013/05/25/2013-05-25-00-00-00-0123456789ABCDEF");
   // A period that does not divide the day ends with it.
   constexpr WallMicros kHour = 3'600'000'000;
-  CHECK(s3::beginning_of_period(kNow + 23 * kHour, 7 * kHour) == kNow + 21 * kHour);
-  CHECK(s3::beginning_of_period(kNow + 25 * kHour, 7 * kHour) == kNow + 24 * kHour);
+  CHECK(objects::beginning_of_period(kNow + 23 * kHour, 7 * kHour) == kNow + 21 * kHour);
+  CHECK(objects::beginning_of_period(kNow + 25 * kHour, 7 * kHour) == kNow + 24 * kHour);
 }
 
 TEST_CASE("a log that tells of its own bucket does not tell of itself") {

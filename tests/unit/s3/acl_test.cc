@@ -1,11 +1,11 @@
 // ACLs, ownership controls and public access blocks as values and on the wire. Who is let in by them: acl_matrix_test.cc.
-#include "gateway/s3/acl.h"
+#include "gateway/s3/vocabulary.h"
 
 #include <fmt/format.h>
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "gateway/s3/relayed_exchange.h"
+#include "gateway/http/relayed_exchange.h"
 #include "tests/support/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
@@ -292,7 +292,7 @@ TEST_CASE("what others write is listed as theirs, and has the ACL that its uploa
 }
 
 TEST_CASE("an ACL that is sent slowly is not given to what has replaced its object meanwhile") {
-  struct Slow final : gateway::s3::RelayedExchange {
+  struct Slow final : gateway::http::RelayedExchange {
     Slow(test::FakeExchange& own, test::FakeExchange& o, test::S3World& w) : RelayedExchange(own), other(o), server(w) {}
     task<Result<ByteView>> read_body() override {
       if (!other.responded()) co_await server.handler.handle(other);

@@ -1,13 +1,14 @@
-#include "gateway/s3/facts.h"
+#include "gateway/objects/rules/facts.h"
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "gateway/s3/request.h"
 #include "tests/support/s3_signer.h"
 #include "tests/unit/s3/identities.h"
 
 using namespace gabion;
 using namespace gabion::gateway;
-using s3::RequestFacts;
+using RequestFacts = objects::CallFacts;
 
 namespace {
 
@@ -40,7 +41,7 @@ TEST_CASE("a request has the condition keys that AWS documents") {
   request.uri = *s3::RequestTarget::parse(exchange.head().target);
   auto alice = test::user("acme", "alice");
   alice->mfa_us = test::kNow - 60'000'000;
-  request.authentication.identity = alice;
+  request.identity = alice;
   request.authentication.scope = test::kScope;
   request.authentication.timestamp = "20130523T235955Z";
   const RequestFacts facts(request, test::kNow, "owner", "eu-south-9");
@@ -97,7 +98,7 @@ TEST_CASE("a session has its role's name, and nobody has none") {
   CHECK(value(facts, "aws:principaltype") == "Anonymous");
   CHECK(value(facts, "aws:securetransport") == "false");
 
-  request.authentication.identity = test::identity(iam::Identity::Kind::role, "acme", "backup");
+  request.identity = test::identity(iam::Identity::Kind::role, "acme", "backup");
   CHECK(value(facts, "aws:principalarn") == "arn:aws:iam::acme:role/backup");
   CHECK(value(facts, "aws:userid") == "AROAbackup:session");
   CHECK(value(facts, "aws:username") == "-");
@@ -110,13 +111,13 @@ TEST_CASE("a narrowed key is its user's, and the session of a user says whether 
   s3::Request request(exchange);
   const auto key = test::identity(iam::Identity::Kind::service, "acme", "alice");
   key->name = "AKIANARROW";
-  request.authentication.identity = key;
-  request.authentication.access_key = "AKIANARROW";
+  request.identity = key;
+  request.access_key = "AKIANARROW";
   const RequestFacts facts(request, test::kNow, "owner", "us-east-1");
   CHECK(value(facts, "aws:username") == "alice");
   CHECK(value(facts, "aws:principaltype") == "User");
   CHECK(value(facts, "aws:multifactorauthpresent") == "-");
-  request.authentication.access_key = "ASIASESSION";
+  request.access_key = "ASIASESSION";
   CHECK(value(facts, "aws:multifactorauthpresent") == "false");
 }
 

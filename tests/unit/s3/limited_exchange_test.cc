@@ -1,4 +1,4 @@
-#include "gateway/s3/limited_exchange.h"
+#include "gateway/objects/serving/limited_exchange.h"
 
 #include <catch2/catch_test_macros.hpp>
 
@@ -8,7 +8,7 @@
 namespace gabion::test {
 namespace {
 
-struct RoundsCounted final : gateway::s3::RelayedExchange {
+struct RoundsCounted final : gateway::http::RelayedExchange {
   using RelayedExchange::RelayedExchange;
   task<void> wait_for_round() override {
     ++rounds;
@@ -24,7 +24,7 @@ TEST_CASE("large pieces of bodies wait for a round of the thread, small ones do 
   FakeExchange connection(gateway::http::RequestHead(), {"small", large});
   RoundsCounted counted(connection);
   gateway::limits::Permit permit(nullptr);
-  gateway::s3::LimitedExchange limited(counted, permit);
+  gateway::objects::LimitedExchange limited(counted, permit);
   REQUIRE(run(limited.read_body()).has_value());
   CHECK(counted.rounds == 0);
   REQUIRE(run(limited.read_body()).has_value());

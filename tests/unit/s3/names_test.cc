@@ -1,4 +1,4 @@
-#include "gateway/s3/names.h"
+#include "gateway/s3/vocabulary.h"
 
 #include <catch2/catch_test_macros.hpp>
 

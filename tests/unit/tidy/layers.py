@@ -11,9 +11,14 @@ METADATA = ["metadata/level.h", "metadata/metadata.h", "metadata/records.pb.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
-S3 = BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep", "gateway/usage/meter.h", "gateway/http/exchange.h",
-                                     "gateway/iam", "gateway/limits", "gateway/policy", "gateway/data/data_store.h",
-                                     "gateway/audit/trail.h", "gateway/http/parsed_body.h", "gateway/http/form_reader.h"]
+OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/rules", "gateway/objects/serving"]
+OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam",
+                                               "gateway/http/relayed_exchange.h", "gateway/limits", "gateway/policy",
+                                               "gateway/data/data_store.h", "gateway/audit/trail.h"]
+# A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.
+DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "gateway/aws", "gateway/iam", "gateway/policy"]
+S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", "gateway/upkeep/lifecycle.pb.h",
+                             "gateway/upkeep/notifications.pb.h"]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
@@ -46,9 +51,12 @@ LAYERS = {
                                "gateway/policy/decide.h", "gateway/usage/stock.h", "metadata/metadata.h"],
     "gateway/upkeep": BASE + METADATA + ["gateway/data/data_store.h"],
     "gateway/usage": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/identity.h"],
+    **{folder: OBJECTS for folder in OBJECTS_FOLDERS},
     **{folder: S3 for folder in S3_FOLDERS},
-    "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/upkeep/claims.h", "gateway/usage/books.h"],
-    "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h", "gateway/s3/encryption.pb.h"],
+    "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/objects", "gateway/upkeep/claims.h",
+                                                       "gateway/usage/books.h"],
+    "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h",
+                                "gateway/objects/encryption.pb.h"],
     "tools": BASE + ["server/node.h", "server/config", "tools/admin", "tools/bench"],
     "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h"],
     "tools/bench": NET + ["client/s3"],

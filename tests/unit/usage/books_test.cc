@@ -164,14 +164,14 @@ TEST_CASE("an answer that waits for the meter is in the books before it is compl
   w.put("/photos/small", "12345");
   w.put("/photos/large", std::string(2 * MiB, 'x'));
   std::optional<FakeExchange> exchange;
-  gateway::s3::Companions companions;
+  gateway::objects::Companions companions;
   companions.meter = &w.meter;
   companions.settle_usage = [&] {
     CHECK((!exchange->responded() || exchange->bytes_out() == 2 * MiB - 1));
     return w.first->settle();
   };
-  gateway::s3::S3Handler handler({}, w.metadata, w.data, w.credentials, w.clock, w.rng, [] { return nullptr; },
-                                 [] { return true; }, w.metrics, companions);
+  const gateway::objects::Layer layer({}, w.metadata, w.data, w.credentials, w.clock, w.rng, companions);
+  gateway::s3::S3Handler handler({}, layer, w.metrics, {});
   w.front = &handler;
   SignOptions signing;
   signing.payload_hash = "UNSIGNED-PAYLOAD";

@@ -1,0 +1,197 @@
+// Call is one request as the object layer sees it, whatever its API: who sends it, how it arrived, which bucket it is about, and
+// what the audit log, the meter and the access log record of it. A dialect derives its request class from HttpCall (envelope.h).
+// One call belongs to one task.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/context.h"
+#include "common/crypto/opaque_ids.h"
+#include "common/task.h"
+#include "gateway/iam/identity.h"
+#include "gateway/objects/bucket_access.h"
+#include "gateway/objects/outcome.h"
+#include "gateway/policy/question.h"
+#include "gateway/usage/meter.h"
+#include "metadata/records.pb.h"
+
+namespace gabion::gateway::limits {
+class Permit;
+}
+
+namespace gabion::gateway::objects {
+
+struct WriteOptions;
+class StatedFact;
+
+using TagSet = google::protobuf::RepeatedPtrField<metadata::Pair>;
+// Policy actions, such as "s3:GetObject". The second may be empty.
+using KeyActions = std::array<std::string_view, 2>;
+
+// A bucket that was looked up.
+struct KnownBucket : BucketAccess {
+  KnownBucket() = default;
+  metadata::Bucket record;
+  std::string shown;  // its name as the caller wrote it, for errors
+};
+
+// A service of the cluster that writes on behalf of a bucket's owner. It has no credentials, and may do what the target bucket's
+// policy and ACL grant to it.
+struct ServiceCaller {
+  ServiceCaller() = default;
+  std::string name;            // "logging.s3.amazonaws.com"
+  std::string source_bucket;   // whose logs or inventory it writes
+  std::string source_account;  // the tenant of that bucket
+  std::string grants;          // the encoded ACL of what it writes; empty: private
+};
+
+// How a request arrived. Views that are valid while the call lives.
+struct Transport {
+  Transport() = default;
+  std::string_view method;
+  std::string_view peer;  // "192.0.2.7:50312"
+  std::string_view request_id, host_id, host;
+  const std::string* referer = nullptr;
+  const std::string* user_agent = nullptr;
+  bool encrypted = false;
+  std::string_view tls_version, tls_cipher;
+};
+
+// What the audit log and the meter record of a call. Views that are valid while the call lives.
+struct Summary {
+  Summary() = default;
+  std::string_view api;        // "s3", "swift"
+  std::string_view operation;  // empty: none was recognised. Such a call is audited only if it fails
+  usage::RequestKind kind = usage::RequestKind::free;
+  std::string_view bucket, key, version;  // as the caller named them
+  std::string_view detail;                // such as the source of a copy
+  std::string_view path;                  // recorded if there is neither an operation nor a bucket
+  std::string claimed_key;                // the access key of a caller whose authentication failed
+};
+
+// The fields of an access log line that depend on the API.
+struct AccessDetails {
+  AccessDetails() = default;
+  std::string operation;  // "REST.GET.OBJECT"
+  std::string request;    // "GET /photos/a HTTP/1.1", without signatures, tokens or keys
+  std::string_view signature, authentication;
+};
+
+// The source of a copy, for the access log of its bucket.
+struct CopiedFrom {
+  CopiedFrom() = default;
+  metadata::Bucket bucket;
+  std::string key;
+  std::string version;  // as the caller named it
+  std::uint64_t size = 0;
+};
+
+// What the layer remembers between the steps of one call. Dialects do not touch it.
+struct CallState {
+  CallState() = default;
+  limits::Permit* permit = nullptr;  // nullptr: unlimited
+  bool began = false;                // it has its admission slot
+
+  // The last authorization in Call::bucket, if the dialect supplies all facts. The object's own ACL decides `undecided`.
+  std::string_view granted_action;
+  std::string granted_key;
+  KeyActions undecided;
+
+  // Facts for policies. An object's tags are read only after a policy has asked for them.
+  const StatedFact* stated = nullptr;
+  const WriteOptions* writing = nullptr;
+  std::optional<TagSet> sent_tags;  // in place of those of `writing`
+  bool asked_existing_tags = false;
+  std::optional<TagSet> existing_tags;
+  std::vector<metadata::Pair> begun_with;  // the facts with which the call's multipart upload was created
+
+  // For the logs.
+  struct Item {
+    std::string key;
+    std::string_view error;  // the name of its code; empty: done
+  };
+  std::vector<Item> items;  // of a deletion of several keys
+  std::optional<std::uint64_t> object_size;
+  std::optional<CopiedFrom> copied_from;
+  bool needed_acl = false;  // no policy would have allowed the call
+};
+
+class Call {
+ public:
+  explicit Call(Context ctx) : context(ctx) {}
+  Call(const Call&) = delete;
+  Call& operator=(const Call&) = delete;
+  virtual ~Call() = default;
+
+  virtual Transport transport() const = 0;
+  virtual Summary summary() const = 0;
+  virtual AccessDetails access_details() const = 0;  // called only for buckets with an access log
+
+  // A condition key that only the dialect knows, in lower case: "s3:prefix", "s3:authtype". The layer itself answers those about
+  // the caller, the transport, the time, tags and WriteOptions.
+  virtual policy::Values find_fact(std::string_view /*key*/) const { return {}; }
+  virtual std::optional<WallMicros> signed_at() const { return std::nullopt; }  // for "s3:signatureage"
+  // True if find_fact() already describes everything that the call will ask for. Then an operation does not repeat the
+  // authorization that Buckets::open() has made.
+  virtual bool supplies_all_facts() const { return false; }
+  // A policy has read the caller's address or whether the connection is encrypted.
+  virtual void note_policy_use(std::string_view /*condition_key*/) const {}
+  // Called again and again during a long operation. Fails when the client is gone.
+  virtual task<Result<void>> keep_alive() const { co_return Result<void>(); }
+  // The tenant whose share of the server the call uses, and a pause for other tenants after it has waited for admission.
+  virtual void set_tenant(std::string_view /*tenant*/) {}
+  virtual task<void> wait_for_round() { co_return; }
+
+  Context context;
+  iam::IdentityPtr identity;             // nullptr: anonymous, or a service
+  std::string access_key;                // that the caller authenticated with, for the audit log and policies
+  std::optional<ServiceCaller> service;  // absent: a client sent it
+  bool agrees_to_pay = false;            // for buckets where the requester pays
+  OpaqueIds version_ids;                 // how callers see version ids
+  TimePoint received;                    // when everything needed for authorization had arrived
+  KnownBucket bucket;                    // set by Buckets::open(); its owner is charged, and its limits and access log apply
+  mutable CallState state;
+};
+
+// Whether the bucket belongs to the caller's tenant.
+inline bool is_own(const Call& call, const metadata::Bucket& bucket) {
+  return call.identity && call.identity->tenant == bucket.owner();
+}
+
+// Whether the caller pays for requests to the bucket, instead of its owner.
+bool requester_pays(const Call& call, const metadata::Bucket& bucket);
+
+// Translates an error of a lower layer. Logs server faults, because the client's message does not include their cause.
+Failure failure(const Call& call, const Error& error);
+
+// "192.0.2.7:50312" and "[2001:db8::1]:50312" without the port.
+std::string_view address_of(std::string_view peer);
+
+// While it lives, a condition key has this value, or none, whatever the dialect says.
+class StatedFact {
+ public:
+  StatedFact(const Call& call, std::string_view lower_case_key, std::optional<std::string> text)
+      : key(lower_case_key), value(std::move(text)), outer(std::exchange(call.state.stated, this)), call_(call) {}
+  StatedFact(const StatedFact&) = delete;
+  StatedFact& operator=(const StatedFact&) = delete;
+  ~StatedFact() { call_.state.stated = outer; }
+
+  const std::string_view key;
+  const std::optional<std::string> value;
+  const StatedFact* const outer;
+
+ private:
+  const Call& call_;
+};
+
+// The value of a condition key. A long one is cut to a length that policies reject as too long to compare.
+policy::Values fact_value(std::string_view value);
+// The values of "s3:requestobjecttag/NAME" or "s3:requestobjecttagkeys" for a call that sets these tags.
+policy::Values sent_tag_fact(const TagSet& tags, std::string_view key);
+
+}  // namespace gabion::gateway::objects

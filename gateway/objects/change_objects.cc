@@ -1,0 +1,153 @@
+// Objects::update() and Objects::remove().
+#include <algorithm>
+
+#include "common/check.h"
+#include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/versions.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+std::string_view action_of(const Change& change) {
+  if (change.tags) return change.deletes_tags ? "s3:DeleteObjectTagging" : "s3:PutObjectTagging";
+  if (change.acl) return "s3:PutObjectAcl";
+  if (change.retention) return "s3:PutObjectRetention";
+  return change.legal_hold ? "s3:PutObjectLegalHold" : "s3:PutObject";
+}
+
+Outcome<> set_lock_change(const Backend& backend, const Call& call, const Change& change, metadata::ChangeVersion& command) {
+  TRY_OK(check_lockable(call.bucket.record));
+  if (change.legal_hold) {
+    command.set_legal_hold(*change.legal_hold);
+    return {};
+  }
+  if (change.retention->mode() != metadata::LOCK_NONE && change.retention->until_us() <= backend.clock.wall()) {
+    return Failure(s3::kInvalidArgument, "The retain until date must be in the future!").with("ArgumentName", "RetainUntilDate");
+  }
+  *command.mutable_retention() = *change.retention;
+  command.set_bypass_governance(bypasses_governance(backend, call, change.bypass_governance, command.key()));
+  return {};
+}
+
+metadata::DeleteObject delete_command(const Backend& backend, const Call& call, const Removal& removal, const VersionId& version,
+                                      const RemoveOptions& options) {
+  metadata::DeleteObject out;
+  out.set_bucket(call.bucket.record.id());
+  out.set_key(removal.object.key);
+  out.set_versioning(call.bucket.record.versioning());
+  if (version) {
+    out.set_version_id(*version);
+    out.set_bypass_governance(bypasses_governance(backend, call, options.bypass_governance, removal.object.key));
+  }
+  if (removal.conditions) *out.mutable_conditions() = *removal.conditions;
+  if (removal.if_size) out.set_if_size(*removal.if_size);
+  if (removal.if_modified) out.set_if_modified_us(*removal.if_modified);
+  return out;
+}
+
+// What is not there is deleted already.
+Outcome<Removed> removed_by(const Call& call, const metadata::CommandResult& result, std::string_view key) {
+  if (result.outcome() == metadata::NO_SUCH_KEY) return Removed();
+  if (result.outcome() != metadata::APPLIED) return refusal(call, result, {key});
+  return result.has_version() ? Removed(result.version()) : Removed();
+}
+
+// Authorizes one key of several, and returns the version that it names.
+task<Outcome<VersionId>> admit_removal(const Backend& backend, const Call& call, const ObjectRef& object) {
+  const StatedFact named(call, "s3:versionid", object.version);
+  VersionId version = object.version ? parse_version_text(call.version_ids, *object.version) : std::nullopt;
+  const KeyActions actions{object.version ? "s3:DeleteObjectVersion" : "s3:DeleteObject"};
+  CO_CHECK(co_await admit_to_key(backend, call, call.bucket, actions, object.key, version));
+  CO_CHECK(check_key(object.key));
+  const bool is_possible = version && (version->empty() || keeps_versions(call.bucket.record));
+  if (object.version && !is_possible) co_return Failure(s3::kNoSuchVersion);
+  co_return version;
+}
+
+}  // namespace
+
+task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const Change& change) const {
+  CO_TRY(const VersionId named, resolve_version(call, call.bucket.record, object.version));
+  const KeyActions actions{named ? of_version(action_of(change)) : action_of(change)};
+  if (change.tags && !change.deletes_tags) call.state.sent_tags = *change.tags;
+  CO_TRY(const KeyActions undecided, co_await require(backend_, call, actions, object.key, named));
+  const VersionId version = change.seen && !change.attributes ? VersionId(change.seen->version_id()) : named;
+
+  metadata::Command command;
+  metadata::ChangeVersion& changed = *command.mutable_change_version();
+  changed.set_bucket(call.bucket.record.id());
+  changed.set_key(object.key);
+  if (version) changed.set_version_id(*version);
+  if (change.tags) {
+    *changed.mutable_tags()->mutable_tags() = *change.tags;
+    set_origin(call, change.deletes_tags ? metadata::CAUSE_DELETE_TAGS : metadata::CAUSE_PUT_TAGS, command);
+  } else if (change.acl) {
+    CO_CHECK(check_acl(call.bucket, call.bucket.record.owner(), *change.acl));
+    if (call.bucket.ownership == Ownership::bucket_owner_enforced) co_return Outcome<>();
+    // The caller decides how long its body takes, and the null version may belong to somebody else by now.
+    CO_TRY(const auto found, co_await look_up(backend_, call, call.bucket, undecided, object.key, version, With::version));
+    changed.set_acl(change.acl->is_private_to(found.version.owner()) ? std::string() : change.acl->encode());
+    set_origin(call, metadata::CAUSE_PUT_ACL, command);
+  } else if (change.attributes) {
+    const WallMicros delete_at = change.attributes->delete_at_us();
+    if (!change.seen || change.seen->delete_at_us() != delete_at)
+      CO_CHECK(authorize_expiry(backend_, call, object.key, delete_at));
+    *changed.mutable_attributes() = *change.attributes;
+    if (change.seen) changed.set_if_sequence(change.seen->sequence());
+    set_origin(call, metadata::CAUSE_PUT_ATTRIBUTES, command);
+  } else {
+    CO_CHECK(set_lock_change(backend_, call, change, changed));
+  }
+  CO_CHECK(co_await commit(backend_, call, std::move(command), {object.key}));
+  co_return Outcome<>();
+}
+
+task<Outcome<Removed>> Objects::remove(const Call& call, const Removal& removal, const RemoveOptions& options) const {
+  const ObjectRef& object = removal.object;
+  CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
+  const StatedFact named(call, "s3:versionid", object.version);
+  const KeyActions actions{version ? "s3:DeleteObjectVersion" : "s3:DeleteObject"};
+  CO_CHECK(co_await require(backend_, call, actions, object.key, version));
+  if (version && call.bucket.record.mfa_delete()) CO_CHECK(co_await check_second_factor(backend_, call, options.mfa));
+  metadata::Command command;
+  *command.mutable_delete_object() = delete_command(backend_, call, removal, version, options);
+  set_origin(call, metadata::CAUSE_PLAIN, command);
+  CO_TRY(const auto result, co_await try_commit(backend_, call, std::move(command)));
+  co_return removed_by(call, result, object.key);
+}
+
+task<Outcome<std::vector<Outcome<Removed>>>> Objects::remove(const Call& call, const std::vector<Removal>& removals,
+                                                             const RemoveOptions& options) const {
+  GABION_CHECK(call.state.began, "Buckets::open() has admitted the call");
+  std::vector<Outcome<Removed>> out(removals.size());
+  std::vector<std::size_t> sent;
+  metadata::Command command;
+  for (std::size_t i = 0; i < removals.size(); ++i) {
+    const auto version = co_await admit_removal(backend_, call, removals[i].object);
+    if (!version) {
+      out[i] = version.error();
+      continue;
+    }
+    *command.mutable_delete_objects()->add_objects() = delete_command(backend_, call, removals[i], *version, options);
+    sent.push_back(i);
+  }
+  // A caller that may delete nothing in another tenant's bucket does not even learn that it exists.
+  const auto is_denied = [](const Outcome<Removed>& each) { return !each && each.error().code == &s3::kAccessDenied; };
+  if (!is_own(call, call.bucket.record) && std::ranges::all_of(out, is_denied)) co_return Failure(s3::kAccessDenied);
+  const bool is_permanent = std::ranges::any_of(removals, [](const Removal& each) { return each.object.version.has_value(); });
+  if (is_permanent && call.bucket.record.mfa_delete()) CO_CHECK(co_await check_second_factor(backend_, call, options.mfa));
+  if (!sent.empty()) {
+    set_origin(call, metadata::CAUSE_PLAIN, command);
+    CO_TRY(const auto result, co_await commit(backend_, call, std::move(command)));
+    for (std::size_t i = 0; i < sent.size() && i < static_cast<std::size_t>(result.each_size()); ++i) {
+      out[sent[i]] = removed_by(call, result.each(static_cast<int>(i)), removals[sent[i]].object.key);
+    }
+  }
+  for (std::size_t i = 0; i < removals.size(); ++i) {
+    call.state.items.push_back({removals[i].object.key, out[i] ? std::string_view() : out[i].error().code->name});
+  }
+  co_return out;
+}
+
+}  // namespace gabion::gateway::objects

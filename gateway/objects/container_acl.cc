@@ -1,0 +1,144 @@
+#include "gateway/objects/container_acl.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/objects/buckets.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+constexpr std::string_view kReferrer = ".r:";
+constexpr std::string_view kListings = ".rlistings";
+constexpr std::string_view kReferrerNames[] = {".r", ".ref", ".referer", ".referrer"};
+
+constexpr std::string_view kObjectReads[] = {"s3:GetObject", "s3:GetObjectVersion"};
+constexpr std::string_view kListingReads[] = {"s3:ListBucket", "s3:ListBucketVersions"};
+constexpr std::string_view kObjectWrites[] = {"s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion",
+                                              "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"};
+constexpr std::string_view kContainerWrites[] = {"s3:CreateBucket", "s3:DeleteBucket", "s3:PutBucketTagging",
+                                                 "s3:PutBucketVersioning"};
+constexpr std::string_view kAdministration[] = {"s3:GetBucketAcl", "s3:PutBucketAcl", kAccountAdminAction};
+
+bool is_among(std::span<const std::string_view> names, std::string_view name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+// What follows ".r:".
+Outcome<std::string> clean_referrer(std::string_view host, std::string_view element) {
+  const bool negated = host.starts_with('-');
+  if (negated) host = trim(host.substr(1));
+  if (host != "*" && host.starts_with('*')) host = trim(host.substr(1));
+  if (host.empty() || host == ".") {
+    return Failure(s3::kInvalidArgument, fmt::format("No host/domain value after referrer designation in ACL: '{}'", element));
+  }
+  return fmt::format("{}{}{}", kReferrer, negated ? "-" : "", host);
+}
+
+bool is_everybody(std::string_view element) { return element == "*" || element == "*:*"; }
+
+// Keystone's clients write ids where TempAuth's write names. A user's name is the end of its ARN, also for its narrowed keys.
+bool names_caller(std::string_view element, const AclQuestion& question) {
+  const iam::Identity* const who = question.identity;
+  if (who == nullptr || element.starts_with('.')) return false;
+  if (is_everybody(element)) return !question.ignore_public;
+  const std::size_t colon = element.find(':');
+  std::string_view tenant = element.substr(0, colon);
+  if (tenant.starts_with("AUTH_")) tenant.remove_prefix(5);
+  if (tenant != "*" && tenant != who->tenant && tenant != who->account) return false;
+  const std::string_view user = colon == std::string_view::npos ? "*" : element.substr(colon + 1);
+  if (user == "*") return tenant != "*" || !question.ignore_public;
+  if (user == who->id) return true;
+  // Any tenant can create a user of any name, so only an id counts without the tenant.
+  if (tenant == "*") return false;
+  if (who->kind == iam::Identity::Kind::root) return user == "root";
+  const bool is_user = who->kind == iam::Identity::Kind::user || who->kind == iam::Identity::Kind::service;
+  return is_user && equals_ignoring_case(user, std::string_view(who->arn).substr(who->arn.rfind('/') + 1));
+}
+
+template <class Elements>
+bool any_names_caller(const Elements& elements, const AclQuestion& question) {
+  return std::ranges::any_of(elements, [&](std::string_view element) { return names_caller(element, question); });
+}
+
+std::string host_of_url(std::string_view url) {
+  const std::size_t scheme = url.find("//");
+  if (scheme == std::string_view::npos) return {};
+  url.remove_prefix(scheme + 2);
+  url = url.substr(0, url.find_first_of("/?#"));
+  url.remove_prefix(url.rfind('@') + 1);
+  return to_lower(url.substr(0, url.find(':')));
+}
+
+// The last element that matches decides.
+bool allows_referrer(const std::vector<std::string_view>& elements, std::string_view referer) {
+  const std::string host = host_of_url(referer);
+  bool allowed = false;
+  for (const std::string_view element : elements) {
+    if (!element.starts_with(kReferrer)) continue;
+    std::string pattern = to_lower(element.substr(kReferrer.size()));
+    const bool negated = pattern.starts_with('-');
+    if (negated) pattern.erase(0, 1);
+    if (pattern == "*" || pattern == host || (pattern.starts_with('.') && host.ends_with(pattern))) allowed = !negated;
+  }
+  return allowed;
+}
+
+policy::Answer answer_of(bool allowed) { return allowed ? policy::Answer::allow : policy::Answer::none; }
+
+}  // namespace
+
+Outcome<std::string> clean_container_acl(std::string_view text, bool for_writing) {
+  if (!is_valid_utf8(text)) return Failure(s3::kInvalidArgument, "The ACL is not valid UTF-8.");
+  std::string out;
+  for (const std::string_view written : split(text, ',')) {
+    const std::string_view element = trim(written);
+    if (element.empty()) continue;
+    const std::size_t colon = element.find(':');
+    const std::string_view designator = trim(element.substr(0, colon));
+    std::string cleaned(element);
+    if (colon != std::string_view::npos && designator.starts_with('.')) {
+      if (!is_among(kReferrerNames, designator)) {
+        return Failure(s3::kInvalidArgument, fmt::format("Unknown designator '{}' in ACL: '{}'", designator, element));
+      }
+      if (for_writing) return Failure(s3::kInvalidArgument, fmt::format("Referrers not allowed in write ACL: '{}'", element));
+      TRY(cleaned, clean_referrer(trim(element.substr(colon + 1)), element));
+    }
+    out.append(out.empty() ? "" : ",").append(cleaned);
+  }
+  return out;
+}
+
+bool is_public_container_acl(std::string_view acl) {
+  return std::ranges::any_of(split(acl, ','), [](std::string_view element) {
+    return is_everybody(element) || (element.starts_with(kReferrer) && !element.starts_with(".r:-"));
+  });
+}
+
+policy::Answer ask_container_acl(const Container& container, const AclQuestion& question) {
+  if (is_among(kObjectWrites, question.action)) return answer_of(any_names_caller(split(container.write_acl(), ','), question));
+  const bool lists = is_among(kListingReads, question.action);
+  if (!lists && !is_among(kObjectReads, question.action)) return policy::Answer::none;
+  const auto elements = split(container.read_acl(), ',');
+  if (any_names_caller(elements, question)) return policy::Answer::allow;
+  return answer_of(!question.ignore_public && allows_referrer(elements, question.referer) &&
+                   (!lists || is_among(elements, kListings)));
+}
+
+policy::Answer ask_account_acl(const Account& account, const AclQuestion& question) {
+  const std::string_view action = question.action;
+  const bool reads = is_among(kObjectReads, action) || is_among(kListingReads, action) || action == "s3:ListAllMyBuckets";
+  const bool writes = is_among(kObjectWrites, action) || is_among(kContainerWrites, action);
+  // An account is never opened to everybody.
+  AclQuestion named = question;
+  named.ignore_public = true;
+  if (reads && any_names_caller(account.readers(), named)) return policy::Answer::allow;
+  if ((reads || writes) && any_names_caller(account.writers(), named)) return policy::Answer::allow;
+  return answer_of((reads || writes || is_among(kAdministration, action)) && any_names_caller(account.admins(), named));
+}
+
+}  // namespace gabion::gateway::objects

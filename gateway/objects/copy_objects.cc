@@ -1,0 +1,150 @@
+// Objects::copy(). The copy shares the source's manifest. The bytes are read when the caller asks for a digest that the source
+// does not have, and written again when they get another key or storage class, or are only a part of the source.
+#include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/facts.h"
+#include "gateway/objects/rules/key_choice.h"
+#include "gateway/objects/rules/limits.h"
+#include "gateway/objects/rules/links.h"
+#include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/sharing.h"
+#include "gateway/objects/rules/stored_body.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+// The call was authorized with the tags that it sent, before it was known that the copy gets the source's instead.
+task<Outcome<>> authorize_inherited_tags(const Backend& backend, const Call& call, const KnownBucket& from, const Source& source,
+                                         const std::string& key, const TagSet& tags) {
+  if (!tags.empty()) CO_CHECK(authorize_tagged(backend, call, from, "s3:GetObjectTagging", source.object.key, tags));
+  if (tags.empty() && call.find_fact("s3:requestobjecttagkeys").empty()) co_return Outcome<>();
+  call.state.sent_tags = tags;
+  const VersionId current;
+  const auto admitted = co_await admit_to_key(backend, call, call.bucket, {"s3:PutObject"}, key, current);
+  auto allowed = admitted ? authorize_tags(backend, call, key, tags) : Outcome<>(admitted.error());
+  call.state.sent_tags.reset();
+  co_return allowed;
+}
+
+// The size, ETag and checksum of the copy.
+task<Outcome<>> set_digests(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range,
+                            metadata::ChecksumAlgorithm wanted, metadata::Version& version) {
+  const metadata::Version& original = source.version();
+  const bool is_same = !source.joined && range.length == original.size();
+  version.set_size(range.length);
+  if (is_same) {
+    version.set_etag(original.etag());
+    version.set_etag_parts(original.etag_parts());
+    *version.mutable_checksum() = original.checksum();
+    const bool has_wanted = original.checksum().algorithm() == wanted && !original.checksum().composite();
+    if (wanted == metadata::CHECKSUM_NONE || has_wanted) co_return Outcome<>();
+  }
+  const auto algorithm = wanted == metadata::CHECKSUM_NONE ? metadata::CRC64NVME : wanted;
+  CO_TRY(Digests digests, co_await digest_source(backend, call, source, range, algorithm, !is_same));
+  if (!is_same) version.set_etag(digests.md5);
+  *version.mutable_checksum() = std::move(digests.checksum);
+  co_return Outcome<>();
+}
+
+// Puts the content into the command. Returns what was written, if anything.
+task<Outcome<StoredBody>> add_content(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range,
+                                      Destination& to, metadata::PutObject& put) {
+  const metadata::Object& stored = source.stored;
+  const bool is_whole = range.length == stored.version.size();
+  if (is_whole && can_share(call, source, to)) {
+    if (stored.version.manifest() == 0) co_return StoredBody();
+    put.mutable_share()->set_manifest(stored.version.manifest());
+    put.mutable_share()->set_length(range.length);
+    put.mutable_share()->set_group(stored.group);
+    CO_TRY(*put.mutable_wrapped(), co_await keys_for_copy(backend, call, source, range));
+    co_return StoredBody();
+  }
+  if (is_whole) to.spans = spans_of(stored.manifest);
+  CO_TRY(StoredBody rewritten, co_await store_copy(backend, call, source, range, to));
+  rewritten.move_into(put);
+  if (rewritten.writer && is_whole) *put.mutable_manifest()->mutable_parts() = stored.manifest.parts();
+  co_return rewritten;
+}
+
+// One attempt. Absent: the source was replaced meanwhile.
+task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend, const Call& call, const Source& source,
+                                                          const std::string& key, const CopyOptions& options, Destination& to) {
+  const metadata::Bucket& bucket = call.bucket.record;
+  KnownBucket from;
+  const auto opened = co_await open_source(backend, call, source, &from);
+  // To copy an older version is how it becomes the current one again.
+  if (options.must_change && from.record.id() == bucket.id() && source.object.key == key && !source.object.version) {
+    co_return Failure(s3::kInvalidRequest,
+                      "This copy request is illegal because it is trying to copy an object to itself without changing the "
+                      "object's metadata, storage class, website redirect location or encryption attributes.");
+  }
+  if (!opened) co_return opened.error();
+  const OpenObject& object = *opened;
+  CO_TRY(const metadata::Version attributes, options.describe(object));
+  std::optional<ByteRange> selected;
+  if (options.select) {
+    CO_TRY(selected, options.select(object));
+  }
+  const ByteRange range = selected.value_or(ByteRange(0, object.version().size()));
+  CO_CHECK(check_copied_size(range.length));
+  if (has_container_quota(call)) CO_CHECK(co_await check_container_quota(backend, call, key, range.length));
+  CO_CHECK(co_await make_room(call, key, range.length, 1));
+
+  CO_TRY(metadata::Version version, new_version(backend, call, key, attributes, options.write));
+  if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend, call, version));
+  if (options.inherits_tags) {
+    *version.mutable_tags() = object.version().tags();
+    CO_CHECK(co_await authorize_inherited_tags(backend, call, from, source, key, version.tags()));
+  } else {
+    CO_CHECK(authorize_tags(backend, call, key, version.tags()));
+  }
+  version.set_storage_class(to.storage_class);
+  keep_encryption(to.encryption, version);
+  CO_CHECK(co_await set_digests(backend, call, object, range, options.checksum, version));
+  if (to.encryption.customer) version.set_etag(opaque_digest(backend.rng));
+
+  metadata::Command command;
+  metadata::PutObject& put = *command.mutable_put_object();
+  put.set_bucket(bucket.id());
+  put.set_key(key);
+  put.set_versioning(bucket.versioning());
+  *put.mutable_version() = version;
+  if (options.write.conditions) *put.mutable_conditions() = *options.write.conditions;
+  CO_TRY(const StoredBody written, co_await add_content(backend, call, object, range, to, put));
+  set_origin(call, metadata::CAUSE_COPY, command);
+  CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), written.writer.get()));
+  if (result.outcome() == metadata::SOURCE_GONE) co_return std::optional<metadata::Version>();
+  if (result.outcome() != metadata::APPLIED) co_return refusal(call, result, {key});
+  version.set_modified_us(result.version().modified_us());
+  version.set_version_id(result.version().version_id());
+  version.set_sequence(result.version().sequence());
+  note_copy(call, std::move(from.record), source, range.length);
+  co_return std::optional(std::move(version));
+}
+
+}  // namespace
+
+task<Outcome<Stored>> Objects::copy(const Call& call, const Source& source, const std::string& key,
+                                    const CopyOptions& options) const {
+  {
+    const WritingFacts facts(call, &options.write);
+    std::optional<StatedFact> named;
+    if (!call.supplies_all_facts()) named.emplace(call, "s3:x-amz-copy-source", source.bucket.name + "/" + source.object.key);
+    CO_CHECK(co_await require_write(backend_, call, key));
+  }
+  for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {
+    // The encryption is chosen each time, as the source may be another one by then: no two texts are encrypted with one nonce.
+    Destination to;
+    to.key = key;
+    CO_TRY(to.storage_class, choose_storage_class(backend_, call, options.write.storage_class));
+    CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.write.encryption));
+    CO_TRY(auto version, co_await copy_once(backend_, call, source, key, options, to));
+    if (!version) continue;
+    Stored out;
+    out.version = *std::move(version);
+    out.encryption = std::move(to.encryption);
+    co_return out;
+  }
+  co_return Failure(s3::kServiceUnavailable);
+}
+
+}  // namespace gabion::gateway::objects

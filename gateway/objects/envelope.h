@@ -1,0 +1,76 @@
+// Envelope is what surrounds every HTTP request of every dialect: bandwidth limits, the audit record (durable before the response
+// if the log is strict), metering, the access log, and the delay of refusals. It lives on the request's task.
+//
+//   Envelope envelope(layer, connection);
+//   Request request(envelope.exchange());  // derives from HttpCall
+//   envelope.attach(request);
+//   co_await envelope.finish(co_await run(request));
+#pragma once
+
+#include "gateway/http/exchange.h"
+#include "gateway/limits/limiter.h"
+#include "gateway/objects/layer.h"
+#include "gateway/objects/serving/audited_exchange.h"
+#include "gateway/objects/serving/held_exchange.h"
+#include "gateway/objects/serving/limited_exchange.h"
+#include "gateway/objects/serving/slow_exchange.h"
+#include "gateway/objects/serving/timed_exchange.h"
+
+namespace gabion::gateway::objects {
+
+// Refusals are sent at a multiple of this time after Call::received. Finding a bucket and evaluating its policy takes a few
+// microseconds, which a few hundred requests would otherwise reveal.
+inline constexpr Duration kRefusalTime = std::chrono::milliseconds(5);
+
+// A call that arrived over HTTP. `exchange` must outlive it.
+class HttpCall : public Call {
+ public:
+  explicit HttpCall(http::Exchange& e) : Call(e.context()), exchange(e), head(e.head()) {}
+
+  // Sends the error in the dialect's format.
+  virtual task<void> write_error(const Failure& error) = 0;
+
+  Transport transport() const override;
+  void note_policy_use(std::string_view condition_key) const override { head.note_policy_use(condition_key); }
+  // Does nothing unless `early` is set.
+  task<Result<void>> keep_alive() const override;
+  void set_tenant(std::string_view tenant) override { exchange.set_tenant(tenant); }
+  task<void> wait_for_round() override { return exchange.wait_for_round(); }
+  // Waits for the time of a refusal. Envelope::finish() does so for the 403 that it sends.
+  task<void> hold_refusal(Clock& clock) const;
+
+  http::Exchange& exchange;
+  const http::RequestHead& head;
+  // How keep_alive() begins the response before its outcome is known. The dialect then still answers with respond().
+  const EarlyResponse* early = nullptr;
+
+ private:
+  friend class Envelope;
+  SlowExchange* slow_ = nullptr;
+};
+
+class Envelope {
+ public:
+  Envelope(const Layer& layer, http::Exchange& connection);
+
+  // The dialect reads the body from it and responds through it.
+  http::Exchange& exchange() { return audited_; }
+  // `call` must live until finish() returns.
+  void attach(HttpCall& call);
+  // Sends the error if no response was begun, and records the call. Returns its latency.
+  task<Duration> finish(const Outcome<>& result);
+
+ private:
+  const Backend& backend_;
+  const TimePoint start_;
+  const WallMicros began_;
+  limits::Permit permit_;
+  LimitedExchange limited_;
+  TimedExchange timed_;
+  const std::unique_ptr<HeldExchange> held_;
+  SlowExchange slow_;
+  AuditedExchange audited_;
+  HttpCall* call_ = nullptr;
+};
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,151 @@
+// The operations of Objects that change nothing.
+#include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/encrypted_data.h"
+#include "gateway/objects/rules/key_choice.h"
+#include "gateway/objects/rules/links.h"
+#include "gateway/objects/versions.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+// Of a key that is not there: whether it was deleted, which costs another read.
+task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key) {
+  metadata::ListVersionsRequest list;
+  list.bucket = call.bucket.record.id();
+  list.prefix = key;
+  list.limit = 1;
+  const auto page = co_await backend.metadata.list_versions(call.context, std::move(list));
+  if (!page || page->versions.empty()) co_return std::nullopt;
+  const metadata::ListedVersion& newest = page->versions.front();
+  if (newest.key != key || !newest.delete_marker) co_return std::nullopt;
+  metadata::Version marker;
+  marker.set_version_id(newest.version_id);
+  marker.set_delete_marker(true);
+  marker.set_modified_us(newest.modified);
+  co_return marker;
+}
+
+task<Outcome<metadata::Object>> find_requested(const Backend& backend, const Call& call, KeyActions actions,
+                                               const ObjectRef& object, const ReadOptions& options) {
+  CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
+  const StatedFact named(call, "s3:versionid", object.version);
+  if (version) actions = {of_version(actions.front()), of_version(actions.back())};
+  KeyActions undecided = call.state.undecided;
+  if (!is_granted(call, actions.front(), object.key)) {
+    CO_TRY(undecided, co_await require(backend, call, actions, object.key, version));
+  }
+  const With with = options.with_content ? With::manifest : With::version;
+  auto found = co_await read_version(backend, call, call.bucket.record.id(), object.key, version, with);
+  const auto admitted = admit_to_found(backend, call, call.bucket, undecided, object.key, version, found);
+  if (!admitted) {
+    if (options.marker && admitted.error().code == &s3::kNoSuchKey && keeps_versions(call.bucket.record)) {
+      *options.marker = co_await find_delete_marker(backend, call, object.key);
+    }
+    co_return admitted.error();
+  }
+  if (found->version.delete_marker()) {
+    if (options.marker) *options.marker = found->version;
+    co_return is_delete_marker(call);
+  }
+  if (options.hide_expired && is_expired(backend, found->version)) co_return no_such_key(object.key);
+  co_return *std::move(found);
+}
+
+// Policies see a listing as S3's parameters.
+Outcome<> require_listing(const Backend& backend, const Call& call, std::string_view action, const std::string& prefix,
+                          const std::string& delimiter) {
+  if (is_granted(call, action, {})) return {};
+  const StatedFact stated_prefix(call, "s3:prefix", prefix.empty() ? std::nullopt : std::optional(prefix));
+  const StatedFact stated_delimiter(call, "s3:delimiter", delimiter.empty() ? std::nullopt : std::optional(delimiter));
+  return require_of_bucket(backend, call, action);
+}
+
+// Without ACLs everything belongs to the bucket's owner, whoever wrote it.
+template <class Entries>
+void hide_writers(const Call& call, Entries& entries) {
+  if (call.bucket.ownership != Ownership::bucket_owner_enforced) return;
+  for (auto& entry : entries) entry.owner.clear();
+}
+
+}  // namespace
+
+bool Objects::allows(const Call& call, std::string_view action, std::string_view key, const metadata::Version* version) const {
+  if (version) return authorize_tagged(backend_, call, call.bucket, action, key, version->tags()).has_value();
+  return objects::authorize(backend_, call, call.bucket, action, key).has_value();
+}
+
+task<Outcome<>> Objects::authorize(const Call& call, std::string_view action, const ObjectRef& object) const {
+  CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
+  const StatedFact named(call, "s3:versionid", object.version);
+  const KeyActions actions{version ? of_version(action) : action};
+  CO_TRY(const KeyActions undecided, co_await require(backend_, call, actions, object.key, version));
+  grant(call, actions.front(), object.key, undecided);
+  co_return Outcome<>();
+}
+
+task<Outcome<metadata::Object>> Objects::inspect(const Call& call, std::string_view action, const ObjectRef& object,
+                                                 const ReadOptions& options) const {
+  return find_requested(backend_, call, {action}, object, options);
+}
+
+task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& object, const ReadOptions& options,
+                                        std::string_view action) const {
+  const KeyActions actions = action.empty() ? KeyActions{"s3:GetObject"} : KeyActions{action, "s3:GetObject"};
+  CO_TRY(auto found, co_await find_requested(backend_, call, actions, object, options));
+  call.state.object_size = found.version.size();
+  co_return co_await open_found(backend_, call, call.bucket, std::move(found), options);
+}
+
+task<Outcome<OpenObject>> Objects::open(const Call& call, const Source& source) const {
+  return open_source(backend_, call, source);
+}
+
+task<Outcome<std::unique_ptr<Reader>>> Objects::read(const Call& call, const OpenObject& object, ByteRange range) const {
+  return open_content(backend_, call, object, range);
+}
+
+task<Outcome<std::unique_ptr<Reader>>> Objects::read_once(const Call& call, OpenObject& object, ByteRange range) const {
+  if (object.joined) return open_content(backend_, call, object, range);
+  return open_reader(backend_, call, object.encryption, object.stored, range);
+}
+
+// Deleted keys take time where their versions are kept. When a page of the metadata has nothing else, the next one is read.
+task<Outcome<metadata::ObjectPage>> Objects::list(const Call& call, metadata::ListRequest request, bool may_break_off) const {
+  CO_CHECK(require_listing(backend_, call, "s3:ListBucket", request.prefix, request.delimiter));
+  if (request.limit == 0) co_return metadata::ObjectPage();
+  request.bucket = call.bucket.record.id();
+  const TimePoint until = backend_.clock.now() + backend_.options.list_patience;
+  auto page = co_await backend_.metadata.list_objects(call.context, request);
+  while (page && page->broken_off) {
+    if (may_break_off && backend_.clock.now() >= until) break;
+    (request.reverse ? request.before : request.after) = std::move(page->last);
+    request.broken_off = true;
+    page = co_await backend_.metadata.list_objects(call.context, request);
+  }
+  if (!page) co_return failure(call, page.error());
+  hide_writers(call, page->objects);
+  co_return *std::move(page);
+}
+
+task<Outcome<metadata::VersionPage>> Objects::list_versions(const Call& call, metadata::ListVersionsRequest request) const {
+  CO_CHECK(require_listing(backend_, call, "s3:ListBucketVersions", request.prefix, request.delimiter));
+  if (request.limit == 0) co_return metadata::VersionPage();
+  request.bucket = call.bucket.record.id();
+  // A caller could make up an id that is not encrypted, and find the numbers behind the others by where the page begins. So
+  // unless there is such a version, the key is listed from its newest.
+  const VersionId marker = request.version_marker;
+  if (marker && !marker->empty() && (marker->front() & OpaqueIds::kHidden) == 0) {
+    const auto named = co_await read_version(backend_, call, request.bucket, request.key_marker, marker, With::version);
+    if (!named && named.error().code != Errc::not_found) co_return failure(call, named.error());
+    if (!named) request.version_marker = std::string(OpaqueIds::kBytes, '\xff');
+  }
+  CO_TRY(auto page, answered(call, co_await backend_.metadata.list_versions(call.context, std::move(request))));
+  hide_writers(call, page.versions);
+  co_return page;
+}
+
+Encryption Objects::encryption_of(const Call& call, const metadata::Version& version) const {
+  return describe_encryption(backend_, call.bucket.record.owner(), version);
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,279 @@
+#include "gateway/objects/rules/access.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/check.h"
+#include "gateway/objects/container_acl.h"
+#include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/facts.h"
+#include "gateway/objects/rules/owners_answer.h"
+#include "gateway/policy/decide.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+using iam::Identity;
+
+constexpr std::string_view kBucketArn = "arn:aws:s3:::";
+
+// A request that names a version needs another permission than the plain one.
+struct Versioned {
+  std::string_view plain;
+  std::string_view versioned;
+};
+constexpr Versioned kVersioned[] = {
+    {"s3:GetObject", "s3:GetObjectVersion"},
+    {"s3:DeleteObject", "s3:DeleteObjectVersion"},
+    {"s3:GetObjectAcl", "s3:GetObjectVersionAcl"},
+    {"s3:PutObjectAcl", "s3:PutObjectVersionAcl"},
+    {"s3:GetObjectAttributes", "s3:GetObjectVersionAttributes"},
+    {"s3:GetObjectTagging", "s3:GetObjectVersionTagging"},
+    {"s3:PutObjectTagging", "s3:PutObjectVersionTagging"},
+    {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"},
+};
+
+bool is_unlimited(const Identity& who) { return who.kind == Identity::Kind::root && who.session.empty(); }
+
+std::string arn(std::string_view bucket, std::string_view key) {
+  std::string out;
+  out.reserve(kBucketArn.size() + bucket.size() + 1 + key.size());
+  out.append(kBucketArn).append(bucket);
+  if (!key.empty()) out.append("/").append(key);
+  return out;
+}
+
+// What is asked of policies and ACLs.
+struct Asked {
+  std::string_view action;
+  std::string resource;
+  std::string_view owner;                     // tenant of the bucket
+  const KnownBucket* bucket = nullptr;        // nullptr: it is about no bucket that exists
+  const metadata::Version* object = nullptr;  // where it decides
+};
+
+// What policies of a tenant that does not share the owner's names call the resource, as a bucket of its own may have the same
+// name: "arn:aws:s3:::acme:photos/key".
+std::string arn_elsewhere(const Asked& asked) {
+  std::string out = asked.resource;
+  return out.insert(kBucketArn.size(), std::string(asked.owner).append(":"));
+}
+
+policy::Caller caller_of(const Call& call) {
+  policy::Caller out;
+  if (call.service) out.service = call.service->name;
+  if (const Identity* who = call.identity.get()) {
+    out.account = out.canonical_id = who->tenant;
+    out.names = who->principals;
+  }
+  return out;
+}
+
+AclQuestion acl_question(const Call& call, std::string_view action, const KnownBucket* bucket) {
+  const std::string* const referer = call.transport().referer;
+  return {action, call.identity.get(), referer ? std::string_view(*referer) : std::string_view(),
+          bucket != nullptr && bucket->block.ignore_public_acls};
+}
+
+// What the Swift ACLs of the container and its account grant. Like a bucket's policy, they grant nothing about others' objects.
+policy::Answer ask_swift_acls(const Backend& backend, const Call& call, const Asked& asked) {
+  if (asked.bucket && owner_of(*asked.bucket, asked.object) != asked.owner) return policy::Answer::none;
+  const AclQuestion question = acl_question(call, asked.action, asked.bucket);
+  const Container* const container = asked.bucket ? asked.bucket->container.get() : nullptr;
+  if (container && ask_container_acl(*container, question) == policy::Answer::allow) return policy::Answer::allow;
+  if (!call.identity) return policy::Answer::none;
+  const auto stored = backend.credentials.swift_account(asked.owner);
+  Account account;
+  return stored && account.ParseFromString(stored->content) ? ask_account_acl(account, question) : policy::Answer::none;
+}
+
+policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
+  const policy::Caller caller = caller_of(call);
+  policy::Rights rights;
+  const Identity* who = call.identity.get();
+  if (who) {
+    rights.root = who->kind == Identity::Kind::root;
+    rights.role = who->kind == Identity::Kind::role;
+    rights.identity = who->policies;
+    rights.boundary = who->boundary.get();
+    rights.session = who->session;
+  }
+  const bool has_names = !who || who->tenant == asked.owner ||
+                         backend.credentials.traits(who->tenant).names == backend.credentials.traits(asked.owner).names;
+  const std::string elsewhere = has_names ? std::string() : arn_elsewhere(asked);
+  rights.resource = elsewhere;
+  const CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region);
+  const policy::Question question{asked.action, asked.resource, caller, facts};
+  OwnersAnswer owners;
+  if (asked.bucket) owners = ask_owner(*asked.bucket, asked.object, question);
+  else if (caller.account == asked.owner) owners.side = policy::Side::own_account;
+  policy::Decision decision = policy::decide(question, rights, owners.answer, owners.side);
+  const bool lacks_grant = decision != policy::Decision::allowed && decision != policy::Decision::denied;
+  if (lacks_grant && ask_swift_acls(backend, call, asked) == policy::Answer::allow) {
+    owners.answer = policy::Answer::allow;
+    decision = policy::decide(question, rights, owners.answer, owners.side);
+  }
+  // The access log of a bucket records it, so that its owner knows whether ACLs are still needed.
+  if (decision == policy::Decision::allowed && owners.answer != owners.by_policy) {
+    call.state.needed_acl |= policy::decide(question, rights, owners.by_policy, owners.side) != policy::Decision::allowed;
+  }
+  return decision;
+}
+
+// Within his own tenant a sender is told what is missing; others learn nothing.
+Failure denial(const Call& call, const Asked& asked, policy::Decision decision) {
+  const Identity* who = call.identity.get();
+  if (!who || who->tenant != asked.owner) return Failure(s3::kAccessDenied);
+  return Failure(s3::kAccessDenied, fmt::format("User: {} is not authorized to perform: {} on resource: \"{}\" because {}",
+                                                who->arn, asked.action, asked.resource, policy::reason(decision)));
+}
+
+Outcome<> authorize(const Backend& backend, const Call& call, const Asked& asked) {
+  const auto decision = decide(backend, call, asked);
+  if (decision == policy::Decision::allowed) return {};
+  return denial(call, asked, decision);
+}
+
+Asked about(const KnownBucket& bucket, std::string_view action, std::string_view key) {
+  return {action, arn(parse_bucket_name(bucket.record.name(), {}).bucket, key), bucket.record.owner(), &bucket};
+}
+
+void forget_tags(const Call& call) {
+  call.state.asked_existing_tags = false;
+  call.state.existing_tags.reset();
+}
+
+Outcome<> authorize_all(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                        std::string_view key) {
+  for (const std::string_view action : actions) {
+    if (!action.empty()) TRY_OK(authorize(backend, call, bucket, action, key));
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string_view of_version(std::string_view action) {
+  const auto found = std::find_if(std::begin(kVersioned), std::end(kVersioned),
+                                  [&](const Versioned& entry) { return entry.plain == action; });
+  return found == std::end(kVersioned) ? action : found->versioned;
+}
+
+bool is_about_policy(std::string_view action) {
+  return action == "s3:GetBucketPolicy" || action == "s3:PutBucketPolicy" || action == "s3:DeleteBucketPolicy";
+}
+
+Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                     std::string_view key) {
+  if (is_own(call, bucket.record)) {
+    // Most requests come from here: nothing could refuse them, so nothing is asked.
+    const bool unlimited = is_unlimited(*call.identity);
+    if (unlimited && (!bucket.policy || is_about_policy(action))) return {};
+  }
+  return authorize(backend, call, about(bucket, action, key));
+}
+
+Outcome<> authorize_tagged(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                           std::string_view key, const TagSet& tags) {
+  call.state.existing_tags = tags;
+  auto allowed = authorize(backend, call, bucket, action, key);
+  forget_tags(call);
+  return allowed;
+}
+
+Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
+                              std::string_view bucket) {
+  if (!call.identity) return Failure(s3::kAccessDenied);
+  if (call.identity->tenant != tenant && backend.credentials.traits(tenant).suspended) return Failure(s3::kAccessDenied);
+  const StatedFact region(call, "s3:locationconstraint", bucket.empty() ? std::nullopt : std::optional(backend.options.region));
+  return authorize(backend, call, Asked{action, arn(bucket.empty() ? "*" : bucket, {}), tenant});
+}
+
+task<Outcome<KeyActions>> admit_to_key(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                                       std::string_view key, const VersionId& version) {
+  if (is_decided_by_object(bucket, actions.front())) co_return actions;
+  forget_tags(call);
+  auto allowed = authorize_all(backend, call, bucket, actions, key);
+  if (call.state.asked_existing_tags) {
+    const auto found = co_await read_version(backend, call, bucket.record.id(), key, version, With::version);
+    if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+    call.state.existing_tags = found ? found->version.tags() : TagSet();
+    allowed = authorize_all(backend, call, bucket, actions, key);
+    forget_tags(call);  // the next question may be about another object
+  }
+  CO_CHECK(allowed);
+  co_return KeyActions();
+}
+
+Outcome<> authorize_object(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                           std::string_view key, const metadata::Version& object) {
+  const bool is_bucket_owners = object.owner().empty() || object.owner() == bucket.record.owner();
+  if (is_bucket_owners && !bucket.policy && is_own(call, bucket.record)) {
+    // As in authorize(): nothing could refuse them.
+    if (is_unlimited(*call.identity)) return {};
+  }
+  call.state.existing_tags = object.tags();
+  for (const std::string_view action : actions) {
+    if (action.empty()) continue;
+    Asked asked = about(bucket, action, key);
+    asked.object = &object;
+    TRY_OK(authorize(backend, call, asked));
+  }
+  return {};
+}
+
+Outcome<> authorize_absence(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view key) {
+  const StatedFact prefix(call, "s3:prefix", std::string(key));
+  return authorize(backend, call, bucket, "s3:ListBucket", {});
+}
+
+task<Outcome<KeyActions>> screen_stranger(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                                          std::string_view key, const VersionId& version, Outcome<KeyActions> so_far) {
+  if (!needed_for(actions.front(), AclOf::object)) co_return so_far;
+  if (so_far ? so_far->front().empty() : so_far.error().code != &s3::kAccessDenied) co_return so_far;
+  forget_tags(call);
+  if (so_far && authorize(backend, call, bucket, actions.front(), key)) co_return so_far;
+  const auto found = co_await read_version(backend, call, bucket.record.id(), key, version, With::version);
+  if (!so_far) co_return so_far;
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  const bool is_there = found && (version || !found->version.delete_marker());
+  const auto allowed = is_there ? authorize_object(backend, call, bucket, actions, key, found->version)
+                                : authorize_absence(backend, call, bucket, key);
+  forget_tags(call);
+  CO_CHECK(allowed);
+  co_return so_far;
+}
+
+task<Outcome<KeyActions>> require(const Backend& backend, const Call& call, KeyActions actions, std::string_view key,
+                                  const VersionId& version) {
+  if (is_granted(call, actions.front(), key)) co_return call.state.undecided;
+  GABION_CHECK(call.state.began && call.bucket.record.id() != 0, "Buckets::open() has admitted the call");
+  co_return co_await admit_to_key(backend, call, call.bucket, actions, key, version);
+}
+
+Outcome<> require_of_bucket(const Backend& backend, const Call& call, std::string_view action) {
+  GABION_CHECK(call.state.began && call.bucket.record.id() != 0, "Buckets::open() has admitted the call");
+  return is_granted(call, action, {}) ? Outcome<>() : authorize(backend, call, call.bucket, action, {});
+}
+
+bool may_hope(const Backend& backend, const Call& call, std::string_view action) {
+  const KnownBucket& bucket = call.bucket;
+  const policy::Caller caller = caller_of(call);
+  if (bucket.policy && (bucket.policy->may_allow(action, caller) || bucket.policy->may_allow(of_version(action), caller))) {
+    return true;
+  }
+  if (bucket.acl && bucket.acl->answer(Permission::write, caller, bucket.block.ignore_public_acls) != policy::Answer::none) {
+    return true;
+  }
+  return ask_swift_acls(backend, call, about(bucket, action, {})) == policy::Answer::allow;
+}
+
+bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPtr policy) {
+  if (is_own(call, call.bucket.record) && is_unlimited(*call.identity)) return true;
+  KnownBucket changed = call.bucket;
+  changed.policy = std::move(policy);
+  return decide(backend, call, about(changed, "s3:PutBucketPolicy", {})) == policy::Decision::allowed;
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,70 @@
+// The one place where calls are authorized. References must outlive the tasks.
+// Sources: https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html,
+// https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazons3.html
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/objects/rules/backend.h"
+
+namespace gabion::gateway::objects {
+
+using VersionId = std::optional<std::string>;  // as the metadata has it; absent: the current version
+
+// The action that a call needs when it names a version.
+std::string_view of_version(std::string_view action);
+// What only identities of the bucket's tenant may do, whatever its policy grants to others: they could take the bucket over. The
+// root of the tenant always may, whatever the policy says.
+bool is_about_policy(std::string_view action);
+
+// Whether the caller may do `action` ("s3:GetObject") to a key of the bucket, or to the bucket where `key` is empty.
+Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                    std::string_view key);
+// The same for an object that has these tags.
+Outcome<> authorize_tagged(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                           std::string_view key, const TagSet& tags);
+// For what is about no bucket that exists: the list of all, or a new one. `bucket` is its name, or empty.
+Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
+                              std::string_view bucket);
+
+// Lets the caller do `actions` to a key of the bucket, or refuses; reads the object's tags if a policy asks for them. Where
+// objects have owners and ACLs of their own, these decide about some actions. Those are returned, and must be passed to
+// authorize_object() before anything is revealed about the object. look_up() in catalog.h does so.
+task<Outcome<KeyActions>> admit_to_key(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                                       std::string_view key, const VersionId& version);
+Outcome<> authorize_object(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                           std::string_view key, const metadata::Version& object);
+// Whether the caller may learn that a key does not exist: it could list the key.
+Outcome<> authorize_absence(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view key);
+
+// After admit_to_key(), which returned `so_far`, for a bucket that is not the caller's or was not found (then an empty one).
+// What was left undecided is decided now: otherwise any other error would reveal that the bucket exists, and the caller would use
+// up its owner's limits. The object is read for denied callers too, so that latency does not reveal the bucket.
+task<Outcome<KeyActions>> screen_stranger(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
+                                          std::string_view key, const VersionId& version, Outcome<KeyActions> so_far);
+
+// Whether Buckets::open() has authorized this already.
+inline bool is_granted(const Call& call, std::string_view action, std::string_view key) {
+  return call.state.granted_action == action && call.state.granted_key == key;
+}
+// Notes an authorization, if it cannot come out differently when an operation adds its own facts.
+inline void grant(const Call& call, std::string_view action, std::string_view key, KeyActions undecided) {
+  if (!call.supplies_all_facts()) return;
+  call.state.granted_action = action;
+  call.state.granted_key = key;
+  call.state.undecided = undecided;
+}
+// admit_to_key() for Call::bucket, unless that has been done.
+task<Outcome<KeyActions>> require(const Backend& backend, const Call& call, KeyActions actions, std::string_view key,
+                                  const VersionId& version);
+// The same for an action on the bucket itself.
+Outcome<> require_of_bucket(const Backend& backend, const Call& call, std::string_view action);
+
+// Whether a policy or ACL of another tenant's bucket could grant the caller the action on some key.
+bool may_hope(const Backend& backend, const Call& call, std::string_view action);
+// Whether the caller could still change the policy of Call::bucket if it were this one.
+bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPtr policy);
+
+}  // namespace gabion::gateway::objects

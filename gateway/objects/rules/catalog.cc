@@ -1,0 +1,198 @@
+#include "gateway/objects/rules/catalog.h"
+
+#include "common/log.h"
+#include "gateway/objects/versions.h"
+#include "gateway/policy/policy.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+Failure no_such_bucket(std::string name) { return Failure(s3::kNoSuchBucket).with("BucketName", std::move(name)); }
+
+// A listing shows neither old versions nor markers.
+Failure not_empty(const Call& call) {
+  Failure out = Failure(s3::kBucketNotEmpty).with("BucketName", call.bucket.shown);
+  if (keeps_versions(call.bucket.record)) out.message += ". You must delete all versions in the bucket.";
+  return out;
+}
+
+// After an unknown outcome the blocks may belong to a committed object, so the writer must not remove them.
+void release_if_committed(data::Writer* writer, const Result<metadata::CommandResult>& result) {
+  const bool may_have_happened = result ? result->outcome() == metadata::APPLIED : result.error().code == Errc::unknown_outcome;
+  if (writer && may_have_happened) writer->release();
+}
+
+// A policy that cannot be read any more denies everything: the tenant's root can replace it.
+iam::PolicyPtr read_policy(std::string_view text) {
+  constexpr std::string_view kDenyAll = R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":"*"}})";
+  auto policy = policy::parse(text, policy::Kind::resource);
+  if (policy) return *policy;
+  LOG(warn, "s3", "the policy of a bucket cannot be read, so it denies everything", field("error", policy.error().message));
+  return *policy::parse(kDenyAll, policy::Kind::resource);
+}
+
+task<Result<void>> read_access(const Backend& backend, Context ctx, KnownBucket& bucket) {
+  BucketDocuments& documents = backend.documents;
+  const metadata::Bucket& record = bucket.record;
+  CO_TRY(bucket.policy, co_await documents.find(ctx, record, metadata::DOCUMENT_POLICY, &read_policy));
+  CO_TRY(const auto block, co_await documents.find(ctx, record, metadata::DOCUMENT_PUBLIC_ACCESS, &decode_public_access_block));
+  if (block) bucket.block = *block;
+  CO_TRY(const auto ownership, co_await documents.find(ctx, record, metadata::DOCUMENT_OWNERSHIP, &decode_ownership));
+  if (ownership) bucket.ownership = *ownership;
+  CO_TRY(bucket.container, co_await documents.find(ctx, record, metadata::DOCUMENT_SWIFT, &decode_container));
+  if (bucket.ownership == Ownership::bucket_owner_enforced) co_return Result<void>();
+  CO_TRY(bucket.acl, co_await documents.find(ctx, record, metadata::DOCUMENT_ACL, &decode_acl));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+// Settings that cannot be read grant nothing.
+std::shared_ptr<const Container> decode_container(std::string_view text) {
+  auto out = std::make_shared<Container>();
+  if (!out->ParseFromArray(text.data(), static_cast<int>(text.size()))) out->Clear();
+  return out;
+}
+
+task<Outcome<>> read_settings(const Backend& backend, const Call& call, KnownBucket& bucket, const iam::TenantTraits& owner) {
+  if (bucket.record.documents_size() != 0) {
+    if (const auto access = backend.documents.access(bucket.record)) {
+      static_cast<BucketAccess&>(bucket) = *access;
+    } else {
+      CO_CHECK(answered(call, co_await read_access(backend, call.context, bucket)));
+      backend.documents.keep_access(bucket.record, bucket);
+    }
+  }
+  if (!owner.public_access.empty()) bucket.block.add(*decode_public_access_block(owner.public_access));
+  co_return Outcome<>();
+}
+
+task<Outcome<KnownBucket>> find_bucket(const Backend& backend, const Call& call, const BucketRef& ref) {
+  const iam::Identity* who = call.identity.get();
+  const std::string_view tenant = who ? std::string_view(who->tenant) : iam::kDefaultTenant;
+  const BucketName name{ref.tenant.empty() ? tenant : std::string_view(ref.tenant), ref.name};
+  KnownBucket out;
+  out.shown = ref.tenant.empty() ? ref.name : ref.tenant + ":" + ref.name;
+  auto found = co_await backend.metadata.bucket(call.context, bucket_record(backend.credentials, name));
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  if (!found) {
+    const iam::TenantTraits theirs = backend.credentials.traits(name.tenant);
+    const bool shares = (who || theirs.shares_names) && theirs.names == backend.credentials.traits(tenant).names;
+    // So may a caller that the account's ACL lets list its buckets.
+    const bool may_know = shares || authorize_in_tenant(backend, call, name.tenant, "s3:ListAllMyBuckets", {});
+    co_return may_know ? no_such_bucket(std::move(out.shown)) : Failure(s3::kAccessDenied);
+  }
+  const iam::TenantTraits owner = backend.credentials.traits(found->owner());
+  // The access logs of the time before a suspension would be lost otherwise.
+  if (owner.suspended && !(call.service && call.service->name == kLogService)) co_return Failure(s3::kAccessDenied);
+  if (ref.expected_owner && *ref.expected_owner != found->owner()) co_return Failure(s3::kAccessDenied);
+  if (requester_pays(call, *found) && (!who || !call.agrees_to_pay)) co_return Failure(s3::kAccessDenied);
+  out.record = std::move(*found);
+  const bool has_settings = out.record.documents_size() != 0 || !owner.public_access.empty();
+  if (has_settings) CO_CHECK(co_await read_settings(backend, call, out, owner));
+  co_return out;
+}
+
+Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& bucket, const std::optional<std::string>& text) {
+  if (!text) return VersionId();
+  auto id = parse_version_text(call.version_ids, *text);
+  if (id && (id->empty() || keeps_versions(bucket))) return id;
+  return Failure(s3::kInvalidArgument, text->empty() ? "Version id cannot be the empty string" : "Invalid version id specified")
+      .with("ArgumentName", "versionId")
+      .with("ArgumentValue", *text);
+}
+
+task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, metadata::BucketId bucket,
+                                            std::string_view key, const VersionId& version, With with) {
+  if (version) return backend.metadata.version(call.context, bucket, std::string(key), *version, with);
+  return backend.metadata.object(call.context, bucket, std::string(key), with);
+}
+
+Outcome<> admit_to_found(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions undecided,
+                         std::string_view key, const VersionId& version, const Result<metadata::Object>& found) {
+  if (!found && found.error().code != Errc::not_found) return failure(call, found.error());
+  const bool is_there = found && (version || !found->version.delete_marker());
+  if (is_there) return authorize_object(backend, call, bucket, undecided, key, found->version);
+  TRY_OK(authorize_absence(backend, call, bucket, key));
+  if (!version) return no_such_key(key);
+  return Failure(s3::kNoSuchVersion).with("Key", std::string(key)).with("VersionId", version_text(call.version_ids, *version));
+}
+
+task<Outcome<metadata::Object>> look_up(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions undecided,
+                                        std::string_view key, const VersionId& version, With with) {
+  auto found = co_await read_version(backend, call, bucket.record.id(), key, version, with);
+  CO_CHECK(admit_to_found(backend, call, bucket, undecided, key, version, found));
+  co_return *std::move(found);
+}
+
+task<Outcome<std::optional<metadata::Version>>> current_version(const Backend& backend, const Call& call, std::string_view key) {
+  auto found = co_await backend.metadata.object(call.context, call.bucket.record.id(), std::string(key), With::version);
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  std::optional<metadata::Version> out;
+  if (found && !found->version.delete_marker()) out = std::move(found->version);
+  co_return out;
+}
+
+void set_origin(const Call& call, metadata::Cause cause, metadata::Command& command) {
+  if (document_revision(call.bucket.record, metadata::DOCUMENT_NOTIFICATION) == 0) return;
+  const Transport transport = call.transport();
+  metadata::Origin& origin = *command.mutable_origin();
+  origin.set_cause(cause);
+  origin.set_principal(call.service ? call.service->name : call.identity ? "AWS:" + call.identity->id : "Anonymous");
+  origin.set_source(std::string(address_of(transport.peer)));
+  origin.set_request_id(std::string(transport.request_id));
+  origin.set_host_id(std::string(transport.host_id));
+}
+
+task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call& call, metadata::Command command,
+                                              Subject subject, data::Writer* writer) {
+  auto result = co_await backend.metadata.commit(call.context, std::move(command));
+  release_if_committed(writer, result);
+  if (!result) co_return failure(call, result.error());
+  if (result->outcome() != metadata::APPLIED) co_return refusal(call, *result, subject);
+  co_return *std::move(result);
+}
+
+task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const Call& call, metadata::Command command,
+                                                  data::Writer* writer) {
+  auto result = co_await backend.metadata.commit(call.context, std::move(command));
+  release_if_committed(writer, result);
+  co_return answered(call, std::move(result));
+}
+
+Failure refusal(const Call& call, const metadata::CommandResult& result, Subject subject) {
+  switch (result.outcome()) {
+    case metadata::NO_SUCH_BUCKET: return no_such_bucket(call.bucket.shown);
+    case metadata::NO_SUCH_KEY:
+      return result.detail().empty() ? no_such_key(subject.key) : is_delete_marker(call);
+    case metadata::NO_SUCH_VERSION:
+      return result.detail().empty() ? Failure(s3::kNoSuchVersion).with("Key", std::string(subject.key)) : is_delete_marker(call);
+    case metadata::LOCKED: return Failure(s3::kAccessDenied, "Access Denied because object protected by object lock.");
+    case metadata::NO_SUCH_UPLOAD: return no_such_upload(subject.upload_id);
+    case metadata::BUCKET_EXISTS: return Failure(s3::kBucketAlreadyExists).with("BucketName", call.bucket.shown);
+    case metadata::BUCKET_NOT_EMPTY: return not_empty(call);
+    case metadata::PRECONDITION_FAILED: return Failure(s3::kPreconditionFailed).with("Condition", result.detail());
+    case metadata::INVALID_PART:
+      return Failure(s3::kInvalidPart)
+          .with("UploadId", std::string(subject.upload_id))
+          .with("PartNumber", std::to_string(result.part()));
+    case metadata::CONDITION_CONFLICT:
+      return Failure(s3::kConditionalRequestConflict)
+          .with("Condition", result.detail())
+          .with("Key", std::string(subject.key));
+    case metadata::SOURCE_GONE:
+    case metadata::MOVED: return Failure(s3::kServiceUnavailable);
+    case metadata::STALE: return Failure(kChangedMeanwhile);
+    default: return Failure(s3::kInternalError);
+  }
+}
+
+Failure no_such_key(std::string_view key) { return Failure(s3::kNoSuchKey).with("Key", std::string(key)); }
+
+Failure no_such_upload(std::string_view id) { return Failure(s3::kNoSuchUpload).with("UploadId", std::string(id)); }
+
+Failure is_delete_marker(const Call& call) {
+  return Failure(s3::kMethodNotAllowed).with("Method", std::string(call.transport().method)).with("ResourceType", "DeleteMarker");
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,84 @@
+#include "gateway/objects/rules/limits.h"
+
+#include <fmt/format.h>
+
+#include "gateway/audit/trail.h"
+#include "gateway/limits/limiter.h"
+#include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/serving/recording.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+Outcome<> kept(const Call& call, const Result<void>& result) {
+  if (result) return {};
+  if (result.error().code == Errc::too_large) return Failure(kQuotaExceeded, result.error().message);
+  if (result.error().code == Errc::exhausted) return Failure(s3::kSlowDown);  // the client's doing: no fault to log
+  return failure(call, result.error());
+}
+
+}  // namespace
+
+task<Outcome<>> begin_within_limits(const Backend& backend, Call& call) {
+  limits::Permit* const permit = call.state.permit;
+  const audit::Trail* const trail = backend.companions.audit;
+  if (trail != nullptr && trail->is_strict() && !trail->works() && changes_something(call)) {
+    co_return Failure(s3::kServiceUnavailable, "The audit log of this server cannot be written, so it rejects changes.");
+  }
+  if (call.state.began || permit == nullptr) {
+    call.state.began = true;
+    co_return Outcome<>();
+  }
+  const iam::Identity* const who = call.identity.get();
+  const std::string& owner = call.bucket.record.owner();
+  limits::Claim claim;
+  claim.sender = who ? std::string_view(who->tenant) : std::string_view(owner);
+  claim.owner = owner.empty() ? claim.sender : std::string_view(owner);
+  if (who) claim.user = who->id;
+  claim.bucket = call.bucket.record.name();
+  call.context.tenant = limits::tenant_number(claim.sender);
+  call.set_tenant(claim.sender);  // also of those whom a bucket's owner lets in unnamed
+  CO_CHECK(kept(call, co_await permit->begin(call.context, claim)));
+  call.context.shared = permit->is_shared();
+  // Turns become free many at once, when a commit is over.
+  if (permit->has_waited()) co_await call.wait_for_round();
+  call.state.began = true;
+  co_return Outcome<>();
+}
+
+task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t bytes, std::uint64_t objects) {
+  if (call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
+  limits::Growth growth;
+  growth.amount = {bytes, objects};
+  const metadata::Bucket& bucket = call.bucket.record;
+  if (objects != 0 && bucket.versioning() == metadata::VERSIONING_NEVER) {
+    growth.bucket = bucket.id();
+    growth.key = key;
+  }
+  co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth)));
+}
+
+task<Outcome<>> confirm_room(const Call& call) {
+  if (call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
+  co_return kept(call, co_await call.state.permit->confirm());
+}
+
+task<Outcome<>> check_container_quota(const Backend& backend, const Call& call, std::string_view key, std::uint64_t size) {
+  const Container& container = *call.bucket.container;
+  metadata::CountRequest request;
+  request.buckets.push_back(call.bucket.record.id());
+  CO_TRY(const auto page, answered(call, co_await backend.metadata.counts(call.context, std::move(request))));
+  CO_TRY(const auto replaced, co_await current_version(backend, call, key));
+  const metadata::BucketCount& now = page.counts.at(0);
+  if (!now.complete) co_return still_counting();
+  const std::uint64_t others = now.bytes - std::min(now.bytes, replaced ? replaced->size() : 0);
+  if (container.has_quota_bytes() && others + size > container.quota_bytes()) {
+    co_return Failure(kQuotaExceeded, fmt::format("the container's quota is {} bytes", container.quota_bytes()));
+  }
+  if (container.has_quota_objects() && now.objects + (replaced ? 0 : 1) > container.quota_objects()) {
+    co_return Failure(kQuotaExceeded, fmt::format("the container's quota is {} objects", container.quota_objects()));
+  }
+  co_return Outcome<>();
+}
+
+}  // namespace gabion::gateway::objects

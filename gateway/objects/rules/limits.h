@@ -1,0 +1,33 @@
+// What the limits of tenants, users and buckets mean to calls; gateway/limits says how they are kept. References must outlive the
+// tasks.
+//
+// Errors: SlowDown over a rate; QuotaExceeded (403, which SDKs do not retry) over a quota.
+#pragma once
+
+#include "gateway/objects/rules/backend.h"
+
+namespace gabion::gateway::objects {
+
+// Once for each call, before its operation runs: waits for an admission slot. Refuses changes that a strict audit log could not
+// record.
+task<Outcome<>> begin_within_limits(const Backend& backend, Call& call);
+
+// Before bytes or objects are stored in Call::bucket, as often as more comes: the size that clients see, also where a copy
+// shares what is stored. An object takes the place of the one with this key, if that goes.
+task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t bytes, std::uint64_t objects);
+// Before what took long to come is committed: whether there still is room.
+task<Outcome<>> confirm_room(const Call& call);
+
+// Swift's quotas of a container count current objects. They are checked against the exact counts before a commit, so concurrent
+// writes can exceed them together.
+inline bool has_container_quota(const Call& call) {
+  const auto& container = call.bucket.container;
+  return container && (container->has_quota_bytes() || container->has_quota_objects());
+}
+inline Failure still_counting() {
+  return {s3::kServiceUnavailable, "The objects that were stored before the upgrade are still being counted. Please try again."};
+}
+// Whether the key may become an object of this size.
+task<Outcome<>> check_container_quota(const Backend& backend, const Call& call, std::string_view key, std::uint64_t size);
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,21 @@
+// Opens objects for reading, and resolves symlinks and large objects on the way. Every target and segment is authorized as if the
+// caller had asked for it. References must outlive the tasks.
+#pragma once
+
+#include "gateway/objects/rules/access.h"
+
+namespace gabion::gateway::objects {
+
+// `found` is an authorized version of `bucket`, read With::manifest if the options ask for content.
+task<Outcome<OpenObject>> open_found(const Backend& backend, const Call& call, const KnownBucket& bucket, metadata::Object found,
+                                     const ReadOptions& options);
+// Looks up and authorizes an object in any bucket. `bucket`, if given, receives the source's, also if the object is missing.
+task<Outcome<OpenObject>> open_source(const Backend& backend, const Call& call, const Source& source,
+                                      KnownBucket* bucket = nullptr);
+// A range of the content. `object` must outlive the reader.
+task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, const Call& call, const OpenObject& object,
+                                                    ByteRange range);
+
+bool is_expired(const Backend& backend, const metadata::Version& version);
+
+}  // namespace gabion::gateway::objects

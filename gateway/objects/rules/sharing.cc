@@ -1,0 +1,38 @@
+#include "gateway/objects/rules/sharing.h"
+
+#include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/key_choice.h"
+
+namespace gabion::gateway::objects {
+
+Outcome<> check_copied_size(std::uint64_t size) {
+  if (size <= kUploadBytesMax) return {};
+  return Failure(kCopyTooLarge);
+}
+
+bool can_share(const Call& call, const OpenObject& source, const Destination& to) {
+  return !source.joined && source.version().storage_class() == to.storage_class &&
+         are_alike(source.encryption, source.owner, to.encryption, call.bucket.record.owner());
+}
+
+task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range) {
+  WrappedKeys out;
+  const metadata::Object& stored = source.stored;
+  if (source.bucket == call.bucket.record.id() || stored.version.manifest() == 0) co_return out;
+  auto keys = co_await backend.data.wrap_for_others(call.context, stored.group, stored.version.manifest(), stored.manifest,
+                                                    range.offset, range.length);
+  if (!keys) co_return failure(call, keys.error());
+  for (metadata::WrappedAnew& key : *keys) *out.Add() = std::move(key);
+  co_return out;
+}
+
+void note_copy(const Call& call, metadata::Bucket from, const Source& source, std::uint64_t size) {
+  call.state.object_size = size;
+  CopiedFrom& copied = call.state.copied_from.emplace();
+  copied.bucket = std::move(from);
+  copied.key = source.object.key;
+  copied.version = source.object.version.value_or("");
+  copied.size = size;
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,22 @@
+// What the copies of objects and of parts have in common. References must outlive the tasks.
+#pragma once
+
+#include "gateway/objects/rules/encrypted_data.h"
+
+namespace gabion::gateway::objects {
+
+// How often a copy starts again because its source was replaced between reading and committing.
+inline constexpr int kCopyAttempts = 4;
+
+using WrappedKeys = google::protobuf::RepeatedPtrField<metadata::WrappedAnew>;
+
+// InvalidRequest above the limit of one upload.
+Outcome<> check_copied_size(std::uint64_t size);
+// Whether the copy may refer to the source's blocks instead of writing them again.
+bool can_share(const Call& call, const OpenObject& source, const Destination& to);
+// For the command of a copy that shares these bytes of the source: without them it would be lost with the source bucket's key.
+task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range);
+// For the access logs, once the copy is made.
+void note_copy(const Call& call, metadata::Bucket from, const Source& source, std::uint64_t size);
+
+}  // namespace gabion::gateway::objects

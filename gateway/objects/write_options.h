@@ -1,0 +1,29 @@
+// What a caller asks for when it writes an object. Whatever is absent gets the default of the bucket or tenant. Policies see the
+// options as the condition keys of the matching S3 headers, so one policy holds for every dialect.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "gateway/objects/acl.h"
+#include "gateway/objects/encryption.h"
+#include "metadata/records.pb.h"
+
+namespace gabion::gateway::objects {
+
+struct WriteOptions {
+  WriteOptions() = default;
+  // Only these fields count: content_type, headers, user_metadata, tags, link and delete_at_us.
+  metadata::Version attributes;
+  std::optional<metadata::Preconditions> conditions;
+  std::optional<std::string> canned_acl;    // a name that Acl::canned() knows
+  std::optional<Acl> acl;                   // explicit grants
+  std::optional<metadata::Lock> retention;  // its mode and time
+  std::optional<bool> legal_hold;
+  std::optional<std::string> storage_class;
+  EncryptionChoice encryption;
+  bool appendable = false;                        // the first piece of an object that will be appended to; the key must be free
+  metadata::Cause cause = metadata::CAUSE_PLAIN;  // CAUSE_POST for the upload of a form
+};
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,37 @@
+"""The object operations of each protocol behind one interface, for the object layer's contract suite.
+
+A protocol is a class made from a server, a tenant's name and credentials. Its operations return an s3.Response. `anonymous_get`
+sends no credentials. The statuses with which it reports the layer's refusals are class attributes.
+"""
+
+from s3 import S3, object_path
+
+
+class S3Protocol:
+    name = "s3"  # the type of its audit records
+    denied, over_quota, too_fast = {403}, {403}, {503}
+
+    def __init__(self, server, tenant, credentials):
+        self.tenant = tenant
+        self.client = S3("127.0.0.1", server.port, credentials)
+
+    def put(self, bucket, key, data):
+        return self.client.put(bucket, key, data)
+
+    def get(self, bucket, key):
+        return self.client.get(bucket, key)
+
+    def copy(self, bucket, key, source_key):
+        return self.client.copy(bucket, key, bucket, source_key)
+
+    def delete(self, bucket, key, version=None):
+        return self.client.request("DELETE", object_path(bucket, key), query=[("versionId", version)] if version else ())
+
+    def list(self, bucket):
+        return self.client.request("GET", f"/{bucket}")
+
+    def anonymous_get(self, bucket, key):
+        return self.client.send("GET", f"/{self.tenant}:{bucket}/{key}", {"host": "127.0.0.1"})
+
+
+PROTOCOLS = [S3Protocol]
