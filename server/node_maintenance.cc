@@ -67,6 +67,8 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   lifecycle.data = blocks_;
   lifecycle.bytes = &blocks_->core().work_limit;
   lifecycle_ = std::make_unique<gateway::upkeep::Lifecycle>(needs_.metadata, needs_.clock, needs_.rng, lifecycle);
+  expirer_ = std::make_unique<gateway::upkeep::Expirer>(needs_.metadata, needs_.clock,
+                                                        [this] { return needs_.duties().collects_here(); });
 }
 
 void NodeMaintenance::add_to(MetricsRegistry& registry) {
@@ -78,6 +80,7 @@ void NodeMaintenance::add_to(MetricsRegistry& registry) {
   collector_->add_to(registry);
   sweeper_->add_to(registry);
   lifecycle_->add_to(registry);
+  expirer_->add_to(registry);
   rewrapper_->add_to(registry);
 }
 
@@ -96,13 +99,14 @@ void NodeMaintenance::start_timed() {
   destroyer_->start(needs_.moving);
   collector_->start(needs_.background);
   lifecycle_->start(needs_.moving);
+  expirer_->start(needs_.moving);
   census_->start(needs_.moving);
   loss_watch_->start(needs_.moving);
 }
 
 void NodeMaintenance::begin_stop(Gate& needing_the_lead, Gate& moving_data) {
   const auto stop_all = [this](Gate& gate, auto&... parts) { (spawn(needs_.background, gate, "stop", parts->stop()), ...); };
-  stop_all(needing_the_lead, traces_, destroyer_, rewrapper_, lifecycle_, census_);
+  stop_all(needing_the_lead, traces_, destroyer_, rewrapper_, lifecycle_, expirer_, census_);
   stop_all(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_, loss_watch_);
 }
 

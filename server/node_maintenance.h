@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 
+#include "gateway/upkeep/expirer.h"
 #include "gateway/upkeep/lifecycle.h"
 #include "maintenance/census.h"
 #include "maintenance/collector.h"
@@ -47,7 +48,10 @@ class NodeMaintenance {
   ClusterDuties::Workers start();
   // The work that goes by the time, once this node knows the cluster's.
   void start_timed();
-  void set_paused(bool paused) { lifecycle_->set_paused(paused); }
+  void set_paused(bool paused) {
+    lifecycle_->set_paused(paused);
+    expirer_->set_paused(paused);
+  }
   // What enters `needing_the_lead` must end before this node hands over its leaderships.
   void begin_stop(Gate& needing_the_lead, Gate& moving_data);
 
@@ -74,6 +78,7 @@ class NodeMaintenance {
   std::unique_ptr<gateway::data::OrphanSweeper> sweeper_;
   std::unique_ptr<gateway::data::Collector> collector_;
   std::unique_ptr<gateway::upkeep::Lifecycle> lifecycle_;
+  std::unique_ptr<gateway::upkeep::Expirer> expirer_;
 };
 
 }  // namespace gabion::serve

@@ -63,6 +63,9 @@ inline Result<void> check_boundary(const TenantData& data, std::string_view arn)
 // `length_max` in characters without white space.
 Result<void> check_document(const std::string& document, std::size_t length_max);
 
+// conflict below metadata::kLevelSwift, where older programs still read the records. `what` is a literal that names the feature.
+task<Result<void>> check_swift_level(metadata::Metadata& metadata, Context ctx, std::string_view what);
+
 // Calls `edit` with the user, group or role, which may be changed.
 template <class Edit>
 Result<void> edit_holder(TenantData& data, const Holder& holder, Edit edit) {

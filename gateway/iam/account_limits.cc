@@ -1,3 +1,4 @@
+#include "common/encoding.h"
 #include "gateway/iam/account_edits.h"
 
 namespace gabion::gateway::iam {
@@ -6,6 +7,7 @@ namespace {
 // Below this a body would take so long that clients give up.
 constexpr std::uint64_t kBandwidthMin = 64 * KiB;
 constexpr std::size_t kBucketNameMax = 63;
+constexpr std::size_t kContainerNameMax = 256;
 
 Result<void> check_limits(const Limits& limits, Limited::Kind kind) {
   if ((limits.has_buckets() || limits.has_soft_buckets()) && kind == Limited::Kind::bucket) {
@@ -29,10 +31,17 @@ Result<void> edit_limits(T& of, const Accounts::LimitsEdit& edit, Limited::Kind 
   return {};
 }
 
-Result<void> edit_bucket(TenantData& data, const std::string& name, const Accounts::LimitsEdit& edit) {
-  if (name.empty() || name.size() > kBucketNameMax || name != to_lower(name) || name.find('/') != std::string::npos) {
-    return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", name));
+// Any name of a Swift container.
+task<Result<void>> check_bucket_name(metadata::Metadata& metadata, Context ctx, std::string name) {
+  if (name.empty() || name.size() > kContainerNameMax || name.find_first_of(std::string_view("/\0", 2)) != std::string::npos ||
+      !is_valid_utf8(name)) {
+    co_return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", name));
   }
+  if (name.size() <= kBucketNameMax && name == to_lower(name)) co_return Result<void>();
+  co_return co_await check_swift_level(metadata, ctx, "a bucket name with upper-case letters or more than 63 bytes");
+}
+
+Result<void> edit_bucket(TenantData& data, const std::string& name, const Accounts::LimitsEdit& edit) {
   const BucketLimits* const known = data.buckets.find(name);
   if (known == nullptr) TRY_OK(check_room(data.buckets));
   BucketLimits bucket = known == nullptr ? BucketLimits() : *known;
@@ -46,6 +55,7 @@ Result<void> edit_bucket(TenantData& data, const std::string& name, const Accoun
 }  // namespace
 
 task<Result<void>> Accounts::set_limits(Context ctx, Actor actor, Limited what, LimitsEdit edit) {
+  if (what.kind == Limited::Kind::bucket) CO_CHECK(co_await check_bucket_name(*options_.metadata, ctx, what.name));
   co_return co_await change(ctx, std::move(actor), [what = std::move(what), edit = std::move(edit)](TenantData& data) {
     if (what.kind == Limited::Kind::tenant) return edit_limits(data.tenant, edit, what.kind);
     if (what.kind == Limited::Kind::bucket) return edit_bucket(data, what.name, edit);

@@ -2,7 +2,7 @@
 // are sealed by the master key and resealed with the rest of the tenant, so a rotation never has to visit the buckets.
 #include <fmt/format.h>
 
-#include "gateway/iam/accounts.h"
+#include "gateway/iam/account_edits.h"
 #include "gateway/iam/tenant_secrets.h"
 #include "metadata/level.h"
 
@@ -10,14 +10,6 @@ namespace gabion::gateway::iam {
 namespace {
 
 constexpr std::size_t kSwiftContentMax = 64 * KiB;
-
-// An older program keeps the new fields of a record but does not reseal them.
-task<Result<void>> check_swift_level(metadata::Metadata& metadata, Context ctx) {
-  const auto current = co_await metadata.cluster_state(ctx);
-  if (!current && current.error().code != Errc::not_found) co_return current.error();
-  if (current && current->state.level() >= metadata::kLevelSwift) co_return Result<void>();
-  co_return Error(Errc::conflict, "the Swift API needs a finished upgrade: run `gabion admin upgrade finish`");
-}
 
 Actor as_operator(std::string tenant) { return {root_of(std::string(kDefaultTenant)), std::move(tenant)}; }
 
@@ -37,6 +29,13 @@ Result<SecretKey> open_document_key(const SecretBox& box, const TenantPtr& view)
 
 }  // namespace
 
+task<Result<void>> check_swift_level(metadata::Metadata& metadata, Context ctx, std::string_view what) {
+  const auto current = co_await metadata.cluster_state(ctx);
+  if (!current && current.error().code != Errc::not_found) co_return current.error();
+  if (current && current->state.level() >= metadata::kLevelSwift) co_return Result<void>();
+  co_return Error(Errc::conflict, fmt::format("{} needs a finished upgrade: run `gabion admin upgrade finish`", what));
+}
+
 Result<SwiftAccount> Directory::swift_account(std::string_view tenant_name) const {
   const TenantPtr known = tenant(tenant_name);
   if (!known) return Error(Errc::not_found, fmt::format("there is no tenant '{}'", tenant_name));
@@ -51,7 +50,7 @@ Result<std::string> Directory::open_secret(std::string_view tenant_name, std::st
 }
 
 task<Result<void>> Accounts::change_swift(Context ctx, std::string tenant_name, SwiftEdit edit) {
-  CO_CHECK(co_await check_swift_level(*options_.metadata, ctx));
+  CO_CHECK(co_await check_swift_level(*options_.metadata, ctx, "the Swift API"));
   const Edit reseal = [this, &edit](TenantData& data) -> Result<void> {
     const SecretBox& box = options_.directory->secrets();
     TRY(const std::string old, open_swift_content(box, data.tenant));
@@ -70,7 +69,7 @@ task<Result<std::string>> Accounts::seal_secret(Context ctx, std::string tenant_
   const SecretBox& box = options_.directory->secrets();
   TenantPtr view = options_.directory->tenant(tenant_name);
   if (!view || view->data().tenant.document_key().empty()) {
-    CO_CHECK(co_await check_swift_level(*options_.metadata, ctx));
+    CO_CHECK(co_await check_swift_level(*options_.metadata, ctx, "the Swift API"));
     const Edit make = [this, &box](TenantData& data) {
       if (data.tenant.document_key().empty()) {
         const SecretKey made = SecretKey::random(*options_.rng);

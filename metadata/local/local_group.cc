@@ -33,6 +33,7 @@ Purpose purpose_of(const Command& command) {
     case Command::kTrimJournal:
     case Command::kSetRings:
     case Command::kRaiseLevel:
+    case Command::kCountCurrent:
     case Command::kChangeRecords:    // whoever is shut out must be so on full drives too
     case Command::kSetClusterState:  // replacing a drive must be possible on full ones
       return Purpose::frees_space;
@@ -265,6 +266,19 @@ task<Result<RecordPage>> LocalGroup::records(Context ctx, RecordPosition since, 
 task<Result<Statistics>> LocalGroup::statistics(Context ctx) {
   return read<Statistics>(ctx, Where::cached_first,
                           [](const reads::State& state, ReadMode mode) { return reads::statistics(state.store, mode); });
+}
+
+task<Result<CountPage>> LocalGroup::counts(Context ctx, CountRequest request) {
+  const Where where = request.buckets.size() == 1 ? Where::cached_first : Where::reader;
+  return read<CountPage>(ctx, where, [request = std::move(request)](const reads::State& state, ReadMode mode) {
+    return reads::counts(state, request, mode);
+  });
+}
+
+task<Result<ExpiredPage>> LocalGroup::expired(Context ctx, GroupId, ExpiredRequest request) {
+  return read<ExpiredPage>(ctx, Where::reader, [request = std::move(request)](const reads::State& state, ReadMode) {
+    return reads::expired(state, request);
+  });
 }
 
 }  // namespace gabion::metadata

@@ -67,6 +67,8 @@ class LocalGroup final : public Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
   task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) override;
   task<Result<Statistics>> statistics(Context ctx) override;
+  task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
+  task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
  private:
   task<Result<void>> try_to_open(StateStorage& storage, MirroredLog& log, raft::RaftNode& node,

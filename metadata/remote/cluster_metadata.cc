@@ -277,4 +277,15 @@ task<Result<Statistics>> ClusterMetadata::statistics(Context ctx) {
   return persist<Statistics>(ctx, Kind::read, [](Metadata& to, Context c) { return to.statistics(c); });
 }
 
+task<Result<CountPage>> ClusterMetadata::counts(Context ctx, CountRequest request) {
+  return persist<CountPage>(ctx, Kind::read,
+                            [request = std::move(request)](Metadata& to, Context c) { return to.counts(c, request); });
+}
+
+task<Result<ExpiredPage>> ClusterMetadata::expired(Context ctx, GroupId group, ExpiredRequest request) {
+  return persist<ExpiredPage>(ctx, Kind::read, [group, request = std::move(request)](Metadata& to, Context c) {
+    return to.expired(c, group, request);
+  });
+}
+
 }  // namespace gabion::metadata

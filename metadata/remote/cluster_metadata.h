@@ -72,6 +72,8 @@ class ClusterMetadata final : public Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
   task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) override;
   task<Result<Statistics>> statistics(Context ctx) override;
+  task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
+  task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
  private:
   struct Target {

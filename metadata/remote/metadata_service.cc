@@ -75,7 +75,8 @@ task<Result<std::string>> MetadataService::read_page(Context ctx, Metadata& memb
     case ReadRequest::kObjects: {
       const auto& of = request.objects();
       ListRequest list{of.bucket(), of.prefix(), of.delimiter(), of.after(), limited(of.limit()),
-                       of.range_from(), of.range_to(), of.broken_off()};
+                       of.range_from(), of.range_to(), of.broken_off(), of.before(), of.reverse(), of.exact_after(),
+                       of.attributes()};
       co_return co_await encoded(member.list_objects(ctx, std::move(list)));
     }
     case ReadRequest::kOwnedBuckets: {
@@ -85,7 +86,7 @@ task<Result<std::string>> MetadataService::read_page(Context ctx, Metadata& memb
     case ReadRequest::kVersions: {
       const auto& of = request.versions();
       ListVersionsRequest list{of.bucket(), of.prefix(), of.delimiter(), of.key_marker(), std::nullopt, limited(of.limit()),
-                               of.range_from(), of.range_to()};
+                               of.range_from(), of.range_to(), of.before(), of.reverse(), of.attributes()};
       if (of.has_version_marker()) list.version_marker = of.version_marker();
       co_return co_await encoded(member.list_versions(ctx, std::move(list)));
     }
@@ -124,6 +125,16 @@ task<Result<std::string>> MetadataService::read_page(Context ctx, Metadata& memb
     case ReadRequest::kRecords: {
       const auto& of = request.records();
       co_return co_await encoded(member.records(ctx, {of.after(), of.began()}, limited(of.limit())));
+    }
+    case ReadRequest::kCounts: {
+      const auto& of = request.counts();
+      CountRequest counts{{of.buckets().begin(), of.buckets().end()}, of.range_from()};
+      co_return co_await encoded(member.counts(ctx, std::move(counts)));
+    }
+    case ReadRequest::kExpired: {
+      const auto& of = request.expired();
+      ExpiredRequest expired{{of.after_row(), of.after_order()}, of.until(), limited(of.limit())};
+      co_return co_await encoded(member.expired(ctx, request.group(), std::move(expired)));
     }
     case ReadRequest::kLive: {
       const auto& ids = request.live().ids();

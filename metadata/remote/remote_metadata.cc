@@ -105,6 +105,10 @@ task<Result<ObjectPage>> RemoteMetadata::list_objects(Context ctx, ListRequest l
   objects.set_range_from(std::move(list.range_from));
   objects.set_range_to(std::move(list.range_to));
   objects.set_broken_off(list.broken_off);
+  objects.set_before(std::move(list.before));
+  objects.set_reverse(list.reverse);
+  objects.set_exact_after(list.exact_after);
+  objects.set_attributes(list.attributes);
   return read<ObjectPage, ObjectList>(ctx, std::move(request));
 }
 
@@ -119,6 +123,9 @@ task<Result<VersionPage>> RemoteMetadata::list_versions(Context ctx, ListVersion
   versions.set_limit(list.limit);
   versions.set_range_from(std::move(list.range_from));
   versions.set_range_to(std::move(list.range_to));
+  versions.set_before(std::move(list.before));
+  versions.set_reverse(list.reverse);
+  versions.set_attributes(list.attributes);
   return read<VersionPage, VersionList>(ctx, std::move(request));
 }
 
@@ -214,6 +221,23 @@ task<Result<Statistics>> RemoteMetadata::statistics(Context ctx) {
   ReadRequest request;
   request.set_statistics(true);
   return read<Statistics, StatisticsAnswer>(ctx, std::move(request));
+}
+
+task<Result<CountPage>> RemoteMetadata::counts(Context ctx, CountRequest wanted) {
+  ReadRequest request;
+  request.mutable_counts()->mutable_buckets()->Add(wanted.buckets.begin(), wanted.buckets.end());
+  request.mutable_counts()->set_range_from(std::move(wanted.range_from));
+  return read<CountPage, CountList>(ctx, std::move(request));
+}
+
+task<Result<ExpiredPage>> RemoteMetadata::expired(Context ctx, GroupId, ExpiredRequest wanted) {
+  ReadRequest request;
+  ReadRequest::OfExpired& of = *request.mutable_expired();
+  of.set_after_row(std::move(wanted.after.row));
+  of.set_after_order(wanted.after.order);
+  of.set_until(wanted.until);
+  of.set_limit(wanted.limit);
+  return read<ExpiredPage, ExpiredList>(ctx, std::move(request));
 }
 
 }  // namespace gabion::metadata

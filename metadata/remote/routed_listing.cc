@@ -45,7 +45,7 @@ void add(UploadPage& page, UploadPage next) {
 // From here on; a common prefix that goes over the boundary of a range is skipped in the next one.
 void go_on(ListRequest& request, const ObjectPage& page) {
   if (page.last.empty()) return;
-  request.after = page.last;
+  (request.reverse ? request.before : request.after) = page.last;
   request.broken_off = false;
 }
 void go_on(ListVersionsRequest& request, const VersionPage& page) {
@@ -57,21 +57,52 @@ void go_on(ListUploadsRequest& request, const UploadPage& page) {
   request.upload_id_marker.clear();  // it is of a key in the range before
 }
 
+// The rows that a listing has still to go through.
+struct ListedRows {
+  std::string from, to;
+  bool reverse = false;
+
+  const cluster::OwnedRange& next_range(const cluster::RangeTable& table) const {
+    if (!reverse) return table.find(from);
+    const auto begins_before = [this](const cluster::OwnedRange& range) { return range.start < to; };
+    return *std::prev(std::partition_point(table.ranges().begin(), table.ranges().end(), begins_before));
+  }
+};
+
+template <class Request>
+ListedRows rows_between(const Request& request, const std::string& marker, const std::string& before, bool reverse) {
+  ListedRows rows{cluster::boundary_at(request.bucket, std::max(request.prefix, marker)),
+                  cluster::end_of_rows(request.bucket, request.prefix), reverse};
+  if (!before.empty()) rows.to = std::min(rows.to, cluster::boundary_at(request.bucket, before));
+  return rows;
+}
+ListedRows listed_rows(const ListRequest& request) {
+  return rows_between(request, request.after, request.before, request.reverse);
+}
+ListedRows listed_rows(const ListUploadsRequest& request) { return rows_between(request, request.key_marker, {}, false); }
+ListedRows listed_rows(const ListVersionsRequest& request) {
+  ListedRows rows = rows_between(request, request.reverse ? std::string() : request.key_marker, request.before, request.reverse);
+  // Backwards the marker's own key may have versions left.
+  if (request.reverse && !request.key_marker.empty()) {
+    rows.to = std::min(rows.to, cluster::boundary_at(request.bucket, request.key_marker + '\x01'));
+  }
+  return rows;
+}
+
 }  // namespace
 
 template <class Page, class Request, class Ask>
-task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, std::string marker, Ask ask) {
+task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, Ask ask) {
   Page page;
   if (request.limit == 0) co_return page;
   const std::size_t limit = request.limit;
-  const std::string end = cluster::end_of_rows(request.bucket, request.prefix);
-  std::string at = cluster::boundary_at(request.bucket, std::max(request.prefix, marker));
+  ListedRows left = listed_rows(request);
   Attempts attempts;
-  while (at < end) {
+  while (left.from < left.to) {
     const Table& known = table();
-    const cluster::OwnedRange& range = known.find(at);
-    request.range_from = at;
-    request.range_to = range.end.empty() ? end : std::min(range.end, end);
+    const cluster::OwnedRange& range = left.next_range(known);
+    request.range_from = std::max(range.start, left.from);
+    request.range_to = range.end.empty() ? left.to : std::min(range.end, left.to);
     // When the page is full, whether there is more.
     request.limit = std::max<std::size_t>(limit - entries(page), 1);
     Result<Page> next = Error(Errc::moved, "");
@@ -87,7 +118,8 @@ task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, std::strin
     else add(page, *std::move(next));
     if (page.truncated) co_return page;
     go_on(request, page);
-    at = request.range_to;
+    if (left.reverse) left.to = request.range_from;
+    else left.from = request.range_to;
   }
   co_return page;
 }
@@ -97,9 +129,8 @@ task<Result<ObjectPage>> RoutedMetadata::list_objects(Context ctx, ListRequest r
     auto page = co_await group(kRootGroup).list_objects(ctx, request);
     if (!has_moved(page)) co_return page;
   }
-  const std::string marker = request.after;
   const auto ask = [](ClusterMetadata& to, Context c, const ListRequest& r) { return to.list_objects(c, r); };
-  co_return co_await list<ObjectPage>(ctx, std::move(request), marker, ask);
+  co_return co_await list<ObjectPage>(ctx, std::move(request), ask);
 }
 
 task<Result<VersionPage>> RoutedMetadata::list_versions(Context ctx, ListVersionsRequest request) {
@@ -107,9 +138,8 @@ task<Result<VersionPage>> RoutedMetadata::list_versions(Context ctx, ListVersion
     auto page = co_await group(kRootGroup).list_versions(ctx, request);
     if (!has_moved(page)) co_return page;
   }
-  const std::string marker = request.key_marker;
   const auto ask = [](ClusterMetadata& to, Context c, const ListVersionsRequest& r) { return to.list_versions(c, r); };
-  co_return co_await list<VersionPage>(ctx, std::move(request), marker, ask);
+  co_return co_await list<VersionPage>(ctx, std::move(request), ask);
 }
 
 task<Result<UploadPage>> RoutedMetadata::list_uploads(Context ctx, ListUploadsRequest request) {
@@ -117,9 +147,8 @@ task<Result<UploadPage>> RoutedMetadata::list_uploads(Context ctx, ListUploadsRe
     auto page = co_await group(kRootGroup).list_uploads(ctx, request);
     if (!has_moved(page)) co_return page;
   }
-  const std::string marker = request.key_marker;
   const auto ask = [](ClusterMetadata& to, Context c, const ListUploadsRequest& r) { return to.list_uploads(c, r); };
-  co_return co_await list<UploadPage>(ctx, std::move(request), marker, ask);
+  co_return co_await list<UploadPage>(ctx, std::move(request), ask);
 }
 
 }  // namespace gabion::metadata

@@ -134,6 +134,10 @@ task<Result<std::vector<BucketUsage>>> RoutedMetadata::usage(Context ctx, GroupI
   return group(group_id).usage(ctx, group_id, std::move(after), limit);
 }
 
+task<Result<ExpiredPage>> RoutedMetadata::expired(Context ctx, GroupId group_id, ExpiredRequest request) {
+  return group(group_id).expired(ctx, group_id, std::move(request));
+}
+
 task<Result<Metadata::VersionedClusterState>> RoutedMetadata::cluster_state(Context ctx) {
   auto current = co_await group(kRootGroup).cluster_state(ctx);
   if (current) follow(*current);

@@ -58,6 +58,8 @@ class RoutedMetadata final : public Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
   task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) override;
   task<Result<Statistics>> statistics(Context ctx) override;
+  task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
+  task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
  private:
   using Table = cluster::RangeTable;
@@ -116,9 +118,9 @@ class RoutedMetadata final : public Metadata {
   task<Result<void>> adopt(Context ctx, GroupId from, std::vector<ManifestId> ids, Adopted& adopted);
   task<void> give_back(Context ctx, std::vector<Loan> loans);
 
-  // One page of the entries behind `marker` out of those of the ranges. `ask` gives a group's.
+  // One page of the entries of a request out of those of the ranges. `ask` gives a group's.
   template <class Page, class Request, class Ask>
-  task<Result<Page>> list(Context ctx, Request request, std::string marker, Ask ask);
+  task<Result<Page>> list(Context ctx, Request request, Ask ask);
 
   const RoutedMetadataOptions options_;
   std::atomic<const Table*> table_;

@@ -28,6 +28,10 @@ void encode(const ListedObject& object, ObjectList::Listed& listed) {
   listed.set_checksum_algorithm(object.checksum_algorithm);
   listed.set_checksum_composite(object.checksum_composite);
   listed.set_owner(object.owner);
+  if (!object.content_type.empty()) listed.set_content_type(object.content_type);
+  listed.set_posted(object.posted);
+  listed.set_delete_at(object.delete_at);
+  if (object.link) *listed.mutable_link() = *object.link;
 }
 
 void decode(ObjectList::Listed& listed, ListedObject& object) {
@@ -40,6 +44,10 @@ void decode(ObjectList::Listed& listed, ListedObject& object) {
   object.checksum_algorithm = listed.checksum_algorithm();
   object.checksum_composite = listed.checksum_composite();
   object.owner = std::move(*listed.mutable_owner());
+  if (!listed.content_type().empty()) object.content_type = std::move(*listed.mutable_content_type());
+  object.posted = listed.posted();
+  object.delete_at = listed.delete_at();
+  if (listed.has_link()) object.link = std::make_shared<const ObjectLink>(std::move(*listed.mutable_link()));
 }
 
 }  // namespace
@@ -255,6 +263,44 @@ StatisticsAnswer encode(const Statistics& value) {
 Statistics decode(StatisticsAnswer message) {
   return {message.buckets(), message.objects(), message.repairs_pending(), message.doomed_pending(), message.slices_pending(),
           take<DeduplicatedBytes>(*message.mutable_deduplicated())};
+}
+
+CountList encode(const CountPage& value) {
+  CountList message;
+  for (const BucketCount& count : value.counts) {
+    CountList::Count& listed = *message.add_counts();
+    listed.set_objects(count.objects);
+    listed.set_bytes(count.bytes);
+    listed.set_complete(count.complete);
+  }
+  message.set_range_to(value.range_to);
+  return message;
+}
+CountPage decode(CountList message) {
+  CountPage page;
+  for (const auto& listed : message.counts()) page.counts.push_back({listed.objects(), listed.bytes(), listed.complete()});
+  page.range_to = message.range_to();
+  return page;
+}
+
+ExpiredList encode(const ExpiredPage& value) {
+  ExpiredList message;
+  for (const ExpiredObject& object : value.objects) {
+    ExpiredList::Expired& listed = *message.add_objects();
+    listed.set_bucket(object.bucket);
+    listed.set_key(object.key);
+    listed.set_delete_at(object.delete_at);
+  }
+  message.set_next_row(value.next.row);
+  message.set_next_order(value.next.order);
+  message.set_more(value.more);
+  message.set_counting(value.counting);
+  return message;
+}
+ExpiredPage decode(ExpiredList message) {
+  ExpiredPage page{{}, {message.next_row(), message.next_order()}, message.more(), message.counting()};
+  for (const auto& listed : message.objects()) page.objects.push_back({listed.bucket(), listed.key(), listed.delete_at()});
+  return page;
 }
 
 }  // namespace gabion::metadata::wire

@@ -29,6 +29,8 @@ ManifestList encode(const std::vector<Metadata::ListedManifest>& value);
 ClusterStateAnswer encode(const Metadata::VersionedClusterState& value);
 RecordList encode(const RecordPage& value);
 StatisticsAnswer encode(const Statistics& value);
+CountList encode(const CountPage& value);
+ExpiredList encode(const ExpiredPage& value);
 CommandResult encode(const CommandResult& value);
 
 Bucket decode(Bucket message);
@@ -49,6 +51,8 @@ std::vector<Metadata::ListedManifest> decode(ManifestList message);
 Metadata::VersionedClusterState decode(ClusterStateAnswer message);
 RecordPage decode(RecordList message);
 Statistics decode(StatisticsAnswer message);
+CountPage decode(CountList message);
+ExpiredPage decode(ExpiredList message);
 CommandResult decode(CommandResult message);
 
 }  // namespace gabion::metadata::wire

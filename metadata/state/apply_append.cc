@@ -55,6 +55,7 @@ Result<CommandResult> append_object(Transaction& tx, const Step& step, PutObject
   const Version* old = before.visible();
   if (old == nullptr || old->size() != command.append_at()) return refuse(CANNOT_APPEND, "OFFSET");
   if (!before.replaces_current) return refuse(CANNOT_APPEND, "VERSIONS");
+  if (old->has_link()) return refuse(CANNOT_APPEND, "LINK");
   Manifest whole;
   if (old->manifest() != 0) {
     TRY(const bool found, tx.read(Table::manifests, keys::manifest(old->manifest()), whole));

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "metadata/state/apply.h"
+#include "metadata/state/counts.h"
 #include "ring/ring.h"
 
 namespace gabion::metadata::apply {
@@ -158,6 +159,7 @@ Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBuc
   tx.erase(Table::other, keys::bucket_by_id(id));
   tx.erase(Table::other, keys::owned_bucket(bucket.owner(), bucket.name()));
   erase_documents(tx, bucket);
+  erase_count(tx, id);
   if (closed_elsewhere) tx.put(Table::other, keys::deleted_bucket(id), {});
   tx.known_buckets().erase(id);
   --tx.totals().buckets;
@@ -188,6 +190,7 @@ Result<CommandResult> close_bucket(Transaction& tx, const Step& step, CloseBucke
     TRY_OK(discard_uploads(tx, step, id));
     if (!access.gone()) retire_usage(tx, step, id, std::move(expired));
     access.set_gone(true);
+    erase_count(tx, id);
   } else {
     if (!tx.range()->covers(command.from(), command.to())) return refuse(MOVED);
     if (!access.closed() && access.generation() > command.generation()) return refuse(STALE, "generation");

@@ -17,6 +17,7 @@ bool own_conditions_hold(const DeleteObject& command, const Version& target) {
 std::optional<CommandResult> check_deletion(const DeleteObject& command, const Version* target) {
   const Preconditions& conditions = command.conditions();
   if (conditions.has_if_sequence() && conditions.if_sequence() != (target ? target->sequence() : 0)) return refuse(STALE);
+  if (command.has_if_delete_at_us() && (!target || target->delete_at_us() != command.if_delete_at_us())) return refuse(STALE);
   if (!target) return std::nullopt;
   if (auto refusal = check_write(conditions, target)) return refusal;
   return own_conditions_hold(command, *target) ? std::nullopt : std::optional(refuse(PRECONDITION_FAILED, "If-Match"));

@@ -8,7 +8,7 @@ namespace {
 constexpr std::uint32_t kTrimAtOnce = 10'000;
 
 // In the order in which they go. Part of the format: Trimming has the number.
-enum Kind : std::uint32_t { kObjects = 1, kUploads, kCompletions, kAccess, kDirectory, kUsage, kNothing };
+enum Kind : std::uint32_t { kObjects = 1, kUploads, kCompletions, kAccess, kDirectory, kUsage, kCounts };
 
 // Rows of one kind that are to go: at most so many, from where the command before stopped.
 struct Leftovers {
@@ -142,10 +142,10 @@ Result<std::string> trim_directory(Transaction& tx, const std::string& from, std
 }
 
 // A bucket that another group has as a whole is that group's with its past.
-Result<std::string> trim_usage(Transaction& tx, const std::string& from, std::size_t limit) {
+Result<std::string> trim_by_bucket(Transaction& tx, const std::string& prefix, const std::string& from, std::size_t limit) {
   const GroupRange& range = *tx.range();
   const auto untouched = [&range](std::string_view row, std::string_view) { return !range.touches(load_be64(row.data() + 1)); };
-  TRY(auto found, find_if(tx, keys::all_usage(), from, limit, untouched));
+  TRY(auto found, find_if(tx, prefix, from, limit, untouched));
   for (std::string& row : found.rows) tx.erase(Table::other, std::move(row));
   return std::move(found.next);
 }
@@ -157,7 +157,8 @@ Result<std::string> trim(Transaction& tx, const Step& step, const Trimming& at, 
     case kCompletions: return trim_completions(tx, at.next(), limit);
     case kAccess: return trim_access(tx, at.next(), limit);
     case kDirectory: return trim_directory(tx, at.next(), limit);
-    case kUsage: return trim_usage(tx, at.next(), limit);
+    case kUsage: return trim_by_bucket(tx, keys::all_usage(), at.next(), limit);
+    case kCounts: return trim_by_bucket(tx, keys::all_counts(), at.next(), limit);
     default: return Error(Errc::corrupt, "the record of what is left of a split is damaged");
   }
 }
@@ -178,7 +179,7 @@ Result<CommandResult> trim_range(Transaction& tx, const Step& step, TrimRange& c
   if (next.empty()) at.set_kind(at.kind() + 1);
   at.set_next(std::move(next));
   CommandResult result;
-  result.set_more(at.kind() != kNothing);
+  result.set_more(at.kind() <= (tx.totals().level >= kLevelSwift ? kCounts : kUsage));
   if (result.more()) tx.write(Table::other, keys::trimming(), at);
   else tx.erase(Table::other, keys::trimming());
   return result;

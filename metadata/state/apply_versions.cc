@@ -1,6 +1,7 @@
 // Versions of an object: whether a bucket keeps them, what may change about one that exists, and what a lock forbids.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html
 #include "metadata/state/apply.h"
+#include "metadata/state/expiry.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -18,6 +19,19 @@ Result<std::optional<StoredVersion>> find_changed(Transaction& tx, const ChangeV
   if (command.has_version_id()) return find_version(tx, command.bucket(), command.key(), command.version_id());
   TRY(auto current, current_version(tx, command.bucket(), command.key()));
   return current ? std::optional(StoredVersion{*std::move(current), true}) : std::nullopt;
+}
+
+void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& command, Version& version) {
+  ChangeVersion::Attributes& attributes = *command.mutable_attributes();
+  if (attributes.has_content_type()) version.set_content_type(attributes.content_type());
+  version.mutable_headers()->Swap(attributes.mutable_headers());
+  version.mutable_user_metadata()->Swap(attributes.mutable_user_metadata());
+  if (attributes.has_link()) *version.mutable_link() = attributes.link();
+  else version.clear_link();
+  version.set_posted_us(std::max({step.time_us, version.modified_us(), version.posted_us()}));
+  unindex_expiry(tx, command.bucket(), command.key(), version);
+  version.set_delete_at_us(attributes.delete_at_us());
+  index_expiry(tx, step, command.bucket(), command.key(), version);
 }
 
 }  // namespace
@@ -51,6 +65,10 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   if (!found) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY);
   Version& version = found->version;
   if (version.delete_marker()) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY, "delete marker");
+  if (command.has_if_sequence() && command.if_sequence() != version.sequence()) return refuse(STALE);
+  if (command.has_attributes()) {
+    if (const auto why = held_by(version.lock(), step.time_us, false); !why.empty()) return refuse(LOCKED, why);
+  }
   if (command.has_retention()) {
     const auto why = shortened(version.lock(), command.retention(), step.time_us, command.bypass_governance());
     if (!why.empty()) return refuse(LOCKED, why);
@@ -61,6 +79,7 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   if (command.has_tags()) version.mutable_tags()->Swap(command.mutable_tags()->mutable_tags());
   if (command.has_acl()) version.set_acl(std::move(*command.mutable_acl()));
   if (command.has_encryption()) version.set_encryption(std::move(*command.mutable_encryption()));
+  if (command.has_attributes()) replace_attributes(tx, step, command, version);
   write_version(tx, command.bucket(), command.key(), *found);
   note_change(tx, step, command.bucket(), command.key(), version);
   CommandResult result;

@@ -15,9 +15,12 @@ constexpr char kContents = 'C';
 constexpr char kDoomed = 'd';
 constexpr char kDeletedBucket = 'D';
 constexpr char kDocument = 'e';
+constexpr char kExpiry = 'E';
 constexpr char kCopiesRefused = 'f';
 constexpr char kKeyFence = 'F';
 constexpr char kOwnRange = 'g';
+constexpr char kUncounted = 'i';
+constexpr char kCount = 'o';
 constexpr char kOwnedBucket = 'O';
 constexpr char kCompleted = 'k';
 constexpr char kCompletedOrder = 'K';
@@ -209,6 +212,13 @@ std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32
   return out;
 }
 
+std::string count(BucketId bucket) { return numbered(kCount, bucket); }
+std::string uncounted() { return {kUncounted}; }
+std::string expiry_from(WallMicros sweep_at) { return numbered(kExpiry, sweep_at); }
+std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key) {
+  return expiry_from(sweep_at) + rows_from(bucket, key);
+}
+
 std::string owned_buckets(std::string_view owner) { return std::string(1, kOwnedBucket).append(owner).append(1, '\0'); }
 std::string owned_bucket(std::string_view owner, std::string_view name) { return owned_buckets(owner).append(name); }
 
@@ -235,6 +245,7 @@ std::string all_slices_aside() { return {kSlicesAside}; }
 std::string usage_of(BucketId bucket) { return numbered(kUsage, bucket); }
 std::string all_usage() { return {kUsage}; }
 std::string all_ended_usage() { return {kEndedUsage}; }
+std::string all_counts() { return {kCount}; }
 
 std::optional<UploadOrder> parse_upload_order(std::string_view row) {
   if (row.size() < 1 + kBucketSize || row[0] != kUploadOrder) return std::nullopt;

@@ -91,6 +91,10 @@ std::string block_of(std::string_view fingerprint);                  // the mani
 std::string kept_block(std::string_view write, std::uint32_t place);
 std::string kept_blocks(std::string_view write);                     // prefix
 std::string deduplicated(std::string_view domain);
+std::string count(BucketId bucket);                                  // see counts.h, as the next
+std::string uncounted();
+std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key);  // see expiry.h
+std::string expiry_from(WallMicros sweep_at);                                    // the first row of this time or later
 // Of a manifest that a command removed, from this one on.
 std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32_t first);
 std::string all_buckets();
@@ -116,6 +120,7 @@ std::string all_slices_aside();
 std::string usage_of(BucketId bucket);
 std::string all_usage();
 std::string all_ended_usage();
+std::string all_counts();
 
 // The parts of upload_order(): nullopt when it is not one.
 struct UploadOrder {

@@ -55,6 +55,8 @@ class KvStore {
   virtual Result<Row> get(Table table, std::string_view key, ReadMode mode) const = 0;
   // `upper_bound` is the first key not to see; empty: all.
   virtual std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const = 0;
+  // In descending order: its seek() goes to the last key that is less than the one given. `lower_bound` is the last key to see.
+  virtual std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const = 0;
   // All or nothing, also over a crash; durable after the next flush(). An error means that the store is broken.
   virtual Result<void> write(const Changes& changes) = 0;
   virtual Result<void> flush() = 0;

@@ -24,6 +24,24 @@ bool decode_checksum(std::string_view bytes, ListedObject& out) {
   return reader.ok();
 }
 
+bool decode_attribute(const Field& field, ListedObject& out) {
+  if (field.number == Version::kContentTypeFieldNumber) out.content_type = field.bytes;
+  if (field.number == Version::kPostedUsFieldNumber) out.posted = field.value;
+  if (field.number == Version::kDeleteAtUsFieldNumber) out.delete_at = field.value;
+  if (field.number != Version::kLinkFieldNumber) return true;
+  const auto link = std::make_shared<ObjectLink>();
+  out.link = link;
+  return link->ParseFromArray(field.bytes.data(), static_cast<int>(field.bytes.size()));
+}
+
+// The least row that the request allows; empty: there is none.
+std::string first_row(const Names& names, const ListRequest& request) {
+  const std::string& after = request.after;
+  const bool under_prefix = request.exact_after && after.starts_with(request.prefix) && names.common_prefix(after) != after;
+  const bool resumes = request.broken_off && !request.reverse;
+  return under_prefix || resumes ? keys::row_after_object(request.bucket, after) : names.row_after(after);
+}
+
 }  // namespace
 
 std::string end_of(std::string_view prefix, std::string_view asked) {
@@ -46,8 +64,16 @@ void skip_prefix(KvIterator& rows, std::string_view row_prefix) {
   rows.seek(keys::successor(row_prefix));
 }
 
+void skip_back(KvIterator& rows, std::string_view row) {
+  for (int i = 0; i < kStepsBeforeSeek; ++i) {
+    if (!rows.valid() || rows.key() < row) return;
+    rows.next();
+  }
+  if (rows.valid() && rows.key() >= row) rows.seek(row);
+}
+
 // False for a delete marker.
-Result<bool> decode_listed(std::string_view row, ListedObject& out) {
+Result<bool> decode_listed(std::string_view row, ListedObject& out, bool attributes) {
   WireReader reader(row);
   bool present = true;
   for (Field field; reader.next(field);) {
@@ -62,7 +88,8 @@ Result<bool> decode_listed(std::string_view row, ListedObject& out) {
       case Version::kChecksumFieldNumber:
         if (!decode_checksum(field.bytes, out)) return damaged_listing();
         break;
-      default: break;
+      default:
+        if (attributes && !decode_attribute(field, out)) return damaged_listing();
     }
   }
   if (!reader.ok()) return damaged_listing();
@@ -75,22 +102,26 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
   if (request.limit == 0) return page;
   page.objects.reserve(std::min<std::size_t>(request.limit, 1000));
   const Names names{request.bucket, request.prefix, request.delimiter};
-  const auto rows = state.store.iterate(Table::objects, end_of(keys::rows_from(request.bucket, request.prefix), asked.to));
-  const std::string from =
-      request.broken_off ? keys::row_after_object(request.bucket, request.after) : names.row_after(request.after);
+  std::string from = first_row(names, request);
   if (from.empty()) return page;
-  std::size_t deleted = 0;
-  for (rows->seek(std::max(from, asked.from)); rows->valid();) {
+  from = std::max(from, asked.from);
+  const std::string end = end_of(request, asked);
+  const bool reverse = request.reverse;
+  const auto rows = reverse ? state.store.iterate_backward(Table::objects, from) : state.store.iterate(Table::objects, end);
+  std::size_t deleted = 0, bytes = 0;
+  for (rows->seek(reverse ? end : from); rows->valid();) {
     const auto [key, current] = keys::key_of_row(rows->key());
     // The other versions of a key; or all of a shorter key, of which the prefix is one with its end: not a match.
     if (!current || key.size() < request.prefix.size()) {
-      skip_prefix(*rows, keys::object_row(request.bucket, key));
+      if (!reverse) skip_prefix(*rows, keys::object_row(request.bucket, key));
+      else if (current) rows->next();
+      else skip_back(*rows, keys::version_row(request.bucket, key, UINT64_MAX));
       continue;
     }
     const std::string_view common_prefix = names.common_prefix(key);
-    const bool full = page.objects.size() + page.common_prefixes.size() == request.limit;
+    const bool full = page.objects.size() + page.common_prefixes.size() == request.limit || bytes >= kListedBytesMax;
     ListedObject object;
-    TRY(const bool present, decode_listed(rows->value(), object));
+    TRY(const bool present, decode_listed(rows->value(), object, request.attributes));
     if (!present && ++deleted < kDeletedMax) {
       rows->next();
       continue;
@@ -101,15 +132,19 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
     if (page.truncated) break;
     if (!common_prefix.empty()) {
       page.last = page.common_prefixes.emplace_back(common_prefix);
-      skip_prefix(*rows, keys::rows_from(request.bucket, page.last));
+      bytes += common_prefix.size();
+      (reverse ? skip_back : skip_prefix)(*rows, keys::rows_from(request.bucket, page.last));
       continue;
     }
     object.key = key;
+    bytes += listed_bytes(object);
     page.objects.push_back(std::move(object));
     rows->next();
   }
   TRY_OK(rows->status());
-  if (!page.objects.empty() && page.objects.back().key > page.last) page.last = page.objects.back().key;
+  if (page.objects.empty()) return page;
+  const std::string& last_key = page.objects.back().key;
+  if (page.last.empty() || (reverse ? last_key < page.last : last_key > page.last)) page.last = last_key;
   return page;
 }
 

@@ -29,6 +29,20 @@ Result<Asked> asked_rows(const GroupRange& range, const Request& request) {
 
 // Where rows that begin with `prefix` end, or those that are asked for.
 std::string end_of(std::string_view prefix, std::string_view asked);
+// The same for a request with `before`.
+template <class Request>
+std::string end_of(const Request& request, const Asked& asked) {
+  const std::string end = end_of(keys::rows_from(request.bucket, request.prefix), asked.to);
+  if (request.before.empty()) return end;
+  const std::string before = keys::rows_from(request.bucket, request.before);
+  return end.empty() ? before : std::min(end, before);
+}
+
+// With attributes a page is cut short at this size, so that it fits into one response.
+inline constexpr std::size_t kListedBytesMax = 12 * MiB;
+inline std::size_t listed_bytes(const ListedObject& object) {
+  return object.key.size() + object.content_type.size() + (object.link ? object.link->ByteSizeLong() : 0);
+}
 
 // What a page shows of the keys of a bucket.
 struct Names {
@@ -46,5 +60,7 @@ struct Names {
 
 // Moves past all rows that begin with `row_prefix`.
 void skip_prefix(KvIterator& rows, std::string_view row_prefix);
+// Moves a backward iterator to the last row that is less than `row`.
+void skip_back(KvIterator& rows, std::string_view row);
 
 }  // namespace gabion::metadata::reads

@@ -32,8 +32,8 @@ Result<std::optional<Version>> find_version(const State& state, BucketId bucket,
   return found && version.version_id() == id ? std::optional(std::move(version)) : std::nullopt;
 }
 
-Result<void> decode_version(std::string_view row, ListedVersion& out) {
-  TRY(const bool present, decode_listed(row, out));
+Result<void> decode_version(std::string_view row, ListedVersion& out, bool attributes) {
+  TRY(const bool present, decode_listed(row, out, attributes));
   out.delete_marker = !present;
   WireReader reader(row);
   for (Field field; reader.next(field);) {
@@ -79,6 +79,50 @@ Result<std::optional<Behind>> behind_marker(const State& state, const Names& nam
   return std::optional(std::move(behind));
 }
 
+bool is_full(const VersionPage& page, std::size_t bytes, const ListVersionsRequest& request) {
+  return page.versions.size() + page.common_prefixes.size() == request.limit || bytes >= kListedBytesMax;
+}
+
+Result<VersionPage> list_versions_backward(const State& state, const Names& names, const Asked& asked,
+                                           const std::optional<Behind>& behind, const ListVersionsRequest& request) {
+  const BucketId bucket = request.bucket;
+  // Versions of the marker's key up to this one were listed before.
+  const std::uint64_t listed = behind && behind->sequence != UINT64_MAX ? behind->sequence : 0;
+  std::string end = end_of(request, asked);
+  if (behind) end = std::min(end, keys::version_row(bucket, behind->key, listed));
+  else if (!request.key_marker.empty()) end = std::min(end, keys::rows_from(bucket, request.key_marker));
+  const auto rows = state.store.iterate_backward(Table::objects, std::max(keys::rows_from(bucket, request.prefix), asked.from));
+  VersionPage page;
+  std::size_t bytes = 0;
+  for (rows->seek(end); rows->valid();) {
+    const auto [key, current] = keys::key_of_row(rows->key());
+    if (key.size() < request.prefix.size() || (behind && key == behind->key && sequence_in(rows->value()) <= listed)) {
+      rows->next();
+      continue;
+    }
+    ListedVersion version;
+    TRY_OK(decode_version(rows->value(), version, request.attributes));
+    if (!page.versions.empty() && page.versions.back().key == key) page.versions.back().superseded = version.modified;
+    page.truncated = is_full(page, bytes, request);
+    if (page.truncated) break;
+    if (const auto common_prefix = names.common_prefix(key); !common_prefix.empty()) {
+      page.next_key_marker = page.common_prefixes.emplace_back(common_prefix);
+      page.next_version_marker.reset();
+      bytes += common_prefix.size();
+      skip_back(*rows, keys::rows_from(bucket, page.next_key_marker));
+      continue;
+    }
+    page.next_key_marker = version.key = key;
+    page.next_version_marker = version.version_id;
+    version.current = current;
+    bytes += listed_bytes(version);
+    page.versions.push_back(std::move(version));
+    rows->next();
+  }
+  TRY_OK(rows->status());
+  return page;
+}
+
 }  // namespace
 
 Result<VersionPage> list_versions(const State& state, const ListVersionsRequest& request) {
@@ -87,9 +131,11 @@ Result<VersionPage> list_versions(const State& state, const ListVersionsRequest&
   if (request.limit == 0) return page;
   const Names names{request.bucket, request.prefix, request.delimiter};
   TRY(const auto behind, behind_marker(state, names, asked, request));
+  if (request.reverse) return list_versions_backward(state, names, asked, behind, request);
   const std::string from = behind ? behind->row : names.row_after(request.key_marker);
   if (from.empty()) return page;
-  const auto rows = state.store.iterate(Table::objects, end_of(keys::rows_from(request.bucket, request.prefix), asked.to));
+  const auto rows = state.store.iterate(Table::objects, end_of(request, asked));
+  std::size_t bytes = 0;
   std::string newer_of;        // the key of the row before
   WallMicros newer_since = 0;  // and when that version was made
   for (rows->seek(std::max(from, asked.from)); rows->valid();) {
@@ -99,18 +145,19 @@ Result<VersionPage> list_versions(const State& state, const ListVersionsRequest&
       continue;
     }
     const bool listed_before = behind && key == behind->key && sequence_in(rows->value()) >= behind->sequence;
-    if (!listed_before && page.versions.size() + page.common_prefixes.size() == request.limit) {
+    if (!listed_before && is_full(page, bytes, request)) {
       page.truncated = true;
       break;
     }
     if (const auto common_prefix = names.common_prefix(key); !common_prefix.empty()) {
       page.next_key_marker = page.common_prefixes.emplace_back(common_prefix);
       page.next_version_marker.reset();
+      bytes += common_prefix.size();
       skip_prefix(*rows, keys::rows_from(request.bucket, page.next_key_marker));
       continue;
     }
     ListedVersion version;
-    TRY_OK(decode_version(rows->value(), version));
+    TRY_OK(decode_version(rows->value(), version, request.attributes));
     version.key = key;
     version.current = current;
     if (!current) version.superseded = newer_of == key ? newer_since : version.modified;
@@ -119,6 +166,7 @@ Result<VersionPage> list_versions(const State& state, const ListVersionsRequest&
     if (!listed_before) {
       page.next_key_marker = version.key;
       page.next_version_marker = version.version_id;
+      bytes += listed_bytes(version);
       page.versions.push_back(std::move(version));
     }
     rows->next();

@@ -39,8 +39,10 @@ Result<std::vector<BucketUsage>> usage(const KvStore& store, const Metadata::Usa
 Result<Metadata::VersionedClusterState> cluster_state(const State& state, ReadMode mode);
 Result<RecordPage> records(const State& state, RecordPosition since, std::size_t limit, ReadMode mode);
 Result<Statistics> statistics(const KvStore& store, ReadMode mode);
+Result<CountPage> counts(const State& state, const CountRequest& request, ReadMode mode);
+Result<ExpiredPage> expired(const State& state, const ExpiredRequest& request);
 
 // Whether a version row is a delete marker, and what a listing shows of it, read without decoding the rest.
-Result<bool> decode_listed(std::string_view row, ListedObject& out);
+Result<bool> decode_listed(std::string_view row, ListedObject& out, bool attributes = false);
 
 }  // namespace gabion::metadata::reads

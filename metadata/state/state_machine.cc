@@ -1,6 +1,7 @@
 #include "metadata/state/state_machine.h"
 
 #include "metadata/state/apply.h"
+#include "metadata/state/counts.h"
 #include "metadata/state/wire.h"
 
 namespace gabion::metadata {
@@ -45,10 +46,8 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kKeepBlock: return apply::keep_block(tx, step, *command.mutable_keep_block());
     case Command::kEndWrite: return apply::end_write(tx, step, *command.mutable_end_write());
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
-    case Command::kRaiseLevel:
-      tx.totals().level = std::max<std::uint64_t>(tx.totals().level, command.raise_level().level());
-      return CommandResult();
-    case Command::kCountCurrent: return CommandResult();
+    case Command::kRaiseLevel: return apply::raise_level(tx, command.raise_level());
+    case Command::kCountCurrent: return apply::count_current(tx, command.count_current());
     case Command::OP_NOT_SET: break;
   }
   return Error(Errc::internal, "a command without an operation was dispatched");
@@ -148,6 +147,7 @@ Result<void> become_child(KvStore& store, const SplitRange& split, std::uint64_t
   TRY_OK(apply::decide_split(tx, split, due));
   if (!due) return Error(Errc::invalid, "the state is not that of the parent before the split");
   TRY_OK(apply::leave_past_to_parent(tx, split.at()));
+  apply::leave_count_to_parent(tx, split.at());
   OwnRange own;
   own.set_group(split.child());
   own.set_from(split.at());

@@ -4,6 +4,8 @@
 // row in `other` tells its sequence.
 // All that is stored of objects comes through add_version(), and goes through remove_version() or as what add_version() replaces.
 #include "metadata/state/apply.h"
+#include "metadata/state/counts.h"
+#include "metadata/state/expiry.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -39,7 +41,9 @@ void journal(Transaction& tx, const Step& step, BucketId bucket, const std::stri
 }
 
 // The current version is to be one of the others.
-void set_aside(Transaction& tx, BucketId bucket, const std::string& key, const Version& version) {
+void set_aside(Transaction& tx, BucketId bucket, const std::string& key, Version version) {
+  version.clear_delete_at_us();
+  version.clear_sweep_at_us();
   tx.write(Table::objects, keys::version_row(bucket, key, version.sequence()), version);
   if (version.version_id().empty()) {
     tx.put(Table::other, keys::null_version(bucket, key), encode_sequence(version.sequence()));
@@ -119,6 +123,10 @@ Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, con
   // Clocks may be set back; what clients see of a key must not be.
   version.set_modified_us(before.current ? std::max(step.time_us, before.current->modified_us()) : step.time_us);
   version.clear_class_since_us();
+  version.clear_posted_us();
+  if (before.current) unindex_expiry(tx, bucket, key, *before.current);
+  index_expiry(tx, step, bucket, key, version);
+  TRY_OK(count_change(tx, bucket, key, before.current ? &*before.current : nullptr, &version));
   if (before.current && !before.replaces_current) set_aside(tx, bucket, key, *before.current);
   tx.write(Table::objects, keys::object_row(bucket, key), version);
   journal(tx, step, bucket, key, JOURNAL_PUT, version);
@@ -146,6 +154,7 @@ Result<void> delete_version(Transaction& tx, const Step& step, BucketId bucket, 
   ++tx.totals().sequence;
   journal(tx, step, bucket, key, JOURNAL_DELETE, stored.version);
   TRY_OK(discount_version(tx, step, bucket, stored.version));
+  if (stored.current) TRY_OK(count_change(tx, bucket, key, &stored.version, next ? &*next : nullptr));
   TRY_OK(remove_version(tx, step, bucket, key, stored));
   if (!next) return {};
   erase_row(tx, bucket, key, {*next, false});
@@ -156,6 +165,7 @@ Result<void> delete_version(Transaction& tx, const Step& step, BucketId bucket, 
 Result<void> remove_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key,
                             const StoredVersion& stored) {
   erase_row(tx, bucket, key, stored);
+  unindex_expiry(tx, bucket, key, stored.version);
   return forget(tx, step, stored.version);
 }
 

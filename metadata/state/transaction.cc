@@ -70,12 +70,20 @@ Result<void> Transaction::load() {
   OwnRange own;
   TRY(const bool divided, read(Table::other, keys::own_range(), own));
   if (divided) range_ = range_of(own);
+  TRY_OK(get(Table::other, keys::uncounted(), uncounted_));
   return {};
 }
 
 void Transaction::set_range(const OwnRange& own) {
   range_ = range_of(own);
   write(Table::other, keys::own_range(), own);
+}
+
+void Transaction::set_uncounted(std::string row) {
+  if (row == uncounted_) return;
+  uncounted_ = std::move(row);
+  if (uncounted_.empty()) erase(Table::other, keys::uncounted());
+  else put(Table::other, keys::uncounted(), uncounted_);
 }
 
 Result<void> Transaction::write_pending() {

@@ -85,6 +85,9 @@ class Transaction {
   // What the group owns: another object after each change.
   const std::shared_ptr<const GroupRange>& range() const { return range_; }
   void set_range(const OwnRange& range);
+  // The row of the objects table from which on nothing is counted yet (counts.h); empty: everything is counted.
+  const std::string& uncounted() const { return uncounted_; }
+  void set_uncounted(std::string row);
   // Buckets that were found to be taken: saves a lookup for each command.
   std::unordered_set<std::uint64_t>& known_buckets() { return known_buckets_; }
   // By the command that is being applied.
@@ -102,6 +105,7 @@ class Transaction {
   bool changed_ = false;
   int slices_dropped_ = 0;
   std::string scratch_;
+  std::string uncounted_;
   std::unordered_set<std::uint64_t> known_buckets_;
 };
 

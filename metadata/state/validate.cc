@@ -1,4 +1,5 @@
 // Whether a command may enter the log: what comes from the network is bounded and makes sense by itself.
+#include <algorithm>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -29,6 +30,7 @@ constexpr int kNewDocumentsMax = 8;
 constexpr std::size_t kWriteIdSize = 16;
 constexpr std::size_t kFingerprintSize = 32;
 constexpr std::size_t kDomainMax = 256;
+constexpr std::size_t kLinkMax = 8 * KiB;
 constexpr GroupId kGroupNumbers = kSecondManifest >> kManifestIndexBits;  // that manifest ids have room for
 
 // Rows end at the first 0x00, so names cannot contain one.
@@ -209,7 +211,25 @@ Result<void> check_part(const PutPart& part) {
   return check_key(part.key());
 }
 
+template <class Attributes>  // Version, ChangeVersion::Attributes
+Result<void> check_link(const Attributes& attributes) {
+  if (!attributes.has_link()) return {};
+  const ObjectLink& link = attributes.link();
+  if (link.kind() == LINK_NONE || !LinkKind_IsValid(link.kind())) return Error(Errc::invalid, "there is no such kind of link");
+  if (link.ByteSizeLong() > kLinkMax) return Error(Errc::too_large, "the link of an object is larger than 8 KiB");
+  return {};
+}
+
+Result<void> check_change(const ChangeVersion& change) {
+  if (change.has_attributes() && change.has_version_id()) {
+    return Error(Errc::invalid, "attributes can be replaced only in the current version");
+  }
+  TRY_OK(check_link(change.attributes()));
+  return check_key(change.key());
+}
+
 Result<void> check_put(const PutObject& put) {
+  TRY_OK(check_link(put.version()));
   if (put.has_share() && put.has_manifest()) return Error(Errc::invalid, "an object has either new bytes or shared ones");
   if (!put.has_share() && put.adopted_size() != 0) return Error(Errc::invalid, "an object shares none of what is adopted");
   if (put.has_append_at() && put.manifest().size() == 0) return Error(Errc::invalid, "nothing is appended");
@@ -236,6 +256,27 @@ Result<void> check_new_bucket(const CreateBucket& create) {
   return {};
 }
 
+bool needs_swift(const Version& version) {
+  return version.delete_at_us() != 0 || version.posted_us() != 0 || version.has_link() || version.sweep_at_us() != 0;
+}
+
+bool needs_swift(const Command& command) {
+  if (command.origin().cause() == CAUSE_PUT_ATTRIBUTES) return true;
+  switch (command.op_case()) {
+    case Command::kPutObject: return needs_swift(command.put_object().version());
+    case Command::kCreateUpload: return needs_swift(command.create_upload().upload().attributes());
+    case Command::kChangeVersion: return command.change_version().has_attributes() || command.change_version().has_if_sequence();
+    case Command::kDeleteObject: return command.delete_object().has_if_delete_at_us();
+    case Command::kDeleteObjects:
+      return std::ranges::any_of(command.delete_objects().objects(), &DeleteObject::has_if_delete_at_us);
+    case Command::kSetDocument: return command.set_document().kind() == DOCUMENT_SWIFT;
+    case Command::kCreateBucket:
+      return std::ranges::count(command.create_bucket().documents(), DOCUMENT_SWIFT, &Document::kind) != 0;
+    case Command::kCountCurrent: return true;
+    default: return false;
+  }
+}
+
 }  // namespace
 
 Result<void> validate(const Command& command) {
@@ -252,6 +293,7 @@ Result<void> validate(const Command& command) {
       for (const DeleteObject& object : command.delete_objects().objects()) TRY_OK(check_key(object.key()));
       return {};
     case Command::kCreateUpload:
+      TRY_OK(check_link(command.create_upload().upload().attributes()));
       TRY_OK(check_upload_id(command.create_upload().upload().id()));
       return check_key(command.create_upload().upload().key());
     case Command::kPutPart: return check_part(command.put_part());
@@ -261,7 +303,7 @@ Result<void> validate(const Command& command) {
     case Command::kAbortUpload:
       TRY_OK(check_upload_id(command.abort_upload().upload_id()));
       return check_key(command.abort_upload().key());
-    case Command::kChangeVersion: return check_key(command.change_version().key());
+    case Command::kChangeVersion: return check_change(command.change_version());
     case Command::kKeepBlock: return check_keep(command.keep_block());
     case Command::kEndWrite:
       if (command.end_write().write().empty() || command.end_write().write().size() == kWriteIdSize) return {};
@@ -296,7 +338,7 @@ Result<void> validate(const Command& command) {
 Level level_needed(const Command& command) {
   switch (command.op_case()) {
     case Command::kSetClusterState: return command.set_cluster_state().state().level();
-    default: return 0;
+    default: return needs_swift(command) ? kLevelSwift : 0;
   }
 }
 

@@ -35,18 +35,21 @@ Error error_of(const rocksdb::Status& status, std::string_view what) {
 
 class RocksIterator final : public KvIterator {
  public:
-  RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, Table table, std::string upper_bound,
+  enum class Direction { forward, backward };
+  // `end` is the upper bound, or backward the lower one.
+  RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, Table table, Direction direction, std::string end,
                 TombstoneCompactor& tombstones)
-      : table_(table), tombstones_(tombstones), upper_bound_(std::move(upper_bound)), bound_(slice(upper_bound_)) {
+      : table_(table), forward_(direction == Direction::forward), tombstones_(tombstones), end_(std::move(end)),
+        bound_(slice(end_)) {
     rocksdb::ReadOptions options = scan_options();
-    if (!upper_bound_.empty()) options.iterate_upper_bound = &bound_;
+    if (!end_.empty()) (forward_ ? options.iterate_upper_bound : options.iterate_lower_bound) = &bound_;
     iterator_.reset(db.NewIterator(options, family));
   }
   void seek(std::string_view key) override {
-    step(key, [this] { iterator_->Seek(from_); });
+    step(key, [this] { forward_ ? iterator_->Seek(from_) : seek_before(); });
   }
   void next() override {
-    step(key(), [this] { iterator_->Next(); });
+    step(key(), [this] { forward_ ? iterator_->Next() : iterator_->Prev(); });
   }
   bool valid() const override { return iterator_->Valid(); }
   Result<void> status() const override {
@@ -58,19 +61,27 @@ class RocksIterator final : public KvIterator {
   std::string_view value() const override { return {iterator_->value().data(), iterator_->value().size()}; }
 
  private:
+  void seek_before() {
+    iterator_->SeekForPrev(from_);
+    if (valid() && key() == from_) iterator_->Prev();
+  }
   template <class Move>
   void step(std::string_view from, Move move) {
     from_ = from;
     const std::uint64_t before = TombstoneCompactor::skipped_by_thread();
     move();
     const std::uint64_t skipped = TombstoneCompactor::skipped_by_thread() - before;
-    if (skipped != 0 && iterator_->status().ok()) tombstones_.note_step(table_, from_, valid() ? key() : upper_bound_, skipped);
+    if (skipped == 0 || !iterator_->status().ok()) return;
+    const std::string_view reached = valid() ? key() : end_;
+    if (forward_) tombstones_.note_step(table_, from_, reached, skipped);
+    else tombstones_.note_step(table_, reached, from_, skipped);
   }
 
   const Table table_;
+  const bool forward_;
   TombstoneCompactor& tombstones_;
   std::string from_;  // where the last step began
-  const std::string upper_bound_;
+  const std::string end_;
   const rocksdb::Slice bound_;
   std::unique_ptr<rocksdb::Iterator> iterator_;
 };
@@ -193,7 +204,14 @@ Result<Row> RocksKv::read(Table table, std::string_view key, ReadMode mode) cons
 
 std::unique_ptr<KvIterator> RocksKv::iterate(Table table, std::string upper_bound) const {
   auto* const family = families_[static_cast<std::size_t>(table)];
-  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, std::move(upper_bound), *tombstones_));
+  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, RocksIterator::Direction::forward,
+                                                            std::move(upper_bound), *tombstones_));
+}
+
+std::unique_ptr<KvIterator> RocksKv::iterate_backward(Table table, std::string lower_bound) const {
+  auto* const family = families_[static_cast<std::size_t>(table)];
+  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, RocksIterator::Direction::backward,
+                                                            std::move(lower_bound), *tombstones_));
 }
 
 Result<void> RocksKv::write(const Changes& changes) {

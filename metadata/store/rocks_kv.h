@@ -52,6 +52,7 @@ class RocksKv final : public KvStore {
 
   Result<Row> get(Table table, std::string_view key, ReadMode mode) const override;
   std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override;
+  std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const override;
   Result<void> write(const Changes& changes) override;
   // Nothing is left in the files, either, of records that were erased or replaced before the last flush: they may have wrapped
   // keys. Only where the drive has kPurgeRoom.

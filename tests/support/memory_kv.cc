@@ -25,6 +25,26 @@ class MemoryIterator final : public KvIterator {
   MemoryTable::const_iterator at_;
 };
 
+class BackwardMemoryIterator final : public KvIterator {
+ public:
+  BackwardMemoryIterator(std::shared_ptr<const MemoryTable> table, std::string lower_bound, Result<void> status)
+      : table_(std::move(table)), lower_bound_(std::move(lower_bound)), status_(std::move(status)), at_(table_->rend()) {}
+  void seek(std::string_view key) override {
+    at_ = status_ ? std::make_reverse_iterator(table_->lower_bound(key)) : table_->rend();
+  }
+  void next() override { ++at_; }
+  bool valid() const override { return at_ != table_->rend() && at_->first >= lower_bound_; }
+  Result<void> status() const override { return status_; }
+  std::string_view key() const override { return at_->first; }
+  std::string_view value() const override { return at_->second; }
+
+ private:
+  const std::shared_ptr<const MemoryTable> table_;
+  const std::string lower_bound_;
+  const Result<void> status_;
+  MemoryTable::const_reverse_iterator at_;
+};
+
 Error failed_drive() { return {Errc::unavailable, "the drive of the state has failed"}; }
 Error full_drive() { return {Errc::exhausted, "the drive is full"}; }
 
@@ -66,6 +86,12 @@ std::unique_ptr<KvIterator> MemoryKv::iterate(Table table, std::string upper_bou
   const std::lock_guard lock(image_->mutex);
   const auto& rows = tables_[static_cast<std::size_t>(table)];
   return unbind_rows(table, std::make_unique<MemoryIterator>(rows, std::move(upper_bound), alive()));
+}
+
+std::unique_ptr<KvIterator> MemoryKv::iterate_backward(Table table, std::string lower_bound) const {
+  const std::lock_guard lock(image_->mutex);
+  const auto& rows = tables_[static_cast<std::size_t>(table)];
+  return unbind_rows(table, std::make_unique<BackwardMemoryIterator>(rows, std::move(lower_bound), alive()));
 }
 
 Result<void> MemoryKv::write(const Changes& changes) {

@@ -34,6 +34,7 @@ class MemoryKv final : public KvStore {
   explicit MemoryKv(std::shared_ptr<MemoryImage> image);
   Result<Row> get(Table table, std::string_view key, ReadMode mode) const override;
   std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override;
+  std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const override;
   Result<void> write(const Changes& changes) override;
   Result<void> flush() override;
 

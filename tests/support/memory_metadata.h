@@ -150,6 +150,12 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<metadata::Statistics>> statistics(Context) override {
     co_return metadata::reads::statistics(kv_, ReadMode::wait);
   }
+  task<Result<metadata::CountPage>> counts(Context, metadata::CountRequest request) override {
+    co_return metadata::reads::counts(state(), request, ReadMode::wait);
+  }
+  task<Result<metadata::ExpiredPage>> expired(Context, metadata::GroupId, metadata::ExpiredRequest request) override {
+    co_return metadata::reads::expired(state(), request);
+  }
 
  private:
   metadata::reads::State state() const { return {kv_, *machine_->range()}; }

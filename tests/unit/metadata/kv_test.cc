@@ -112,6 +112,26 @@ TEST_CASE("a scan goes in byte order from its start to its bound and sees the mo
   CHECK(keys_of(*store->iterate(Table::objects, ""), "b") == "b=1 bb=2 c\xff=1 d=1 ");
 }
 
+TEST_CASE("a backward scan begins before its start, ends at its bound and passes deleted rows") {
+  Stores stores;
+  const auto store = stores.open(GENERATE(false, true));
+  Changes changes;
+  for (const char* key : {"a", "b", "c", "d", "e"}) put(changes, Table::objects, key, key);
+  REQUIRE(store->write(changes).has_value());
+  REQUIRE(store->flush().has_value());
+  Changes next;
+  erase(next, Table::objects, "c");
+  REQUIRE(store->write(next).has_value());
+  const auto rows = store->iterate_backward(Table::objects, "b");
+  REQUIRE(store->write(changes).has_value());
+  CHECK(keys_of(*rows, "z") == "e=e d=d b=b ");
+  CHECK(keys_of(*rows, "e") == "d=d b=b ");
+  CHECK(keys_of(*rows, "c") == "b=b ");
+  CHECK(keys_of(*rows, "b").empty());
+  CHECK(keys_of(*rows, "a").empty());
+  CHECK(keys_of(*store->iterate_backward(Table::objects, {}), "d") == "c=c b=b a=a ");
+}
+
 TEST_CASE("what was flushed is there after the store was dropped, and later batches are there as a whole or not at all") {
   Stores stores;
   const bool real = GENERATE(false, true);

@@ -7,11 +7,12 @@
 #include <thread>
 
 #include "metadata/state/keys.h"
+#include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
 #include "metadata/store/rocks_kv.h"
 #include "tests/support/sim.h"
 #include "tests/support/temp_dir.h"
-#include "tests/unit/metadata/commands.h"
+#include "tests/unit/metadata/swift_commands.h"
 
 namespace gabion::metadata::test {
 namespace {
@@ -58,6 +59,7 @@ class AgingStore {
     REQUIRE(rows->valid());
     return TombstoneCompactor::skipped_by_thread() - before;
   }
+  reads::State state() const { return {*store_, kEverything}; }
   std::uint64_t bytes_in_table_files() const {
     std::uint64_t bytes = 0;
     for (const auto& entry : std::filesystem::directory_iterator(dir_.path() + "/db")) {
@@ -142,6 +144,40 @@ TEST_CASE("deleting a version does not step over the tombstones of other keys") 
     passed += tombstones_passed_by([&] { REQUIRE(store.apply(command).has_version()); });
   }
   CHECK(passed == 0);
+}
+
+TEST_CASE("a backward scan reports the tombstones that it crosses, and does not cross those below its bound") {
+  AgingStore store(kNever);
+  store.fill_and_empty(20'000);
+  store.open(kOften);
+  const auto passed = [&](const std::string& bound) {
+    return tombstones_passed_by([&] { store.state().store.iterate_backward(Table::objects, bound)->seek("00019999"); });
+  };
+  CHECK(passed("00019990") == 9);
+  CHECK(passed("") == 19'999);
+  CHECK(comes_true([&] { return passed("") == 0; }));
+}
+
+TEST_CASE("following the expiry index does not step over the same tombstones again and again") {
+  constexpr WallMicros kObjects = 600;
+  AgingStore store(kNever);
+  store.apply(raise_level(kLevelSwift));
+  const BucketId bucket = store.apply(create_bucket("bucket")).bucket().id();
+  for (WallMicros n = 0; n < kObjects; ++n) store.apply(expiring(put(bucket, std::to_string(n), ""), 10'000 + n));
+  ExpiredRequest request{{}, 20'000, 10};
+  std::uint64_t passed = 0, deleted = 0;
+  for (int round = 0; round < 100; ++round) {
+    ExpiredPage page;
+    passed += tombstones_passed_by([&] { page = reads::expired(store.state(), request).value(); });
+    request.after = page.next;
+    for (const ExpiredObject& object : page.objects) {
+      Command removal = remove(bucket, object.key);
+      removal.set_time_us(request.until);
+      deleted += store.apply(removal).has_version() ? 1 : 0;
+    }
+  }
+  CHECK(deleted == kObjects);
+  CHECK(passed <= request.limit);
 }
 
 TEST_CASE("an empty span never hides a row") {

@@ -1,0 +1,59 @@
+// Expirer deletes objects whose time (Swift's X-Delete-At) has passed. It follows the expiry index of each metadata group, so an
+// idle round costs one read for each group. After an upgrade it also has the groups count the objects that they had before. One
+// node works at a time; two for a moment do no harm, as every deletion is conditional on the expiry that was read. Thread-safe,
+// but for start() and stop(); everything handed in outlives it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/background.h"
+#include "common/metrics.h"
+#include "common/rate_limit.h"
+#include "metadata/metadata.h"
+
+namespace gabion::gateway::upkeep {
+
+class Expirer {
+ public:
+  static constexpr Duration kInterval = std::chrono::seconds(3);
+  // Objects are deleted this long after their expiry, so that a gateway with a slower clock already hides them.
+  static constexpr WallMicros kGraceMicros = 5'000'000;
+
+  Expirer(metadata::Metadata& metadata, Clock& clock, std::function<bool()> works_here);
+
+  void start(const Executor& executor);
+  task<void> stop() { return background_.stop(); }
+  void set_paused(bool paused);
+  void add_to(MetricsRegistry& registry) const;
+
+ private:
+  using Versionings = std::map<metadata::BucketId, metadata::Versioning>;
+
+  task<void> cycle();
+  task<Result<void>> sweep_all(Context ctx);
+  // One page. True: the group has more to do.
+  task<Result<bool>> sweep(Context ctx, metadata::GroupId group);
+  task<Result<void>> remove(Context ctx, const std::vector<metadata::ExpiredObject>& objects);
+  // As they are now; a bucket that was deleted is left out.
+  task<Result<Versionings>> read_versionings(Context ctx, const std::vector<metadata::ExpiredObject>& objects);
+  Context soon() const;
+
+  metadata::Metadata& metadata_;
+  Clock& clock_;
+  const std::function<bool()> works_here_;
+  data::Background background_;
+  Counter deleted_;
+  // On the executor of start().
+  data::RateLimit limit_;
+  bool has_level_ = false;
+  std::map<metadata::GroupId, metadata::ExpiryPosition> positions_;
+  std::optional<TimePoint> rescan_at_;  // for the objects that a lock has kept
+  std::map<metadata::BucketId, std::string> bucket_names_;
+  std::string logged_;  // the error of the last cycle
+};
+
+}  // namespace gabion::gateway::upkeep
