@@ -40,7 +40,7 @@ Result<SwiftAccount> Directory::swift_account(std::string_view tenant_name) cons
   const TenantPtr known = tenant(tenant_name);
   if (!known) return Error(Errc::not_found, fmt::format("there is no tenant '{}'", tenant_name));
   TRY(std::string content, open_swift_content(box_, known->data().tenant));
-  return SwiftAccount{std::move(content), known->data().tenant.created_us()};
+  return SwiftAccount{std::move(content), known->data().tenant.created_us(), known->data().tenant.id()};
 }
 
 Result<std::string> Directory::open_secret(std::string_view tenant_name, std::string_view sealed,
