@@ -1,0 +1,17 @@
+// Identities for callers that are not IAM users: holders of a TempURL signature, and users of an external Keystone. Thread-safe.
+#pragma once
+
+#include <string_view>
+
+#include "gateway/iam/directory.h"
+
+namespace gabion::gateway::swift {
+
+// Without rights of its own, a caller may do what ACLs and bucket policies grant to it.
+enum class StandInRights { none, read, full, reseller };
+
+// The federated user `name` of the tenant. nullptr if the tenant does not exist or is suspended.
+iam::IdentityPtr make_stand_in(const iam::Directory& directory, std::string_view tenant, std::string_view name,
+                               StandInRights rights);
+
+}  // namespace gabion::gateway::swift

@@ -1,0 +1,28 @@
+// The report of a bulk operation, in text, JSON or XML. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gabion::gateway::swift::front {
+
+inline constexpr std::string_view kReportTypes[] = {"text/plain", "application/json", "application/xml", "text/xml"};
+inline constexpr std::string_view kXmlDeclaration = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+
+struct Report {
+  // Also sets the status: 502 once a server error is among the failures, otherwise 400.
+  void add_failure(std::string_view name, int item_status);
+  // `type` is one of kReportTypes. XML has no declaration, as that must precede any heartbeat.
+  std::string render(std::string_view type) const;
+
+  std::string_view root;                                           // the XML element: "delete"
+  std::vector<std::pair<std::string_view, std::uint64_t>> counts;  // "Number Deleted"
+  int status = 200;
+  std::string message;
+  std::vector<std::pair<std::string, int>> failures;  // percent-encoded names with their statuses
+};
+
+}  // namespace gabion::gateway::swift::front
