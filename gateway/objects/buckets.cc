@@ -74,7 +74,9 @@ KnownBucket planned_bucket(const Backend& backend, const std::string& tenant, co
   out.record.set_name(bucket_record(backend.credentials, BucketName{tenant, bucket.name}));
   out.record.set_owner(tenant);
   out.shown = bucket.name;
-  out.ownership = bucket.ownership.value_or(backend.options.object_ownership);
+  // In Swift everything belongs to the account, whichever caller wrote it.
+  const Ownership usual = bucket.container ? Ownership::bucket_owner_enforced : backend.options.object_ownership;
+  out.ownership = bucket.ownership.value_or(usual);
   const std::string block = backend.credentials.traits(tenant).public_access;
   if (!block.empty()) out.block = *decode_public_access_block(block);
   return out;

@@ -15,6 +15,7 @@
 #include "common/task.h"
 #include "gateway/iam/identity.h"
 #include "gateway/objects/bucket_access.h"
+#include "gateway/objects/names.h"
 #include "gateway/objects/outcome.h"
 #include "gateway/policy/question.h"
 #include "gateway/usage/meter.h"
@@ -151,6 +152,7 @@ class Call {
   iam::IdentityPtr identity;             // nullptr: anonymous, or a service
   std::string access_key;                // that the caller authenticated with, for the audit log and policies
   std::optional<ServiceCaller> service;  // absent: a client sent it
+  std::optional<BucketRef> scope;        // all else is denied, also behind links. An empty name is the whole tenant
   bool agrees_to_pay = false;            // for buckets where the requester pays
   OpaqueIds version_ids;                 // how callers see version ids
   TimePoint received;                    // when everything needed for authorization had arrived

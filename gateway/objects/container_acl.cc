@@ -120,6 +120,8 @@ bool is_public_container_acl(std::string_view acl) {
 }
 
 policy::Answer ask_container_acl(const Container& container, const AclQuestion& question) {
+  // As in Swift, older versions are for those who have access to the account.
+  if (question.action.ends_with("ObjectVersion")) return policy::Answer::none;
   if (is_among(kObjectWrites, question.action)) return answer_of(any_names_caller(split(container.write_acl(), ','), question));
   const bool lists = is_among(kListingReads, question.action);
   if (!lists && !is_among(kObjectReads, question.action)) return policy::Answer::none;

@@ -28,6 +28,7 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   identity = outer.identity;
   access_key = outer.access_key;
   service = outer.service;
+  scope = outer.scope;
   agrees_to_pay = outer.agrees_to_pay;
   version_ids = outer.version_ids;
   received = backend_.clock.now();

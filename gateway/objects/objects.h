@@ -154,6 +154,10 @@ class Objects {
   // A version as it is stored, for a caller that may do `action` to it. No link is resolved, and no key is needed.
   task<Outcome<metadata::Object>> inspect(const Call& call, std::string_view action, const ObjectRef& object,
                                           const ReadOptions& options) const;
+  // The current version as it is stored, for a caller that may write or delete it by `action`, and so needs no right to list to
+  // learn that it is missing. Absent if there is none or it has expired.
+  task<Outcome<std::optional<metadata::Version>>> find_changeable(const Call& call, std::string_view action,
+                                                                  const std::string& key) const;
   // Needs s3:GetObject, also for each target of a link. `action` may add a second one, such as s3:GetObjectAttributes.
   task<Outcome<OpenObject>> open(const Call& call, const ObjectRef& object, const ReadOptions& options,
                                  std::string_view action = {}) const;

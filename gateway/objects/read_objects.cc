@@ -88,6 +88,16 @@ task<Outcome<metadata::Object>> Objects::inspect(const Call& call, std::string_v
   return find_requested(backend_, call, {action}, object, options);
 }
 
+task<Outcome<std::optional<metadata::Version>>> Objects::find_changeable(const Call& call, std::string_view action,
+                                                                         const std::string& key) const {
+  const KeyActions actions{action};
+  const VersionId current;
+  CO_CHECK(co_await require(backend_, call, actions, key, current));
+  CO_TRY(auto found, co_await current_version(backend_, call, key));
+  if (found && is_expired(backend_, *found)) found.reset();
+  co_return found;
+}
+
 task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& object, const ReadOptions& options,
                                         std::string_view action) const {
   const KeyActions actions = action.empty() ? KeyActions{"s3:GetObject"} : KeyActions{action, "s3:GetObject"};

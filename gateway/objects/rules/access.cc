@@ -164,6 +164,10 @@ bool is_about_policy(std::string_view action) {
   return action == "s3:GetBucketPolicy" || action == "s3:PutBucketPolicy" || action == "s3:DeleteBucketPolicy";
 }
 
+bool is_in_scope(const Call& call, std::string_view tenant, std::string_view bucket) {
+  return !call.scope || (call.scope->tenant == tenant && (call.scope->name.empty() || call.scope->name == bucket));
+}
+
 Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                      std::string_view key) {
   if (is_own(call, bucket.record)) {
@@ -184,7 +188,7 @@ Outcome<> authorize_tagged(const Backend& backend, const Call& call, const Known
 
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
                               std::string_view bucket) {
-  if (!call.identity) return Failure(s3::kAccessDenied);
+  if (!call.identity || !is_in_scope(call, tenant, bucket)) return Failure(s3::kAccessDenied);
   if (call.identity->tenant != tenant && backend.credentials.traits(tenant).suspended) return Failure(s3::kAccessDenied);
   const StatedFact region(call, "s3:locationconstraint", bucket.empty() ? std::nullopt : std::optional(backend.options.region));
   return authorize(backend, call, Asked{action, arn(bucket.empty() ? "*" : bucket, {}), tenant});
@@ -225,7 +229,12 @@ Outcome<> authorize_object(const Backend& backend, const Call& call, const Known
 
 Outcome<> authorize_absence(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view key) {
   const StatedFact prefix(call, "s3:prefix", std::string(key));
-  return authorize(backend, call, bucket, "s3:ListBucket", {});
+  auto allowed = authorize(backend, call, bucket, "s3:ListBucket", {});
+  if (allowed || !bucket.container) return allowed;
+  // Swift tells the readers of a container which objects are missing, also without ".rlistings".
+  const bool is_reader =
+      ask_container_acl(*bucket.container, acl_question(call, "s3:GetObject", &bucket)) == policy::Answer::allow;
+  return is_reader && authorize(backend, call, bucket, "s3:GetObject", key) ? Outcome<>() : allowed;
 }
 
 task<Outcome<KeyActions>> screen_stranger(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,

@@ -18,6 +18,8 @@ std::string_view of_version(std::string_view action);
 // What only identities of the bucket's tenant may do, whatever its policy grants to others: they could take the bucket over. The
 // root of the tenant always may, whatever the policy says.
 bool is_about_policy(std::string_view action);
+// See Call::scope. An empty `bucket` is the tenant as a whole.
+bool is_in_scope(const Call& call, std::string_view tenant, std::string_view bucket);
 
 // Whether the caller may do `action` ("s3:GetObject") to a key of the bucket, or to the bucket where `key` is empty.
 Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,

@@ -71,6 +71,7 @@ task<Outcome<KnownBucket>> find_bucket(const Backend& backend, const Call& call,
   const iam::Identity* who = call.identity.get();
   const std::string_view tenant = who ? std::string_view(who->tenant) : iam::kDefaultTenant;
   const BucketName name{ref.tenant.empty() ? tenant : std::string_view(ref.tenant), ref.name};
+  if (!is_in_scope(call, name.tenant, name.bucket)) co_return Failure(s3::kAccessDenied);
   KnownBucket out;
   out.shown = ref.tenant.empty() ? ref.name : ref.tenant + ":" + ref.name;
   auto found = co_await backend.metadata.bucket(call.context, bucket_record(backend.credentials, name));

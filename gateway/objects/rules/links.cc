@@ -69,25 +69,26 @@ bool is_symlink(const metadata::Version& version) { return version.link().kind()
 task<Outcome<>> follow_symlinks(const Backend& backend, const Call& call, const ReadOptions& options, Located& at,
                                 OpenObject& out) {
   out.symlink = at.object.version;
-  std::string expected_etag;  // of the first static link
   for (int depth = 0; is_symlink(at.object.version); ++depth) {
     if (depth == kSymlinkDepthMax) {
       co_return Failure(kBrokenLink, fmt::format("Too many levels of symbolic links, maximum allowed is {}", kSymlinkDepthMax));
     }
     const metadata::ObjectLink link = at.object.version.link();
-    if (expected_etag.empty()) expected_etag = link.etag();
     auto [name, key] = split_target(link.target());
     const BucketRef ref(link.account().empty() ? at.bucket.record.owner() : link.account(), std::move(name));
     const ObjectRef target(std::move(key));
     out.location = ref.tenant + "/" + link.target();
     auto found = co_await locate(backend, call, ref, target, options, at);
-    if (!found && found.error().code->status == 404) co_return no_such_key(target.key).with("Location", out.location);
-    CO_CHECK(found);
+    if (!found && found.error().code->status == 404) found = no_such_key(target.key);
+    if (!found) co_return std::move(found).error().with("Location", out.location);
+    // A static link to another static link repeats that link's ETag.
+    const metadata::Version& next = at.object.version;
+    const std::string actual = is_symlink(next) && !next.link().etag().empty() ? next.link().etag() : etag_text(next);
+    if (link.etag().empty() || link.etag() == actual) continue;
+    co_return Failure(kBrokenLink, fmt::format("The target's ETag is {}, but the symlink requires {}.", actual, link.etag()))
+        .with("Location", out.location);
   }
-  const std::string actual = etag_text(at.object.version);
-  if (expected_etag.empty() || expected_etag == actual) co_return Outcome<>();
-  co_return Failure(kBrokenLink, fmt::format("The target's ETag is {}, but the symlink requires {}.", actual, expected_etag))
-      .with("Location", out.location);
+  co_return Outcome<>();
 }
 
 task<Outcome<>> read_segment_list(const Backend& backend, const Call& call, OpenObject& object) {
