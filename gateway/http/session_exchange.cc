@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/text.h"
 #include "gateway/http/grammar.h"
 #include "gateway/http/response_head.h"
 
@@ -246,7 +247,7 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
   head.content_length = content_length;
   if (close_) {
     head.connection = "close";
-  } else if (parser_.is_http_10()) {
+  } else if (parser_.is_http_10() || equals_ignoring_case(head_.get("connection"), "keep-alive")) {
     head.connection = "keep-alive";
   }
   out_.clear();

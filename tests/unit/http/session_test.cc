@@ -277,6 +277,11 @@ TEST_CASE("Connection: close is obeyed and answered") {
   CHECK(s.closed());
 }
 
+TEST_CASE("keep-alive is confirmed to an HTTP/1.1 client that asks for it") {
+  SessionFixture s;
+  CHECK(has(s.exchange("GET /x HTTP/1.1\r\nHost: h\r\nConnection: Keep-Alive\r\n\r\n"), "\r\nConnection: keep-alive\r\n"));
+}
+
 TEST_CASE("HTTP/1.0 closes unless it asks for keep-alive") {
   SessionFixture a;
   CHECK(has(a.exchange("GET /x HTTP/1.0\r\n\r\n"), "\r\nConnection: close\r\n"));
