@@ -20,6 +20,7 @@ DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "g
 S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", "gateway/upkeep/lifecycle.pb.h",
                              "gateway/upkeep/notifications.pb.h"]
 SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
+SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
@@ -59,6 +60,7 @@ LAYERS = {
     "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h",
                                 "gateway/objects/encryption.pb.h"],
     **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h"] for folder in SWIFT_FRONT},
+    **{folder: DIALECT + SWIFT_CORE + SWIFT_FRONT for folder in SWIFT_CORE},
     "tools": BASE + ["server/node.h", "server/config", "tools/admin", "tools/bench"],
     "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h"],
     "tools/bench": NET + ["client/s3"],

@@ -1,0 +1,122 @@
+// GET and HEAD of an account. Its totals need every container, so the listing is selected from all of them in memory.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "common/text.h"
+#include "gateway/iam/accounts.h"
+#include "gateway/swift/account/account_acl.h"
+#include "gateway/swift/account/account_settings.h"
+#include "gateway/swift/container/container_settings.h"
+#include "gateway/swift/formats.h"
+#include "gateway/swift/listing.h"
+#include "gateway/swift/routes.h"
+
+namespace gabion::gateway::swift {
+namespace {
+
+struct ListedContainer {
+  std::string name;
+  objects::BucketSize size;
+  WallMicros modified = 0;
+  std::string policy;
+};
+
+task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& service, const Request& request) {
+  const objects::Buckets& buckets = service.layer.buckets;
+  std::vector<ListedContainer> out;
+  objects::BucketQuery query;
+  query.tenant = request.tenant;
+  while (true) {
+    CO_TRY(const auto page, co_await buckets.list(request, query));
+    CO_TRY(const auto sizes, co_await buckets.sizes(request, page));
+    for (std::size_t i = 0; i < page.size(); ++i) {
+      CO_TRY(const auto settings, co_await buckets.container_of(request, page[i]));
+      out.push_back({std::string(objects::name_in_tenant(page[i].name())), sizes[i], container_modified(page[i], settings.get()),
+                     storage_policy_of(service, page[i], settings.get())});
+    }
+    if (page.size() < query.limit) break;
+    query.after = page.back().name();
+  }
+  // Some records of the default tenant have a prefix, so their order is not that of the names.
+  std::ranges::sort(out, {}, &ListedContainer::name);
+  co_return out;
+}
+
+void set_account_totals(Request& request, const std::vector<ListedContainer>& containers) {
+  struct Totals {
+    std::uint64_t containers = 0, objects = 0, bytes = 0;
+  };
+  std::map<std::string, Totals> by_prefix{{"X-Account-", Totals()}};
+  for (const ListedContainer& container : containers) {
+    for (const std::string& prefix : {std::string("X-Account-"), fmt::format("X-Account-Storage-Policy-{}-", container.policy)}) {
+      Totals& totals = by_prefix[prefix];
+      ++totals.containers;
+      totals.objects += container.size.objects;
+      totals.bytes += container.size.bytes;
+    }
+  }
+  for (const auto& [prefix, totals] : by_prefix) {
+    request.set_header(prefix + "Container-Count", std::to_string(totals.containers));
+    request.set_header(prefix + "Object-Count", std::to_string(totals.objects));
+    request.set_header(prefix + "Bytes-Used", std::to_string(totals.bytes));
+  }
+}
+
+void set_account_headers(Request& request, AccountSettings settings, const iam::Limits& limits, bool is_owner) {
+  request.set_header("X-Timestamp", timestamp_text(settings.created));
+  Pairs& items = *settings.stored.mutable_metadata();
+  const auto is_hidden = [&](const metadata::Pair& pair) { return !is_owner && is_temp_url_key(pair.name()); };
+  items.erase(std::remove_if(items.begin(), items.end(), is_hidden), items.end());
+  set_metadata_headers(request, MetadataOf::account, items);
+  const std::string acl = format_account_acl(settings.stored);
+  if (is_owner && !acl.empty()) request.set_header("X-Account-Access-Control", acl);
+  if (limits.has_bytes()) {
+    request.set_header("X-Account-Quota-Bytes", std::to_string(limits.bytes()));
+    request.set_header("X-Account-Meta-Quota-Bytes", std::to_string(limits.bytes()));
+  }
+  if (limits.has_objects()) request.set_header("X-Account-Quota-Count", std::to_string(limits.objects()));
+}
+
+void write_containers(ListingWriter& writer, std::vector<ListedContainer> containers, const ListingQuery& query) {
+  if (query.reverse) std::ranges::reverse(containers);
+  // A page may have ended with a subdir, which the next one must not repeat.
+  std::string_view last_subdir = query.reverse ? query.before : query.after;
+  for (const ListedContainer& container : containers) {
+    if (writer.entries() == query.limit) return;
+    const std::string_view name = container.name;
+    if (!name.starts_with(query.prefix) || name <= query.after || (!query.before.empty() && name >= query.before)) continue;
+    const std::size_t cut = query.delimiter.empty() ? std::string_view::npos : name.find(query.delimiter, query.prefix.size());
+    if (cut != std::string_view::npos) {
+      const std::string_view subdir = name.substr(0, cut + query.delimiter.size());
+      if (std::exchange(last_subdir, subdir) != subdir) writer.subdir(subdir);
+    } else if (writer.begin_entry(name)) {
+      writer.number("count", container.size.objects);
+      writer.number("bytes", container.size.bytes);
+      writer.time("last_modified", container.modified);
+      writer.text("storage_policy", container.policy);
+      writer.end_entry();
+    }
+  }
+}
+
+}  // namespace
+
+task<Outcome<>> get_account(const Service& service, Request& request) {
+  CO_CHECK(co_await open_account(service, request, "s3:ListAllMyBuckets"));
+  CO_TRY(const ListingQuery query, read_listing_query(request, false));
+  // This also waits for changes that were made through other nodes.
+  const auto tenant = co_await service.accounts.tenant(request.context, request.tenant);
+  if (!tenant) co_return account_failure(request, tenant.error());
+  CO_TRY(AccountSettings settings, read_account_settings(service, request, request.tenant));
+  CO_TRY(auto containers, co_await read_containers(service, request));
+  set_account_totals(request, containers);
+  set_account_headers(request, std::move(settings), (*tenant)->data().tenant.limits(), owns_account(service, request));
+  ListingWriter writer(query.type, "account", request.target.account);
+  if (request.head.method == "GET") write_containers(writer, std::move(containers), query);
+  co_return co_await writer.respond(request);
+}
+
+}  // namespace gabion::gateway::swift

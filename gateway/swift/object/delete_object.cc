@@ -1,0 +1,176 @@
+// DELETE of an object, of one of its versions, or of a static large object with its segments.
+#include <algorithm>
+#include <set>
+
+#include "common/text.h"
+#include "gateway/objects/inner_call.h"
+#include "gateway/objects/versions.h"
+#include "gateway/swift/formats.h"
+#include "gateway/swift/object/archive.h"
+#include "gateway/swift/object/large_objects.h"
+#include "gateway/swift/object/object_headers.h"
+#include "gateway/swift/routes.h"
+
+namespace gabion::gateway::swift {
+namespace {
+
+constexpr std::string_view kDeleteAction = "s3:DeleteObject";
+constexpr std::size_t kDeletedSegmentsMax = 100'000;  // of one request, through all nested manifests
+
+struct Deletion {
+  bool existed = false;
+  objects::Removed removed;
+};
+
+task<Outcome<>> open_for_deleting(const Service& service, objects::Call& call, objects::BucketRef container,
+                                  const objects::ObjectRef& object) {
+  objects::Intent intent(kDeleteAction, object.key);
+  if (object.version) intent.version = *object.version;
+  co_return co_await service.layer.buckets.open(call, container, intent);
+}
+
+// Unlike S3, Swift tells whether there was an object.
+task<Outcome<Deletion>> remove_object(const Service& service, const objects::Call& call, objects::Removal removal) {
+  const objects::ObjectRef& object = removal.object;
+  const metadata::Versioning versioning = call.bucket.record.versioning();
+  const bool is_current = !object.version || (*object.version == "null" && versioning == metadata::VERSIONING_NEVER);
+  if (is_current && has_archive(call)) {
+    CO_TRY(const bool restored, co_await archive_deletion(service, call, object.key));
+    if (restored) co_return Deletion{true, std::nullopt};
+  }
+  Deletion out;
+  const bool adds_marker = is_current && versioning != metadata::VERSIONING_NEVER;
+  if (adds_marker) {
+    CO_TRY(const auto current, co_await service.layer.objects.find_changeable(call, kDeleteAction, object.key));
+    out.existed = current.has_value();
+    if (!out.existed && versioning == metadata::VERSIONING_SUSPENDED) co_return out;
+  }
+  const objects::RemoveOptions options;
+  CO_TRY(out.removed, co_await service.layer.objects.remove(call, removal, options));
+  if (adds_marker || !out.removed) co_return out;
+  const WallMicros expiry = is_current ? out.removed->delete_at_us() : 0;
+  out.existed = expiry == 0 || expiry > service.layer.clock().wall();
+  co_return out;
+}
+
+// X-If-Delete-At: only the version with this expiry may be deleted.
+task<Outcome<>> require_expiry(const Service& service, const Request& request, std::string_view text, objects::Removal& removal) {
+  const auto seconds = parse_u64(text);
+  if (!seconds) co_return bad_request("Bad X-If-Delete-At header value");
+  objects::ReadOptions options;
+  options.with_content = false;
+  CO_TRY(const auto found, co_await service.layer.objects.inspect(request, kDeleteAction, removal.object, options));
+  if (found.version.delete_at_us() / kMicrosPerSecond != *seconds) {
+    co_return Failure(kUnmet, "X-If-Delete-At and X-Delete-At do not match");
+  }
+  if (!removal.object.version) removal.conditions.emplace().set_if_sequence(found.version.sequence());
+  co_return Outcome<>();
+}
+
+// Deletes the segments before the manifest that names them, and keeps a manifest if one of them fails. So a retry finds the rest.
+class LargeObjectDeletion {
+ public:
+  LargeObjectDeletion(const Service& service, Request& request) : service_(service), request_(request) {}
+
+  task<Outcome<>> run(objects::ObjectRef object) {
+    CO_CHECK(co_await request_.begin_report(200, "delete", false));
+    const ObjectPath path(request_.target.container, object.key);
+    seen_.insert(path);
+    const auto result = co_await remove_tree(path, std::move(object.version), 0);
+    request_.report.fields["Number Deleted"] = deleted_;
+    request_.report.fields["Number Not Found"] = not_found_;
+    CO_CHECK(result);
+    co_return co_await request_.respond_report(status_, {});
+  }
+
+ private:
+  task<Outcome<std::vector<objects::Segment>>> segments_of(const objects::Source& source, int depth) {
+    if (depth > objects::kLargeObjectDepthMax) co_return Failure(kConflict, "The manifests are nested too deeply");
+    CO_TRY(const objects::OpenObject object, co_await service_.layer.objects.open(request_, source));
+    // Clients take these for large objects too, but they have no segments of their own.
+    const bool stands_alone = is_multipart(object.version()) || is_link(object.version(), metadata::LINK_SYMLINK);
+    if (depth == 0 && !stands_alone && !is_link(object.version(), metadata::LINK_STATIC))
+      co_return bad_request("Not an SLO manifest");
+    co_return co_await read_segments(service_, request_, object);
+  }
+
+  // Fails only if the whole request must end.
+  task<Outcome<>> remove_tree(const ObjectPath& path, std::optional<std::string> version, int depth) {
+    const objects::Source source = stored_source({request_.tenant, path.container}, objects::ObjectRef(path.object, version));
+    const auto segments = co_await segments_of(source, depth);
+    if (!segments) {
+      count_failure(path, segments.error());
+      co_return Outcome<>();
+    }
+    const std::size_t errors = request_.report.errors.size();
+    for (const objects::Segment& segment : *segments) {
+      const ObjectPath child(segment.bucket, segment.key);
+      if (child.object.empty() || !seen_.insert(child).second) continue;
+      if (seen_.size() > kDeletedSegmentsMax) co_return bad_request("Too many segments to delete in one request");
+      CO_CHECK(co_await (segment.large ? remove_tree(child, std::nullopt, depth + 1) : remove_one(child, std::nullopt)));
+    }
+    if (request_.report.errors.size() == errors) co_return co_await remove_one(path, std::move(version));
+    co_return Outcome<>();
+  }
+
+  task<Outcome<>> remove_one(const ObjectPath& path, std::optional<std::string> version) {
+    if (!co_await request_.keep_alive()) co_return Failure(s3::kIncompleteBody);
+    objects::InnerCall step(service_.layer, request_, objects::Step("DeleteObject", "DELETE", path.container, path.object));
+    objects::Removal removal;
+    removal.object = objects::ObjectRef(path.object, std::move(version));
+    Outcome<> result = co_await open_for_deleting(service_, step, {request_.tenant, path.container}, removal.object);
+    if (result) {
+      const auto deletion = co_await remove_object(service_, step, removal);
+      if (!deletion) result = deletion.error();
+      if (deletion && !deletion->existed) result = Failure(s3::kNoSuchKey);
+    }
+    result = co_await step.finish(std::move(result));
+    if (result) {
+      ++deleted_;
+    } else {
+      count_failure(path, result.error());
+    }
+    co_return Outcome<>();
+  }
+
+  void count_failure(const ObjectPath& path, const Failure& failure) {
+    if (is_missing(failure)) {
+      ++not_found_;
+      return;
+    }
+    const int status = rejection_of(failure, request_.has_token).status;
+    status_ = std::max(status_, status >= 500 ? 502 : 400);
+    request_.report.errors.emplace_back(quote("/" + path.text()),
+                                        failure.code == &kBadRequest ? failure.message : status_line(status));
+  }
+
+  const Service& service_;
+  Request& request_;
+  std::set<ObjectPath> seen_;
+  std::uint64_t deleted_ = 0;
+  std::uint64_t not_found_ = 0;
+  int status_ = 200;
+};
+
+}  // namespace
+
+task<Outcome<>> delete_object(const Service& service, Request& request) {
+  objects::Removal removal;
+  CO_TRY(removal.object, named_object(request));
+  CO_CHECK(co_await open_for_deleting(service, request, request.container(), removal.object));
+  if (request.target.get("multipart-manifest") == "delete") {
+    LargeObjectDeletion deletion(service, request);
+    co_return co_await deletion.run(std::move(removal.object));
+  }
+  if (const std::string* expiry = request.head.find("x-if-delete-at")) {
+    CO_CHECK(co_await require_expiry(service, request, *expiry, removal));
+  }
+  CO_TRY(const Deletion deletion, co_await remove_object(service, request, removal));
+  if (deletion.removed && (removal.object.version || !deletion.removed->version_id().empty())) {
+    request.set_header("X-Object-Version-Id", objects::version_text(request.version_ids, deletion.removed->version_id()));
+  }
+  if (!deletion.existed) co_return Failure(removal.object.version ? s3::kNoSuchVersion : s3::kNoSuchKey);
+  co_return co_await request.respond_empty(204);
+}
+
+}  // namespace gabion::gateway::swift

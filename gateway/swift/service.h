@@ -1,0 +1,20 @@
+// Service is what the operations of the Swift API work with. Thread-safe; everything that it refers to must outlive it.
+#pragma once
+
+#include "gateway/objects/layer.h"
+
+namespace gabion::gateway::iam {
+class Accounts;
+}
+
+namespace gabion::gateway::swift {
+
+class Authenticator;
+
+struct Service {
+  const objects::Layer& layer;
+  iam::Accounts& accounts;
+  const Authenticator& authenticator;
+};
+
+}  // namespace gabion::gateway::swift

@@ -1,0 +1,147 @@
+// Swift accounts, and what the handler does for every request.
+#include "tests/unit/swift/swift_world.h"
+
+namespace gabion::test {
+namespace {
+
+TEST_CASE("swift: a request needs a valid token, and one of the account") {
+  SwiftWorld world;
+  CHECK(world.head("").status == 204);
+  world.token = world.add_tenant("other");
+  CHECK(world.get("").status == 403);
+  CHECK(world.get("/missing").status == 403);
+  world.token = "AUTH_tkforged";
+  CHECK(world.get("").status == 401);
+  world.token.clear();
+  world.root = "/v1/AUTH_a%22%0Ab";
+  const Answer anonymous = world.get("");
+  CHECK(anonymous.status == 401);
+  CHECK(anonymous.header("www-authenticate") == R"(Swift realm="AUTH_a%22%0Ab")");
+}
+
+TEST_CASE("swift: an account name without the prefix is not the caller's own account") {
+  SwiftWorld world;
+  world.put("/photos");
+  world.put("/photos/a", "text");
+  CHECK(world.put("/photos/b", "", {{"x-copy-from", "photos/a"}, {"x-copy-from-account", "acme"}}).status == 403);
+  world.root = "/v1/acme";
+  CHECK(world.get("/photos/a").status == 403);
+}
+
+TEST_CASE("swift: below its feature level the API names the command that enables it") {
+  SwiftWorld world;
+  world.level_reached = false;
+  const Answer answer = world.put("/photos");
+  CHECK(answer.status == 501);
+  CHECK(answer.body.find("gabion admin upgrade finish") != std::string::npos);
+}
+
+TEST_CASE("swift: responses carry a transaction id, and requests are audited and counted") {
+  SwiftWorld world;
+  MetricsRegistry registry;
+  world.metrics.register_in(registry);
+  world.put("/photos");
+  CHECK(world.put("/photos/a?temp_url_sig=secret", "text").header("x-trans-id").starts_with("tx000004442587fb7d0a2f9-"));
+  const FakeTrail::Kept& record = world.trail.kept.back();
+  CHECK(std::tie(record.type, record.operation, record.tenant) == std::tuple("swift", "PutObject", "acme"));
+  CHECK(std::tie(record.bucket, record.key, record.path, record.status) == std::tuple("photos", "a", "", 201));
+  CHECK(registry.render().find(R"(gabion_swift_requests_total{operation="PutObject",status="2xx"} 1)") != std::string::npos);
+  CHECK(world.send("LICK", "/photos").header("allow") == "GET, HEAD, PUT, POST, DELETE, OPTIONS");
+  CHECK(world.put("").status == 405);
+}
+
+TEST_CASE("swift: /info lists the limits and the storage policies, and no container sync") {
+  SwiftWorld world;
+  world.data.classes.insert("STANDARD_IA");
+  world.root.clear();
+  world.token.clear();
+  const boost::json::object info = boost::json::parse(world.get("/info").body).as_object();
+  CHECK(boost::json::serialize(info.at("swift").at("policies")) ==
+        R"([{"name":"STANDARD","aliases":"STANDARD","default":true},{"name":"STANDARD_IA","aliases":"STANDARD_IA"}])");
+  CHECK(info.at("slo").at("max_manifest_segments") == 1000);
+  CHECK(info.contains("tempurl"));
+  CHECK_FALSE(info.contains("container_sync"));
+}
+
+TEST_CASE("swift: an account lists its containers with exact totals") {
+  SwiftWorld world;
+  CHECK(world.get("").status == 204);
+  CHECK(world.get("?format=json").body == "[]");
+  for (const char* name : {"/b-1", "/a", "/b-2", "/C"}) world.put(name);
+  world.put("/a/x", "12345");
+  world.put("/b-1/y", "123");
+  const Answer all = world.get("");
+  CHECK(all.body == "C\na\nb-1\nb-2\n");
+  CHECK(all.header("x-account-container-count") == "4");
+  CHECK(all.header("x-account-object-count") == "2");
+  CHECK(all.header("x-account-bytes-used") == "8");
+  CHECK(all.header("x-account-storage-policy-standard-bytes-used") == "8");
+  CHECK(world.get("?delimiter=-&reverse=on").body == "b-\na\nC\n");
+  CHECK(world.get("?delimiter=-&marker=b-").status == 204);
+  CHECK(world.get("?marker=C&end_marker=b-2&limit=1").body == "a\n");
+  CHECK(world.list("?prefix=a").at(0).at("bytes") == 5);
+  CHECK(world.get("?limit=10001").status == 412);
+}
+
+TEST_CASE("swift: container names that look like another tenant's or an internal bucket stay in their account") {
+  SwiftWorld world;
+  world.put("/photos");
+  world.put("/photos/a", "private");
+  world.use_default_tenant();
+  for (const char* name : {"/zebra", "/acme:photos", "/$usage"}) CHECK(world.put(name).status == 201);
+  CHECK(world.get("/acme:photos/a").status == 404);
+  CHECK(world.get("").body == "$usage\nacme:photos\nzebra\n");
+}
+
+TEST_CASE("swift: account metadata is merged, and its limits hold for the sum") {
+  SwiftWorld world;
+  world.post("", {{"x-account-meta-one", "1"}, {"x-account-meta-two", "2"}, {"x-account-meta-three", "3"}});
+  CHECK(world.post("", {{"x-account-meta-one", ""}, {"x-remove-account-meta-two", "x"}}).status == 204);
+  const Answer answer = world.head("");
+  CHECK_FALSE(answer.has("x-account-meta-one"));
+  CHECK_FALSE(answer.has("x-account-meta-two"));
+  CHECK(answer.header("x-account-meta-three") == "3");
+  SwiftWorld::Headers many;
+  for (int i = 0; i < 90; ++i) many.push_back({"x-account-meta-" + std::to_string(i), "v"});
+  const Answer refused = world.post("", many);
+  CHECK(std::tie(refused.status, refused.body) == std::tuple(400, "Too many metadata items; max 90"));
+}
+
+TEST_CASE("swift: the account ACL has three levels, and only admins see secrets") {
+  SwiftWorld world;
+  const std::string reader = world.add_user("ann"), writer = world.add_user("bob"), admin = world.add_user("cy");
+  const std::string acl = R"({"admin":["acme:cy"],"read-only":["acme:ann"],"read-write":["acme:bob"]})";
+  REQUIRE(world.post("", {{"x-account-access-control", acl}, {"x-account-meta-temp-url-key", "secret"}}).status == 204);
+  world.token = reader;
+  CHECK(world.head("").status == 204);
+  CHECK(world.put("/photos").status == 403);
+  world.token = writer;
+  CHECK(world.put("/photos").status == 201);
+  CHECK(world.post("", {{"x-account-meta-a", "b"}}).status == 403);
+  CHECK_FALSE(world.head("").has("x-account-meta-temp-url-key"));
+  CHECK_FALSE(world.head("").has("x-account-access-control"));
+  world.token = admin;
+  CHECK(world.head("").header("x-account-meta-temp-url-key") == "secret");
+  CHECK(world.head("").header("x-account-access-control") == acl);
+  CHECK(world.post("", {{"x-account-access-control", "{}"}}).status == 204);
+  CHECK(world.head("").status == 403);
+}
+
+TEST_CASE("swift: only the cluster's root sets account quotas, which are the tenant's limits") {
+  SwiftWorld world;
+  world.put("/photos");
+  CHECK(world.post("", {{"x-account-quota-bytes", "1"}}).status == 403);
+  CHECK(world.post("", {{"x-remove-account-meta-quota-bytes", "x"}}).status == 403);
+  world.token = world.operator_token;
+  CHECK(world.post("", {{"x-account-meta-quota-bytes", "123"}, {"x-account-quota-count", "0"}}).status == 204);
+  CHECK(world.directory.tenant("acme")->data().tenant.limits().bytes() == 123);
+  CHECK(world.head("").header("x-account-quota-count") == "0");
+  CHECK(world.post("", {{"x-account-quota-bytes", "-1"}}).status == 400);
+  CHECK(world.post("", {{"x-account-quota-bytes-policy-standard", "1"}}).status == 400);
+  CHECK(world.post("", {{"x-remove-account-quota-bytes", "x"}}).status == 204);
+  CHECK_FALSE(world.head("").has("x-account-quota-bytes"));
+  CHECK(world.get("/photos").status == 403);
+}
+
+}  // namespace
+}  // namespace gabion::test
