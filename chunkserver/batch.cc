@@ -47,18 +47,21 @@ Result<void> Batch::put(const NewShard& shard) {
                                    .length = shard.length});
 }
 
-Result<void> Batch::remove(const ShardKey& key) {
-  TRY(const auto known, update_.find(key));
-  if (!known) return {};
-  const RecordHead head{.kind = RecordKind::tombstone,
-                        .key = key,
-                        .sequence = next_sequence_++,
-                        .first = known->oldest,
-                        .last = known->segment};
-  append_head(head, {});
-  append_padding(head);
-  update_.remove(key, *known);
-  update_.count_tombstone(name_.number);
+Result<void> Batch::remove(std::span<const ShardKey> keys) {
+  TRY(const auto entries, update_.find_many(keys));
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const auto& known = entries[i];
+    if (!known || update_.has_removed(keys[i])) continue;  // a key may be named twice
+    const RecordHead head{.kind = RecordKind::tombstone,
+                          .key = keys[i],
+                          .sequence = next_sequence_++,
+                          .first = known->oldest,
+                          .last = known->segment};
+    append_head(head, {});
+    append_padding(head);
+    update_.remove(keys[i], *known);
+    update_.count_tombstone(name_.number);
+  }
   return {};
 }
 

@@ -36,7 +36,7 @@ class Batch {
   Batch(Batch&&) = default;  // no copy, whose pieces would point into the original
 
   Result<void> put(const NewShard& shard);
-  Result<void> remove(const ShardKey& key);
+  Result<void> remove(std::span<const ShardKey> keys);
   // Left out when the shard has been replaced or removed since `from` was looked at.
   Result<void> move(SegmentNumber from, const MovedRecord& record);
 

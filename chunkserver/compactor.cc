@@ -105,12 +105,13 @@ Result<bool> Compactor::worth_keeping(SegmentNumber number, const ScannedRecord&
   return entry && entry->segment == number && entry->offset == record.offset;
 }
 
-Result<std::uint64_t> Compactor::bytes_worth_keeping(File& file, SegmentNumber number, std::uint64_t size) {
+Result<std::uint64_t> Compactor::tombstone_bytes_worth_keeping(File& file, SegmentNumber number, std::uint64_t size) {
   std::uint64_t bytes = 0;
   SegmentScanner scanner(file, {drive_, number}, size, 0, Payloads::skip);
   while (true) {
     TRY(const auto record, scanner.next());
     if (!record) return bytes;
+    if (record->head.kind != RecordKind::tombstone) continue;
     TRY(const bool keep, worth_keeping(number, *record));
     if (keep) bytes += record_bytes(record->head.length);
   }
@@ -119,11 +120,17 @@ Result<std::uint64_t> Compactor::bytes_worth_keeping(File& file, SegmentNumber n
 task<Result<bool>> Compactor::compact(SegmentNumber number) {
   CO_TRY(const std::shared_ptr<File> file, files_.open(number));
   CO_TRY(const std::uint64_t size, file->size());
-  CO_TRY(const std::uint64_t kept, bytes_worth_keeping(*file, number, size));
-  const bool enough = static_cast<double>(size - kept) >= threshold() * static_cast<double>(size);
+  // The index counts the live shards, so a segment that has neither those nor tombstones is removed without being read.
+  const SegmentStats stats = table_.get(number);
+  std::uint64_t kept = stats.live_bytes;
+  if (stats.tombstone_bytes != 0) {
+    CO_TRY(const std::uint64_t tombstones, tombstone_bytes_worth_keeping(*file, number, size));
+    kept += tombstones;
+  }
+  const bool enough = static_cast<double>(size - std::min(size, kept)) >= threshold() * static_cast<double>(size);
   if (!enough && !is_due(table_.get(number))) co_return false;
   if (kept != 0) CO_CHECK(co_await move_all(file, number, size));
-  CO_CHECK(co_await writer_.retire(number));
+  CO_CHECK(co_await writer_.retire(number, stats.tombstone_bytes));
   co_return true;
 }
 

@@ -41,7 +41,7 @@ class Compactor {
   double threshold();
   Result<bool> worth_keeping(SegmentNumber number, const ScannedRecord& record);
   task<Result<bool>> compact(SegmentNumber number);
-  Result<std::uint64_t> bytes_worth_keeping(File& file, SegmentNumber number, std::uint64_t size);
+  Result<std::uint64_t> tombstone_bytes_worth_keeping(File& file, SegmentNumber number, std::uint64_t size);
   task<Result<void>> move_all(std::shared_ptr<File> file, SegmentNumber number, std::uint64_t size);
   Result<MovedRecord> read_record(File& file, SegmentNumber number, const ScannedRecord& record);
 

@@ -88,8 +88,9 @@ task<Result<void>> DriveWriter::move(SegmentNumber from, std::vector<MovedRecord
   co_return co_await submit(std::move(work));
 }
 
-task<Result<void>> DriveWriter::retire(SegmentNumber segment) {
+task<Result<void>> DriveWriter::retire(SegmentNumber segment, std::uint64_t tombstone_bytes) {
   auto work = std::make_shared<Work>();
+  work->tombstone_bytes = tombstone_bytes;
   work->kind = Kind::retire;
   work->segment = segment;
   co_return co_await submit(std::move(work));
@@ -257,7 +258,7 @@ Result<Batch> DriveWriter::make_batch(const Works& works, const LogPlace& place,
   Batch batch(index_, table_, drive_, place, from, heads);
   for (const auto& work : works) {
     if (work->kind == Kind::put) TRY_OK(batch.put(work->shard));
-    for (const ShardKey& key : work->keys) TRY_OK(batch.remove(key));
+    if (work->kind == Kind::remove) TRY_OK(batch.remove(work->keys));
     for (const MovedRecord& record : work->records) TRY_OK(batch.move(work->segment, record));
   }
   return batch;
@@ -301,7 +302,7 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
 
 Result<void> DriveWriter::control(const Work& work) {
   switch (work.kind) {
-    case Kind::retire: return retire_now(work.segment);
+    case Kind::retire: return retire_now(work.segment, work.tombstone_bytes);
     case Kind::end_segment: return end_segment_now();
     case Kind::rebuild: return rebuild_now();
     default: return close_now();
@@ -322,12 +323,14 @@ Result<void> DriveWriter::rebuild_now() {
 
 // The index forgets the segment durably before the segment goes: were an older state of the index to come back after a
 // crash, it would point into what is gone, and the tombstone that says so might be gone as well.
-Result<void> DriveWriter::retire_now(SegmentNumber segment) {
+Result<void> DriveWriter::retire_now(SegmentNumber segment, std::uint64_t tombstone_bytes) {
   GABION_CHECK(segment < newest_, "the newest segment cannot be retired");
   const SegmentStats stats = table_.get(segment);
   if (stats.live_shards != 0 && !planted(Bug::compaction_drops_newest)) {
     return Error(Errc::conflict, "the segment still holds shards");
   }
+  // Counts that were read during a rebuild of the index are too low.
+  if (stats.tombstone_bytes > tombstone_bytes) return Error(Errc::conflict, "the segment has tombstones that were not examined");
   IndexBatch changes;
   changes.segments[segment] = std::nullopt;
   changes.position = position_;

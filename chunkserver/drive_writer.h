@@ -37,8 +37,9 @@ class DriveWriter {
   task<Result<void>> remove(std::vector<ShardKey> keys);
   // Appends what compaction found worth keeping in segment `from`. Not held to the reserve.
   task<Result<void>> move(SegmentNumber from, std::vector<MovedRecord> records);
-  // Removes a segment that nothing points into any more; conflict when something does.
-  task<Result<void>> retire(SegmentNumber segment);
+  // Removes a segment that nothing points into any more; conflict when something does, or when it has more
+  // tombstones than the caller knew of.
+  task<Result<void>> retire(SegmentNumber segment, std::uint64_t tombstone_bytes);
   // The newest segment grows no more, so that it can be compacted as well.
   task<Result<void>> end_segment();
   // Makes the index anew from the segments, if it is still known to be damaged.
@@ -78,7 +79,7 @@ class DriveWriter {
   bool has_room_to_spare();
   void refuse_puts_without_space(Works& works);
   Result<void> control(const Work& work);
-  Result<void> retire_now(SegmentNumber segment);
+  Result<void> retire_now(SegmentNumber segment, std::uint64_t tombstone_bytes);
   Result<void> end_segment_now();
   Result<void> rebuild_now();
   Result<void> close_now();

@@ -9,6 +9,19 @@ Result<std::optional<IndexEntry>> IndexUpdate::find(const ShardKey& key) {
   return index_.find(key, ReadMode::wait);
 }
 
+Result<std::vector<std::optional<IndexEntry>>> IndexUpdate::find_many(std::span<const ShardKey> keys) {
+  TRY(auto entries, index_.find_many(keys));
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (const auto it = changed_.find(keys[i]); it != changed_.end()) entries[i] = it->second;
+  }
+  return entries;
+}
+
+bool IndexUpdate::has_removed(const ShardKey& key) const {
+  const auto it = changed_.find(key);
+  return it != changed_.end() && !it->second;
+}
+
 SegmentStats& IndexUpdate::stats(SegmentNumber segment) {
   auto& slot = batch_.segments[segment];
   if (!slot) slot = table_.get(segment);

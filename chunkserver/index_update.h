@@ -17,6 +17,9 @@ class IndexUpdate {
   IndexUpdate(ShardIndex& index, const SegmentTable& table, WallMicros now) : index_(index), table_(table), now_(now) {}
 
   Result<std::optional<IndexEntry>> find(const ShardKey& key);
+  Result<std::vector<std::optional<IndexEntry>>> find_many(std::span<const ShardKey> keys);
+  // Whether the changes collected so far have removed the shard.
+  bool has_removed(const ShardKey& key) const;
   // A put: the shard stands at this place now, and what it had before is garbage. Sets entry.oldest.
   Result<void> place(const ShardKey& key, IndexEntry entry);
   // Removes the shard; `known` is what find() gave.

@@ -5,6 +5,9 @@
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
+#include <array>
+
 #include "common/log.h"
 #include "common/rocks/retrying_env.h"
 
@@ -29,12 +32,16 @@ constexpr std::size_t kShardKeyBytes = 1 + 16 + 1;
 void append_u64(std::string& out, std::uint64_t value) { out.append(reinterpret_cast<const char*>(&value), sizeof value); }
 void append_u32(std::string& out, std::uint32_t value) { out.append(reinterpret_cast<const char*>(&value), sizeof value); }
 
-std::string shard_key(const ShardKey& key) {
-  std::string out(1, kShardPrefix);
-  out.append(key.block.raw());
-  out.push_back(static_cast<char>(key.index));
-  return out;
-}
+struct RawShardKey {
+  explicit RawShardKey(const ShardKey& key) {
+    bytes.front() = kShardPrefix;
+    std::memcpy(bytes.data() + 1, key.block.bytes.data(), key.block.bytes.size());
+    bytes.back() = static_cast<char>(key.index);
+  }
+  rocksdb::Slice slice() const { return {bytes.data(), bytes.size()}; }
+
+  std::array<char, kShardKeyBytes> bytes;
+};
 
 ShardKey parse_shard_key(std::string_view raw) {
   ShardKey key;
@@ -150,6 +157,9 @@ rocksdb::Options RocksShared::options() const {
   options.write_buffer_size = 2 * MiB;
   options.arena_block_size = 64 * KiB;
   options.max_write_buffer_number = 2;
+  // Most lookups are for keys that are not there: every put makes one, and garbage collection asks every drive for every shard.
+  options.memtable_whole_key_filtering = true;
+  options.memtable_prefix_bloom_size_ratio = 0.03;  // about 12 bits for each entry
   options.max_background_jobs = 2;
   options.max_open_files = static_cast<int>(open_files_);
   options.table_cache_numshardbits = 2;
@@ -251,7 +261,7 @@ Result<std::optional<IndexEntry>> RocksIndex::find(const ShardKey& key, ReadMode
   rocksdb::ReadOptions options;
   if (mode == ReadMode::cached_only) options.read_tier = rocksdb::kBlockCacheTier;
   rocksdb::PinnableSlice raw;
-  const auto status = db_->Get(options, db_->DefaultColumnFamily(), shard_key(key), &raw);
+  const auto status = db_->Get(options, db_->DefaultColumnFamily(), RawShardKey(key).slice(), &raw);
   if (status.IsNotFound()) return std::nullopt;
   TRY_OK(note(status));
   // When the table itself is not open yet, a read of the cache alone answers "found" with an empty value and means "perhaps".
@@ -260,12 +270,38 @@ Result<std::optional<IndexEntry>> RocksIndex::find(const ShardKey& key, ReadMode
   return entry;
 }
 
+Result<std::vector<std::optional<IndexEntry>>> RocksIndex::find_many(std::span<const ShardKey> keys) {
+  const std::vector<RawShardKey> raw_keys(keys.begin(), keys.end());
+  std::vector<rocksdb::Slice> slices;
+  slices.reserve(keys.size());
+  for (const RawShardKey& key : raw_keys) slices.push_back(key.slice());
+  std::vector<rocksdb::Status> statuses(keys.size());
+  std::vector<std::optional<IndexEntry>> entries(keys.size());
+  {
+    const std::shared_lock lock(mutex_);
+    TRY_OK(usable());
+    std::vector<rocksdb::PinnableSlice> values(keys.size());
+    db_->MultiGet(index_scan_options(), db_->DefaultColumnFamily(), keys.size(), slices.data(), values.data(), statuses.data(),
+                  std::ranges::is_sorted(keys));
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (!statuses[i].ok()) continue;
+      TRY(entries[i], parse_entry(values[i].ToStringView()));
+    }
+  }
+  // Only single reads wait out a shortage of memory or descriptors, so find() decides what a failure means.
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (statuses[i].ok() || statuses[i].IsNotFound()) continue;
+    TRY(entries[i], find(keys[i], ReadMode::wait));
+  }
+  return entries;
+}
+
 Result<IndexPage> RocksIndex::list(const ShardKey& from, std::size_t limit) {
   const std::shared_lock lock(mutex_);
   TRY_OK(usable());
   IndexPage page;
   const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(index_scan_options()));
-  for (it->Seek(shard_key(from)); it->Valid(); it->Next()) {
+  for (it->Seek(RawShardKey(from).slice()); it->Valid(); it->Next()) {
     const std::string_view key = it->key().ToStringView();
     if (key.size() != kShardKeyBytes || key[0] != kShardPrefix) break;
     if (page.entries.size() == limit) {
@@ -284,8 +320,8 @@ Result<void> RocksIndex::apply(const IndexBatch& batch) {
   TRY_OK(usable());
   rocksdb::WriteBatch writes;
   for (const auto& [key, entry] : batch.shards) {
-    if (entry) writes.Put(shard_key(key), encode_entry(*entry));
-    else writes.Delete(shard_key(key));
+    if (entry) writes.Put(RawShardKey(key).slice(), encode_entry(*entry));
+    else writes.Delete(RawShardKey(key).slice());
   }
   for (const auto& [number, stats] : batch.segments) {
     if (stats) writes.Put(segment_key(number), encode_stats(*stats));

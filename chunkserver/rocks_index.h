@@ -35,6 +35,7 @@ class RocksIndex final : public ShardIndex {
 
   Result<std::optional<IndexState>> load() override;
   Result<std::optional<IndexEntry>> find(const ShardKey& key, ReadMode mode) override;
+  Result<std::vector<std::optional<IndexEntry>>> find_many(std::span<const ShardKey> keys) override;
   Result<IndexPage> list(const ShardKey& from, std::size_t limit) override;
   Result<void> apply(const IndexBatch& batch) override;
   Result<void> flush() override;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -77,6 +78,14 @@ class ShardIndex {
   virtual Result<std::optional<IndexState>> load() = 0;
   // would_block only with ReadMode::cached_only.
   virtual Result<std::optional<IndexEntry>> find(const ShardKey& key, ReadMode mode) = 0;
+  // What find() gives for each key. It waits for the drive, and is fastest with ascending keys.
+  virtual Result<std::vector<std::optional<IndexEntry>>> find_many(std::span<const ShardKey> keys) {
+    std::vector<std::optional<IndexEntry>> entries(keys.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      TRY(entries[i], find(keys[i], ReadMode::wait));
+    }
+    return entries;
+  }
   virtual Result<IndexPage> list(const ShardKey& from, std::size_t limit) = 0;
   virtual Result<void> apply(const IndexBatch& batch) = 0;
   virtual Result<void> flush() = 0;

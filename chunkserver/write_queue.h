@@ -23,6 +23,7 @@ struct Work : DriveCalls::Call {
   std::vector<ShardKey> keys;
   std::vector<MovedRecord> records;
   SegmentNumber segment = 0;
+  std::uint64_t tombstone_bytes = 0;  // of a segment to retire, as compaction saw them
   std::size_t heads_max = 0;  // bytes of heads, tables and padding
   std::size_t bytes_max = 0;  // bytes of records
   std::uint64_t due = 0;      // by the queue's clock, which counts the bytes that each tenant has had

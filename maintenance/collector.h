@@ -67,6 +67,8 @@ class Collector {
   // Removes from the batch's unreferenced entries those that the other group has, live or doomed.
   task<Result<void>> exclude_shared(Context ctx, metadata::GroupId other, Batch& batch);
   void decide(Batch& batch, const std::vector<metadata::ManifestId>& pinned_elsewhere);
+  // Moves the blocks to erase between the round's batches, so that each batch has the next range of block IDs.
+  static void sort_blocks(Round& round);
   task<Result<void>> erase_batch(Context ctx, Batch& batch);
   task<Result<void>> finish_batch(Context ctx, Pass& pass, Batch& batch);
   using BatchStep = std::function<task<Result<void>>(Batch&)>;

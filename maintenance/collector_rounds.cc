@@ -63,8 +63,9 @@ struct Collector::Batch {
   std::vector<ManifestId> unreferenced;  // ascending: confirmed, and in no other group that was asked so far
   // What decide() makes of them.
   std::vector<ManifestId> dead, living;
-  std::vector<Discard> blocks;  // of the dead
-  bool erased = false;
+  bool has_blocks = false;      // the dead have
+  std::vector<Discard> blocks;  // of the dead; after sort_blocks(), as many blocks of any batch
+  bool erased = false;          // `blocks` are
 };
 
 struct Collector::Round {
@@ -236,11 +237,30 @@ void Collector::decide(Batch& batch, const std::vector<ManifestId>& pinned_elsew
       batch.blocks.insert(batch.blocks.end(), entry.blocks.begin(), entry.blocks.end());
     }
   }
+  batch.has_blocks = !batch.blocks.empty();
+}
+
+// Block IDs are random. In their order, a drive reads each page of its index once in a round, and not once for each shard.
+void Collector::sort_blocks(Round& round) {
+  std::vector<Discard> all;
+  for (const Batch& batch : round.batches) all.insert(all.end(), batch.blocks.begin(), batch.blocks.end());
+  std::ranges::sort(all, {}, &Discard::block);
+  auto next = all.begin();
+  for (Batch& batch : round.batches) {
+    for (Discard& block : batch.blocks) block = *next++;
+  }
 }
 
 task<Result<void>> Collector::erase_round(Context ctx, Pass& pass, Round& round) {
+  sort_blocks(round);
   const BatchStep erase_one = [this, ctx](Batch& batch) { return erase_batch(ctx, batch); };
   CO_CHECK(co_await for_each_batch(round, kErasesAtOnce, erase_one));
+  // The blocks of an entry may have been in any batch.
+  const bool all_erased = std::ranges::all_of(round.batches, &Batch::erased);
+  for (Batch& batch : round.batches) {
+    batch.erased = batch.erased && (all_erased || !batch.has_blocks);
+    if (!batch.erased) postponed_.add(batch.dead.size());
+  }
   const BatchStep finish_one = [this, ctx, &pass](Batch& batch) { return finish_batch(ctx, pass, batch); };
   co_return co_await for_each_batch(round, commands_at_once_, finish_one);
 }
@@ -249,7 +269,6 @@ task<Result<void>> Collector::erase_batch(Context ctx, Batch& batch) {
   // Another node may have begun to collect since the round was prepared.
   if (!collects_here()) co_return Result<void>();
   batch.erased = co_await erase(ctx, std::move(batch.blocks));
-  if (!batch.erased) postponed_.add(batch.dead.size());
   co_return Result<void>();
 }
 

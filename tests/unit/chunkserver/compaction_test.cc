@@ -56,6 +56,17 @@ TEST_CASE("compaction frees what was removed and replaced and keeps every live s
   check_all();
 }
 
+TEST_CASE("compaction does not read a segment that has neither live shards nor tombstones") {
+  World world;
+  for (std::uint64_t i = 0; i < 10; ++i) REQUIRE(world.put(i, pattern(i, 5000)).has_value());
+  world.reopen();
+  for (std::uint64_t i = 0; i < 10; ++i) REQUIRE(world.remove(i).has_value());
+  const std::string first = world.segment(0);
+  world.drive.disk.fail_reads_of(first);
+  CHECK(world.compact());
+  CHECK(world.segment(0) != first);
+}
+
 TEST_CASE("compaction frees the garbage of the only segment, but does not end it for little") {
   DriveOptions options = small_options();
   options.segment_bytes = 32 * MiB;

@@ -51,6 +51,11 @@ void check_same(ShardIndex& a, ShardIndex& b) {
     }
   }
   for (std::uint64_t i = 0; i < 30; ++i) CHECK(*a.find(key_of(i, 1), ReadMode::wait) == *b.find(key_of(i, 1), ReadMode::wait));
+  std::vector<ShardKey> keys;
+  for (std::uint8_t i = 0; i < 128; ++i) keys.push_back(key_of(i % 31, i % 3));  // some twice
+  CHECK(*a.find_many(keys) == *b.find_many(keys));
+  std::ranges::sort(keys);
+  CHECK(*a.find_many(keys) == *b.find_many(keys));
 }
 
 TEST_CASE("the index on RocksDB and the one in memory answer alike") {
@@ -213,6 +218,29 @@ TEST_CASE("a flipped bit in the index of a drive in use never shows, and every s
   }
   CHECK(gabion::test::run(drive.engine->status({}))->health == DriveHealth::up);
   CHECK(drive.metrics.index_rebuilds.value() == 1);
+}
+
+TEST_CASE("a removal that meets a damaged index still removes every shard, also one that it names twice") {
+  PosixDrive drive;
+  REQUIRE(drive.open().has_value());
+  std::vector<ShardKey> keys;
+  for (std::uint64_t i = 0; i < 200; ++i) {
+    REQUIRE(gabion::test::run(drive.engine->put({}, key_of(i), {Bytes::copy_of(pattern(i, 500))})).has_value());
+    if (i != 7) keys.insert(keys.end(), {key_of(i), key_of(i), key_of(i, 9)});
+  }
+  drive.close();
+  for (const auto& entry : std::filesystem::directory_iterator(drive.index_path())) {
+    if (entry.path().extension() != ".sst" || entry.file_size() < 6000) continue;
+    std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
+    file.seekp(6000);
+    file << "damage";
+  }
+  REQUIRE(drive.open().has_value());
+  REQUIRE_FALSE(drive.engine->recovered().rebuilt);
+  REQUIRE(gabion::test::run(drive.engine->remove({}, keys)).has_value());
+  CHECK(drive.metrics.index_rebuilds.value() == 1);
+  CHECK(gabion::test::run(drive.engine->status({}))->shards == 1);
+  CHECK(gabion::test::run(drive.engine->read({}, key_of(7), 0, 0))->text() == pattern(7, 500));
 }
 
 TEST_CASE("a drive whose index was taken away finds everything") {

@@ -88,6 +88,22 @@ TEST_CASE("collection in overlapping rounds keeps what is shared, read or in its
   CHECK(w.shards() == 8 * each);
 }
 
+TEST_CASE("collection drops no entry of a round in which some blocks were not erased") {
+  std::function<bool()> collects = [] { return true; };
+  QueueWorld w({.batch = 2, .collects_here = [&] { return collects(); }});
+  const std::string content = w.text_of(20'000);
+  for (int i = 0; i < 40; ++i) w.put_bytes(fmt::format("a{}", i), content);
+  for (int i = 0; i < 40; ++i) w.erase(fmt::format("a{}", i));
+  w.world.run_for(std::chrono::minutes(70));
+  const std::size_t stored = w.shards();
+  collects = [&] { return w.shards() > stored / 2; };  // another node takes over in the middle of the round
+  CHECK(w.run() == 0);
+  CHECK(w.shards() > 0);
+  collects = [] { return true; };
+  CHECK(w.run() == 40);
+  CHECK(w.shards() == 0);
+}
+
 TEST_CASE("collection does not repeat its whole queue every pass while a drive is down") {
   QueueWorld w({});
   w.queue_empty_objects(20);
