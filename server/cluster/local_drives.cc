@@ -147,10 +147,14 @@ void LocalDrives::start() {
   }
 }
 
+// All at once, as each drive waits for its compaction and for several syncs.
 task<void> LocalDrives::stop() {
+  const Executor executor = co_await asio::this_coro::executor;
+  Gate stopping;
   for (const auto& drive : drives_) {
-    if (drive->store && !drive->let_go && !drive->calls.given_up()) co_await drive->store->stop();
+    if (drive->store && !drive->let_go && !drive->calls.given_up()) spawn(executor, stopping, "stop", drive->store->stop());
   }
+  co_await stopping.close();
 }
 
 bool LocalDrives::hangs() const {
