@@ -15,6 +15,22 @@ set(slow_scripts compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aw
 set(central_cluster_scripts fault.cluster_faults fault.cluster_linear fault.cluster_elasticity fault.cluster_rolling_restart
   integration.cluster_ranges integration.cluster_from_one)
 
+# Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
+set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim
+  fault.syscall_sweep fault.aged_store fault.power_cuts compat.iam fault.startup_errors fault.recorded_drives compat.aws-cli
+  fault.metadata_drive_full fault.bit_flips integration.keys integration.revoked_backups integration.acme fault.block_states
+  integration.service_manager integration.master_key fault.released_interface compat.restic fault.failed_sync)
+
+# ctest starts the tests with the highest COST first. For other tests that is the number of seconds of their last run.
+function(gabion_start_order name)
+  set(order ${central_cluster_scripts} ${long_tests})
+  list(FIND order ${name} place)
+  if(place GREATER_EQUAL 0)
+    math(EXPR cost "10000 - ${place}")
+    set_tests_properties(${name} PROPERTIES COST ${cost})
+  endif()
+endfunction()
+
 # The sanitizers are for what is tested. In the tests themselves they would double the time of a build, and so would
 # optimising the unit tests. `pch` is the target whose precompiled header is used: test_support or unit_pch.
 function(gabion_test_code name pch)
@@ -47,6 +63,7 @@ function(gabion_test name label)
   endif()
   add_test(NAME ${name} COMMAND ${name} --order decl WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS ${label})
+  gabion_start_order(${name})
 endfunction()
 
 # A libFuzzer target with its corpus in corpus/<name>. With GABION_FUZZ ctest searches for a while; in the other
@@ -91,7 +108,10 @@ function(gabion_script_test name label script)
   add_test(NAME ${name} COMMAND /usr/bin/python3 ${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77
     ENVIRONMENT "GABION=$<TARGET_FILE:gabion>;GABION_TEST=${name};GABION_TOOLS=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
-  if(name MATCHES "\\.cluster")  # six processes want the machine for themselves
+  gabion_start_order(${name})
+  if(name IN_LIST central_cluster_scripts)  # one cluster at a time, in place of two other scripts
+    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK cluster PROCESSORS 2)
+  elseif(name MATCHES "\\.cluster")  # six processes want the machine for themselves
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
   endif()
   if(name IN_LIST slow_scripts OR (name MATCHES "\\.cluster" AND NOT name IN_LIST central_cluster_scripts))

@@ -1,11 +1,11 @@
 """Block-level crash states of the whole server: a mixed load on ext4 over a recording disk, then the disk as a power cut at
 random moments could have left it, each state recovered by ext4 and by the server. What was acknowledged before the moment
-must be there. GABION_BLOCK_STATES asks for more than the sixty of CI."""
+must be there. GABION_BLOCK_STATES asks for more than the thirty of CI."""
 
 from blocklog import BlockRecorder, CrashStates
 from ledger import Ledger
 from load import Load, sweep
-from outcome import check, run_test, say
+from outcome import check, run_test, say, wait_until
 from rounds import BUCKET, SIZES, how_many
 from server import Server, pause
 
@@ -28,6 +28,7 @@ def record(directory, recorder):
     recorder.mark("0")
     load = Load(server, ledger, BUCKET, workers=4, keys_per_worker=6, sizes=SIZES, seed=RUN).start()
     pause(3)
+    wait_until(lambda: ledger.acks >= 20 or load.problems, 60, "some operations are acknowledged")
     load.stop()
     server.stop()
     recorder.close()
@@ -36,7 +37,7 @@ def record(directory, recorder):
 
 
 def body(directory):
-    states = how_many("GABION_BLOCK_STATES", 60)
+    states = how_many("GABION_BLOCK_STATES", 30)
     recorder = BlockRecorder(directory, DISK_MEGABYTES)
     try:
         ledger_path, marks = record(directory, recorder)

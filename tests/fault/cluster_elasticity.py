@@ -13,11 +13,12 @@ from outcome import at_end, can_mount, check, check_equal, run_test, say
 BUCKET = "data"
 STILL = 4  # objects of a MiB that are as wide as the widest class, and that the load does not write anew
 ODD_MIB = 1500
+REST_SECONDS = 0.05  # after each request: the load is to overlap with the jobs, not to take their processors
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
 
 
 def step(cluster, ledger, directory, when, change):
-    load = ClusterLoad(cluster, ledger, BUCKET, workers=2, sizes=SIZES, seed=when).start()
+    load = ClusterLoad(cluster, ledger, BUCKET, REST_SECONDS, workers=2, sizes=SIZES, seed=when).start()
     change()
     cluster.wait_jobs(300)
     load.stop()

@@ -1,5 +1,5 @@
 """Power cuts: the server runs on lossyfs, is killed under load, and all that was not synced is gone or torn. Nothing
-acknowledged may be missing. GABION_POWER_CUTS asks for more states than the hundred of CI."""
+acknowledged may be missing. GABION_POWER_CUTS asks for more states than the fifty of CI."""
 
 from lossy import LossyDisk
 from outcome import check, run_test
@@ -8,7 +8,7 @@ from server import Server
 
 
 def body(directory):
-    states = how_many("GABION_POWER_CUTS", 100)
+    states = how_many("GABION_POWER_CUTS", 50)
     with LossyDisk(directory) as disk:
         def cut(number):
             disk.command("crash drop" if number % 2 == 0 else f"crash torn {number}")

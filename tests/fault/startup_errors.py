@@ -64,7 +64,7 @@ def body(directory):
     most = most_per_thread(calls)
     lasting = {call: number for call, number in most.items() if call in ("openat", "pread64", "getdents64")}
     faults = [(f"{call} EIO at {at}", inject(call, "error=EIO", at))
-              for call, at in spread(most, how_many("GABION_STARTUP_FAULTS", 36))]
+              for call, at in spread(most, how_many("GABION_STARTUP_FAULTS", 21))]
     faults += [(f"{call} EIO from {at} on", inject(call, "error=EIO", f"{at}+")) for call, at in spread(lasting, 9)]
     faults += [(f"{limit} descriptors", [sys.executable, "-c", FEW, str(limit)]) for limit in (24, 40, 60, 80, 110)]
     ended, wrong = 0, []

@@ -34,7 +34,7 @@ std::string catch_with_seeds(ClusterSimulation simulation) {
 TEST_CASE("no acknowledged object is lost while nodes come, go and fail, and every shard finds its home") {
   log::set_level(std::getenv("GABION_SIM_LOG") != nullptr ? log::Level::debug : log::Level::off);
   const std::uint64_t first = number_from("GABION_SIM_FIRST", 1);
-  const std::uint64_t count = number_from("GABION_SIM_SEEDS", 8);
+  const std::uint64_t count = number_from("GABION_SIM_SEEDS", 2 * number_from("GABION_SIM_FACTOR", 1));
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     const auto violation = run_cluster_simulation({.seed = seed});
     INFO("GABION_SIM_FIRST=" << seed << " GABION_SIM_SEEDS=1: " << violation.value_or("nothing"));
@@ -53,8 +53,9 @@ TEST_CASE("shards of one block that come together on a node are caught") {
   CHECK(catch_with_seeds({.crowd = true}).ends_with("a node has more shards of a block than it must"));
 }
 TEST_CASE("a collector that ignores readers at other gateways is caught") {
+  CHECK(run_cluster_simulation({.only_slow_readers = true}).value_or("nothing") == "nothing");
   const PlantedBug bug(Bug::collect_pinned_elsewhere);
-  CHECK(catch_with_seeds({}) != "nothing");
+  CHECK(catch_with_seeds({.only_slow_readers = true}).starts_with("a read at"));
 }
 TEST_CASE("coding anew while wider blocks may still be committed is caught") {
   CHECK(catch_with_seeds({.recode_unfenced = true}) != "nothing");

@@ -21,6 +21,7 @@ using std::chrono::seconds;
 constexpr std::uint64_t kKeysOfWorker = 4;
 constexpr std::size_t kNodesMax = 7;
 constexpr int kStepsOfWorker = 25;
+constexpr std::size_t kSlowReaders = 100;
 
 class Simulation {
  public:
@@ -47,6 +48,10 @@ class Simulation {
     if (!violation_) settle("after the calm");
     if (!violation_) leave();
     if (!violation_) clear();
+    return violation_;
+  }
+  std::optional<std::string> run_slow_readers() {
+    world_.run(slow_readers());
     return violation_;
   }
 
@@ -335,6 +340,26 @@ class Simulation {
     co_await gate.close();
   }
 
+  task<void> slow_readers() {
+    Gate gate;
+    co_await world_.clock().sleep(seconds(10));
+    for (std::size_t i = 0; i < kSlowReaders; ++i) {
+      spawn(world_.executor(), gate, "reader", read_while_deleted(*nodes_[1 + i % (nodes_.size() - 1)], std::to_string(i)));
+    }
+    co_await gate.close();
+  }
+  task<void> read_while_deleted(ClusterNode& at, std::string key) {
+    co_await clients_.put_once(at, key);
+    Gate gate;
+    spawn(world_.executor(), gate, "delete", delete_soon(at, key));
+    co_await clients_.get_once(at, key, minutes(1), true);
+    co_await gate.close();
+  }
+  task<void> delete_soon(ClusterNode& at, std::string key) {
+    co_await world_.clock().sleep(seconds(1));
+    co_await clients_.delete_once(at, std::move(key));
+  }
+
   task<void> drain_until_the_class_is_narrower() {
     for (std::uint32_t n = 2; n <= nodes_.size(); ++n) {
       const cluster::Facts facts = nodes_[0]->controller().facts();
@@ -487,7 +512,7 @@ class Simulation {
 
 std::optional<std::string> run_cluster_simulation(const ClusterSimulation& simulation) {
   Simulation run(simulation);
-  return run.run();
+  return simulation.only_slow_readers ? run.run_slow_readers() : run.run();
 }
 
 }  // namespace gabion::test

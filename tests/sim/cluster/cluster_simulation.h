@@ -26,6 +26,8 @@ struct ClusterSimulation {
   bool finish_early = false;  // jobs end, and rings are dropped, with the first worker
   bool crowd = false;            // new rings are made without a look at who is on which node
   bool recode_unfenced = false;  // what is wide is coded anew while wider blocks may still be committed
+  // In place of all phases: objects are deleted while gateways that do not collect read them slowly.
+  bool only_slow_readers = false;
 };
 
 // The first broken promise, or nothing.

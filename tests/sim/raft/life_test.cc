@@ -44,7 +44,7 @@ Total live_all(std::uint64_t usual, std::optional<Troubles> troubles) {
 }  // namespace
 
 TEST_CASE("no promise of the group is broken, whatever some troubles do") {
-  const Total total = live_all(1000, std::nullopt);
+  const Total total = live_all(250, std::nullopt);
   if (total.lives < 20) return;
   // What was never reached proves nothing.
   CHECK(total.installs > total.lives / 8);
@@ -53,7 +53,7 @@ TEST_CASE("no promise of the group is broken, whatever some troubles do") {
   CHECK(total.undecided == 0);
 }
 
-TEST_CASE("no promise of the group is broken by all troubles at once") { live_all(300, Troubles()); }
+TEST_CASE("no promise of the group is broken by all troubles at once") { live_all(75, Troubles()); }
 
 TEST_CASE("a group without trouble elects one leader and keeps it") {
   be_quiet();

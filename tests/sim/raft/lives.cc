@@ -54,6 +54,7 @@ LifeStory live(const LifeOptions& options) {
 
 std::vector<std::uint64_t> seeds(std::uint64_t usual) {
   if (const char* one = std::getenv("GABION_SIM_SEED")) return {std::strtoull(one, nullptr, 10)};
+  if (const char* factor = std::getenv("GABION_SIM_FACTOR")) usual *= std::strtoull(factor, nullptr, 10);
   if (const char* many = std::getenv("GABION_SIM_SEEDS")) usual = std::strtoull(many, nullptr, 10);
   std::vector<std::uint64_t> all;
   for (std::uint64_t seed = 1; seed <= usual; ++seed) all.push_back(seed);

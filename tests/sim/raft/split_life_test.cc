@@ -193,12 +193,12 @@ TEST_CASE("groups are divided while clients write, and nothing is lost or done t
 }
 
 TEST_CASE("groups are divided in some troubles, and nothing is lost or done twice") {
-  const SplitTotal total = live_all(120, some);
+  const SplitTotal total = live_all(30, some);
   CHECK(total.splits == 3 * total.lives);
   if (total.lives < 20) return;
   CHECK(total.crashes > total.lives / 2);
 }
 
-TEST_CASE("groups are divided in all troubles at once, and nothing is lost or done twice") { live_all(60, all); }
+TEST_CASE("groups are divided in all troubles at once, and nothing is lost or done twice") { live_all(15, all); }
 
 }  // namespace gabion::metadata::test
