@@ -48,7 +48,8 @@ def locked(client, work):
     client.run("restic", "-r", repository, "init")
     client.run("restic", "-r", repository, "backup", "tree")
     aws("s3", "rm", "--recursive", "--quiet", "s3://locked")  # the thief
-    client.run("restic", "-r", repository, "snapshots", code=1)
+    release = tuple(int(part) for part in client.run("restic", "version").split()[1].split(".")[:2])
+    client.run("restic", "-r", repository, "snapshots", code=10 if release >= (0, 17) else 1)  # there is no repository
     found = json.loads(aws("s3api", "list-object-versions", "--bucket", "locked"))
     for version in found["Versions"][:3]:
         aws("s3api", "delete-object", "--bucket", "locked", "--key", version["Key"], "--version-id", version["VersionId"],
