@@ -5,7 +5,7 @@ from datetime import datetime, timedelta, timezone
 
 from load import check_sweep, perform, put_all
 from lossy import tool
-from outcome import run_test, say
+from outcome import check_equal, run_test, say
 from s3 import S3
 from scenario import BUCKET, filled
 
@@ -41,6 +41,7 @@ def body(directory):
         check_sweep(ledger, ShiftedS3(server, shift), "and after a crash")
         perform(ledger, ShiftedS3(server, shift), "put", BUCKET, "seed/6144-0", size=6000)
         server.stop()
+    check_equal((ledger.unknowns, ledger.refusals), (0, 0), "changes without an answer, and with a refusal")
     say("the clock orders nothing")
 
 

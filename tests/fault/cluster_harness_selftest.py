@@ -30,7 +30,7 @@ def run_load(directory, flaw, fault):
     server = Server(directory, drives=1, command=STANDIN, environment={"STANDIN_FLAW": flaw}).start()
     cluster = TwoGateways(server)
     ledger = LateLedger(directory / "ledger", 3)
-    cluster.s3().create_bucket(BUCKET)
+    check(cluster.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
     load = ClusterLoad(cluster, ledger, BUCKET, workers=4, keys_per_worker=4, sizes=(200, 3000), seed=3)
     load.timeout = 1.0
     load.start()

@@ -103,7 +103,7 @@ def delete_much(client):
 
 
 def check_sweep_without_probe(ledger, client, when):
-    client.delete(BUCKET, "probe")
+    check(client.delete(BUCKET, "probe").ok, "the probe cannot be deleted")
     check_sweep(ledger, client, when)
 
 

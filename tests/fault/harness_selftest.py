@@ -39,7 +39,7 @@ def flipped_byte(directory, flaw):
     server = standin(directory, flaw).start()
     ledger = Ledger(directory / "ledger", run=8)
     client = server.s3()
-    client.create_bucket("b")
+    check(client.create_bucket("b").ok, "the bucket cannot be made")
     put_all(ledger, client, "b", (5000,), count=3)
     server.stop()
     path = server.drives[0] / "objects.log"

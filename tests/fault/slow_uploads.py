@@ -84,7 +84,7 @@ def body(directory):
                             arguments=["--memory", str(BUDGET), "--memory-wait", "3s", "--body-rate", "0", "--metadata-cache",
                                        str(16 * MIB)])
     client = server.s3()
-    client.create_bucket("slow")
+    check(client.create_bucket("slow").ok, "the bucket cannot be made")
     before = server.memory()[0]
     uploads = [SlowUpload(client, number) for number in range(UPLOADS)]
     highest = run_uploads(server, uploads)

@@ -10,8 +10,13 @@ from server import pause
 
 
 def wipe(drive):
-    for entry in drive.iterdir():
-        shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+    """A running server may create and remove files meanwhile."""
+    def emptied():
+        entries = list(drive.iterdir())
+        for entry in entries:
+            shutil.rmtree(entry, ignore_errors=True) if entry.is_dir() else entry.unlink(missing_ok=True)
+        return not entries
+    wait_until(emptied, 30, f"{drive} is empty")
 
 
 def body(directory):

@@ -10,18 +10,23 @@ from server import ROOT, Server, binary, clean_environment
 PERCENTILES = ("p50", "p90", "p99", "p99.9", "max")
 
 
-def bench(server, *arguments, code=0, secret=ROOT.secret_key, timing=("--duration", "1s", "--warmup", "0")):
+def bench(server, *arguments, code=0, secret=ROOT.secret_key, timing=("--duration", "1s", "--warmup", "0"), or_idle=False):
     environment = clean_environment(server.directory)
     environment.update({"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": secret})
     command = [binary(), "bench", "--endpoint", server.endpoint, "--bucket", "bench", "--concurrency", "4", *timing,
                *arguments]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
-    check(done.returncode == code, f"{' '.join(command)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+    idle = or_idle and done.returncode == 69 and '"operations":{}' in done.stdout
+    check(done.returncode == code or idle, f"{' '.join(command)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
     return done.stdout if code == 0 else done.stdout + done.stderr
 
 
-def measured(server, *arguments):
-    report = json.loads(bench(server, "--json", *arguments))
+def measured(server, *arguments, least=1):
+    """The report of a run with at least so many operations. A busy machine needs more than a second for them."""
+    for duration in ("1s", "5s", "30s"):
+        report = json.loads(bench(server, "--json", *arguments, timing=("--duration", duration, "--warmup", "0"), or_idle=True))
+        if report["error_count"] or sum(operation["count"] for operation in report["operations"].values()) >= least:
+            break
     check_equal(report["error_count"], 0, f"errors of {arguments}: {report['errors']}")
     check(report["operations"], f"{arguments} did nothing")
     for name, operation in report["operations"].items():
@@ -49,13 +54,14 @@ def each_key_once(server):
 
 def body(directory):
     with Server(directory / "server", drives=6) as server:
-        measured(server, "--op", "put", "--size", "1KiB-64KiB")
+        measured(server, "--op", "put", "--size", "1KiB-64KiB", least=20)
         sizes = set(server.s3().list("bench").values())
         check(len(sizes) > 3 and min(sizes) >= 1024 and max(sizes) <= 65536, f"sizes of a range: {sorted(sizes)[:9]}")
         measured(server, "--op", "put", "--size", "100KiB", "--objects", "8", "--unsigned-payload")
         measured(server, "--op", "get", "--size", "100KiB", "--objects", "8", "--verify", "--prefix", "get/")
         measured(server, "--op", "get", "--size", "100KiB", "--objects", "8", "--presigned", "--no-prefill", "--prefix", "get/")
-        mixed = measured(server, "--op", "mixed", "--size", "20KiB", "--objects", "16", "--verify", "--put-percent", "50")
+        mixed = measured(server, "--op", "mixed", "--size", "20KiB", "--objects", "16", "--verify", "--put-percent", "50",
+                         least=30)
         check_equal(set(mixed["operations"]), {"PUT", "GET"}, "operations of mixed")
         listed = measured(server, "--op", "list", "--objects", "40", "--size", "1", "--prefix", "list/")
         check(listed["operations"]["LIST"]["keys_per_second"] > 0, "keys are counted")

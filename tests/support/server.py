@@ -11,6 +11,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -23,19 +24,40 @@ ROOT = Credentials("GABIONTESTROOT", "test-secret-0123456789abcdefghijkl")
 START_SECONDS = 30
 started = set()
 STOP_SECONDS = 40
+PORT_BLOCK = 100
+
+
+def own_ports():
+    """Ports that no other test takes, also while nothing listens on them. A block is held through an abstract socket's name
+    until this process ends. All are below the range that the kernel gives to outgoing connections."""
+    blocks, held = list(range(12000, 32000, PORT_BLOCK)), []
+    random.SystemRandom().shuffle(blocks)
+    for first in blocks:
+        claim = socket.socket(socket.AF_UNIX)
+        try:
+            claim.bind(f"\0gabion-test-ports-{first}")
+        except OSError:
+            claim.close()
+            continue
+        held.append(claim)
+        yield from range(first, first + PORT_BLOCK)
+
+
+ports, ports_lock = own_ports(), threading.Lock()
 
 
 def free_port():
-    """A free port below the range the kernel gives to outgoing connections, which could take it between two starts."""
-    for _ in range(200):
-        port = random.randrange(12000, 32000)
+    """A port that is free now and that no test is given again."""
+    while True:
+        with ports_lock:
+            port = next(ports, None)
+        check(port is not None, "no free port was found")
         with socket.socket(socket.AF_INET, socket.SOCK_STREAM) as probe:
             try:
                 probe.bind(("127.0.0.1", port))
             except OSError:
                 continue
             return port
-    raise Failed("no free port was found")
 
 
 def binary():
