@@ -41,29 +41,38 @@ std::shared_ptr<BlockWrite> BlockWrite::start(Core& core, Context ctx, const Exe
   return self;
 }
 
-// Homes are assigned before handoffs, so that a handoff knows what every drive will hold.
+// Homes are assigned before handoffs, so that a handoff knows what every drive will hold. They are assigned before anything is
+// sent, too: a put to a failed drive can end, and be handed off, within the call that starts it.
 void BlockWrite::begin() {
+  std::vector<std::pair<unsigned, std::size_t>> assigned;
   std::vector<unsigned> homeless;
   for (unsigned i = 0; i < shards_.size(); ++i) {
     if (shards_[i].placed || shards_[i].asked) continue;
     const auto home = view_->home(block_.id, i);
-    if (home && view_->up(*home)) try_next(i);
-    else homeless.push_back(i);
+    if (!home || !view_->up(*home)) homeless.push_back(i);
+    else if (const auto drive = assign(i)) assigned.emplace_back(i, *drive);
   }
+  for (const auto& [index, drive] : assigned) send(index, drive);
   for (const unsigned i : homeless) try_next(i);
 }
 
 void BlockWrite::try_next(unsigned index) {
+  if (const auto drive = assign(index)) send(index, *drive);
+}
+
+std::optional<std::size_t> BlockWrite::assign(unsigned index) {
   // It was stored, on a drive that the newer ring does not know: repair will make it anew.
-  if (shards_[index].bytes.empty()) return;
-  const auto drive = targets_.assign(index);
-  if (!drive) return;
+  if (shards_[index].bytes.empty()) return std::nullopt;
+  return targets_.assign(index);
+}
+
+void BlockWrite::send(unsigned index, std::size_t drive) {
   Shard& shard = shards_[index];
   ++shard.pending;
-  shard.asked = view_->drives[*drive].id;
+  shard.asked = view_->drives[drive].id;
   shard.late_at = core_.deps.clock.now() + shard.patience;
-  shard.elsewhere |= view_->home(block_.id, index) != *drive;
-  if (!spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, *drive))) --shard.pending;
+  shard.elsewhere |= view_->home(block_.id, index) != drive;
+  if (!spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, drive))) --shard.pending;
 }
 
 task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive) {

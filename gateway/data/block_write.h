@@ -47,6 +47,8 @@ class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
   static task<void> put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive);
   void begin();
   void try_next(unsigned index);
+  std::optional<std::size_t> assign(unsigned index);
+  void send(unsigned index, std::size_t drive);
   void put_done(unsigned index, const SharedView& view, std::size_t drive, const Result<void>& result);
   void put_failed(unsigned index, std::optional<std::size_t> drive, const Error& error);
   // Shards whose drives are late go to others as well. Gives when the next ones will be.

@@ -40,6 +40,18 @@ TEST_CASE("on a real executor, too, objects are written and read with any drives
   }
 }
 
+TEST_CASE("the write that discovers two failed drives spreads their shards and succeeds") {
+  SeededRng rng(1);
+  const std::string content = random_text(rng, 140'000);
+  for (unsigned attempt = 0; attempt < 300; ++attempt) {  // the block's ID is random, and with it the order of its drives
+    DataRig rig({4, 2});
+    rig.drives[attempt % 6]->faults.down = true;
+    rig.drives[(attempt + 1 + attempt / 6 % 5) % 6]->faults.down = true;
+    REQUIRE(run(write_all(rig.store, content, content.size(), 64 * KiB)).has_value());
+    for (const auto& drive : rig.drives) REQUIRE(drive->shards().size() <= 2);
+  }
+}
+
 task<void> wait_for(std::shared_ptr<Event> event, bool& woken) {
   co_await event->wait();
   woken = true;
