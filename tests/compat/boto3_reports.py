@@ -53,12 +53,13 @@ def access_log(s3, server):
                 found[fields[7], fields[8]] = fields
         return found
 
-    wait_until(lambda: ("REST.PUT.OBJECT", "a%20b") in operations(), PATIENCE, "the access log is delivered")
+    # The two requests may be in different log objects.
+    for operation in (("REST.PUT.OBJECT", "a%20b"), ("BATCH.DELETE.OBJECT", "x"), ("BATCH.DELETE.OBJECT", "y"),
+                      ("REST.POST.MULTI_OBJECT_DELETE", "-")):
+        wait_until(lambda wanted=operation: wanted in operations(), PATIENCE, f"{operation} is logged", step=0.2)
     found = operations()
     put = found["REST.PUT.OBJECT", "a%20b"]
     check_equal((put[1], put[2], put[5], put[10], put[13], put[20]), ("default", "data", "default", "200", "5", "SigV4"), "the line")
-    for operation in (("BATCH.DELETE.OBJECT", "x"), ("BATCH.DELETE.OBJECT", "y"), ("REST.POST.MULTI_OBJECT_DELETE", "-")):
-        check(operation in found, f"{operation} is logged")
     passed("settings", "an access log, over a restart")
 
 
