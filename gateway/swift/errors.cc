@@ -1,9 +1,5 @@
 #include "gateway/swift/errors.h"
 
-#include <fmt/format.h>
-
-#include "gateway/http/exchange.h"
-
 namespace gabion::gateway::swift {
 namespace {
 
@@ -39,11 +35,6 @@ Rejection rejection_of(const Failure& failure, bool has_token) {
     return {translation.status, has_own_text ? failure.message : std::string(translation.message)};
   }
   return {failure.code->status, failure.message};
-}
-
-std::string status_line(int status) {
-  // Clients compare these texts, and Swift uses the phrase from before RFC 9110.
-  return fmt::format("{} {}", status, status == 422 ? "Unprocessable Entity" : http::reason_phrase(status));
 }
 
 bool is_missing(const Failure& failure) { return failure.code->status == 404; }

@@ -36,8 +36,6 @@ struct Rejection {
 
 // Denied access is 401 unless the caller has sent a valid token.
 Rejection rejection_of(const Failure& failure, bool has_token);
-// "404 Not Found".
-std::string status_line(int status);
 // Whether a lookup failed because the container, object or version does not exist.
 bool is_missing(const Failure& failure);
 

@@ -1,22 +1,16 @@
-// The formats of listings and reports: choosing one by the Accept header, and writing names and times in it. Pure functions.
+// Names and times as listings and headers show them. Pure functions.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 
 #include "common/clock.h"
-#include "gateway/swift/errors.h"
 
 namespace gabion::gateway::swift {
 
 inline constexpr std::string_view kPlainType = "text/plain";
 inline constexpr std::string_view kJsonType = "application/json";
 inline constexpr std::string_view kXmlType = "application/xml";
-inline constexpr std::string_view kDocumentTypes[] = {kPlainType, kJsonType, kXmlType, "text/xml"};
-
-// The offered type that `accept` prefers; the first one if the header is empty. 400 for a malformed header, 406 for no match.
-Outcome<std::string_view> negotiate(std::string_view accept, std::span<const std::string_view> offered);
 
 // With quotes. Text that is not UTF-8 is read as ISO 8859-1, here and in XML.
 void append_json_string(std::string& out, std::string_view text);

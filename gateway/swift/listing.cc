@@ -1,6 +1,7 @@
 #include "gateway/swift/listing.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -8,6 +9,7 @@
 #include "common/text.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
+#include "gateway/swift/web/accept.h"
 
 namespace gabion::gateway::swift {
 namespace {
@@ -37,7 +39,9 @@ Outcome<ListingQuery> read_listing_query(const Request& request, bool versions) 
   }
   ListingQuery query;
   using Types = std::span<const std::string_view>;
-  TRY(query.type, negotiate(wanted_listing_type(request), versions ? Types(&kJsonType, 1) : Types(kDocumentTypes)));
+  const Types offered = versions ? Types(&kJsonType, 1) : Types(front::kReportTypes);
+  query.type = front::best_media_type(wanted_listing_type(request), offered);
+  if (query.type.empty()) return Failure(kNotAcceptable, fmt::format("The available formats are {}", fmt::join(offered, ", ")));
   TRY(query.limit, read_listing_limit(target.get("limit")));
   query.prefix = target.get("prefix");
   query.delimiter = target.get("delimiter");

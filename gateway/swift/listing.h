@@ -11,14 +11,14 @@ namespace gabion::gateway::swift {
 
 struct ListingQuery {
   ListingQuery() = default;
-  std::string_view type;  // one of kDocumentTypes
+  std::string_view type;  // the media type
   std::string prefix, delimiter;
   std::string after, before;  // exclusive bounds; empty: none
   bool reverse = false;
   std::size_t limit = 0;
 };
 
-// 412 for a limit above the maximum, 406 or 400 for the Accept header. Listings of `versions` exist only in JSON.
+// 412 for a limit above the maximum, 406 for a format that is not available. Listings of `versions` exist only in JSON.
 Outcome<ListingQuery> read_listing_query(const Request& request, bool versions);
 
 // Writes a listing straight into one string. Field names and tags are literals.

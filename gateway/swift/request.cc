@@ -8,6 +8,7 @@
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
 #include "gateway/swift/routes.h"
+#include "gateway/swift/web/accept.h"
 
 namespace gabion::gateway::swift {
 namespace {
@@ -78,7 +79,8 @@ task<void> Request::write_error(const Failure& error) {
     co_return;
   }
   if (error.code == &kInvalidSegments) {
-    co_await respond_document(rejection.status, report_type(), report.render(report_type(), "upload"));
+    report.message = std::move(rejection.message);
+    co_await respond_document(rejection.status, report_type(), report.render(report_type()));
     co_return;
   }
   if (rejection.status == 401) {
@@ -112,12 +114,11 @@ task<Outcome<>> Request::respond_document(int status, std::string_view type, std
 }
 
 std::string_view Request::report_type() const {
-  const auto type = negotiate(head.get("accept"), kDocumentTypes);
-  return type ? *type : kPlainType;
+  const std::string_view type = front::best_media_type(head.get("accept"), front::kReportTypes);
+  return type.empty() ? kPlainType : type;
 }
 
-task<Outcome<>> Request::begin_report(int status, std::string_view root, bool at_once) {
-  report_root_ = root;
+task<Outcome<>> Request::begin_report(int status, bool at_once) {
   heartbeat_.status = status;
   heartbeat_.content_type = report_type();
   heartbeat_.prolog = " ";
@@ -128,8 +129,9 @@ task<Outcome<>> Request::begin_report(int status, std::string_view root, bool at
 }
 
 task<Outcome<>> Request::respond_report(int status, std::string message) {
-  report.set_outcome(status, std::move(message));
-  std::string body = report.render(heartbeat_.content_type, report_root_);
+  report.status = status;
+  report.message = std::move(message);
+  std::string body = report.render(heartbeat_.content_type);
   // Once the response has begun, the status given here only reaches the logs.
   const bool has_begun = exchange.bytes_out() > 0;
   if (has_begun) body.insert(0, "\r\n\r\n");

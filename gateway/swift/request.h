@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "gateway/objects/envelope.h"
-#include "gateway/swift/report.h"
+#include "gateway/swift/bulk/report.h"
 #include "gateway/swift/service.h"
 #include "gateway/swift/target.h"
 
@@ -32,12 +32,12 @@ class Request final : public objects::HttpCall {
   }
   // Sends a response without a body.
   task<Outcome<>> respond_empty(int status);
-  // Sends a document of one of kDocumentTypes. HEAD requests get its headers only.
+  // Sends a document in UTF-8. HEAD requests get its headers only.
   task<Outcome<>> respond_document(int status, std::string_view type, std::string body);
 
   // From now on the outcome, also a failure, goes into the body of a response with `status`, and keep_alive() sends white space.
-  // With `at_once` the response begins now. `root` is a literal.
-  task<Outcome<>> begin_report(int status, std::string_view root, bool at_once);
+  // With `at_once` the response begins now.
+  task<Outcome<>> begin_report(int status, bool at_once);
   bool is_reporting() const { return early != nullptr; }
   // Sends `report` with this outcome.
   task<Outcome<>> respond_report(int status, std::string message);
@@ -47,13 +47,12 @@ class Request final : public objects::HttpCall {
   const Route* route = nullptr;
   bool has_token = false;  // and it is valid
   std::string copy_source;
-  Report report;
+  front::Report report;
 
  private:
   std::string_view report_type() const;
 
   objects::EarlyResponse heartbeat_;
-  std::string_view report_root_;
 };
 
 // The tenant of an account name. A name that no tenant can have is denied like an account that does not exist.

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "common/encoding.h"
-#include "common/text.h"
 #include "gateway/objects/names.h"
 #include "gateway/swift/limits.h"
 
@@ -21,10 +20,10 @@ std::string_view take_until(std::string_view& rest, char separator) {
   return taken;
 }
 
-std::string unquote_parameter(std::string_view raw) {
+std::string decode_query_text(std::string_view raw) {
   std::string text(raw);
   std::replace(text.begin(), text.end(), '+', ' ');
-  return unquote(text);
+  return decode_leniently(text);
 }
 
 Outcome<> check_name_length(const s3::ErrorCode& code, std::string_view what, std::string_view name, std::size_t limit) {
@@ -48,11 +47,11 @@ std::string_view Target::get(std::string_view name) const {
 
 Outcome<Target> parse_target(std::string_view target) {
   Target out;
-  const std::string path = unquote(take_until(target, '?'));
+  const std::string path = decode_leniently(take_until(target, '?'));
   while (!target.empty()) {
     std::string_view value = take_until(target, '&');
     const std::string_view name = take_until(value, '=');
-    out.query.emplace_back(unquote_parameter(name), unquote_parameter(value));
+    out.query.emplace_back(decode_query_text(name), decode_query_text(value));
   }
   if (!is_path_text(path)) return Failure(kUnmet, "Invalid UTF8 or contains NULL");
   if (path == "/info") return out;
@@ -84,26 +83,7 @@ bool is_container_name(std::string_view name) {
   return !name.empty() && name.size() <= kContainerNameBytesMax && name.find('/') == std::string_view::npos && is_path_text(name);
 }
 
-std::string unquote(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  while (true) {
-    const std::size_t percent = text.find('%');
-    out.append(text.substr(0, percent));
-    if (percent == std::string_view::npos) return out;
-    const auto byte = hex_decode(text.substr(percent + 1, 2));
-    const bool is_escape = byte && byte->size() == 1;
-    out.push_back(is_escape ? byte->front() : '%');
-    text.remove_prefix(percent + (is_escape ? 3 : 1));
-  }
-}
-
 std::string quote(std::string_view text) { return percent_encode(text, Slash::keep); }
-
-bool is_true(std::string_view text) {
-  constexpr std::string_view kWords[] = {"true", "1", "yes", "on", "t", "y"};
-  return std::ranges::any_of(kWords, [&](std::string_view word) { return equals_ignoring_case(word, text); });
-}
 
 std::string_view bare_etag(std::string_view etag) {
   return etag.size() >= 2 && etag.starts_with('"') && etag.ends_with('"') ? etag.substr(1, etag.size() - 2) : etag;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "gateway/swift/errors.h"
+#include "gateway/swift/web/target.h"
 
 namespace gabion::gateway::swift {
 
@@ -41,11 +42,10 @@ struct ObjectPath {
 std::optional<ObjectPath> parse_object_path(std::string_view text);
 bool is_container_name(std::string_view name);
 
-// Decodes %XX once. Like Swift, it leaves malformed escapes as they are.
-std::string unquote(std::string_view text);
-std::string quote(std::string_view text);  // keeps '/'
-// "true", "1", "yes", "on", "t" or "y", in any case.
-bool is_true(std::string_view text);
+using front::decode_leniently;
+using front::is_true;
+
+std::string quote(std::string_view text);  // percent-encodes, and keeps '/'
 // An entity tag without its quotes, if it has any.
 std::string_view bare_etag(std::string_view etag);
 

@@ -24,7 +24,8 @@ struct ListedContainer {
   std::string policy;
 };
 
-task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& service, const Request& request) {
+// The settings, which give `modified` and `policy`, may cost a read for each container.
+task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& service, const Request& request, bool with_settings) {
   const objects::Buckets& buckets = service.layer.buckets;
   std::vector<ListedContainer> out;
   objects::BucketQuery query;
@@ -33,7 +34,10 @@ task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& servi
     CO_TRY(const auto page, co_await buckets.list(request, query));
     CO_TRY(const auto sizes, co_await buckets.sizes(request, page));
     for (std::size_t i = 0; i < page.size(); ++i) {
-      CO_TRY(const auto settings, co_await buckets.container_of(request, page[i]));
+      std::shared_ptr<const objects::Container> settings;
+      if (with_settings) {
+        CO_TRY(settings, co_await buckets.container_of(request, page[i]));
+      }
       out.push_back({std::string(objects::name_in_tenant(page[i].name())), sizes[i], container_modified(page[i], settings.get()),
                      storage_policy_of(service, page[i], settings.get())});
     }
@@ -111,11 +115,13 @@ task<Outcome<>> get_account(const Service& service, Request& request) {
   const auto tenant = co_await service.accounts.tenant(request.context, request.tenant);
   if (!tenant) co_return account_failure(request, tenant.error());
   CO_TRY(AccountSettings settings, read_account_settings(service, request, request.tenant));
-  CO_TRY(auto containers, co_await read_containers(service, request));
+  const bool lists = request.head.method == "GET";
+  const bool with_settings = (lists && query.type != kPlainType) || storage_policies(service).size() > 1;
+  CO_TRY(auto containers, co_await read_containers(service, request, with_settings));
   set_account_totals(request, containers);
   set_account_headers(request, std::move(settings), (*tenant)->data().tenant.limits(), owns_account(service, request));
   ListingWriter writer(query.type, "account", request.target.account);
-  if (request.head.method == "GET") write_containers(writer, std::move(containers), query);
+  if (lists) write_containers(writer, std::move(containers), query);
   co_return co_await writer.respond(request);
 }
 

@@ -1,4 +1,4 @@
-// The report of a bulk operation, in text, JSON or XML. Pure.
+// The report of a bulk operation or of one on a large object, in text, JSON or XML. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +15,17 @@ inline constexpr std::string_view kXmlDeclaration = "<?xml version=\"1.0\" encod
 struct Report {
   // Also sets the status: 502 once a server error is among the failures, otherwise 400.
   void add_failure(std::string_view name, int item_status);
+  // `problem` is one line without markup.
+  void add_failure(std::string_view name, int item_status, std::string problem);
   // `type` is one of kReportTypes. XML has no declaration, as that must precede any heartbeat.
   std::string render(std::string_view type) const;
 
   std::string_view root;                                           // the XML element: "delete"
   std::vector<std::pair<std::string_view, std::uint64_t>> counts;  // "Number Deleted"
+  std::vector<std::pair<std::string_view, std::string>> details;   // "Etag"
   int status = 200;
   std::string message;
-  std::vector<std::pair<std::string, int>> failures;  // percent-encoded names with their statuses
+  std::vector<std::pair<std::string, std::string>> failures;  // percent-encoded names with their problems
 };
 
 }  // namespace gabion::gateway::swift::front

@@ -42,7 +42,7 @@ Outcome<> read_archive(const http::RequestHead& head, ContainerChanges& changes)
   if (changes.archive_history && stack && !stack->empty()) {
     return bad_request("Only one of X-Versions-Location or X-History-Location may be specified");
   }
-  changes.archive = unquote(changes.archive_history ? *history : stack.value_or(""));
+  changes.archive = decode_leniently(changes.archive_history ? *history : stack.value_or(""));
   if (changes.archive->empty() || is_container_name(*changes.archive)) return {};
   return Failure(kUnmet, "The archive location must be a container name, without slashes");
 }

@@ -39,7 +39,8 @@ class ObjectCopy {
       CO_TRY(const objects::OpenObject source, co_await service_.layer.objects.open(request_, source_));
       if (!source.joined && is_link(source.version(), metadata::LINK_STATIC)) co_return co_await copy_manifest(source);
     }
-    if (is_true(request_.target.get("heartbeat"))) CO_CHECK(co_await request_.begin_report(202, "copy", true));
+    request_.report.root = "copy";
+    if (is_true(request_.target.get("heartbeat"))) CO_CHECK(co_await request_.begin_report(202, true));
     if (archives) CO_CHECK(co_await archive_replaced(service_, request_, request_.target.object));
     options_.describe = [this](const objects::OpenObject& source) { return describe(source); };
     if (request_.head.find("range") || request_.target.find("part-number")) {

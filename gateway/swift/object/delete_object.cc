@@ -1,5 +1,4 @@
 // DELETE of an object, of one of its versions, or of a static large object with its segments.
-#include <algorithm>
 #include <set>
 
 #include "common/text.h"
@@ -73,14 +72,14 @@ class LargeObjectDeletion {
   LargeObjectDeletion(const Service& service, Request& request) : service_(service), request_(request) {}
 
   task<Outcome<>> run(objects::ObjectRef object) {
-    CO_CHECK(co_await request_.begin_report(200, "delete", false));
+    request_.report.root = "delete";
+    CO_CHECK(co_await request_.begin_report(200, false));
     const ObjectPath path(request_.target.container, object.key);
     seen_.insert(path);
     const auto result = co_await remove_tree(path, std::move(object.version), 0);
-    request_.report.fields["Number Deleted"] = deleted_;
-    request_.report.fields["Number Not Found"] = not_found_;
+    request_.report.counts = {{"Number Deleted", deleted_}, {"Number Not Found", not_found_}};
     CO_CHECK(result);
-    co_return co_await request_.respond_report(status_, {});
+    co_return co_await request_.respond_report(request_.report.status, {});
   }
 
  private:
@@ -102,14 +101,14 @@ class LargeObjectDeletion {
       count_failure(path, segments.error());
       co_return Outcome<>();
     }
-    const std::size_t errors = request_.report.errors.size();
+    const std::size_t errors = request_.report.failures.size();
     for (const objects::Segment& segment : *segments) {
       const ObjectPath child(segment.bucket, segment.key);
       if (child.object.empty() || !seen_.insert(child).second) continue;
       if (seen_.size() > kDeletedSegmentsMax) co_return bad_request("Too many segments to delete in one request");
       CO_CHECK(co_await (segment.large ? remove_tree(child, std::nullopt, depth + 1) : remove_one(child, std::nullopt)));
     }
-    if (request_.report.errors.size() == errors) co_return co_await remove_one(path, std::move(version));
+    if (request_.report.failures.size() == errors) co_return co_await remove_one(path, std::move(version));
     co_return Outcome<>();
   }
 
@@ -134,14 +133,14 @@ class LargeObjectDeletion {
   }
 
   void count_failure(const ObjectPath& path, const Failure& failure) {
+    const std::string name = "/" + path.text();
     if (is_missing(failure)) {
       ++not_found_;
-      return;
+    } else if (failure.code == &kBadRequest) {
+      request_.report.add_failure(name, failure.code->status, failure.message);
+    } else {
+      request_.report.add_failure(name, rejection_of(failure, request_.has_token).status);
     }
-    const int status = rejection_of(failure, request_.has_token).status;
-    status_ = std::max(status_, status >= 500 ? 502 : 400);
-    request_.report.errors.emplace_back(quote("/" + path.text()),
-                                        failure.code == &kBadRequest ? failure.message : status_line(status));
   }
 
   const Service& service_;
@@ -149,7 +148,6 @@ class LargeObjectDeletion {
   std::set<ObjectPath> seen_;
   std::uint64_t deleted_ = 0;
   std::uint64_t not_found_ = 0;
-  int status_ = 200;
 };
 
 }  // namespace

@@ -61,12 +61,15 @@ task<Outcome<std::vector<objects::Segment>>> check_segments(const Service& servi
     if (!co_await request.keep_alive()) co_return Failure(s3::kIncompleteBody);
     const Outcome<objects::Segment>& whole = found.at(*entry.path);
     if (!whole && whole.error().code->status >= 500) co_return whole.error();
-    if (whole) segment = *whole;
-    const std::string problem = whole ? std::string(fit_segment(entry, &entry == &entries.back(), segment))
-                                      : status_line(rejection_of(whole.error(), request.has_token).status);
-    if (!problem.empty()) request.report.errors.emplace_back(quote(entry.written_path), problem);
+    if (!whole) {
+      request.report.add_failure(entry.written_path, rejection_of(whole.error(), request.has_token).status);
+      continue;
+    }
+    segment = *whole;
+    const std::string_view problem = fit_segment(entry, &entry == &entries.back(), segment);
+    if (!problem.empty()) request.report.add_failure(entry.written_path, 400, std::string(problem));
   }
-  if (!request.report.errors.empty()) co_return Failure(kInvalidSegments);
+  if (!request.report.failures.empty()) co_return Failure(kInvalidSegments);
   co_return segments;
 }
 
@@ -77,7 +80,8 @@ bool is_multipart(const metadata::Version& version) { return !version.has_link()
 task<Outcome<>> store_manifest(const Service& service, Request& request, std::string_view manifest,
                                objects::WriteOptions& options) {
   CO_TRY(auto entries, parse_manifest(manifest, ObjectPath(request.target.container, request.target.object)));
-  if (is_true(request.target.get("heartbeat"))) CO_CHECK(co_await request.begin_report(202, "upload", true));
+  request.report.root = "upload";
+  if (is_true(request.target.get("heartbeat"))) CO_CHECK(co_await request.begin_report(202, true));
   CO_TRY(const auto segments, co_await check_segments(service, request, std::move(entries)));
   metadata::ObjectLink link;
   link.set_kind(metadata::LINK_STATIC);

@@ -63,7 +63,7 @@ Outcome<> read_expiry(const http::RequestHead& head, WallMicros now, metadata::V
 Outcome<> read_dynamic_manifest(const http::RequestHead& head, metadata::Version& attributes) {
   const std::string* const text = head.find("x-object-manifest");
   if (!text) return {};
-  const auto path = parse_object_path(unquote(*text));
+  const auto path = parse_object_path(decode_leniently(*text));
   if (!path || text->starts_with('/') || path->object.starts_with('/') || text->find_first_of("?&") != std::string::npos) {
     return bad_request("X-Object-Manifest must be in the format container/prefix");
   }

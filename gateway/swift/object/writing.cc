@@ -69,9 +69,8 @@ task<Outcome<>> respond_created(Request& request, const metadata::Version& versi
   const std::string modified = http_date(whole_second(version.modified_us()));
   const std::string id = version.version_id().empty() ? "" : objects::version_text(request.version_ids, version.version_id());
   if (request.is_reporting()) {
-    request.report.fields["Etag"] = etag;
-    request.report.fields["Last Modified"] = modified;
-    if (!id.empty()) request.report.fields["X-Object-Version-Id"] = id;
+    request.report.details = {{"Etag", etag}, {"Last Modified", modified}};
+    if (!id.empty()) request.report.details.emplace_back("X-Object-Version-Id", id);
     return request.respond_report(201, {});
   }
   request.exchange.set_header("ETag", etag);
@@ -83,7 +82,7 @@ task<Outcome<>> respond_created(Request& request, const metadata::Version& versi
 
 task<Outcome<>> read_symlink(const Service& service, Request& request, metadata::Version& attributes) {
   if (attributes.has_link()) co_return bad_request("A symlink cannot also be a large object");
-  if (unquote(request.head.get("x-symlink-target")).starts_with('/')) {
+  if (decode_leniently(request.head.get("x-symlink-target")).starts_with('/')) {
     co_return Failure(kUnmet, "X-Symlink-Target header must be of the form <container name>/<object name>");
   }
   CO_TRY(const ObjectPath path, read_path_header(request, "X-Symlink-Target"));
@@ -104,7 +103,7 @@ task<Outcome<>> read_symlink(const Service& service, Request& request, metadata:
 }
 
 Outcome<ObjectPath> read_path_header(const Request& request, std::string_view name) {
-  auto path = parse_object_path(unquote(request.head.get(to_lower(name))));
+  auto path = parse_object_path(decode_leniently(request.head.get(to_lower(name))));
   if (!path) return Failure(kUnmet, fmt::format("{} header must be of the form <container name>/<object name>", name));
   return *std::move(path);
 }
@@ -112,7 +111,7 @@ Outcome<ObjectPath> read_path_header(const Request& request, std::string_view na
 Outcome<std::string> read_account_header(const Request& request, std::string_view name) {
   const std::string* text = request.head.find(to_lower(name));
   if (!text) return request.target.account;
-  std::string account = unquote(*text);
+  std::string account = decode_leniently(*text);
   // The same rules as for containers.
   if (!is_container_name(account)) return Failure(kUnmet, fmt::format("{} must be an account name, without slashes", name));
   return account;

@@ -17,7 +17,10 @@ int status_of(Errc code) {
   }
 }
 
-std::string status_line(int status) { return fmt::format("{} {}", status, http::reason_phrase(status)); }
+std::string status_line(int status) {
+  // Clients compare these texts, and Swift uses the phrase from before RFC 9110.
+  return fmt::format("{} {}", status, status == 422 ? "Unprocessable Entity" : http::reason_phrase(status));
+}
 
 void set_transaction_id(http::Exchange& exchange, WallMicros now) {
   constexpr std::size_t kExtraMax = 32;

@@ -1,5 +1,4 @@
-// Any bytes as a Swift path, Range, manifest, account ACL or Accept header, and as a name in a listing. The first byte chooses.
-#include <algorithm>
+// Any bytes as a Swift path, Range, manifest, or account ACL, and as a name in a listing. The first byte chooses.
 #include <boost/json.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +17,7 @@ using namespace gabion;
 using namespace gabion::gateway::swift;
 
 void check_path(std::string_view text) {
-  GABION_CHECK(unquote(quote(text)) == text, "quoting can be undone");
+  GABION_CHECK(decode_leniently(quote(text)) == text, "quoting can be undone");
   if (const auto path = parse_object_path(text)) {
     GABION_CHECK(parse_object_path(path->text()) == path, "a path is parsed as it is written");
   }
@@ -57,11 +56,6 @@ void check_account_acl(std::string_view text) {
   GABION_CHECK(first.SerializeAsString() == second.SerializeAsString(), "and is the same again");
 }
 
-void check_accept(std::string_view text) {
-  const auto type = negotiate(text, kDocumentTypes);
-  GABION_CHECK(!type || std::ranges::count(kDocumentTypes, *type) == 1, "the type is one of those offered");
-}
-
 void check_escaping(std::string_view text) {
   std::string json, xml;
   append_json_string(json, text);
@@ -75,8 +69,8 @@ void check_escaping(std::string_view text) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  constexpr void (*kChecks[])(std::string_view) = {&check_path,        &check_ranges, &check_manifest,
-                                                   &check_account_acl, &check_accept, &check_escaping};
+  constexpr void (*kChecks[])(std::string_view) = {&check_path, &check_ranges, &check_manifest, &check_account_acl,
+                                                   &check_escaping};
   if (size > 0) kChecks[data[0] % std::size(kChecks)]({reinterpret_cast<const char*>(data) + 1, size - 1});
   return 0;
 }

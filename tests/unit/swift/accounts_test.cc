@@ -1,4 +1,5 @@
 // Swift accounts, and what the handler does for every request.
+#include "gateway/swift/request.h"
 #include "tests/unit/swift/swift_world.h"
 
 namespace gabion::test {
@@ -48,6 +49,20 @@ TEST_CASE("swift: responses carry a transaction id, and requests are audited and
   CHECK(registry.render().find(R"(gabion_swift_requests_total{operation="PutObject",status="2xx"} 1)") != std::string::npos);
   CHECK(world.send("LICK", "/photos").header("allow") == "GET, HEAD, PUT, POST, DELETE, OPTIONS");
   CHECK(world.put("").status == 405);
+}
+
+TEST_CASE("swift: the access log gets no token or signature") {
+  const std::string target = "/v1/AUTH_a/c?temp_url_sig=secret&prefix=a%0Ab&limit=1";
+  FakeExchange exchange(request("GET", target, {{"x-auth-token", "secret"}}));
+  swift::Request call(exchange);
+  call.target = swift::parse_target(target).value();
+  CHECK(call.access_details().operation == "SWIFT.GET.CONTAINER");
+  CHECK(call.access_details().request == "GET /v1/AUTH_a/c?prefix=a%0Ab&limit=1 HTTP/1.1");
+}
+
+TEST_CASE("swift: a rate limit is 498, and a full drive is not") {
+  CHECK(swift::rejection_of(gateway::s3::kSlowDown, true).status == 498);
+  CHECK(swift::rejection_of({gateway::s3::kSlowDown, "the drive is full"}, true).status == 503);
 }
 
 TEST_CASE("swift: /info lists the limits and the storage policies, and no container sync") {

@@ -43,7 +43,7 @@ TEST_CASE("swift: a manifest is refused with every segment that is wrong") {
   const std::string manifest = R"([{"path":"/s/1","etag":"x"},{"path":"/s/2","size_bytes":5},{"path":"/s/3"}])";
   const Answer answer = world.put_manifest("big", manifest);
   CHECK(answer.status == 400);
-  CHECK(answer.body == "Errors:\n/s/1, Etag Mismatch\n/s/2, Size Mismatch\n/s/3, 404 Not Found\n");
+  CHECK(answer.body.ends_with("\nErrors:\n/s/1, Etag Mismatch\n/s/2, Size Mismatch\n/s/3, 404 Not Found\n"));
   const Answer late = world.put_manifest("big", manifest, "&heartbeat=on");
   CHECK(late.status == 202);
   CHECK(late.body.find("Response Status: 400 Bad Request\n") != std::string::npos);
@@ -77,8 +77,7 @@ TEST_CASE("swift: deleting a large object takes its segments, and keeps the mani
   CHECK(world.remove("/s/2?multipart-manifest=delete").body.find("Not an SLO manifest") != std::string::npos);
   world.remove("/s/2");
   const Answer answer = world.remove("/c/outer?multipart-manifest=delete", {{"accept", "application/json"}});
-  CHECK(answer.body == R"({"Number Deleted": 3, "Number Not Found": 1, "Response Body": "", "Response Status": "200 OK", )"
-                       R"("Errors": []})");
+  CHECK(answer.body == R"({"Number Deleted":3,"Number Not Found":1,"Response Body":"","Response Status":"200 OK","Errors":[]})");
   CHECK(world.head("").header("x-account-object-count") == "0");
 }
 

@@ -21,19 +21,6 @@ TEST_CASE("swift: a path is decoded before it is split") {
   for (const char* path : {"/v1//c", "/v1/a//o", "/v2/a", "//v1/a"}) CHECK(status(path) == 404);
 }
 
-TEST_CASE("swift: Accept chooses by quality, then by precision") {
-  const auto chosen = [](std::string_view accept) {
-    const auto type = swift::negotiate(accept, swift::kDocumentTypes);
-    return type ? std::string(*type) : std::to_string(type.error().code->status);
-  };
-  CHECK(chosen("") == "text/plain");
-  CHECK(chosen("*/*, application/xml") == "application/xml");
-  CHECK(chosen("text/xml;q=0.5, application/*") == "application/json");
-  CHECK(chosen("text/html, image/gif, *; q=.2") == "text/plain");
-  CHECK(chosen("text/plain;q=0") == "406");
-  CHECK(chosen("plain") == "400");
-}
-
 TEST_CASE("swift: malformed ranges are ignored, and ranges that multiply the response are refused") {
   for (const char* header : {"0-4", "parsecs=1-2", "bytes=5-4", "bytes=-", "bytes=1-2,x"})
     CHECK_FALSE(swift::select_ranges(header, 10));
