@@ -29,6 +29,7 @@
 #include "server/guarded_key.h"
 #include "server/liveness.h"
 #include "server/node_reports.h"
+#include "server/node_swift.h"
 #include "server/process_metrics.h"
 #include "server/service_manager.h"
 #include "server/storage.h"
@@ -56,6 +57,7 @@ class Front {
 
  private:
   Result<void> start_s3(gateway::http::ServerOptions options);
+  Result<void> add_swift();
   Result<void> start_redirect(const Certificates& certificates);
   const char* failure() const;  // why /health/live fails, or nullptr
   // As http_options(), with the memory budget and a record of what never reaches a handler.
@@ -66,6 +68,7 @@ class Front {
   Storage& storage_;
   Clock& clock_;
   Rng& rng_;
+  MetricsRegistry& registry_;
   std::atomic<bool> serving_{false};
   BodyMemory body_memory_;
   gateway::s3::Options s3_options_;
@@ -84,6 +87,8 @@ class Front {
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::optional<gateway::s3::Replays> replays_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
+  std::unique_ptr<NodeSwift> swift_;
+  std::optional<gateway::http::Router> router_;  // of the S3 port
   AdminHandler admin_;
   std::unique_ptr<RedirectHandler> redirect_;
   std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, redirect_server_;
@@ -91,7 +96,7 @@ class Front {
 };
 
 Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry)
-    : config_(config), storage_(storage), clock_(clock), rng_(rng),
+    : config_(config), storage_(storage), clock_(clock), rng_(rng), registry_(registry),
       body_memory_(storage.memory(), clock, std::chrono::seconds(config.memory_wait_seconds)), threads_(threads),
       sessions_(storage.secrets().master_key, storage.tenancy().directory(), rng), web_(clock), providers_(web_, clock),
       backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng},
@@ -185,8 +190,21 @@ Result<void> Front::start(const Certificates& certificates) {
   return {};
 }
 
+Result<void> Front::add_swift() {
+  const auto names_bucket = [this](std::string_view host) {
+    return gateway::s3::bucket_of_host(host, s3_options_.domains) ||
+           gateway::s3::website_bucket(host, s3_options_.website_domains);
+  };
+  const auto ready = [this] { return serving_ && storage_.ready(); };
+  TRY(swift_, NodeSwift::open({config_, storage_, *layer_, clock_, names_bucket, ready}, registry_));
+  swift_->add_routes(*router_);
+  return {};
+}
+
 Result<void> Front::start_s3(gateway::http::ServerOptions options) {
-  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *iam_, options, http_metrics_);
+  router_.emplace(*iam_);
+  if (config_.swift_api == "on") TRY_OK(add_swift());
+  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *router_, options, http_metrics_);
   TRY(port_, s3_server_->start());
   reports_->start();
   return {};

@@ -96,6 +96,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY(current, wait_for_cluster());
   TRY_OK(layout_->apply(current.state));
   tenancy_->share_limits(current.state);
+  level_ = current.state.level();
   open_data_path();
   maintenance_->attach(*blocks_);
   tenancy_->open_ledger(*blocks_, cluster_, self(), [this] { return duties_->collects_here(); });

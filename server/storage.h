@@ -16,6 +16,7 @@
 #include "common/metrics.h"
 #include "common/steered_clock.h"
 #include "gateway/data/block_store.h"
+#include "metadata/level.h"
 #include "server/admin/administration.h"
 #include "server/cluster/cluster_duties.h"
 #include "server/cluster/cluster_layout.h"
@@ -56,6 +57,7 @@ class Storage {
   const char* failure() const { return failure_; }
   const Secrets& secrets() const { return secrets_; }
   const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
+  metadata::Level level() const { return level_; }  // the cluster's feature level, as far as this node knows. Thread-safe
   NodeId self() const { return self_; }
   std::uint16_t cluster_port() const { return port_->port(); }
   Tenancy& tenancy() { return *tenancy_; }
@@ -126,6 +128,7 @@ class Storage {
   Event membership_changed_;
   bool opening_to_others_ = false;
   std::atomic<bool> started_{false};
+  std::atomic<metadata::Level> level_{0};
   std::atomic<const char*> failure_{nullptr};
 
   Gate gate_;

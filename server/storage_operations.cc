@@ -151,6 +151,7 @@ task<Result<void>> Storage::write_membership_up(Membership membership) {
 }
 
 task<void> Storage::keep_state(metadata::Metadata::VersionedClusterState current) {
+  level_ = std::max(level_.load(), current.state.level());
   if (current.version <= membership_.version()) co_return;
   join_service_->follow(current.state);
   tenancy_->share_limits(current.state);

@@ -97,7 +97,7 @@ task<void> SwiftHandler::handle_granted(http::Exchange& connection, Grant grant)
 
 task<Result<StoredSettings>> SwiftHandler::settings(Context ctx, std::string account, std::string container) {
   const objects::BucketRef bucket(service_.authenticator.tenant_of(account), std::move(container));
-  if (bucket.tenant.empty() || !level_reached_()) co_return StoredSettings();
+  if (bucket.tenant.empty()) co_return StoredSettings();
   const SettingsCall call(ctx);
   auto stored = co_await read_stored_settings(service_, call, bucket);
   if (stored) co_return *std::move(stored);

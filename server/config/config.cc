@@ -12,6 +12,7 @@
 #include "server/config/addresses.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
+#include "server/config/swift_options.h"
 
 namespace gabion::serve {
 namespace {
@@ -43,6 +44,25 @@ const std::array kOptions = {
     Option{"s3.website_domains", "--website-domain", "GABION_WEBSITE_DOMAINS",
            "domains that serve buckets as websites (bucket.DOMAIN); use TENANT:DOMAIN for a tenant's buckets",
            &Config::website_domains},
+    Option{"swift.api", "--swift", "GABION_SWIFT", "serve the Swift API on the S3 port: on or off", &Config::swift_api},
+    Option{"swift.url", "--swift-url", "GABION_SWIFT_URL",
+           "base URL that sign-in gives to clients; empty: the scheme and host of each request", &Config::swift_url},
+    Option{"swift.token_lifetime", "--swift-token-lifetime", "GABION_SWIFT_TOKEN_LIFETIME", "lifetime of Swift tokens",
+           Number{&Config::swift_token_seconds, Unit::seconds, 1, 30 * kDay}},
+    Option{"swift.domains", "--swift-domain", "GABION_SWIFT_DOMAINS",
+           "domains whose hosts name Swift accounts and containers: container.tenant.DOMAIN", &Config::swift_domains},
+    Option{"keystone.url", "--keystone-url", "GABION_KEYSTONE_URL",
+           "URL of an external Keystone whose tokens the Swift API accepts; empty: none", &Config::keystone_url},
+    Option{"keystone.ca_file", "--keystone-ca-file", "GABION_KEYSTONE_CA_FILE",
+           "PEM file of CA certificates to trust for Keystone, in addition to the system's", &Config::keystone_ca_file},
+    Option{"keystone.projects", "--keystone-project", "GABION_KEYSTONE_PROJECTS",
+           "PROJECT_ID=TENANT; any other project uses the tenant that is named like its ID", &Config::keystone_projects},
+    Option{"keystone.operator_roles", "--keystone-operator-roles", "GABION_KEYSTONE_OPERATOR_ROLES",
+           "Keystone roles with full access to their project's account", &Config::keystone_operator_roles},
+    Option{"keystone.reader_roles", "--keystone-reader-roles", "GABION_KEYSTONE_READER_ROLES",
+           "Keystone roles with read access to their project's account", &Config::keystone_reader_roles},
+    Option{"keystone.reseller_roles", "--keystone-reseller-roles", "GABION_KEYSTONE_RESELLER_ROLES",
+           "Keystone roles that act as reseller admin, like the cluster's root user", &Config::keystone_reseller_roles},
     Option{"master_key", "--master-key", "GABION_MASTER_KEY_FROM",
            "master key source: auto (GABION_MASTER_KEY, GABION_MASTER_KEY_FILE, or the drives), vault, or sealed (supplied with "
            "gabion admin unseal after each start)", &Config::master_key},
@@ -372,6 +392,7 @@ Result<void> check(const Config& config) {
   TRY_OK(check_keys(config));
   TRY_OK(check_tls(config));
   TRY_OK(check_proxies(config));
+  TRY_OK(check_swift(config));
   if (config.usage_durable != "yes" && config.usage_durable != "no") {
     return Error(Errc::invalid, "usage.durable must be yes or no");
   }

@@ -1,0 +1,78 @@
+#include "server/node_swift.h"
+
+#include "common/net/tls.h"
+#include "gateway/swift/auth/sign_in.h"
+#include "gateway/swift/swift_handler.h"
+#include "gateway/swift/web/front.h"
+#include "server/config/swift_options.h"
+#include "server/storage.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr auto kKeystoneTimeout = std::chrono::seconds(10);
+
+Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const NodeSwift::Needs& needs) {
+  TRY(auto options, keystone_options(needs.config));
+  if (!options) return std::unique_ptr<gateway::swift::ExternalKeystone>();
+  auto trust = net::make_web_context(needs.config.keystone_ca_file);
+  if (!trust) return Error(Errc::invalid, "keystone.ca_file: " + trust.error().message);
+  const auto client = std::make_shared<gateway::http::Client>(needs.clock, std::move(trust), kKeystoneTimeout);
+  const auto send = [client](gateway::http::Address to, gateway::http::Request request) {
+    return client->ask(std::move(to), std::move(request));
+  };
+  return std::make_unique<gateway::swift::ExternalKeystone>(*std::move(options), send, needs.storage.tenancy().directory(),
+                                                            needs.clock);
+}
+
+gateway::swift::front::Site make_site(const NodeSwift::Needs& needs) {
+  gateway::swift::front::Site site(needs.clock);
+  site.audit = needs.storage.audit();
+  site.url = needs.config.swift_url.substr(0, needs.config.swift_url.find_last_not_of('/') + 1);
+  site.region = needs.config.region;
+  site.domains = needs.config.swift_domains;
+  site.names_bucket = needs.names_bucket;
+  site.ready = needs.ready;
+  return site;
+}
+
+}  // namespace
+
+struct NodeSwift::Parts {
+  Parts(const Needs& needs, Storage& storage, std::unique_ptr<gateway::swift::ExternalKeystone> external)
+      : site(make_site(needs)),
+        tokens(storage.tenancy().directory(), needs.clock,
+               {storage.secrets().master_key, storage.secrets().access_key, needs.config.swift_token_seconds * 1'000'000}),
+        keystone(std::move(external)),
+        authenticator(tokens, keystone.get()),
+        core({needs.layer, storage.tenancy().accounts(), authenticator}, metrics,
+             [&storage] { return storage.level() >= metadata::kLevelSwift; }),
+        sign_in(site, tokens),
+        front({site, core, authenticator, storage.tenancy().directory()}) {}
+
+  const gateway::swift::front::Site site;
+  const gateway::swift::Tokens tokens;
+  const std::unique_ptr<gateway::swift::ExternalKeystone> keystone;
+  const gateway::swift::Authenticator authenticator;
+  gateway::swift::SwiftMetrics metrics;
+  gateway::swift::SwiftHandler core;
+  gateway::swift::SignIn sign_in;
+  gateway::swift::front::Front front;
+};
+
+Result<std::unique_ptr<NodeSwift>> NodeSwift::open(Needs needs, MetricsRegistry& registry) {
+  TRY(auto keystone, open_keystone(needs));
+  auto parts = std::make_unique<Parts>(needs, needs.storage, std::move(keystone));
+  parts->metrics.register_in(registry);
+  return std::unique_ptr<NodeSwift>(new NodeSwift(std::move(parts)));
+}
+
+NodeSwift::NodeSwift(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
+NodeSwift::~NodeSwift() = default;
+
+void NodeSwift::add_routes(gateway::http::Router& router) {
+  router.add(parts_->sign_in);
+  router.add(parts_->front);
+}
+
+}  // namespace gabion::serve
