@@ -17,6 +17,8 @@ inline constexpr auto kTokenChars = [] {
 
 inline bool is_token_char(char c) { return kTokenChars[static_cast<unsigned char>(c)]; }
 
+inline bool is_non_ascii(char c) { return static_cast<unsigned char>(c) > 0x7f; }
+
 // What must not be in a header, a line or a target; a tab may stand in values.
 inline bool is_control(char c) {
   const auto u = static_cast<unsigned char>(c);

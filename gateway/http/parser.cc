@@ -55,8 +55,6 @@ bool lists(std::string_view value, std::string_view element) {
 
 std::string_view to_view(beast::string_view text) { return {text.data(), text.size()}; }
 
-bool is_non_ascii(char c) { return static_cast<unsigned char>(c) > 0x7f; }
-
 bool is_swift_metadata(std::string_view name) {
   for (const std::string_view prefix : {"x-object-meta-", "x-container-meta-", "x-account-meta-", "x-remove-object-meta-",
                                         "x-remove-container-meta-", "x-remove-account-meta-"}) {

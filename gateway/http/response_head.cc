@@ -35,7 +35,7 @@ void append_head(std::string& out, const ResponseHead& head) {
     out.append("\r\n");
   }
   if (!head.connection.empty()) append_line(out, "Connection", head.connection);
-  out.append("\r\n");
+  out.append(head.last_headers).append("\r\n");
 }
 
 std::string error_document(std::string_view code, std::string_view message, std::string_view request_id,

@@ -15,6 +15,8 @@ struct ResponseHead {
   std::string_view headers;  // whole lines, each with its CR LF
   std::optional<std::uint64_t> content_length;
   std::string_view connection;  // empty: the header is left out
+  // Lines whose names are not ASCII, as Swift metadata may be. Python's client ignores all headers from the first such line on.
+  std::string_view last_headers;
 };
 
 void append_head(std::string& out, const ResponseHead& head);

@@ -55,13 +55,14 @@ void SessionExchange::reset() {
   // An idle connection keeps only the memory of a usual request.
   head_.headers.clear();
   if (head_.headers.capacity() > kUsualHeaders) head_.headers.shrink_to_fit();
-  for (std::string* text : {&head_.target, &header_lines_, &out_}) {
+  for (std::string* text : {&head_.target, &header_lines_, &last_header_lines_, &out_}) {
     if (text->capacity() > kUsualText) *text = std::string();
   }
   head_.method.clear();  // a request refused half-way must not be taken for the HEAD before it
   head_.peer = sender_;
   context_ = Context();
   header_lines_.clear();
+  last_header_lines_.clear();
   body_length_ = bytes_in_ = bytes_out_ = 0;
   pace_ = BodyPace();
   client_time_ = ClientTime();
@@ -210,10 +211,11 @@ task<bool> SessionExchange::drain_body() {
 
 void SessionExchange::set_header(std::string_view name, std::string_view value) {
   GABION_CHECK(!responded(), "headers come before the response");
-  append_clean(header_lines_, name, '-');
-  header_lines_ += ": ";
-  append_clean(header_lines_, value, ' ');
-  header_lines_ += "\r\n";
+  std::string& lines = std::ranges::any_of(name, is_non_ascii) ? last_header_lines_ : header_lines_;
+  append_clean(lines, name, '-');
+  lines += ": ";
+  append_clean(lines, value, ' ');
+  lines += "\r\n";
 }
 
 bool SessionExchange::sends_body() const { return head_.method != "HEAD" && !is_bodiless(status_); }
@@ -244,6 +246,7 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
   head.host_id = host_.host_id();
   header_lines_ += host_.fixed_headers();
   head.headers = header_lines_;
+  head.last_headers = last_header_lines_;
   head.content_length = content_length;
   if (close_) {
     head.connection = "close";
@@ -341,6 +344,7 @@ task<void> SessionExchange::refuse(int status, std::string_view code, std::strin
   if (context_.trace == 0) make_ids();
   close_ = true;
   header_lines_.clear();
+  last_header_lines_.clear();
   set_header("Content-Type", "application/xml");
   co_await respond(status, error_document(code, message, request_id_, host_.host_id()));
 }

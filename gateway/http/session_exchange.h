@@ -105,7 +105,7 @@ class SessionExchange final : public Exchange {
   std::vector<std::shared_ptr<void>> reserved_memory_;
   Context context_;
   std::string request_id_;
-  std::string header_lines_;
+  std::string header_lines_, last_header_lines_;  // see ResponseHead
   std::string out_;                // the head of the response, until it is sent
   std::uint64_t body_length_ = 0;  // announced
   std::uint64_t bytes_in_ = 0;

@@ -32,7 +32,7 @@ bool add_attributes(http::RequestHead& head, const TarFile& file) {
   for (const auto& [key, value] : file.attributes) {
     if (key != "user.mime_type" && !key.starts_with(kMeta)) continue;
     const std::string name = key.starts_with(kMeta) ? "x-object-meta-" + to_lower(key.substr(kMeta.size())) : "content-type";
-    const auto fits_name = [](char c) { return http::is_token_char(c) || static_cast<unsigned char>(c) > 0x7f; };
+    const auto fits_name = [](char c) { return http::is_token_char(c) || http::is_non_ascii(c); };
     if (!std::ranges::all_of(name, fits_name) || std::ranges::any_of(value, http::is_control)) return false;
     std::erase_if(head.headers, [&](const http::Header& header) { return header.name == name; });
     head.headers.push_back({name, std::string(trim(value))});

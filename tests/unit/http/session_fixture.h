@@ -31,6 +31,10 @@ class ScriptedHandler final : public Handler {
     } else if (path == "/not-modified") {
       exchange.set_header("ETag", "\"abc\"");
       co_await exchange.respond(304, "must not be sent");
+    } else if (path == "/utf-8-name") {
+      exchange.set_header("X-Object-Meta-\xc3\xa4", "1");
+      exchange.set_header("ETag", "2");
+      co_await exchange.respond(200, "");
     } else if (path == "/stream") {
       co_await stream(exchange, 1'000'000, 1'000'000);
     } else if (path == "/truncated") {

@@ -29,6 +29,13 @@ TEST_CASE("UTF-8 in a metadata name does not make other malformed names acceptab
   }
 }
 
+TEST_CASE("a response header whose name is not ASCII comes last, as some clients stop parsing there") {
+  SessionFixture s;
+  CHECK(s.exchange("GET /utf-8-name HTTP/1.1\r\nHost: a\r\n\r\n")
+            .ends_with("ETag: 2\r\nContent-Length: 0\r\nX-Object-Meta-\xc3\xa4: 1\r\n\r\n"));
+  CHECK(!has(s.exchange("GET / HTTP/1.1\r\nHost: a\r\n\r\n"), "X-Object-Meta"));
+}
+
 TEST_CASE("a chunked upload with Expect may have a long header line and many metadata headers") {
   SessionFixture s;
   std::string head = "PUT /v1/a/c/o HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n";
