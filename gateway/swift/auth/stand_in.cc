@@ -16,7 +16,7 @@ iam::IdentityPtr make_stand_in(const iam::Directory& directory, std::string_view
   identity->kind = iam::Identity::Kind::federated;
   identity->tenant = tenant;
   identity->account = view->data().tenant.id();
-  identity->id = fmt::format("{}:{}", identity->account, name);
+  identity->id = name;
   identity->name = name;
   identity->arn = fmt::format("arn:aws:sts::{}:federated-user/{}", tenant, name);
   identity->principals = {identity->arn};

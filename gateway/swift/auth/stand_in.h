@@ -10,7 +10,7 @@ namespace gabion::gateway::swift {
 // Without rights of its own, a caller may do what ACLs and bucket policies grant to it.
 enum class StandInRights { none, read, full, reseller };
 
-// The federated user `name` of the tenant. nullptr if the tenant does not exist or is suspended.
+// The federated user of the tenant whose name and id are `name`. nullptr if the tenant does not exist or is suspended.
 iam::IdentityPtr make_stand_in(const iam::Directory& directory, std::string_view tenant, std::string_view name,
                                StandInRights rights);
 

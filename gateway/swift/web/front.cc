@@ -64,12 +64,13 @@ http::Route::Match Front::match(const http::RequestHead& head) const {
   return match == Match::no || site.names_bucket(head.get("host")) ? Match::no : match;
 }
 
+// When in doubt, S3 reports the outage: a page of Swift's must not pass for the listing of a bucket.
 task<bool> Front::decide(const http::Exchange& exchange) {
-  if (!services_.site.ready()) co_return true;
+  if (!services_.site.ready()) co_return exchange.head().path() == "/healthcheck";
   const auto settings = co_await services_.api.settings(services_.site.with_deadline(exchange.context()),
                                                         std::string(kAccountPrefix).append(iam::kDefaultTenant),
                                                         std::string(exchange.head().path().substr(1)));
-  co_return !settings || !settings->container_exists;
+  co_return settings && !settings->container_exists;
 }
 
 task<void> Front::handle(http::Exchange& exchange) {

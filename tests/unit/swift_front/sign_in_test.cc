@@ -155,6 +155,9 @@ TEST_CASE("paths that are legal bucket names stay with S3") {
   const FakeExchange info(request("GET", "/info"));
   CHECK(w.route.match(info.head()) == Match::undecided);
   CHECK(w.run(w.route.decide(info)));
+  w.site.ready = [] { return false; };
+  CHECK(!w.run(w.route.decide(info)));
+  w.site.ready = [] { return true; };
   w.core.stored.container_exists = true;
   CHECK(!w.run(w.route.decide(info)));
 }
