@@ -27,6 +27,10 @@ gabion_compat(aws-sdk-java sdks.py java ${CMAKE_CURRENT_BINARY_DIR}/java)
 gabion_compat(aws-sdk-rust sdks.py rust ${CMAKE_CURRENT_BINARY_DIR}/rust)
 gabion_compat(iam iam_sts.py ${CMAKE_CURRENT_BINARY_DIR}/openid)
 gabion_compat(cluster cluster_gateways.py)
+foreach(client swift openstack rclone restic)
+  gabion_compat(swift-${client} swift_clients.py ${client})
+endforeach()
+gabion_compat(keystone real_keystone.py)
 
 # What these clients notice of faults.
 gabion_script_test(fault.cluster_clients fault ${CMAKE_CURRENT_SOURCE_DIR}/cluster_clients.py)

@@ -5,6 +5,7 @@ sends no credentials. The statuses with which it reports the layer's refusals ar
 """
 
 from s3 import S3, object_path
+from swift_api import Account
 
 
 class S3Protocol:
@@ -34,4 +35,30 @@ class S3Protocol:
         return self.client.send("GET", f"/{self.tenant}:{bucket}/{key}", {"host": "127.0.0.1"})
 
 
-PROTOCOLS = [S3Protocol]
+class SwiftProtocol:
+    name = "swift"
+    denied, over_quota, too_fast = {401, 403}, {413}, {498}
+
+    def __init__(self, server, tenant, credentials):
+        self.account = Account.of(server, credentials)
+
+    def put(self, bucket, key, data):
+        return self.account.request("PUT", f"{bucket}/{key}", body=data)
+
+    def get(self, bucket, key):
+        return self.account.request("GET", f"{bucket}/{key}")
+
+    def copy(self, bucket, key, source_key):
+        return self.account.request("COPY", f"{bucket}/{source_key}", {"Destination": f"{bucket}/{key}"})
+
+    def delete(self, bucket, key, version=None):
+        return self.account.request("DELETE", f"{bucket}/{key}", query=f"version-id={version}" if version else "")
+
+    def list(self, bucket):
+        return self.account.request("GET", bucket)
+
+    def anonymous_get(self, bucket, key):
+        return self.account.anonymous().request("GET", f"{bucket}/{key}")
+
+
+PROTOCOLS = [S3Protocol, SwiftProtocol]
