@@ -31,8 +31,17 @@ constexpr Refusal kBadHost{400, "InvalidRequest", "A request needs exactly one v
 constexpr Refusal kBadLength{400, "InvalidRequest", "The Content-Length header is not one decimal number."};
 constexpr Refusal kBadEncoding{400, "InvalidRequest",
                                "Transfer-Encoding must be chunked, alone, and without Content-Length."};
+constexpr Refusal kUnknownCoding{501, "NotImplemented", "The only transfer coding that is supported is chunked."};
 constexpr Refusal kConnect{405, "MethodNotAllowed",
                            "The specified method is not allowed against this resource."};
+
+// "gzip, chunked" is framed correctly, so RFC 9112 section 6.1 asks for 501 instead of 400.
+bool is_compressed_and_chunked(std::string_view codings) {
+  const auto items = split(codings, ',');
+  if (items.size() != 2 || !equals_ignoring_case(trim(items[1]), "chunked")) return false;
+  const std::string first = to_lower(trim(items[0]));
+  return first == "gzip" || first == "deflate" || first == "compress";
+}
 
 // What RFC 3986 allows in an authority, without user information and without the comma that would join two
 // hosts.
@@ -287,6 +296,7 @@ Parse RequestParser::State::check_framing(RequestHead& head) {
       if (!length || head.content_length) return refuse(kBadLength);
       head.content_length = length;
     } else if (header.name == "transfer-encoding") {
+      if (is_compressed_and_chunked(header.value)) return refuse(kUnknownCoding);
       if (head.chunked || is_10 || !equals_ignoring_case(header.value, "chunked"))
         return refuse(kBadEncoding);
       head.chunked = true;

@@ -222,7 +222,7 @@ TEST_CASE("any Transfer-Encoding but chunked alone is refused") {
       {"chunkedx", te("chunkedx")},
       {"identity", te("identity")},
       {"gzip", te("gzip")},
-      {"gzip, chunked", te("gzip, chunked")},
+      {"gzip, chunked", te("gzip, chunked"), Outcome::refused, 501},
       {"chunked, gzip", te("chunked, gzip")},
       {"chunked, identity", te("chunked, identity")},
       {"chunked twice in a list", te("chunked, chunked")},
