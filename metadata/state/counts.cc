@@ -1,5 +1,7 @@
 #include "metadata/state/counts.h"
 
+#include <fmt/format.h>
+
 #include <map>
 
 #include "metadata/state/reads.h"

@@ -59,7 +59,7 @@ std::string apply_all(std::string_view bytes) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   ListedObject listed;
-  (void)reads::decode_listed(bytes, listed);
+  (void)reads::decode_listed(bytes, listed, true);
   (void)decode_totals(bytes);
   GABION_CHECK(apply_all(bytes) == apply_all(bytes), "applying is deterministic");
   return 0;

@@ -1,5 +1,7 @@
 // Counts, expiry and listings in both directions, against what a plain listing of all versions says, while random commands run
 // and ranges are split and trimmed step by step.
+#include <fmt/format.h>
+
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
 #include <set>
