@@ -11,6 +11,8 @@ from load import PART
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
 from s3 import Credentials
+from server import ROOT
+from swift_api import Account, send
 
 
 def check_recorded(drives, manifest, when):
@@ -32,9 +34,16 @@ def finish_upgrade(drives, manifest):
     check_equal(status["level"], manifest.get("level", 0), "the feature level of drives that were only opened")
     if status["level"] == status["newestLevel"]:
         return
+    server, root = drives.servers[-1], drives.client((ROOT.access_key, ROOT.secret_key))
+    swift = Account.of(server, Credentials(*manifest["keys"]["acme"]))
+    check(b"gabion admin upgrade finish" in swift.request("GET").body, "Swift's refusal must name the command that enables it")
+    check(root.create_bucket("info").ok, "a bucket named like a path of Swift's")
+    check_equal(send(server, "GET", "/info").error_code(), "AccessDenied", "S3's answer for that bucket")
+    check(root.request("DELETE", "/info").ok, "deleting that bucket")
     wait_until(lambda: drives.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
     drives.admin("upgrade", "finish", "--yes")
     check_equal(drives.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
+    wait_until(lambda: swift.request("HEAD").ok, SECONDS, "Swift is offered without a restart", step=0.2)
 
 
 def continue_writing(drives, manifest):
