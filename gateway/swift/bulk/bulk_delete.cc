@@ -14,13 +14,18 @@ namespace {
 constexpr std::size_t kConcurrentDeletes = 16;
 
 task<Result<void>> delete_batch(const Request& request, BulkJob& job, std::vector<Deletion> batch) {
+  const auto head_of = [&](const Deletion& item) {
+    return derive_head(request.head(), "DELETE", request.path.encode(item.container, item.object));
+  };
   std::vector<task<int>> tasks;
   tasks.reserve(batch.size());
-  for (const Deletion& item : batch) {
-    tasks.push_back(job.send(derive_head(request.head(), "DELETE", request.path.encode(item.container, item.object))));
-  }
-  const std::vector<int> statuses = co_await gather(std::move(tasks));
+  for (const Deletion& item : batch) tasks.push_back(job.try_once(head_of(item)));
+  std::vector<int> statuses = co_await gather(std::move(tasks));
   for (std::size_t i = 0; i < batch.size(); ++i) {
+    if (statuses[i] == BulkJob::kRateLimited) {  // one by one, as concurrent retries would starve each other
+      CO_CHECK(co_await job.keep_alive());
+      statuses[i] = co_await job.send(head_of(batch[i]));
+    }
     if (statuses[i] / 100 == 2 || statuses[i] == 404) {
       ++job.report.counts[statuses[i] == 404 ? 1 : 0].second;
     } else {

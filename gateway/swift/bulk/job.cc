@@ -40,13 +40,18 @@ task<bool> BulkJob::start() {
   co_return false;
 }
 
+task<int> BulkJob::try_once(http::RequestHead head) {
+  Subrequest subrequest(request_.exchange, std::move(head));
+  co_await request_.send(subrequest);
+  co_return subrequest.reply().status;
+}
+
 task<int> BulkJob::send(http::RequestHead head, Subrequest::Source source) {
   for (int retry = 0;; ++retry) {
     Subrequest subrequest(request_.exchange, head, nullptr, source);
     co_await request_.send(subrequest);
     const int status = subrequest.reply().status;
-    const bool throttled = status == 429 || status == 498;
-    if (!throttled || subrequest.bytes_in() != 0 || retry == kRateLimitRetries) co_return status;
+    if (status != kRateLimited || subrequest.bytes_in() != 0 || retry == kRateLimitRetries) co_return status;
     co_await request_.services.site.clock.sleep(std::chrono::milliseconds(100 << retry));
   }
 }

@@ -12,13 +12,15 @@ namespace gabion::gateway::swift::front {
 
 class BulkJob {
  public:
+  static constexpr int kRateLimited = 498;
   static constexpr auto kHeartbeat = std::chrono::seconds(10);
 
   BulkJob(const Request& request, std::string_view operation) : request_(request), responder_(request.responder(operation)) {}
 
   // False if it has refused the request.
   task<bool> start();
-  // Returns the status. Without a source, several may run at once.
+  // These return the status. Several try_once() may run at once. send() retries at the rate limit, and runs alone.
+  task<int> try_once(http::RequestHead head);
   task<int> send(http::RequestHead head, Subrequest::Source source = nullptr);
   // Call it between items. Lets other requests run, and sends white space so that the client does not time out. Fails if the
   // client is gone.

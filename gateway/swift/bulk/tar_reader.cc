@@ -89,7 +89,8 @@ Result<bool> TarReader::read_header() {
   const char type = header[156];
   if (type == 'S') return sparse_file();
   if (type == 'L' || type == 'x') {
-    if (*size > kExtensionMax || (extension_bytes_ += *size + kTarBlock) > kExtensionMax) {
+    extension_bytes_ += std::min<std::uint64_t>(*size, kExtensionMax) + kTarBlock;
+    if (extension_bytes_ > kExtensionMax) {
       return Error(Errc::too_large, "the name and attributes of an entry exceed 64 KiB");
     }
     if (*size == 0) return false;

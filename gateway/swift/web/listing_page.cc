@@ -29,12 +29,24 @@ std::string style_of(const ListingPage& page) {
   return fmt::format(R"(<link rel="stylesheet" type="text/css" href="{}" />)", escape_markup(url));
 }
 
+// They could make "a.exe" look like "a.txt". U+202A to U+202E and U+2066 to U+2069 become U+FFFD.
+std::string without_bidi_controls(std::string_view name) {
+  std::string out(name);
+  for (auto at = out.find('\xe2'); at != std::string::npos; at = out.find('\xe2', at + 1)) {
+    const std::string_view code = name.substr(at + 1, 2);
+    if (code.size() < 2) break;
+    const bool overrides = (code >= "\x80\xaa" && code <= "\x80\xae") || (code >= "\x81\xa6" && code <= "\x81\xa9");
+    if (overrides) out.replace(at, 3, "\xef\xbf\xbd");
+  }
+  return out;
+}
+
 std::string listing_row(std::string_view attributes, std::string_view link, std::string_view name, std::string_view size = "",
                         std::string_view date = "") {
   return fmt::format(
       R"(<tr {}><td class="colname"><a href="{}">{}</a></td><td class="colsize">{}</td><td class="coldate">{}</td></tr>)"
       "\n",
-      attributes, escape_markup(link), escape_markup(name), size, escape_markup(date));
+      attributes, escape_markup(link), escape_markup(without_bidi_controls(name)), size, escape_markup(date));
 }
 
 std::string type_classes(std::string_view content_type) {
@@ -50,7 +62,7 @@ std::string type_classes(std::string_view content_type) {
 Result<std::vector<ListingEntry>> parse_listing(std::string_view json) {
   boost::system::error_code error;
   const boost::json::value root = boost::json::parse(json, error);
-  const Error malformed(Errc::internal, "the container listing is malformed");
+  Error malformed(Errc::internal, "the container listing is malformed");
   if (!root.is_array()) return malformed;
   std::vector<ListingEntry> entries;
   for (const boost::json::value& item : root.get_array()) {

@@ -32,12 +32,11 @@ http::RequestHead derive_head(const http::RequestHead& parent, std::string metho
 
 task<void> send_reply(http::Exchange& exchange, Reply reply) {
   for (const http::Header& header : reply.headers) exchange.set_header(header.name, header.value);
-  if (exchange.head().method == "HEAD" && reply.length) {
+  // The body is missing for HEAD, or if the core failed midway, which the client must notice.
+  if (reply.length && *reply.length != reply.body.size()) {
     co_await exchange.begin(reply.status, *reply.length);
-  } else if (reply.status == 304 || reply.body.size() == reply.length.value_or(reply.body.size())) {
-    co_await exchange.respond(reply.status, std::move(reply.body));
   } else {
-    co_await exchange.begin(reply.status, *reply.length);  // the core failed midway, and the client must notice
+    co_await exchange.respond(reply.status, std::move(reply.body));
   }
 }
 

@@ -58,10 +58,10 @@ TEST_CASE("a slow bulk deletion sends heartbeats that keep its report well-forme
 
 TEST_CASE("a bulk deletion waits for the rate limit, and stops after 1000 failures") {
   FrontWorld w;
-  w.core.throttled = 20;
-  CHECK(w.serve(w.route, bulk_head(w, "POST", "/v1/AUTH_a?bulk-delete"), {numbered_objects(20)})
-            ->body()
-            .starts_with("Number Deleted: 20\n"));
+  w.core.interval = 1s;
+  const auto limited = w.serve(w.route, bulk_head(w, "POST", "/v1/AUTH_a?bulk-delete"), {numbered_objects(40)});
+  CHECK(limited->body().find("Number Deleted: 40\n") != std::string::npos);
+  w.core.interval = 0s;
   w.core.status = 403;
   const auto response = w.serve(w.route, bulk_head(w, "POST", "/v1/AUTH_a?bulk-delete"), {numbered_objects(2000)});
   CHECK(response->body().find("Max delete failures exceeded") != std::string::npos);

@@ -21,11 +21,8 @@ class RecordingCore final : public swift::Api {
 
   task<void> handle(gateway::http::Exchange& exchange) override {
     co_await clock_.sleep(latency);
-    if (throttled > 0) {
-      --throttled;
-      co_await exchange.respond(498, "");
-      co_return;
-    }
+    if (clock_.now() < next_admission_) co_return (void) co_await exchange.respond(498, "");
+    next_admission_ = clock_.now() + interval;
     std::string line = exchange.head().method + " " + exchange.head().target + " ";
     for (;;) {
       const auto piece = co_await exchange.read_body();
@@ -43,10 +40,11 @@ class RecordingCore final : public swift::Api {
   swift::StoredSettings stored;
   Duration latency = 1ms;
   int status = 200;
-  int throttled = 0;  // requests to refuse first
+  Duration interval{};  // the rate limit
 
  private:
   Clock& clock_;
+  TimePoint next_admission_ = TimePoint::min();
 };
 
 struct FrontWorld : IamWorld {

@@ -94,6 +94,12 @@ TEST_CASE("a host below a Swift domain names an account and a container") {
   CHECK(!site.remap("acme.latest"));
 }
 
+TEST_CASE("a name in a listing page cannot reverse its own text") {
+  front::ListingPage page;
+  page.entries = front::parse_listing(R"([{"name":"a\u202etxt.exe\u2067\u2026"}])").value();
+  CHECK(page.render().find(">a\ufffdtxt.exe\ufffd\u2026<") != std::string::npos);
+}
+
 TEST_CASE("names in a listing page stay text") {
   front::ListingPage page;
   page.title = page.prefix = "<b>/";
