@@ -55,7 +55,7 @@ struct ListedObject {
   ChecksumAlgorithm checksum_algorithm = CHECKSUM_NONE;
   bool checksum_composite = false;
   std::string owner;
-  // Only when the request asks for `attributes`. See Version.
+  // See Version. All but `link` only when the request asks for `attributes`.
   std::string content_type = {};
   WallMicros posted = 0;
   WallMicros delete_at = 0;

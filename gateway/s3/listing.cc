@@ -86,6 +86,17 @@ void write_name(XmlWriter& xml, std::string_view tag, std::string_view name, Key
   xml.close(tag);
 }
 
+void show_linked_content(metadata::ListedObject& object) {
+  if (!object.link || object.link->etag().empty()) return;
+  const metadata::ObjectLink& link = *object.link;
+  const bool is_large = link.kind() == metadata::LINK_STATIC || !link.large_etag().empty();
+  const auto pieces = split(link.large_etag().empty() ? link.etag() : link.large_etag(), '-');
+  object.size = link.size();
+  object.etag = hex_decode(pieces.front()).value_or(object.etag);
+  object.etag_parts = is_large ? 1 : pieces.size() == 1 ? 0 : static_cast<std::uint32_t>(parse_u64(pieces.back()).value_or(1));
+  object.checksum_algorithm = metadata::CHECKSUM_NONE;
+}
+
 void write_objects(XmlWriter& xml, const std::vector<metadata::ListedObject>& objects, KeyEncoding encoding,
                    std::string_view owner) {
   const std::string owner_xml = owner.empty() ? std::string() : owner_markup(owner);

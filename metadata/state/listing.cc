@@ -24,11 +24,13 @@ bool decode_checksum(std::string_view bytes, ListedObject& out) {
   return reader.ok();
 }
 
-bool decode_attribute(const Field& field, ListedObject& out) {
+void decode_attribute(const Field& field, ListedObject& out) {
   if (field.number == Version::kContentTypeFieldNumber) out.content_type = field.bytes;
   if (field.number == Version::kPostedUsFieldNumber) out.posted = field.value;
   if (field.number == Version::kDeleteAtUsFieldNumber) out.delete_at = field.value;
-  if (field.number != Version::kLinkFieldNumber) return true;
+}
+
+bool decode_link(const Field& field, ListedObject& out) {
   const auto link = std::make_shared<ObjectLink>();
   out.link = link;
   return link->ParseFromArray(field.bytes.data(), static_cast<int>(field.bytes.size()));
@@ -88,8 +90,11 @@ Result<bool> decode_listed(std::string_view row, ListedObject& out, bool attribu
       case Version::kChecksumFieldNumber:
         if (!decode_checksum(field.bytes, out)) return damaged_listing();
         break;
+      case Version::kLinkFieldNumber:
+        if (!decode_link(field, out)) return damaged_listing();
+        break;
       default:
-        if (attributes && !decode_attribute(field, out)) return damaged_listing();
+        if (attributes) decode_attribute(field, out);
     }
   }
   if (!reader.ok()) return damaged_listing();

@@ -49,7 +49,9 @@ task<S3Result<metadata::VersionPage>> read_versions(const Service& service, cons
   list.key_marker = markers.key;
   list.version_marker = markers.version;
   list.limit = query.limit;
-  return service.objects.list_versions(request, std::move(list));
+  CO_TRY(auto page, co_await service.objects.list_versions(request, std::move(list)));
+  for (metadata::ListedVersion& version : page.versions) show_linked_content(version);
+  co_return page;
 }
 
 void write_content(XmlWriter& xml, const metadata::ListedVersion& version) {

@@ -37,7 +37,9 @@ task<S3Result<metadata::ObjectPage>> read_page(const Service& service, const Req
   list.limit = query.limit;
   list.broken_off = list.after.ends_with(kBrokenOff);
   if (list.broken_off) list.after.pop_back();
-  return service.objects.list(request, std::move(list), patience == Patience::limited);
+  CO_TRY(auto page, co_await service.objects.list(request, std::move(list), patience == Patience::limited));
+  for (metadata::ListedObject& object : page.objects) show_linked_content(object);
+  co_return page;
 }
 
 XmlWriter begin_result(const Request& request, const ListingQuery& query, const metadata::ObjectPage& page) {

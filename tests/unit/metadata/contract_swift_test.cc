@@ -95,7 +95,7 @@ TEMPLATE_TEST_CASE("listings go backwards, end at a key and show attributes on r
   ObjectPage page = subject.run(subject.metadata().list_objects(Context(), request)).value();
   REQUIRE(page.objects.size() == 1);
   CHECK(page.common_prefixes.empty());
-  CHECK(page.objects[0].link == nullptr);
+  CHECK(page.objects[0].link != nullptr);
   request.exact_after = request.attributes = true;
   page = subject.run(subject.metadata().list_objects(Context(), request)).value();
   REQUIRE(page.objects.size() == 1);
