@@ -174,7 +174,7 @@ task<void> RpcServer::converse_elsewhere(Thread& thread, net::TlsElsewhere strea
 task<void> RpcServer::converse(Thread& thread, std::unique_ptr<net::ByteStream> stream, Peer peer) {
   const bool is_stranger = peer.node == NodeId{};
   stream->set_deadline(is_stranger ? clock_.now() + options_.stranger_time : TimePoint::max());
-  const std::string name = (is_stranger ? "a stranger" : to_string(peer.node)) + " at " + stream->peer_address();
+  const std::string name = (is_stranger ? "an unenrolled node" : to_string(peer.node)) + " at " + stream->peer_address();
   Connection connection(is_stranger ? thread.stranger_host : thread.host, std::move(stream), peer, name, &handler_);
   thread.connections.insert(&connection);
   if (stopping_) connection.drain();

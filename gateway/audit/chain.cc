@@ -81,7 +81,7 @@ Verifier::Verifier(std::string public_key, const std::vector<std::string>& known
   for (const std::string& line : known) {
     const auto record = parse_record(line);
     if (record && record->type == kCheckpoint && is_signed(line, public_key_)) known_[record->place.sequence] = line;
-    else problem("a checkpoint that is said to be known elsewhere is not signed by this key");
+    else problem("a saved checkpoint is not signed by this key");
   }
 }
 
@@ -97,7 +97,7 @@ void Verifier::add(std::string_view line) {
   ++verdict_.records;
   const auto record = parse_record(line);
   if (!record) {
-    problem(fmt::format("what follows record {} is no record", verdict_.last));
+    problem(fmt::format("the line after record {} is not a valid record", verdict_.last));
     // It stands where a record was: that one is not missing as well.
     ++verdict_.last;
     previous_.clear();
@@ -118,25 +118,25 @@ void Verifier::check_place(const Place& place) {
     return;
   }
   if (place.node != node_) {
-    problem(fmt::format("record {} is of {}, not of {}", place.sequence, to_string(place.node), to_string(node_)));
+    problem(fmt::format("record {} belongs to node {}, not {}", place.sequence, to_string(place.node), to_string(node_)));
   }
   if (place.sequence < expected) {
     problem(fmt::format("record {} comes after record {}", place.sequence, verdict_.last));
   } else if (place.previous == kNoHash) {
-    note(fmt::format("the log begins anew with record {}: when the node started it found nothing from before", place.sequence));
+    note(fmt::format("the log restarts at record {}: the node found no earlier records at startup", place.sequence));
   } else if (previous_.empty() || place.previous == previous_) {
     return;  // also where numbers were left out, as they are when a node starts
   } else if (place.sequence > expected) {
-    problem(fmt::format("what was between record {} and record {} is missing", verdict_.last, place.sequence));
+    problem(fmt::format("the records between {} and {} are missing", verdict_.last, place.sequence));
   } else {
-    problem(fmt::format("record {} was changed: record {} follows another", verdict_.last, place.sequence));
+    problem(fmt::format("record {} was changed: its hash does not match the one in record {}", verdict_.last, place.sequence));
   }
 }
 
 void Verifier::check_type(std::string_view line, const Record& record) {
   const std::uint64_t sequence = record.place.sequence;
   if (const auto known = known_.find(sequence); known != known_.end()) {
-    if (known->second != line) problem(fmt::format("record {} is not the checkpoint that is known elsewhere", sequence));
+    if (known->second != line) problem(fmt::format("record {} differs from the saved checkpoint", sequence));
     known_.erase(known);
   }
   if (record.type == kCheckpoint) {
@@ -146,11 +146,11 @@ void Verifier::check_type(std::string_view line, const Record& record) {
     removed_through_ = std::max(removed_through_, find_number(line, "through").value_or(0));
   } else if (record.type == kDriveLost) {
     removed_through_ = std::max(removed_through_, find_number(line, "through").value_or(0));
-    note(fmt::format("before record {} a drive was lost that had records up to {}", sequence, removed_through_));
+    note(fmt::format("a drive was lost before record {}, with records up to {}", sequence, removed_through_));
   } else if (record.type == kLost) {
-    note(fmt::format("{} records before record {} could not be kept", find_number(line, "records").value_or(0), sequence));
+    note(fmt::format("{} records before record {} could not be written", find_number(line, "records").value_or(0), sequence));
   } else if (const auto torn = find_number(line, "tornBytes"); record.type == kStart && torn) {
-    note(fmt::format("the log was torn when the node started with record {}: {} bytes behind the record before it do not count",
+    note(fmt::format("the node restarted at record {} after a torn write: {} bytes before it are ignored",
                      sequence, *torn));
   }
 }
@@ -158,14 +158,14 @@ void Verifier::check_type(std::string_view line, const Record& record) {
 Verdict Verifier::finish() {
   // A record that is no record counts as the first as well.
   if (extent_ == Extent::whole && verdict_.first != 0 && !begins_ && removed_through_ + 1 < verdict_.first) {
-    problem(fmt::format("what was before record {} is missing, and was not removed for its age or size", verdict_.first));
+    problem(fmt::format("the records before {} are missing, and retention did not remove them", verdict_.first));
   }
   for (const auto& [sequence, line] : known_) {
     if (sequence > verdict_.last) {
-      problem(fmt::format("the end was cut off: checkpoint {} is known elsewhere, and the log ends with {}", sequence,
+      problem(fmt::format("the log is truncated: saved checkpoint {} is after its last record, {}", sequence,
                           verdict_.last));
     } else if (sequence >= verdict_.first) {
-      problem(fmt::format("checkpoint {} is known elsewhere and not in the log", sequence));
+      problem(fmt::format("saved checkpoint {} is not in the log", sequence));
     }
   }
   known_.clear();

@@ -24,7 +24,7 @@ constexpr Action kActions[] = {
     {"CreateInstanceProfile"},
     {"CreateLoginProfile", About::user, create_login_profile, "of users; root has no password"},
     {"CreateOpenIDConnectProvider", About::provider, create_open_id_connect_provider,
-     "the authorities of the system vouch for its certificate; thumbprints are kept and not looked at"},
+     "its certificate is verified with the system's CAs; thumbprints are stored but not used"},
     {"CreatePolicy", About::policy, create_policy},
     {"CreatePolicyVersion", About::policy, create_policy_version},
     {"CreateRole", About::role, create_role},

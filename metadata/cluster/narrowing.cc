@@ -23,9 +23,9 @@ bool too_wide(const std::vector<std::size_t>& nodes, erasure::Profile profile) {
 
 std::string summary_of(const Plan& plan, const ClusterState& state, const Facts& facts) {
   if (plan.profile_before == profile_of(state)) {
-    return fmt::format("what is coded for more drives than its storage class now has is coded anew; {}", plan.summary);
+    return fmt::format("blocks that are wider than their storage class are re-encoded; {}", plan.summary);
   }
-  return fmt::format("storage class becomes {}, {} are coded anew; {}", erasure::to_string(profile_of(state)),
+  return fmt::format("storage class becomes {}, {} are re-encoded; {}", erasure::to_string(profile_of(state)),
                      format_size(facts.stored_bytes), plan.summary);
 }
 

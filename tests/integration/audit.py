@@ -154,7 +154,7 @@ def tampering(server, webhook):
     server.start()
     audit(server, "verify", "--key", key)  # the log itself cannot tell
     output = audit(server, "verify", "--key", key, "--known", known, code=1)
-    check("known elsewhere" in output, f"the end was cut off, and a checkpoint that the webhook has tells: {output}")
+    check("saved checkpoint" in output, f"the end was cut off, and a checkpoint that the webhook has tells: {output}")
     say("verify finds what was done to the files")
 
 

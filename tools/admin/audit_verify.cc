@@ -59,7 +59,7 @@ boost::json::object verdict_json(const std::string& node, const Verdict& verdict
 std::string verdict_text(const std::string& node, const Verdict& verdict) {
   std::string out = fmt::format("{}\t{}\t{} records", node, verdict.intact() ? "intact" : "NOT INTACT", verdict.records);
   if (verdict.records != 0) out += fmt::format(", {} to {}", verdict.first, verdict.last);
-  out += verdict.vouched == 0 ? ", no checkpoint vouches for them\n" : fmt::format(", vouched for up to {}\n", verdict.vouched);
+  out += verdict.vouched == 0 ? ", not covered by a checkpoint\n" : fmt::format(", signed up to {}\n", verdict.vouched);
   for (const Finding& finding : verdict.findings) {
     out += fmt::format("{}\t{}\t{}\n", node, finding.kind == Finding::Kind::problem ? "problem" : "note", finding.text);
   }

@@ -102,7 +102,7 @@ TEST_CASE("a torn tail is said by the record that follows it") {
   const Verdict verdict = rig.verify();
   CHECK(verdict.intact());
   REQUIRE(verdict.findings.size() == 1);
-  CHECK(verdict.findings.front().text.find("torn when the node started") != std::string::npos);
+  CHECK(verdict.findings.front().text.find("after a torn write") != std::string::npos);
 }
 
 TEST_CASE("what a failed sync has lost is written anew, at once") {

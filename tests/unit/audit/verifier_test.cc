@@ -81,19 +81,19 @@ TEST_CASE("the verifier says what is wrong") {
   };
   std::vector<std::string> lines = chain.lines;
   lines.erase(lines.begin() + 7, lines.begin() + 9);
-  CHECK(first_finding(lines) == "what was between record 7 and record 10 is missing");
+  CHECK(first_finding(lines) == "the records between 7 and 10 are missing");
   lines = chain.lines;
   lines[7] = replaced(lines[7], "PutObject", "GetObject");
-  CHECK(first_finding(lines) == "record 8 was changed: record 9 follows another");
+  CHECK(first_finding(lines) == "record 8 was changed: its hash does not match the one in record 9");
   lines = chain.lines;
   std::swap(lines[7], lines[8]);
-  CHECK(first_finding(lines) == "what was between record 7 and record 9 is missing");
+  CHECK(first_finding(lines) == "the records between 7 and 9 are missing");
   lines = chain.lines;
   lines[7] = "nonsense";
-  CHECK(first_finding(lines) == "what follows record 7 is no record");
+  CHECK(first_finding(lines) == "the line after record 7 is not a valid record");
   lines = chain.lines;
   lines.erase(lines.begin(), lines.begin() + 3);
-  CHECK(first_finding(lines) == "what was before record 4 is missing, and was not removed for its age or size");
+  CHECK(first_finding(lines) == "the records before 4 are missing, and retention did not remove them");
 }
 
 TEST_CASE("an end that was cut off is found by a checkpoint that is known elsewhere") {
@@ -102,7 +102,7 @@ TEST_CASE("an end that was cut off is found by a checkpoint that is known elsewh
   CHECK(verify(cut, chain.key.public_key()).intact());  // nothing in it can say so
   const Verdict verdict = verify(cut, chain.key.public_key(), {chain.lines[17]});
   CHECK_FALSE(verdict.intact());
-  CHECK(verdict.findings.front().text == "the end was cut off: checkpoint 18 is known elsewhere, and the log ends with 12");
+  CHECK(verdict.findings.front().text == "the log is truncated: saved checkpoint 18 is after its last record, 12");
   CHECK_FALSE(verify({}, chain.key.public_key(), {chain.lines[17]}).intact());
   CHECK(verify(chain.lines, chain.key.public_key(), {chain.lines[5], chain.lines[17]}).intact());
 }

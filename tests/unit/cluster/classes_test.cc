@@ -71,7 +71,7 @@ TEST_CASE("the ring is as wide as the widest class, and becomes narrower when dr
   const auto drained = drain_drive(state, drive_id(2), {});
   REQUIRE(drained.has_value());
   CHECK(drained->state.has_narrowing());
-  CHECK(drained->plan.summary.starts_with("what is coded for more drives than its storage class now has is coded anew"));
+  CHECK(drained->plan.summary.starts_with("blocks that are wider than their storage class are re-encoded"));
   state = drained->state;
   // What is 6+2 would be left in a ring that is narrower.
   CHECK(set_class(state, "STANDARD_IA", {4, 2}, {}).error().code == Errc::conflict);
