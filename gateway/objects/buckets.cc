@@ -127,7 +127,9 @@ task<Outcome<>> Buckets::open(Call& call, const BucketRef& bucket, const Intent&
 }
 
 task<Outcome<>> Buckets::open_tenant(Call& call, const BucketRef& bucket, std::string_view action) const {
-  CO_CHECK(authorize_in_tenant(backend_, call, tenant_or_own(call, bucket.tenant), action, bucket.name));
+  const std::string& tenant = tenant_or_own(call, bucket.tenant);
+  CO_CHECK(authorize_in_tenant(backend_, call, tenant, action, bucket.name));
+  call.bucket.record.set_owner(tenant);  // whose limits apply
   co_return co_await begin_within_limits(backend_, call);
 }
 

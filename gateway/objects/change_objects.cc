@@ -91,8 +91,9 @@ task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const
     set_origin(call, metadata::CAUSE_PUT_ACL, command);
   } else if (change.attributes) {
     const WallMicros delete_at = change.attributes->delete_at_us();
-    if (!change.seen || change.seen->delete_at_us() != delete_at)
-      CO_CHECK(authorize_expiry(backend_, call, object.key, delete_at));
+    if (delete_at != 0 && (!change.seen || change.seen->delete_at_us() != delete_at)) {
+      CO_CHECK(co_await admit_to_key(backend_, call, call.bucket, {"s3:DeleteObject"}, object.key, version));
+    }
     *changed.mutable_attributes() = *change.attributes;
     if (change.seen) changed.set_if_sequence(change.seen->sequence());
     set_origin(call, metadata::CAUSE_PUT_ATTRIBUTES, command);

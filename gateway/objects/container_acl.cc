@@ -39,7 +39,11 @@ Outcome<std::string> clean_referrer(std::string_view host, std::string_view elem
   return fmt::format("{}{}{}", kReferrer, negated ? "-" : "", host);
 }
 
-bool is_everybody(std::string_view element) { return element == "*" || element == "*:*"; }
+std::string_view without_account_prefix(std::string_view element) { return element.substr(element.starts_with("AUTH_") ? 5 : 0); }
+
+bool is_everybody(std::string_view element) {
+  return without_account_prefix(element) == "*" || without_account_prefix(element) == "*:*";
+}
 
 // Keystone's clients write ids where TempAuth's write names. A user's name is the end of its ARN, also for its narrowed keys.
 bool names_caller(std::string_view element, const AclQuestion& question) {
@@ -47,12 +51,10 @@ bool names_caller(std::string_view element, const AclQuestion& question) {
   if (who == nullptr || element.starts_with('.')) return false;
   if (is_everybody(element)) return !question.ignore_public;
   const std::size_t colon = element.find(':');
-  std::string_view tenant = element.substr(0, colon);
-  if (tenant.starts_with("AUTH_")) tenant.remove_prefix(5);
+  const std::string_view tenant = without_account_prefix(element.substr(0, colon));
   if (tenant != "*" && tenant != who->tenant && tenant != who->account) return false;
   const std::string_view user = colon == std::string_view::npos ? "*" : element.substr(colon + 1);
-  if (user == "*") return tenant != "*" || !question.ignore_public;
-  if (user == who->id) return true;
+  if (user == "*" || user == who->id) return true;
   // Any tenant can create a user of any name, so only an id counts without the tenant.
   if (tenant == "*") return false;
   if (who->kind == iam::Identity::Kind::root) return user == "root";

@@ -92,7 +92,8 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   CO_TRY(metadata::Version version, new_version(backend, call, key, attributes, options.write));
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend, call, version));
   if (options.inherits_tags) {
-    *version.mutable_tags() = object.version().tags();
+    // Those of the key that was named: the right to read a link's target does not include its tags.
+    *version.mutable_tags() = object.symlink ? object.symlink->tags() : object.version().tags();
     CO_CHECK(co_await authorize_inherited_tags(backend, call, from, source, key, version.tags()));
   } else {
     CO_CHECK(authorize_tags(backend, call, key, version.tags()));

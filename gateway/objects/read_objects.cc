@@ -103,7 +103,9 @@ task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& objec
   const KeyActions actions = action.empty() ? KeyActions{"s3:GetObject"} : KeyActions{action, "s3:GetObject"};
   CO_TRY(auto found, co_await find_requested(backend_, call, actions, object, options));
   call.state.object_size = found.version.size();
-  co_return co_await open_found(backend_, call, call.bucket, std::move(found), options);
+  auto opened = co_await open_found(backend_, call, call.bucket, std::move(found), options);
+  if (opened) call.state.object_size = opened->version().size();
+  co_return opened;
 }
 
 task<Outcome<OpenObject>> Objects::open(const Call& call, const Source& source) const {

@@ -55,7 +55,7 @@ struct Request final : objects::HttpCall {
 
   RequestTarget uri;
   Target target;
-  Authentication authentication;  // without its identity and access key, which the call has
+  Authentication authentication;  // without its identity, which the call has
   std::vector<http::Header> hoisted;
   const Route* route = nullptr;
   std::optional<TagSet> sent_tags;                    // in the body; others are in x-amz-tagging

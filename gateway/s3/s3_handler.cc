@@ -38,7 +38,7 @@ S3Error refuse_operation(const Request& request) {
 
 void set_caller(Request& request) {
   request.identity = std::move(request.authentication.identity);
-  request.access_key = std::move(request.authentication.access_key);
+  request.access_key = request.authentication.access_key;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
+#include "common/text.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/encrypted_data.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -16,6 +17,9 @@ namespace {
 
 constexpr std::size_t kSegmentsPerPage = 10'000;
 constexpr std::size_t kDigestBytes = 16;
+// One read may parse this much of nested segment lists, and as much again as it has returned. Otherwise one-byte ranges of large
+// lists would cost gigabytes of parsing for a short response.
+constexpr std::uint64_t kNestedListBytesMax = 4 * kSegmentListBytesMax;
 
 With needed(const ReadOptions& options) { return options.with_content ? With::manifest : With::version; }
 
@@ -130,19 +134,24 @@ task<Outcome<>> list_segments(const Backend& backend, const Call& call, OpenObje
   const BucketRef ref(object.owner, name);
   KnownBucket bucket;
   const VersionId current;
-  const StatedFact stated(call, "s3:prefix", prefix);
+  // Policies see this listing, not the parameters of the request.
+  const StatedFact stated(call, "s3:prefix", prefix), recursive(call, "s3:delimiter", {}), unlimited(call, "s3:max-keys", {});
   const auto allowed = co_await admit_elsewhere(backend, call, ref, {"s3:ListBucket"}, {}, current, bucket);
   CO_CHECK(allowed);
   metadata::ListRequest request;
   request.bucket = bucket.record.id();
   request.prefix = prefix;
   request.limit = kSegmentsPerPage;
-  request.attributes = true;
+  std::size_t name_bytes = 0;
   while (true) {
     CO_TRY(auto page, answered(call, co_await backend.metadata.list_objects(call.context, request)));
-    for (metadata::ListedObject& listed : page.objects) object.segments.push_back(segment_of(name, listed));
-    if (object.segments.size() > kDynamicSegmentsMax) {
-      co_return Failure(kBrokenLink, fmt::format("A dynamic large object has at most {} segments.", kDynamicSegmentsMax));
+    for (metadata::ListedObject& listed : page.objects) {
+      name_bytes += name.size() + listed.key.size();
+      object.segments.push_back(segment_of(name, listed));
+    }
+    if (object.segments.size() > kDynamicSegmentsMax || name_bytes > kSegmentListBytesMax) {
+      co_return Failure(kBrokenLink, fmt::format("A dynamic large object has at most {} segments, with {} of names.",
+                                                 kDynamicSegmentsMax, format_size(kSegmentListBytesMax)));
     }
     if (!page.truncated) co_return Outcome<>();
     request.after = std::move(page.last);
@@ -179,13 +188,20 @@ task<Outcome<>> join_segments(const Backend& backend, const Call& call, bool wit
 // Opens one segment at a time, and checks that it still is what the list says.
 class SegmentReader final : public Reader {
  public:
-  SegmentReader(const Backend& backend, const Call& call, const OpenObject& object, ByteRange range, int depth)
-      : backend_(backend), call_(call), object_(object), skip_(range.offset), left_(range.length), depth_(depth) {}
+  SegmentReader(const Backend& backend, const Call& call, const OpenObject& object, ByteRange range, SegmentReader* outer)
+      : backend_(backend),
+        call_(call),
+        object_(object),
+        skip_(range.offset),
+        left_(range.length),
+        depth_(outer ? outer->depth_ + 1 : 1),
+        list_budget_(outer ? outer->list_budget_ : own_budget_) {}
 
   task<Outcome<Bytes>> next() override {
     while (true) {
       if (reader_) {
         CO_TRY(Bytes piece, co_await reader_->next());
+        if (depth_ == 1) list_budget_ += piece.size();
         if (!piece.empty()) co_return piece;
         reader_.reset();
       }
@@ -216,10 +232,13 @@ class SegmentReader final : public Reader {
     const auto found = co_await locate(backend_, call_, ref, name, options, at_);
     if (!found && found.error().code->status == 404) co_return broken(segment, "is missing");
     CO_CHECK(found);
+    const std::uint64_t list_bytes = segment.large ? at_.object.version.size() : 0;
+    if (list_bytes > list_budget_) co_return broken(segment, "has a segment list that is too large for so little content");
+    list_budget_ -= list_bytes;
     CO_TRY(open_, co_await open_found(backend_, call_, at_.bucket, std::move(at_.object), options));
     if (open_.version().size() != segment.size || content_etag(open_) != segment.etag) co_return broken(segment, "has changed");
     if (open_.joined) {
-      reader_ = std::make_unique<SegmentReader>(backend_, call_, open_, range, depth_ + 1);
+      reader_ = std::make_unique<SegmentReader>(backend_, call_, open_, range, this);
       co_return Outcome<>();
     }
     CO_TRY(reader_, co_await open_reader(backend_, call_, open_.encryption, open_.stored, range));
@@ -235,6 +254,8 @@ class SegmentReader final : public Reader {
   const OpenObject& object_;
   std::uint64_t skip_, left_;
   const int depth_;
+  std::uint64_t own_budget_ = kNestedListBytesMax;
+  std::uint64_t& list_budget_;  // that of the outermost reader
   std::size_t index_ = 0;
   Located at_;  // keeps the bucket of the last segment
   OpenObject open_;
@@ -289,7 +310,7 @@ task<Outcome<OpenObject>> open_source(const Backend& backend, const Call& call, 
 
 task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, const Call& call, const OpenObject& object,
                                                     ByteRange range) {
-  if (object.joined) co_return std::unique_ptr<Reader>(std::make_unique<SegmentReader>(backend, call, object, range, 1));
+  if (object.joined) co_return std::unique_ptr<Reader>(std::make_unique<SegmentReader>(backend, call, object, range, nullptr));
   metadata::Object copy = object.stored;
   co_return co_await open_reader(backend, call, object.encryption, copy, range);
 }

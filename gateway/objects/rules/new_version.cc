@@ -127,17 +127,15 @@ Outcome<metadata::Version> new_version(const Backend& backend, const Call& call,
   out.set_writer(writer_of(call));
   TRY_OK(set_lock(backend, call, key, options, out));
   TRY_OK(set_owner_and_acl(backend, call, key, options, out));
-  TRY_OK(authorize_expiry(backend, call, key, attributes.delete_at_us()));
+  // An expiry time deletes the object.
+  if (attributes.delete_at_us() != 0)
+    TRY_OK(authorize_tagged(backend, call, call.bucket, "s3:DeleteObject", key, attributes.tags()));
   *out.mutable_tags() = attributes.tags();
   return out;
 }
 
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags) {
   return tags.empty() ? Outcome<>() : authorize(backend, call, call.bucket, "s3:PutObjectTagging", key);
-}
-
-Outcome<> authorize_expiry(const Backend& backend, const Call& call, std::string_view key, WallMicros delete_at) {
-  return delete_at == 0 ? Outcome<>() : authorize(backend, call, call.bucket, "s3:DeleteObject", key);
 }
 
 task<Outcome<>> retain_by_default(const Backend& backend, const Call& call, metadata::Version& version) {

@@ -19,8 +19,6 @@ Outcome<std::string> choose_storage_class(const Backend& backend, const Call& ca
 Outcome<metadata::Version> new_version(const Backend& backend, const Call& call, std::string_view key,
                                        const metadata::Version& attributes, const WriteOptions& options);
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags);
-// An expiry time (0: none) deletes the object, so it needs s3:DeleteObject.
-Outcome<> authorize_expiry(const Backend& backend, const Call& call, std::string_view key, WallMicros delete_at);
 
 // Gives a version without a retention the bucket's default one. Only for buckets with object lock.
 task<Outcome<>> retain_by_default(const Backend& backend, const Call& call, metadata::Version& version);

@@ -157,6 +157,22 @@ TEST_CASE("S3 lists, reads and copies the content of a static large object") {
   }
 }
 
+TEST_CASE("the parameters of a request do not stand in for the listing of a dynamic large object") {
+  LayerWorld world;
+  world.put("/box/parts/1", "text");
+  WriteOptions options;
+  options.attributes.mutable_link()->set_kind(metadata::LINK_DYNAMIC);
+  options.attributes.mutable_link()->set_target("box/parts/");
+  REQUIRE(world.store("large", "", options));
+  CHECK(world.get("/box/large").body == "text");
+  world.credentials.add("BROWSER", test::user("acme", "browser", R"({"Statement":[
+      {"Effect":"Allow","Action":"s3:GetObject","Resource":"*"},
+      {"Effect":"Allow","Action":"s3:ListBucket","Resource":"*","Condition":{"StringEquals":{"s3:delimiter":"/"}}}]})"));
+  world.sender = "BROWSER";
+  CHECK(world.get("/box?delimiter=%2F").status == 200);
+  CHECK(world.get("/box/large?delimiter=%2F").status == 403);
+}
+
 TEST_CASE("a container's quota holds for S3") {
   LayerWorld world;
   world.change_container([](Container& container) {
@@ -190,11 +206,13 @@ TEST_CASE("a container's ACL holds for S3, within its public access block") {
             "</PublicAccessBlockConfiguration>");
   CHECK(read("https://www.example.com/").status == 403);
   world.reopen();
-  const auto opened = world.await(world.layer.buckets.change_container(world.call, [](Container& container) {
-    container.set_write_acl("*:*");
-    return Outcome<>();
-  }));
-  CHECK(code_of(opened) == "AccessDenied");
+  for (const char* everybody : {"*", "*:*", "AUTH_*", "AUTH_*:*"}) {
+    const auto opened = world.await(world.layer.buckets.change_container(world.call, [&](Container& container) {
+      container.set_write_acl(everybody);
+      return Outcome<>();
+    }));
+    CHECK(code_of(opened) == "AccessDenied");
+  }
 }
 
 TEST_CASE("no bucket name reaches another tenant's buckets or an internal one") {
