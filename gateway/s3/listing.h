@@ -28,7 +28,7 @@ S3Result<std::string> read_position(const Request& request, std::string_view nam
 
 void append_name(std::string& out, std::string_view name, KeyEncoding encoding);
 void write_name(XmlWriter& xml, std::string_view tag, std::string_view name, KeyEncoding encoding);
-// Gives a static large object or symlink the size and ETag that a GET of it has. Those of dynamic ones are not known in a listing.
+// Gives a static large object or symlink the size and ETag that a GET has. Those of dynamic ones are not known in a listing.
 void show_linked_content(metadata::ListedObject& object);
 
 // With an <Owner> each when `owner`, a tenant, is given.
