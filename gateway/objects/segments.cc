@@ -13,6 +13,8 @@ namespace {
 
 namespace json = boost::json;
 
+Failure damaged_segments() { return {kBrokenLink, "The segment list of the large object is damaged."}; }
+
 std::string range_text(const ByteRange& range) { return fmt::format("{}-{}", range.offset, range.offset + range.length - 1); }
 
 std::string_view text_member(const json::object& entry, std::string_view name) {
@@ -74,14 +76,13 @@ std::string format_segments(const std::vector<Segment>& segments) {
 }
 
 Outcome<std::vector<Segment>> parse_segments(std::string_view text) {
-  const Failure damaged(kBrokenLink, "The segment list of the large object is damaged.");
   json::error_code error;
   const json::value parsed = json::parse(text, error);
-  if (error || !parsed.is_array()) return damaged;
+  if (error || !parsed.is_array()) return damaged_segments();
   std::vector<Segment> out;
   for (const json::value& entry : parsed.get_array()) {
     auto segment = entry.is_object() ? parse_segment(entry.get_object()) : std::nullopt;
-    if (!segment) return damaged;
+    if (!segment) return damaged_segments();
     out.push_back(*std::move(segment));
   }
   return out;

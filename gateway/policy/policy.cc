@@ -147,6 +147,8 @@ bool Policy::is_public() const {
   return std::any_of(statements_.begin(), statements_.end(), [](const Statement& statement) { return statement.is_public(); });
 }
 
+bool Policy::has_deny() const { return !statements_.empty() && statements_.front().denies; }
+
 std::vector<std::string> Policy::actions() const { return collect(statements_, &Statement::actions); }
 std::vector<std::string> Policy::resources() const { return collect(statements_, &Statement::resources); }
 

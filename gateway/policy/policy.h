@@ -53,6 +53,7 @@ class Policy {
   // Whether everybody, without credentials too, is allowed anything by a statement that no condition narrows to known
   // addresses, accounts or principals: what AWS calls public.
   bool is_public() const;
+  bool has_deny() const;
   // As written, of all statements: for services that take only their own actions and resources.
   std::vector<std::string> actions() const;
   std::vector<std::string> resources() const;

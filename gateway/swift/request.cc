@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "gateway/policy/policy.h"
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
@@ -145,7 +146,16 @@ Outcome<std::string> tenant_of(const Service& service, std::string_view account)
 }
 
 bool owns_account(const Service& service, const Request& request) {
-  return request.has_token && service.layer.buckets.allows(request, request.tenant, objects::kAccountAdminAction);
+  // Tenants that share their names find each other's containers.
+  const std::string& owner = request.bucket.record.owner();
+  if (!request.has_token || (!owner.empty() && owner != request.tenant)) return false;
+  const iam::Identity& who = *request.identity;
+  const auto denies = [](const iam::PolicyPtr& policy) { return policy && policy->has_deny(); };
+  if (std::ranges::any_of(who.policies, denies) || std::ranges::any_of(who.session, denies) || denies(who.boundary)) return false;
+  constexpr std::string_view kActions[] = {objects::kAccountAdminAction, "s3:ListBucket", "s3:GetObject", "s3:PutObject",
+                                           "s3:DeleteObject"};
+  return std::ranges::all_of(
+      kActions, [&](std::string_view action) { return service.layer.buckets.allows(request, request.tenant, action); });
 }
 
 task<Outcome<>> expect_no_body(Request& request, std::string_view message) {

@@ -57,7 +57,8 @@ class Request final : public objects::HttpCall {
 
 // The tenant of an account name. A name that no tenant can have is denied like an account that does not exist.
 Outcome<std::string> tenant_of(const Service& service, std::string_view account);
-// Whether the caller has the rights of the account's owner, such as to see and set its TempURL keys.
+// Whether the caller has the rights of the account's owner, such as to see and set its TempURL keys. These open all of
+// the account's objects, so a caller with any Deny statement is no owner.
 bool owns_account(const Service& service, const Request& request);
 // Fails unless the request has no body. `message` names what needs none.
 task<Outcome<>> expect_no_body(Request& request, std::string_view message);

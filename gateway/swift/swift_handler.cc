@@ -42,7 +42,7 @@ task<Outcome<StoredSettings>> read_stored_settings(const Service& service, const
   if (!is_container_name(container.name)) co_return out;
   CO_TRY(const auto bucket, co_await service.layer.buckets.peek(call, container));
   out.container_exists = bucket.has_value();
-  if (!bucket || !bucket->container) co_return out;
+  if (!bucket || !bucket->container || bucket->record.owner() != container.tenant) co_return out;
   CO_TRY(const Pairs secrets, co_await open_container_secrets(service, call, *bucket));
   for (const metadata::Pair& pair : bucket->container->metadata()) out.container[pair.name()] = pair.value();
   for (const metadata::Pair& pair : secrets) out.container[pair.name()] = pair.value();

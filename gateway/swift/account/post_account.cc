@@ -54,6 +54,10 @@ task<Outcome<>> post_account(const Service& service, Request& request) {
   CO_TRY(const AccountQuotas quotas, read_account_quotas(request));
   changes.erase("quota-bytes");
   const auto acl = changed_setting(request.head, "account-access-control");
+  const bool sets_key = std::ranges::any_of(changes, [](const auto& change) { return is_temp_url_key(change.first); });
+  if ((acl || sets_key) && !owns_account(service, request)) {
+    co_return Failure(s3::kAccessDenied, "TempURL keys and the account ACL need full access to the account, without any Deny");
+  }
   const iam::Accounts::SwiftEdit edit = [&](std::string& content) -> Result<void> {
     objects::Account account;
     if (!account.ParseFromString(content)) return Error(Errc::corrupt, "the settings of a Swift account cannot be decoded");

@@ -56,10 +56,6 @@ ByteView TarReader::read_content(ByteView& input) {
   return before.first(count);
 }
 
-bool TarReader::complete() const {
-  return ended_ || (entries_ != 0 && content_left_ == 0 && buffer_.empty() && extension_bytes_ == 0);
-}
-
 Result<bool> TarReader::next_file(ByteView& input) {
   while (!ended_) {
     read_content(input);

@@ -31,8 +31,8 @@ class TarReader {
   // Consumes content of the file, and returns it as a view of `input`.
   ByteView read_content(ByteView& input);
   std::uint64_t content_left() const { return content_left_; }
-  // Whether the input so far ends between entries.
-  bool complete() const;
+  // Whether the archive's end marker was read. Without it, entries may be missing.
+  bool complete() const { return ended_; }
 
  private:
   Result<bool> read_header();

@@ -71,6 +71,8 @@ void write_merged(ListingWriter& writer, const Request& request, const std::vect
   for (; subdir != subdirs.end(); ++subdir) writer.subdir(*subdir);
 }
 
+constexpr std::size_t kPathSubdirsMax = 20'000;  // each costs a read
+
 // A `path` listing has no subdirs. It shows the object "dir/" in place of one, if that object exists.
 task<Outcome<>> replace_subdirs(const Service& service, const Request& request, const ListingQuery& query,
                                 metadata::ObjectPage& page) {
@@ -98,11 +100,19 @@ task<Outcome<>> write_objects(const Service& service, const Request& request, co
   list.reverse = query.reverse;
   list.exact_after = true;
   list.attributes = query.type != kPlainType;
+  std::size_t subdirs = 0;
   // Clients take a short page for the last one.
   while (writer.entries() < query.limit) {
     list.limit = query.limit - writer.entries();
     CO_TRY(metadata::ObjectPage page, co_await service.layer.objects.list(request, list, false));
-    if (request.target.find("path")) CO_CHECK(co_await replace_subdirs(service, request, query, page));
+    if (request.target.find("path")) {
+      subdirs += page.common_prefixes.size();
+      if (subdirs > kPathSubdirsMax) {
+        co_return bad_request(
+            fmt::format("A path listing passes {} subdirectories at most; use prefix and delimiter", kPathSubdirsMax));
+      }
+      CO_CHECK(co_await replace_subdirs(service, request, query, page));
+    }
     write_merged(writer, request, page.objects, page.common_prefixes, query.reverse);
     if (!page.truncated) break;
     (query.reverse ? list.before : list.after) = std::move(page.last);

@@ -74,9 +74,12 @@ task<Outcome<>> remove_archived(const Service& service, const objects::Call& cal
 
 // Returns the timestamp in the archived name, or 0 if there was no object.
 task<Outcome<WallMicros>> archive_current(const Service& service, const objects::Call& call, std::string_view action,
-                                          const std::string& key) {
+                                          const std::string& key, Conditions& conditions) {
+  if (!conditions) conditions.emplace();
+  const bool is_pinned = conditions->has_if_sequence();
   for (int attempt = 1;; ++attempt) {
     CO_TRY(const auto current, co_await service.layer.objects.find_changeable(call, action, key));
+    if (!is_pinned) conditions->set_if_sequence(current ? current->sequence() : 0);
     if (!current) co_return WallMicros{0};
     const WallMicros modified = object_modified(*current);
     const ObjectPath to = archived_path(call, archive_prefix(key) + timestamp_text(modified));
@@ -88,8 +91,9 @@ task<Outcome<WallMicros>> archive_current(const Service& service, const objects:
   }
 }
 
-task<Outcome<>> archive_history(const Service& service, const objects::Call& call, const std::string& key) {
-  CO_TRY(const WallMicros archived, co_await archive_current(service, call, "s3:DeleteObject", key));
+task<Outcome<>> archive_history(const Service& service, const objects::Call& call, const std::string& key,
+                                Conditions& conditions) {
+  CO_TRY(const WallMicros archived, co_await archive_current(service, call, "s3:DeleteObject", key, conditions));
   // The marker must sort last, also if this node's clock is behind.
   const std::string name =
       archive_prefix(key) + timestamp_text(std::max(service.layer.clock().wall(), archived + kTimestampStep));
@@ -148,14 +152,16 @@ task<Outcome<bool>> pop_archive(const Service& service, const objects::Call& cal
 
 bool has_archive(const objects::Call& call) { return call.bucket.container && !call.bucket.container->archive().empty(); }
 
-task<Outcome<>> archive_replaced(const Service& service, const objects::Call& call, const std::string& key) {
-  CO_CHECK(co_await archive_current(service, call, "s3:PutObject", key));
+task<Outcome<>> archive_replaced(const Service& service, const objects::Call& call, const std::string& key,
+                                 Conditions& conditions) {
+  CO_CHECK(co_await archive_current(service, call, "s3:PutObject", key, conditions));
   co_return Outcome<>();
 }
 
-task<Outcome<bool>> archive_deletion(const Service& service, const objects::Call& call, const std::string& key) {
+task<Outcome<bool>> archive_deletion(const Service& service, const objects::Call& call, const std::string& key,
+                                     Conditions& conditions) {
   if (!call.bucket.container->archive_history()) co_return co_await pop_archive(service, call, key);
-  CO_CHECK(co_await archive_history(service, call, key));
+  CO_CHECK(co_await archive_history(service, call, key, conditions));
   co_return false;
 }
 

@@ -41,7 +41,7 @@ class ObjectCopy {
     }
     request_.report.root = "copy";
     if (is_true(request_.target.get("heartbeat"))) CO_CHECK(co_await request_.begin_report(202, true));
-    if (archives) CO_CHECK(co_await archive_replaced(service_, request_, request_.target.object));
+    if (archives) CO_CHECK(co_await archive_replaced(service_, request_, request_.target.object, options_.write.conditions));
     options_.describe = [this](const objects::OpenObject& source) { return describe(source); };
     if (request_.head.find("range") || request_.target.find("part-number")) {
       options_.select = [this](const objects::OpenObject& source) { return select(source); };

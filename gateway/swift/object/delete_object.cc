@@ -34,7 +34,7 @@ task<Outcome<Deletion>> remove_object(const Service& service, const objects::Cal
   const metadata::Versioning versioning = call.bucket.record.versioning();
   const bool is_current = !object.version || (*object.version == "null" && versioning == metadata::VERSIONING_NEVER);
   if (is_current && has_archive(call)) {
-    CO_TRY(const bool restored, co_await archive_deletion(service, call, object.key));
+    CO_TRY(const bool restored, co_await archive_deletion(service, call, object.key, removal.conditions));
     if (restored) co_return Deletion{true, std::nullopt};
   }
   Deletion out;

@@ -105,7 +105,8 @@ Outcome<std::vector<ManifestEntry>> parse_manifest(std::string_view text, const 
   }
   if (!problems.empty()) return bad_request(std::move(problems));
   const auto stored = std::ranges::count_if(entries, [](const ManifestEntry& entry) { return entry.path.has_value(); });
-  if (stored == 0 && !entries.empty()) return bad_request("Inline data segments require at least one object-backed segment.\n");
+  if (entries.empty()) return bad_request("A manifest needs at least one segment.\n");
+  if (stored == 0) return bad_request("Inline data segments require at least one object-backed segment.\n");
   if (static_cast<std::size_t>(stored) > kManifestObjectsMax) {
     return Failure(kTooLarge, fmt::format("Number of object-backed segments must be <= {}", kManifestObjectsMax));
   }

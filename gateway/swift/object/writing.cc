@@ -59,8 +59,10 @@ task<Outcome<>> open_for_writing(const Service& service, Request& request, objec
 task<Outcome<objects::Stored>> store_object(const Service& service, const Request& request, objects::Body& body,
                                             const objects::WriteOptions& options) {
   const std::string& key = request.target.object;
-  if (has_archive(request) && !options.conditions) CO_CHECK(co_await archive_replaced(service, request, key));
-  co_return co_await service.layer.objects.put(request, key, body, options);
+  if (!has_archive(request) || options.conditions) co_return co_await service.layer.objects.put(request, key, body, options);
+  objects::WriteOptions pinned = options;
+  CO_CHECK(co_await archive_replaced(service, request, key, pinned.conditions));
+  co_return co_await service.layer.objects.put(request, key, body, pinned);
 }
 
 task<Outcome<>> respond_created(Request& request, const metadata::Version& version) {

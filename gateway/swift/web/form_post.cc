@@ -158,6 +158,9 @@ task<Result<ByteView>> FormUpload::read_file(std::uint64_t size_max) {
 
 task<Result<void>> FormUpload::upload(Limits limits) {
   if (++files_ > limits.file_count) co_return Error(Errc::invalid, "max file count exceeded");
+  if (std::ranges::count(split(*reader_.part().file_name, '/'), "..") != 0) {
+    co_return Error(Errc::invalid, "a file name must not contain '..' segments");
+  }
   form_bytes_ = file_bytes_ = 0;
   Subrequest put(request_.exchange, upload_head(), nullptr, [this, limits] { return read_file(limits.file_size); });
   co_await request_.services.api.handle_granted(put, *grant_);

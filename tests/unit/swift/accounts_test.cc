@@ -158,5 +158,35 @@ TEST_CASE("swift: only the cluster's root sets account quotas, which are the ten
   CHECK(world.get("/photos").status == 403);
 }
 
+TEST_CASE("swift: a user with a Deny statement neither sees nor sets TempURL keys") {
+  SwiftWorld world;
+  world.post("", {{"x-account-meta-temp-url-key", "secret"}});
+  world.token = world.add_user("ann");
+  const auto set_policy = [&](const std::string& name, const std::string& statement) {
+    const iam::Actor actor(iam::root_of("default"), "acme");
+    const std::string policy = R"({"Version":"2012-10-17","Statement":[)" + statement + "]}";
+    REQUIRE(world.sim.run(world.accounts.put_inline_policy(Context(), actor, {iam::Holder::Kind::user, "ann"}, name, policy)));
+  };
+  set_policy("all", R"({"Effect":"Allow","Action":"s3:*","Resource":"*"})");
+  CHECK(world.head("").header("x-account-meta-temp-url-key") == "secret");
+  set_policy("but", R"({"Effect":"Deny","Action":"s3:*","Resource":"arn:aws:s3:::payroll/*"})");
+  CHECK_FALSE(world.head("").has("x-account-meta-temp-url-key"));
+  CHECK(world.post("", {{"x-account-meta-temp-url-key-2", "mine"}}).status == 403);
+  CHECK(world.post("", {{"x-account-access-control", R"({"admin":["other"]})"}}).status == 403);
+  CHECK(world.post("", {{"x-account-meta-color", "red"}}).status == 204);
+}
+
+TEST_CASE("swift: a tenant that shares its names does not see the other's TempURL keys") {
+  SwiftWorld world;
+  world.put("/c", "", {{"x-container-meta-temp-url-key", "secret"}, {"x-container-read", ".r:*,.rlistings"}});
+  iam::NewTenant sharing;
+  sharing.names_of = "acme";
+  world.token = world.add_tenant("globex", sharing);
+  world.root = "/v1/AUTH_globex";
+  CHECK(world.head("/c").status == 204);
+  CHECK_FALSE(world.head("/c").has("x-container-meta-temp-url-key"));
+  CHECK(world.sim.run(world.handler.settings(Context(), "AUTH_globex", "c"))->container.empty());
+}
+
 }  // namespace
 }  // namespace gabion::test

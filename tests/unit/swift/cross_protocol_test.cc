@@ -37,6 +37,7 @@ TEST_CASE("swift shows an S3 multipart object as a large object without segments
   CHECK(answer.header("etag") == world.s3("HEAD", "/both/big").header("etag"));
   CHECK(world.get("/both/big?part-number=1").header("x-parts-count") == "1");
   CHECK(world.get("/both/big?multipart-manifest=get").body == "[]");
+  CHECK(world.put("/both/moved?multipart-manifest=put", "[]").status == 400);
   world.send("COPY", "/both/big?multipart-manifest=get", {{"destination", "both/copy"}});
   CHECK(world.get("/both/copy").body == "text");
   world.put("/both/joined?multipart-manifest=put", R"([{"path":"/both/copy"},{"path":"/both/copy"}])");

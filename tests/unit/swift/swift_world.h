@@ -37,8 +37,8 @@ class SwiftWorld {
   }
 
   // Each returns a token.
-  std::string add_tenant(const std::string& name) {
-    const auto key = sim.run(accounts.create_tenant(Context(), iam::root_of("default"), name)).value();
+  std::string add_tenant(const std::string& name, const iam::NewTenant& more = {}) {
+    const auto key = sim.run(accounts.create_tenant(Context(), iam::root_of("default"), name, more)).value();
     return token_of(key.id, key.secret);
   }
   std::string add_user(const std::string& name) {

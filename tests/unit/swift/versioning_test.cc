@@ -1,4 +1,5 @@
 // Both kinds of Swift versioning.
+#include "gateway/http/relayed_exchange.h"
 #include "tests/unit/swift/swift_world.h"
 
 namespace gabion::test {
@@ -89,6 +90,33 @@ TEST_CASE("swift: a writer needs no rights on the archive, and only an owner cho
   world.post("", {{"x-account-access-control", R"({"read-write":["acme:bob"]})"}});
   world.token = bob;
   CHECK(world.post("/c", {{"x-versions-location", "elsewhere"}}).status == 403);
+}
+
+// Lets another request run while the body of this one is on its way.
+class OvertakenExchange final : public gateway::http::RelayedExchange {
+ public:
+  OvertakenExchange(Exchange& inner, SwiftWorld& world, Exchange& other) : RelayedExchange(inner), world_(world), other_(other) {}
+  task<Result<ByteView>> read_body() override {
+    if (!other_.responded()) co_await world_.handler.handle(other_);
+    co_return co_await inner_.read_body();
+  }
+
+ private:
+  SwiftWorld& world_;
+  Exchange& other_;
+};
+
+TEST_CASE("swift: an upload does not replace an object that was never archived") {
+  SwiftWorld world;
+  world.put("/old");
+  world.put("/c", "", {{"x-versions-location", "old"}});
+  world.put("/c/a", "zero");
+  const auto head = request("PUT", world.root + "/c/a", {{"x-auth-token", world.token}, {"content-length", "4"}});
+  FakeExchange slow(head, {"slow"}), fast(head, {"fast"});
+  OvertakenExchange overtaken(slow, world, fast);
+  CHECK(world.run(slow, world.handler.handle(overtaken)).status == 503);
+  CHECK(fast.status() == 201);
+  CHECK(world.get("/c/a").body == "fast");
 }
 
 }  // namespace

@@ -78,6 +78,7 @@ TEST_CASE("a tar archive yields its regular files with their long names and attr
 TEST_CASE("a damaged, truncated or oversized tar archive is reported") {
   CHECK(describe_tar(std::string(512, 'x'), 99) == "a header is damaged, or this is not a tar archive");
   CHECK(describe_tar(tar_entry("a", "abc").substr(0, 514), 99) == "[a]ab truncated");
+  CHECK(describe_tar(tar_entry("a", "abc"), 99) == "[a]abc truncated");
   CHECK(describe_tar(tar_entry("a", "").substr(0, 500), 99) == " truncated");
   CHECK(describe_tar(tar_entry("a", "name", 'L'), 99) == " truncated");
   for (const std::string_view record : {"0 a=b\n", "99 a=b\n", "6 a=bc", "5 ab\n", "x", "4 a\n6 a=b\n"}) {
