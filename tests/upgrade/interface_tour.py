@@ -156,7 +156,10 @@ def growth(tour):
 
 
 def reports(tour):
-    wait_until(lambda: tour.admin("lifecycle status")["items"], SECONDS, "a lifecycle run is reported", step=0.3)
+    def lifecycle_ran():
+        return any(run.get("finished") for run in tour.admin("lifecycle status")["items"])
+
+    wait_until(lifecycle_ran, SECONDS, "a finished lifecycle run is reported", step=0.3)
     wait_until(lambda: tour.admin("usage", "acme --by day")["items"], SECONDS, "usage is reported", step=0.3)
     tour.admin("kms rotate", "acme")
     wait_until(lambda: tour.admin("kms ls").get("rewrapping", {}).get("ended"), SECONDS, "rewrapping ends", step=0.3)

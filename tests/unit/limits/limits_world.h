@@ -50,10 +50,9 @@ class LimitsWorld {
     limiter = std::make_unique<gateway::limits::Limiter>(options);
     gateway::s3::Options with_websites;
     with_websites.website_domains["acme"] = {"web.example.com"};
-    handler = std::make_unique<gateway::s3::S3Handler>(
-        with_websites, base.metadata, base.data, base.credentials, base.clock, base.rng, [] { return nullptr; },
-        [] { return true; }, metrics,
-        gateway::objects::Companions{nullptr, nullptr, limiter.get()});
+    layer = std::make_unique<gateway::objects::Layer>(with_websites, base.metadata, base.data, base.credentials, base.clock,
+                                                      base.rng, gateway::objects::Companions{nullptr, nullptr, limiter.get()});
+    handler = std::make_unique<gateway::s3::S3Handler>(with_websites, *layer, metrics, gateway::s3::Health());
     tell();
   }
   // The limits in `acme` are known at once.
@@ -100,6 +99,7 @@ class LimitsWorld {
   iam::TenantData acme;
   gateway::s3::S3Metrics metrics;
   std::unique_ptr<gateway::limits::Limiter> limiter;
+  std::unique_ptr<gateway::objects::Layer> layer;
   std::unique_ptr<gateway::s3::S3Handler> handler;
 };
 

@@ -39,7 +39,7 @@ struct LayerWorld : test::S3World {
   static T await(task<T> work) {
     return sim::SimWorld(1).run(std::move(work));
   }
-  void reopen() { REQUIRE(await(layer.buckets.open(call, BucketRef("", "box"), Intent("s3:ListBucket")))); }
+  void reopen() { REQUIRE(await(layer.buckets.open(call, BucketRef("", "box"), Intent("s3:ListBucket"))).has_value()); }
   Outcome<Stored> store(const std::string& key, const std::string& text, const WriteOptions& options = {}) {
     return await(layer.objects.put(call, key, *text_body(text), options));
   }
@@ -57,13 +57,14 @@ struct LayerWorld : test::S3World {
     link.set_kind(metadata::LINK_STATIC);
     link.set_etag(etag_of_segments(segments));
     for (const Segment& each : segments) link.set_size(link.size() + each.length());
-    REQUIRE(store(key, format_segments(segments), options));
+    REQUIRE(store(key, format_segments(segments), options).has_value());
   }
   void change_container(const std::function<void(Container&)>& edit) {
-    REQUIRE(await(layer.buckets.change_container(call, [&](Container& container) {
+    const auto changed = await(layer.buckets.change_container(call, [&](Container& container) {
       edit(container);
       return Outcome<>();
-    })));
+    }));
+    REQUIRE(changed.has_value());
   }
   void deny(const std::string& action, const std::string& resource, const std::string& condition = "{}") {
     const std::string policy = R"({"Version":"2012-10-17","Statement":{"Effect":"Deny","Principal":"*","Action":")" + action +
@@ -163,7 +164,7 @@ TEST_CASE("the parameters of a request do not stand in for the listing of a dyna
   WriteOptions options;
   options.attributes.mutable_link()->set_kind(metadata::LINK_DYNAMIC);
   options.attributes.mutable_link()->set_target("box/parts/");
-  REQUIRE(world.store("large", "", options));
+  REQUIRE(world.store("large", "", options).has_value());
   CHECK(world.get("/box/large").body == "text");
   world.credentials.add("BROWSER", test::user("acme", "browser", R"({"Statement":[
       {"Effect":"Allow","Action":"s3:GetObject","Resource":"*"},
