@@ -184,7 +184,8 @@ task<Outcome<>> Buckets::change_container(const Call& call, const ContainerEdit&
 
 task<Outcome<KnownBucket>> Buckets::find_report_target(const Call& call, ServiceCaller sender, const BucketRef& bucket,
                                                        const std::string& prefix) const {
-  CO_TRY(auto target, co_await find_bucket(backend_, call, bucket));
+  KnownBucket target;
+  CO_CHECK(co_await find_bucket(backend_, call, bucket, target));
   const std::string key = prefix + "x";
   CO_CHECK(check_new_key(key));
   const WriteOptions options = delivery_options(sender);

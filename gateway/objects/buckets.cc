@@ -20,12 +20,9 @@ constexpr std::size_t kBucketNameBytesMax = 256;
 
 task<Outcome<>> authorize_intent(const Backend& backend, Call& call, const BucketRef& ref, const Intent& intent) {
   call.state.granted_action = {};
-  auto found = co_await find_bucket(backend, call, ref);
+  const auto found = co_await find_bucket(backend, call, ref, call.bucket);
   Outcome<KeyActions> allowed;
-  if (found)
-    call.bucket = *std::move(found);
-  else
-    allowed = found.error();
+  if (!found) allowed = found.error();
   const bool own = is_own(call, call.bucket.record);
   if (intent.deferred) {
     CO_CHECK(allowed);
@@ -39,7 +36,8 @@ task<Outcome<>> authorize_intent(const Backend& backend, Call& call, const Bucke
     actions = {of_version(actions.front()), of_version(actions.back())};
     version = parse_version_text(call.version_ids, *intent.version);
   }
-  if (allowed) allowed = co_await admit_to_key(backend, call, call.bucket, actions, intent.key, version);
+  if (allowed && !is_unrestricted(call, call.bucket))
+    allowed = co_await admit_to_key(backend, call, call.bucket, actions, intent.key, version);
   if (!own) allowed = co_await screen_stranger(backend, call, call.bucket, actions, intent.key, version, allowed);
   if (!allowed) co_return allowed.error();
   if (!own && is_about_policy(actions.front())) {

@@ -89,7 +89,8 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   if (has_container_quota(call)) CO_CHECK(co_await check_container_quota(backend, call, key, range.length));
   CO_CHECK(co_await make_room(call, key, range.length, 1));
 
-  CO_TRY(metadata::Version version, new_version(backend, call, key, attributes, options.write));
+  metadata::Version version;
+  CO_CHECK(fill_new_version(backend, call, key, attributes, options.write, version));
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend, call, version));
   if (options.inherits_tags) {
     // Those of the key that was named: the right to read a link's target does not include its tags.

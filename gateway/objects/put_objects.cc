@@ -115,7 +115,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   metadata::Command command;
   metadata::PutObject& put = *command.mutable_put_object();
   metadata::Version& version = *put.mutable_version();
-  CO_TRY(version, new_version(backend_, call, key, options.attributes, options));
+  CO_CHECK(fill_new_version(backend_, call, key, options.attributes, options, version));
   CO_CHECK(authorize_tags(backend_, call, key, version.tags()));
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   keep_encryption(to.encryption, version);
@@ -123,7 +123,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   if (options.conditions) CO_CHECK(co_await check_conditions_early(backend_, call, key, *options.conditions));
 
   CO_TRY(StoredBody stored, co_await store_body(backend_, call, body, to));
-  version.set_storage_class(to.storage_class);
+  if (!to.storage_class.empty()) version.set_storage_class(to.storage_class);
   version.set_size(stored.size);
   version.set_etag(stored.md5);
   *version.mutable_checksum() = stored.checksum;

@@ -25,8 +25,8 @@ task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend
   co_return marker;
 }
 
-task<Outcome<metadata::Object>> find_requested(const Backend& backend, const Call& call, KeyActions actions,
-                                               const ObjectRef& object, const ReadOptions& options) {
+task<Outcome<>> find_requested(const Backend& backend, const Call& call, KeyActions actions, const ObjectRef& object,
+                               const ReadOptions& options, metadata::Object& out) {
   CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
   const StatedFact named(call, "s3:versionid", object.version);
   if (version) actions = {of_version(actions.front()), of_version(actions.back())};
@@ -48,7 +48,8 @@ task<Outcome<metadata::Object>> find_requested(const Backend& backend, const Cal
     co_return is_delete_marker(call);
   }
   if (options.hide_expired && is_expired(backend, found->version)) co_return no_such_key(object.key);
-  co_return *std::move(found);
+  out = *std::move(found);
+  co_return Outcome<>();
 }
 
 // Policies see a listing as S3's parameters.
@@ -85,7 +86,9 @@ task<Outcome<>> Objects::authorize(const Call& call, std::string_view action, co
 
 task<Outcome<metadata::Object>> Objects::inspect(const Call& call, std::string_view action, const ObjectRef& object,
                                                  const ReadOptions& options) const {
-  return find_requested(backend_, call, {action}, object, options);
+  metadata::Object out;
+  CO_CHECK(co_await find_requested(backend_, call, {action}, object, options, out));
+  co_return out;
 }
 
 task<Outcome<std::optional<metadata::Version>>> Objects::find_changeable(const Call& call, std::string_view action,
@@ -101,11 +104,16 @@ task<Outcome<std::optional<metadata::Version>>> Objects::find_changeable(const C
 task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& object, const ReadOptions& options,
                                         std::string_view action) const {
   const KeyActions actions = action.empty() ? KeyActions{"s3:GetObject"} : KeyActions{action, "s3:GetObject"};
-  CO_TRY(auto found, co_await find_requested(backend_, call, actions, object, options));
-  call.state.object_size = found.version.size();
-  auto opened = co_await open_found(backend_, call, call.bucket, std::move(found), options);
-  if (opened) call.state.object_size = opened->version().size();
-  co_return opened;
+  Outcome<OpenObject> out;
+  CO_CHECK(co_await find_requested(backend_, call, actions, object, options, out->stored));
+  call.state.object_size = out->version().size();
+  if (!out->version().has_link()) {
+    CO_CHECK(open_in_place(backend_, call.bucket, options, *out));
+    co_return out;
+  }
+  out = co_await open_found(backend_, call, call.bucket, std::move(out->stored), options);
+  if (out) call.state.object_size = out->version().size();
+  co_return out;
 }
 
 task<Outcome<OpenObject>> Objects::open(const Call& call, const Source& source) const {

@@ -157,7 +157,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   command.mutable_create_upload()->set_bucket(call.bucket.record.id());
   metadata::Upload& upload = *command.mutable_create_upload()->mutable_upload();
   metadata::Version& attributes = *upload.mutable_attributes();
-  CO_TRY(attributes, new_version(backend_, call, key, options.attributes, options));
+  CO_CHECK(fill_new_version(backend_, call, key, options.attributes, options, attributes));
   CO_CHECK(authorize_tags(backend_, call, key, attributes.tags()));
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   CO_CHECK(co_await check_named_key(backend_, call, to));

@@ -178,6 +178,11 @@ Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket&
   return authorize(backend, call, about(bucket, action, key));
 }
 
+bool is_unrestricted(const Call& call, const KnownBucket& bucket) {
+  return is_own(call, bucket.record) && is_unlimited(*call.identity) && !bucket.policy &&
+         bucket.ownership == Ownership::bucket_owner_enforced;
+}
+
 Outcome<> authorize_tagged(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                            std::string_view key, const TagSet& tags) {
   call.state.existing_tags = tags;

@@ -21,6 +21,9 @@ bool is_about_policy(std::string_view action);
 // See Call::scope. An empty `bucket` is the tenant as a whole.
 bool is_in_scope(const Call& call, std::string_view tenant, std::string_view bucket);
 
+// Whether nothing could refuse the caller anything in the bucket, so that nothing has to be evaluated. Most requests are such.
+bool is_unrestricted(const Call& call, const KnownBucket& bucket);
+
 // Whether the caller may do `action` ("s3:GetObject") to a key of the bucket, or to the bucket where `key` is empty.
 Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                     std::string_view key);

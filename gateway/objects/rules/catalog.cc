@@ -31,18 +31,25 @@ iam::PolicyPtr read_policy(std::string_view text) {
   return *policy::parse(kDenyAll, policy::Kind::resource);
 }
 
-task<Result<void>> read_access(const Backend& backend, Context ctx, KnownBucket& bucket) {
+task<Result<std::shared_ptr<const BucketAccess>>> read_access(const Backend& backend, Context ctx,
+                                                              const metadata::Bucket& record) {
   BucketDocuments& documents = backend.documents;
-  const metadata::Bucket& record = bucket.record;
+  BucketAccess bucket;
   CO_TRY(bucket.policy, co_await documents.find(ctx, record, metadata::DOCUMENT_POLICY, &read_policy));
   CO_TRY(const auto block, co_await documents.find(ctx, record, metadata::DOCUMENT_PUBLIC_ACCESS, &decode_public_access_block));
   if (block) bucket.block = *block;
   CO_TRY(const auto ownership, co_await documents.find(ctx, record, metadata::DOCUMENT_OWNERSHIP, &decode_ownership));
   if (ownership) bucket.ownership = *ownership;
   CO_TRY(bucket.container, co_await documents.find(ctx, record, metadata::DOCUMENT_SWIFT, &decode_container));
-  if (bucket.ownership == Ownership::bucket_owner_enforced) co_return Result<void>();
-  CO_TRY(bucket.acl, co_await documents.find(ctx, record, metadata::DOCUMENT_ACL, &decode_acl));
-  co_return Result<void>();
+  if (bucket.ownership != Ownership::bucket_owner_enforced) {
+    CO_TRY(bucket.acl, co_await documents.find(ctx, record, metadata::DOCUMENT_ACL, &decode_acl));
+  }
+  documents.keep_access(record, bucket);
+  co_return std::make_shared<const BucketAccess>(std::move(bucket));
+}
+
+void add_tenant_block(BucketAccess& bucket, const iam::TenantTraits& owner) {
+  if (!owner.public_access.empty()) bucket.block.add(*decode_public_access_block(owner.public_access));
 }
 
 }  // namespace
@@ -55,25 +62,21 @@ std::shared_ptr<const Container> decode_container(std::string_view text) {
 }
 
 task<Outcome<>> read_settings(const Backend& backend, const Call& call, KnownBucket& bucket, const iam::TenantTraits& owner) {
-  if (bucket.record.documents_size() != 0) {
-    if (const auto access = backend.documents.access(bucket.record)) {
-      static_cast<BucketAccess&>(bucket) = *access;
-    } else {
-      CO_CHECK(answered(call, co_await read_access(backend, call.context, bucket)));
-      backend.documents.keep_access(bucket.record, bucket);
-    }
+  auto access = backend.documents.access(bucket.record);
+  if (!access) {
+    CO_TRY(access, answered(call, co_await read_access(backend, call.context, bucket.record)));
   }
-  if (!owner.public_access.empty()) bucket.block.add(*decode_public_access_block(owner.public_access));
+  static_cast<BucketAccess&>(bucket) = *access;
+  add_tenant_block(bucket, owner);
   co_return Outcome<>();
 }
 
-task<Outcome<KnownBucket>> find_bucket(const Backend& backend, const Call& call, const BucketRef& ref) {
+task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const BucketRef& ref, KnownBucket& out) {
   const iam::Identity* who = call.identity.get();
   const std::string_view tenant = who ? std::string_view(who->tenant) : iam::kDefaultTenant;
   const BucketName name{ref.tenant.empty() ? tenant : std::string_view(ref.tenant), ref.name};
   if (!is_in_scope(call, name.tenant, name.bucket)) co_return Failure(s3::kAccessDenied);
-  KnownBucket out;
-  out.shown = ref.tenant.empty() ? ref.name : ref.tenant + ":" + ref.name;
+  std::string shown = ref.tenant.empty() ? ref.name : ref.tenant + ":" + ref.name;
   auto found = co_await backend.metadata.bucket(call.context, bucket_record(backend.credentials, name));
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
   if (!found) {
@@ -81,17 +84,23 @@ task<Outcome<KnownBucket>> find_bucket(const Backend& backend, const Call& call,
     const bool shares = (who || theirs.shares_names) && theirs.names == backend.credentials.traits(tenant).names;
     // So may a caller that the account's ACL lets list its buckets.
     const bool may_know = shares || authorize_in_tenant(backend, call, name.tenant, "s3:ListAllMyBuckets", {});
-    co_return may_know ? no_such_bucket(std::move(out.shown)) : Failure(s3::kAccessDenied);
+    co_return may_know ? no_such_bucket(std::move(shown)) : Failure(s3::kAccessDenied);
   }
   const iam::TenantTraits owner = backend.credentials.traits(found->owner());
   // The access logs of the time before a suspension would be lost otherwise.
   if (owner.suspended && !(call.service && call.service->name == kLogService)) co_return Failure(s3::kAccessDenied);
   if (ref.expected_owner && *ref.expected_owner != found->owner()) co_return Failure(s3::kAccessDenied);
   if (requester_pays(call, *found) && (!who || !call.agrees_to_pay)) co_return Failure(s3::kAccessDenied);
+  std::shared_ptr<const BucketAccess> access;
+  if (found->documents_size() != 0) access = backend.documents.access(*found);
+  if (found->documents_size() != 0 && !access) {
+    CO_TRY(access, answered(call, co_await read_access(backend, call.context, *found)));
+  }
+  static_cast<BucketAccess&>(out) = access ? *access : BucketAccess();
+  add_tenant_block(out, owner);
   out.record = std::move(*found);
-  const bool has_settings = out.record.documents_size() != 0 || !owner.public_access.empty();
-  if (has_settings) CO_CHECK(co_await read_settings(backend, call, out, owner));
-  co_return out;
+  out.shown = std::move(shown);
+  co_return Outcome<>();
 }
 
 Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& bucket, const std::optional<std::string>& text) {

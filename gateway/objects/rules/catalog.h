@@ -16,8 +16,8 @@ Outcome<T> answered(const Call& call, Result<T> result) {
 }
 
 // A bucket with the settings that decide who may use it; nothing is authorized yet. The bucket of a suspended tenant is refused
-// like a private one.
-task<Outcome<KnownBucket>> find_bucket(const Backend& backend, const Call& call, const BucketRef& ref);
+// like a private one. `out` is filled in place, as moving records is slow; on failure it is unchanged.
+task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const BucketRef& ref, KnownBucket& out);
 // Fills in those settings from the bucket's documents.
 task<Outcome<>> read_settings(const Backend& backend, const Call& call, KnownBucket& bucket, const iam::TenantTraits& owner);
 std::shared_ptr<const Container> decode_container(std::string_view text);

@@ -35,9 +35,9 @@ task<Outcome<KeyActions>> admit_elsewhere(const Backend& backend, const Call& ca
                                           std::string_view key, const VersionId& version, KnownBucket& bucket) {
   Outcome<KeyActions> allowed;
   if (bucket.record.id() == 0 || bucket.record.owner() != ref.tenant || name_in_tenant(bucket.record.name()) != ref.name) {
-    auto found = co_await find_bucket(backend, call, ref);
+    bucket = KnownBucket();
+    const auto found = co_await find_bucket(backend, call, ref, bucket);
     if (!found) allowed = found.error();
-    bucket = found ? *std::move(found) : KnownBucket();
   }
   if (allowed) allowed = co_await admit_to_key(backend, call, bucket, actions, key, version);
   if (is_own(call, bucket.record)) co_return allowed;
@@ -262,17 +262,16 @@ class SegmentReader final : public Reader {
   std::unique_ptr<Reader> reader_;  // of open_
 };
 
-Outcome<> take_found(const Backend& backend, const KnownBucket& bucket, metadata::Object& found, const ReadOptions& options,
-                     OpenObject& out) {
-  out.owner = bucket.record.owner();
-  out.bucket = bucket.record.id();
-  out.versioned = keeps_versions(bucket.record);
-  out.stored = std::move(found);
-  TRY(out.encryption, encryption_to_read(backend, out.owner, out.version(), options.customer_key));
+}  // namespace
+
+Outcome<> open_in_place(const Backend& backend, const KnownBucket& bucket, const ReadOptions& options, OpenObject& object) {
+  object.owner = bucket.record.owner();
+  object.bucket = bucket.record.id();
+  object.versioned = keeps_versions(bucket.record);
+  if (object.version().encryption().empty() && !options.customer_key) return {};
+  TRY(object.encryption, encryption_to_read(backend, object.owner, object.version(), options.customer_key));
   return {};
 }
-
-}  // namespace
 
 bool is_expired(const Backend& backend, const metadata::Version& version) {
   return version.delete_at_us() != 0 && version.delete_at_us() <= backend.clock.wall();
@@ -290,9 +289,11 @@ task<Outcome<OpenObject>> open_found(const Backend& backend, const Call& call, c
     at->bucket = bucket;
     at->object = std::move(found);
     CO_CHECK(co_await follow_symlinks(backend, call, options, *at, out));
-    CO_CHECK(take_found(backend, at->bucket, at->object, options, out));
+    out.stored = std::move(at->object);
+    CO_CHECK(open_in_place(backend, at->bucket, options, out));
   } else {
-    CO_CHECK(take_found(backend, bucket, found, options, out));
+    out.stored = std::move(found);
+    CO_CHECK(open_in_place(backend, bucket, options, out));
   }
   if (options.join_segments && out.version().has_link() && !is_symlink(out.version())) {
     CO_CHECK(co_await join_segments(backend, call, options.with_content, out));

@@ -9,6 +9,8 @@ namespace gabion::gateway::objects {
 // `found` is an authorized version of `bucket`, read With::manifest if the options ask for content.
 task<Outcome<OpenObject>> open_found(const Backend& backend, const Call& call, const KnownBucket& bucket, metadata::Object found,
                                      const ReadOptions& options);
+// The same for `object.stored`, whose link is not resolved.
+Outcome<> open_in_place(const Backend& backend, const KnownBucket& bucket, const ReadOptions& options, OpenObject& object);
 // Looks up and authorizes an object in any bucket. `bucket`, if given, receives the source's, also if the object is missing.
 task<Outcome<OpenObject>> open_source(const Backend& backend, const Call& call, const Source& source,
                                       KnownBucket* bucket = nullptr);

@@ -116,22 +116,21 @@ Outcome<std::string> choose_storage_class(const Backend& backend, const Call& ca
   return wanted;
 }
 
-Outcome<metadata::Version> new_version(const Backend& backend, const Call& call, std::string_view key,
-                                       const metadata::Version& attributes, const WriteOptions& options) {
-  metadata::Version out;
-  out.set_content_type(attributes.content_type());
+Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string_view key, const metadata::Version& attributes,
+                           const WriteOptions& options, metadata::Version& out) {
+  if (!attributes.content_type().empty()) out.set_content_type(attributes.content_type());
   *out.mutable_headers() = attributes.headers();
   *out.mutable_user_metadata() = attributes.user_metadata();
   out.set_delete_at_us(attributes.delete_at_us());
   if (attributes.has_link()) *out.mutable_link() = attributes.link();
-  out.set_writer(writer_of(call));
+  if (std::string writer = writer_of(call); !writer.empty()) out.set_writer(std::move(writer));
   TRY_OK(set_lock(backend, call, key, options, out));
   TRY_OK(set_owner_and_acl(backend, call, key, options, out));
   // An expiry time deletes the object.
   if (attributes.delete_at_us() != 0)
     TRY_OK(authorize_tagged(backend, call, call.bucket, "s3:DeleteObject", key, attributes.tags()));
   *out.mutable_tags() = attributes.tags();
-  return out;
+  return {};
 }
 
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags) {

@@ -14,10 +14,10 @@ Outcome<> check_new_key(std::string_view key);
 // that the cluster does not have.
 Outcome<std::string> choose_storage_class(const Backend& backend, const Call& call, const std::optional<std::string>& named);
 
-// A version with the attributes that callers may set, and with the lock, owner, ACL and writer, as far as the caller may set
+// Gives an empty version the attributes that callers may set, and the lock, owner, ACL and writer, as far as the caller may set
 // them. The tags are copied, and not authorized here.
-Outcome<metadata::Version> new_version(const Backend& backend, const Call& call, std::string_view key,
-                                       const metadata::Version& attributes, const WriteOptions& options);
+Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string_view key, const metadata::Version& attributes,
+                           const WriteOptions& options, metadata::Version& out);
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags);
 
 // Gives a version without a retention the bucket's default one. Only for buckets with object lock.
