@@ -2,6 +2,8 @@
 // only; users link gateway_s3_auth.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
