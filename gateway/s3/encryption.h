@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
 #include "gateway/s3/vocabulary.h"
 

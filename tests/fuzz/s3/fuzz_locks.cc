@@ -11,6 +11,7 @@ namespace {
 
 using namespace gabion;
 using namespace gabion::gateway::s3;
+using gabion::gateway::objects::parse_lock_configuration;
 
 void check_configuration(std::string body) {
   const auto parsed = parse_lock_configuration(std::move(body));
