@@ -158,9 +158,12 @@ class Objects {
   // learn that it is missing. Absent if there is none or it has expired.
   task<Outcome<std::optional<metadata::Version>>> find_changeable(const Call& call, std::string_view action,
                                                                   const std::string& key) const;
-  // Needs s3:GetObject, also for each target of a link. `action` may add a second one, such as s3:GetObjectAttributes.
-  task<Outcome<OpenObject>> open(const Call& call, const ObjectRef& object, const ReadOptions& options,
-                                 std::string_view action = {}) const;
+  // Needs s3:GetObject, also for each target of a link.
+  task<Outcome<OpenObject>> open(const Call& call, const ObjectRef& object, const ReadOptions& options) const;
+  // The same into a new OpenObject of the caller's, which spares small requests the moves of its records. `action` may add a
+  // second one, such as s3:GetObjectAttributes.
+  task<Outcome<>> open_into(OpenObject& out, const Call& call, const ObjectRef& object, const ReadOptions& options,
+                            std::string_view action = {}) const;
   task<Outcome<OpenObject>> open(const Call& call, const Source& source) const;
   // The range must lie inside the object. May be called repeatedly; `call` and `object` must outlive the reader.
   // kReplacedMeanwhile: open the object again.

@@ -101,18 +101,20 @@ task<Outcome<std::optional<metadata::Version>>> Objects::find_changeable(const C
   co_return found;
 }
 
-task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& object, const ReadOptions& options,
-                                        std::string_view action) const {
+task<Outcome<>> Objects::open_into(OpenObject& out, const Call& call, const ObjectRef& object, const ReadOptions& options,
+                                   std::string_view action) const {
   const KeyActions actions = action.empty() ? KeyActions{"s3:GetObject"} : KeyActions{action, "s3:GetObject"};
-  Outcome<OpenObject> out;
-  CO_CHECK(co_await find_requested(backend_, call, actions, object, options, out->stored));
-  call.state.object_size = out->version().size();
-  if (!out->version().has_link()) {
-    CO_CHECK(open_in_place(backend_, call.bucket, options, *out));
-    co_return out;
-  }
-  out = co_await open_found(backend_, call, call.bucket, std::move(out->stored), options);
-  if (out) call.state.object_size = out->version().size();
+  CO_CHECK(co_await find_requested(backend_, call, actions, object, options, out.stored));
+  call.state.object_size = out.version().size();
+  if (!out.version().has_link()) co_return open_in_place(backend_, call.bucket, options, out);
+  CO_TRY(out, co_await open_found(backend_, call, call.bucket, std::move(out.stored), options));
+  call.state.object_size = out.version().size();
+  co_return Outcome<>();
+}
+
+task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& object, const ReadOptions& options) const {
+  OpenObject out;
+  CO_CHECK(co_await open_into(out, call, object, options));
   co_return out;
 }
 

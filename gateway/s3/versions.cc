@@ -43,18 +43,18 @@ task<S3Result<metadata::Object>> find_requested(const Service& service, const Re
   co_return found;
 }
 
-task<S3Result<objects::OpenObject>> open_requested(const Service& service, const Request& request, bool with_content,
-                                                   std::string_view action) {
+task<S3Result<>> open_requested(const Service& service, const Request& request, bool with_content, objects::OpenObject& out,
+                                std::string_view action) {
   std::optional<metadata::Version> marker;
   objects::ReadOptions options;
   options.with_content = with_content;
   options.marker = &marker;
   CO_TRY(options.customer_key, read_key_to_read(service, request));
   const objects::ObjectRef object = requested_object(request);
-  auto found = co_await service.objects.open(request, object, options, action);
+  const auto found = co_await service.objects.open_into(out, request, object, options, action);
   if (!found) co_return lookup_error(request, marker, found.error());
-  set_version_headers(request, found->symlink ? *found->symlink : found->version());
-  co_return found;
+  set_version_headers(request, out.symlink ? *out.symlink : out.version());
+  co_return S3Result<>();
 }
 
 }  // namespace gabion::gateway::s3

@@ -19,7 +19,7 @@ void set_version_headers(const Request& request, const metadata::Version& versio
 // set. NoSuchKey, NoSuchVersion, and MethodNotAllowed for a delete marker that is named.
 task<S3Result<metadata::Object>> find_requested(const Service& service, const Request& request, std::string_view action);
 // The same with its content, and with the client's key if it needs one.
-task<S3Result<objects::OpenObject>> open_requested(const Service& service, const Request& request, bool with_content,
-                                                   std::string_view action = {});
+task<S3Result<>> open_requested(const Service& service, const Request& request, bool with_content, objects::OpenObject& out,
+                                std::string_view action = {});
 
 }  // namespace gabion::gateway::s3

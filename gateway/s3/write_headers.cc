@@ -36,14 +36,13 @@ S3Result<> read_acl_choice(const Service& service, const Request& request, objec
 
 }  // namespace
 
-S3Result<objects::WriteOptions> read_write_options(const Service& service, const Request& request) {
-  objects::WriteOptions out;
+S3Result<> read_write_options(const Service& service, const Request& request, objects::WriteOptions& out) {
   out.conditions = write_conditions(request);
   if (const std::string* name = request.find_header("x-amz-storage-class")) out.storage_class = *name;
   TRY_OK(read_lock(service, request, out));
   TRY_OK(read_acl_choice(service, request, out));
   TRY(out.encryption, read_encryption(service, request));
-  return out;
+  return {};
 }
 
 S3Result<> read_attributes(const Request& request, metadata::Version& attributes) {

@@ -48,7 +48,8 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   CO_CHECK(read_checksum_plan(request, plan));
   const auto algorithm = plan.checksum_algorithm();
   const bool composite = plan.checksum_composite();
-  CO_TRY(objects::WriteOptions options, read_write_options(service, request));
+  objects::WriteOptions options;
+  CO_CHECK(read_write_options(service, request, options));
   CO_CHECK(read_attributes(request, options.attributes));
   CO_TRY(const auto begun, co_await service.uploads.begin(request, request.target.key, options, algorithm, composite));
 

@@ -37,7 +37,8 @@ task<S3Result<bool>> append_if_there(const Service& service, Request& request) {
   CO_TRY(const auto found, co_await service.objects.find_appendable(request, request.target.key, *offset));
   if (!found) co_return false;
   CO_CHECK(check_append(request));
-  CO_TRY(const objects::WriteOptions options, read_write_options(service, request));
+  objects::WriteOptions options;
+  CO_CHECK(read_write_options(service, request, options));
   const ChecksumKind* kind = checksum_kind(found->checksum().algorithm());
   const auto algorithm = kind && can_be_full_object(*kind) ? kind->algorithm : metadata::CRC64NVME;
   CO_TRY(const auto body, open_upload(service, request, algorithm));

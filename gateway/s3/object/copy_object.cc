@@ -79,7 +79,7 @@ task<S3Result<>> copy_object(const Service& service, Request& request) {
   CO_TRY(const objects::Source source, read_copy_source(service, request));
   CO_TRY(const Directive directive, read_directive(request, "x-amz-metadata-directive"));
   objects::CopyOptions options;
-  CO_TRY(options.write, read_write_options(service, request));
+  CO_CHECK(read_write_options(service, request, options.write));
   CO_TRY(options.inherits_tags, inherits_tags(request));
   options.must_change = !changes_source(request, directive);
   if (const std::string* name = request.find_header("x-amz-checksum-algorithm")) {

@@ -134,19 +134,19 @@ void set_tagging_count(const Service& service, Request& request, const metadata:
 
 task<S3Result<>> answer(const Service& service, Request& request, bool with_body) {
   const bool needs_manifest = with_body || request.has_parameter("partNumber");
-  auto opened = co_await open_requested(service, request, needs_manifest);
-  if (!opened) co_return opened.error();
-  const metadata::Object& object = opened->stored;
+  objects::OpenObject opened;
+  CO_CHECK(co_await open_requested(service, request, needs_manifest, opened));
+  const metadata::Object& object = opened.stored;
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));
   if (outcome == ReadOutcome::not_modified) co_return co_await respond_not_modified(request, object.version);
   CO_TRY(Selection selection, select_bytes(request, object));
-  selection.encryption = &opened->encryption;
+  selection.encryption = &opened.encryption;
   std::unique_ptr<objects::Reader> reader;
   if (const ByteRange& range = selection.range; with_body && range.length > 0) {
-    CO_TRY(reader, co_await service.objects.read_once(request, *opened, range));
+    CO_TRY(reader, co_await service.objects.read_once(request, opened, range));
   }
   // The lock and the tags are those of the key that was asked for.
-  const metadata::Version& named = opened->symlink ? *opened->symlink : object.version;
+  const metadata::Version& named = opened.symlink ? *opened.symlink : object.version;
   set_lock_headers(service, request, named);
   set_tagging_count(service, request, named);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, named);

@@ -85,7 +85,8 @@ task<S3Result<>> get_object_attributes(const Service& service, Request& request)
   CO_TRY(const auto attributes, read_attributes(request));
   CO_TRY(const auto limit, read_number(request, "x-amz-max-parts", kPartsPerPageMax));
   CO_TRY(const auto marker, read_number(request, "x-amz-part-number-marker", 0));
-  CO_TRY(const auto opened, co_await open_requested(service, request, true, "s3:GetObjectAttributes"));
+  objects::OpenObject opened;
+  CO_CHECK(co_await open_requested(service, request, true, opened, "s3:GetObjectAttributes"));
   const metadata::Object& object = opened.stored;
   CO_TRY(const ReadOutcome outcome, check_read_conditions(request, object.version, service.clock.wall()));
   if (outcome == ReadOutcome::not_modified) co_return co_await respond_not_modified(request, object.version);

@@ -32,7 +32,8 @@ task<S3Result<>> put_object(const Service& service, Request& request) {
     CO_TRY(const bool appended, co_await append_if_there(service, request));
     if (appended) co_return S3Result<>();
   }
-  CO_TRY(objects::WriteOptions options, read_write_options(service, request));
+  objects::WriteOptions options;
+  CO_CHECK(read_write_options(service, request, options));
   CO_CHECK(read_attributes(request, options.attributes));
   options.appendable = appends;
   if (request.route->run == &post_object) options.cause = metadata::CAUSE_POST;
