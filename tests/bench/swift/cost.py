@@ -41,7 +41,8 @@ def turn(server, account, api, case):
             if api == "s3":
                 response = client.request(method, path, body=body, payload_hash=UNSIGNED)
             else:
-                response = client.send(method, account.path + path, {"host": client.host, "x-auth-token": account.token}, body)
+                headers = {"host": client.host, "x-auth-token": account.token, "content-length": str(len(body))}
+                response = client.send(method, account.path + path, headers, body)
             check(response.ok, f"{method} through {api}: {response}")
         client.close()
 
