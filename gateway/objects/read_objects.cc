@@ -61,7 +61,7 @@ Outcome<> require_listing(const Backend& backend, const Call& call, std::string_
   return require_of_bucket(backend, call, action);
 }
 
-// Without ACLs everything belongs to the bucket's owner, whoever wrote it.
+// Without ACLs everything belongs to the bucket's owner, regardless of the writer.
 template <class Entries>
 void hide_writers(const Call& call, Entries& entries) {
   if (call.bucket.ownership != Ownership::bucket_owner_enforced) return;

@@ -121,7 +121,7 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
   return decision;
 }
 
-// Within his own tenant a sender is told what is missing; others learn nothing.
+// A caller of the same tenant is told what is missing; others learn nothing.
 Failure denial(const Call& call, const Asked& asked, policy::Decision decision) {
   const Identity* who = call.identity.get();
   if (!who || who->tenant != asked.owner) return Failure(s3::kAccessDenied);
