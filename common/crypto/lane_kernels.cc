@@ -127,15 +127,12 @@ const std::vector<Md5LaneKernel>& md5_lane_kernels() {
   return kernels;
 }
 
-bool has_sha256_pair() {
-  static const bool has = has_sha_instructions();
-  return has;
-}
-
 void sha256_pair_blocks(Sha256State& a, Sha256State& b, const std::byte* data_a, const std::byte* data_b,
                         std::size_t blocks) {
-  GABION_CHECK(has_sha256_pair(), "the caller asks first");
-  sha256_pair_ni(a, b, data_a, data_b, blocks);
+  static const bool is_native = has_sha_instructions();
+  if (is_native) return sha256_pair_ni(a, b, data_a, data_b, blocks);
+  sha256_blocks(a, data_a, blocks);
+  sha256_blocks(b, data_b, blocks);
 }
 
 void md5_sha256_blocks(Md5State& md5, Sha256State& sha256, const std::byte* md5_data, const std::byte* sha256_data,

@@ -24,8 +24,7 @@ struct Md5LaneKernel {
 // Those that this processor can run, best first.
 const std::vector<Md5LaneKernel>& md5_lane_kernels();
 
-// Two messages at once; true when this processor has what it takes.
-bool has_sha256_pair();
+// Two messages, interleaved if the processor has SHA instructions.
 void sha256_pair_blocks(Sha256State& a, Sha256State& b, const std::byte* data_a, const std::byte* data_b,
                         std::size_t blocks);
 

@@ -148,7 +148,7 @@ void Md5Lanes::run_sha256(const std::vector<Job*>& jobs) {
     job->sha256_blocks = take_blocks(job->sha256->tail_, job->bytes, hash);
     if (job->sha256_blocks.left != 0) active.push_back(job);
   }
-  while (has_sha256_pair() && active.size() >= 2) {
+  while (active.size() >= 2) {
     Job& a = *active[active.size() - 1];
     Job& b = *active[active.size() - 2];
     const std::size_t blocks = std::min(a.sha256_blocks.left, b.sha256_blocks.left);

@@ -82,7 +82,6 @@ TEST_CASE("every kernel that this processor has gives the MD5 of RFC 1321 in all
 }
 
 TEST_CASE("two SHA-256 side by side are two SHA-256") {
-  if (!has_sha256_pair()) SKIP("this processor has no SHA instructions");
   SeededRng rng(4);
   for (const std::size_t blocks : {0, 1, 2, 3, 50}) {
     const std::string a = test::random_text(rng, blocks * kHashBlock);

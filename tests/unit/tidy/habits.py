@@ -19,7 +19,7 @@ BANNED = {
     r"#include <(iostream|regex)>": ("fmt, or a small parser", ("tests/",)),
     r"#include <boost/asio\.hpp>": ("the single headers", ()),
     r"\b(TODO|FIXME|XXX|HACK)\b": ("an issue", ("tests/unit/tidy",)),
-    r"\bSKIP\(": ("a test that always runs; only SHA instructions may be missing", ("tests/unit/s3auth/lanes_test.cc",)),
+    r"\bSKIP\(": ("a test that always runs", ()),
     r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "server/", "tools/", "tests/")),
 }
 
