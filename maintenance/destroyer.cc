@@ -53,13 +53,13 @@ Result<void> check_removed(const metadata::CommandResult& result) {
 
 Result<void> check_lock(const metadata::Bucket& bucket) {
   if (!bucket.object_lock()) return {};
-  return Error(Errc::denied, fmt::format("the bucket '{}' has object lock: it may have to be kept", bucket.name()));
+  return Error(Errc::denied, fmt::format("the bucket '{}' has object lock: its objects may be under retention", bucket.name()));
 }
 
 // The pieces of a large object are there, with their blocks, until the collector has dropped its slices.
 task<Result<void>> check_taken_apart(Context ctx, metadata::Metadata& metadata) {
   CO_TRY(const auto statistics, co_await metadata.statistics(ctx));
-  if (statistics.slices_pending != 0) co_return Error(Errc::unavailable, "a large object is still being taken apart");
+  if (statistics.slices_pending != 0) co_return Error(Errc::unavailable, "a large object is still being deleted");
   co_return Result<void>();
 }
 
@@ -227,7 +227,7 @@ task<Result<void>> Destroyer::remove_bucket(Context ctx, Destruction& what, meta
 task<Result<void>> Destroyer::remove_objects(Context ctx, Destruction& what, const metadata::Bucket& bucket) {
   Place after;
   for (bool more = true; more;) {
-    if (background_.stopping()) co_return Error(Errc::cancelled, "the node stops");
+    if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
     CO_TRY(Page page, co_await list(ctx, what, bucket, after));
     more = page.more;
     if (page.command.delete_objects().objects_size() == 0) continue;

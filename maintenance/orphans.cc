@@ -118,7 +118,7 @@ task<Result<void>> OrphanSweeper::note(Context ctx, std::uint64_t job) {
     }
     // Read after the positions: the fence is made later than they were noted.
     CO_TRY(const metadata::Job open, co_await open_job(ctx, job));
-    if (open.epoch() != 0 && !again) co_return Error(Errc::conflict, "the fence was made before the moment was noted");
+    if (open.epoch() != 0 && !again) co_return Error(Errc::conflict, "the fence predates this node's scan");
     note_ = std::move(fresh);
   }
   const auto progress = work_.edit();

@@ -1,5 +1,5 @@
 // Metadata is what the gateway sees of the metadata service: commit() for every change, linearizable reads for the rest.
-// LocalMetadata implements it over a group in this process; a remote one will speak RPC. One contract test covers both.
+// LocalMetadata implements it over a group in this process; RemoteMetadata over RPC. One contract test covers both.
 // Thread-safe: call from any executor; a call resumes on the caller's.
 //
 // A change is a Command (records.proto). It is durable on a majority (here: on every log drive that works, and at least

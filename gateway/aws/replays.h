@@ -33,7 +33,7 @@ class Replays {
     if (seen_.contains(signature)) return repeated();
     const std::string room = who.operates ? std::string() : who.tenant;
     if (filled_[room] >= kRemembered) {
-      return Error(Errc::exhausted, "too many changes were asked for lately; try again in a while");
+      return Error(Errc::exhausted, "too many recent requests; retry later");
     }
     ++filled_[room];
     seen_.insert(signature);
@@ -52,7 +52,7 @@ class Replays {
   struct Taken {
     std::string room, signature;
   };
-  static Error repeated() { return {Errc::conflict, "this request was carried out already; sign another one"}; }
+  static Error repeated() { return {Errc::conflict, "this request was already processed; sign a new one"}; }
 
   const Duration valid_;
   std::mutex mutex_;

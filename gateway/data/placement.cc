@@ -143,7 +143,7 @@ void Placement::mark_failed(const DriveId& id, const std::string& reason) {
     it->reason = reason;
     publish();
   }
-  LOG(warn, "data", "drive failed: its shards are read from the others and written elsewhere",
+  LOG(warn, "data", "drive unavailable: reads and writes use the other drives",
       field("drive", id.to_hex()), field("reason", reason));
 }
 

@@ -66,7 +66,7 @@ Result<void> AnswerReader::read_head(std::string_view head) {
   if (chunked_ || length.empty()) return {};
   length_ = parse_u64(length);
   if (!length_) return malformed("Content-Length");
-  if (*length_ > body_max_) return Error(Errc::too_large, "the answer is too long");
+  if (*length_ > body_max_) return Error(Errc::too_large, "the response is too long");
   return {};
 }
 
@@ -75,7 +75,7 @@ Result<bool> AnswerReader::read_body() {
   if (chunked_) return read_chunks();
   answer_.body.append(buffer_, 0, length_ ? *length_ - answer_.body.size() : std::string::npos);
   buffer_.clear();
-  if (answer_.body.size() > body_max_) return Error(Errc::too_large, "the answer is too long");
+  if (answer_.body.size() > body_max_) return Error(Errc::too_large, "the response is too long");
   return length_ && answer_.body.size() == *length_;
 }
 
@@ -84,7 +84,7 @@ Result<bool> AnswerReader::read_chunks() {
     const BodyStep step = chunks_.next(as_bytes(buffer_));
     answer_.body += as_text(step.data);
     buffer_.erase(0, step.consumed);
-    if (answer_.body.size() > body_max_) return Error(Errc::too_large, "the answer is too long");
+    if (answer_.body.size() > body_max_) return Error(Errc::too_large, "the response is too long");
     if (step.outcome == Parse::failed) return malformed("chunk");
     if (step.outcome == Parse::done) return true;
     if (step.consumed == 0) return false;

@@ -198,7 +198,7 @@ Result<Change> undrain_node(ClusterState state, NodeId id, const Facts& facts) {
   node->set_draining(false);
   node->set_out(false);
   forget_drain(state, id);
-  std::string summary = fmt::format("node {} takes data again", to_string(id));
+  std::string summary = fmt::format("node {} accepts new data again", to_string(id));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
 }
 
@@ -264,7 +264,7 @@ Result<Change> undrain_drive(ClusterState state, const DriveId& id, const Facts&
   drive->set_draining(false);
   drive->set_out(false);
   forget_drain(state, id);
-  std::string summary = fmt::format("drive {} takes data again", drive_name(*drive));
+  std::string summary = fmt::format("drive {} accepts new data again", drive_name(*drive));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
 }
 

@@ -64,7 +64,7 @@ task<Result<bool>> Splitter::look() {
     const TimePoint began = options_.clock->now();
     ctx.deadline = began + kSplitPatience;
     const auto nothing_left = co_await trim(ctx, range);
-    if (!nothing_left) log_once(fmt::format("what group {} does not own", range.group), nothing_left.error());
+    if (!nothing_left) log_once(fmt::format("the moved rows of group {}", range.group), nothing_left.error());
     more |= nothing_left && !*nothing_left;
     const Duration rest = kTrimPause + options_.trim_rest * (options_.clock->now() - began);
     co_await options_.clock->sleep(std::min(rest, options_.round));

@@ -1,4 +1,4 @@
-// MirroredLog is the command log of an unreplicated group: the same segments on every metadata drive that works, so that an
+// MirroredLog is a node's metadata log: the same segments on every metadata drive that works, so that an
 // acknowledged command survives as long as one of them does.
 //
 // A batch is acknowledged when all working replicas synced it and enough of them work. A write or sync that fails takes

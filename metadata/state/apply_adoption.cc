@@ -21,7 +21,7 @@ Result<std::uint64_t> copies_refused_before(Transaction& tx) {
   std::string row;
   TRY(const bool found, tx.get(Table::other, keys::copies_refused(), row));
   if (!found) return std::uint64_t{0};
-  if (row.size() != sizeof(std::uint64_t)) return Error(Errc::corrupt, "the time of copies that are refused is damaged");
+  if (row.size() != sizeof(std::uint64_t)) return Error(Errc::corrupt, "the copy cutoff record is damaged");
   return load_le<std::uint64_t>(row.data());
 }
 

@@ -73,7 +73,7 @@ Result<std::vector<Kept>> find_kept(Transaction& tx, const EndWrite& command) {
   for (; rows->valid() && found.size() <= command.limit(); rows->next()) {
     Kept kept{std::string(rows->key()), {}};
     if (!kept.block.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
-      return Error(Errc::corrupt, "the record of a kept block is damaged");
+      return Error(Errc::corrupt, "the record of a pinned block is damaged");
     }
     if (!of_write.empty() && write_of(of_write.front()) != write_of(kept)) take();
     of_write.push_back(std::move(kept));

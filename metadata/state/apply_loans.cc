@@ -18,7 +18,7 @@ Result<std::vector<StoredLoan>> all_loans(Transaction& tx) {
     StoredLoan& stored = loans.emplace_back();
     stored.row = rows->key();
     if (!stored.loan.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
-      return Error(Errc::corrupt, "the record of a loan is damaged");
+      return Error(Errc::corrupt, "the record of a copy lease is damaged");
     }
   }
   TRY_OK(rows->status());

@@ -159,7 +159,7 @@ Result<std::string> trim(Transaction& tx, const Step& step, const Trimming& at, 
     case kDirectory: return trim_directory(tx, at.next(), limit);
     case kUsage: return trim_by_bucket(tx, keys::all_usage(), at.next(), limit);
     case kCounts: return trim_by_bucket(tx, keys::all_counts(), at.next(), limit);
-    default: return Error(Errc::corrupt, "the record of what is left of a split is damaged");
+    default: return Error(Errc::corrupt, "the split cleanup record is damaged");
   }
 }
 

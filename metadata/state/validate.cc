@@ -49,13 +49,13 @@ Result<void> check_upload_id(std::string_view id) {
 Result<void> check_leaf(const Manifest& manifest) {
   if (manifest.slices_size() != 0) return Error(Errc::invalid, "slices are made by the state machine only");
   if (manifest.fingerprint().empty() && manifest.domain().empty() && manifest.write().empty()) return {};
-  return Error(Errc::invalid, "only what is kept for a write is deduplicated");
+  return Error(Errc::invalid, "only blocks that are pinned for a write can be deduplicated");
 }
 
 // New bytes, or slices of all that was kept for a write.
 Result<void> check_new(const Manifest& manifest) {
   if (manifest.slices_size() == 0) return check_leaf(manifest);
-  if (manifest.slices_size() > kSharesMax) return Error(Errc::too_large, "a write has kept too many blocks");
+  if (manifest.slices_size() > kSharesMax) return Error(Errc::too_large, "a write has pinned too many blocks");
   bool sound = manifest.write().size() == kWriteIdSize && manifest.blocks_size() == 0 && manifest.inline_data().empty() &&
                manifest.fingerprint().empty();
   std::uint64_t size = 0;
@@ -64,7 +64,7 @@ Result<void> check_new(const Manifest& manifest) {
     sound = sound && slice.offset() == 0 && slice.length() != 0 && slice.length() <= UINT32_MAX;
   }
   if (sound && size == manifest.size()) return {};
-  return Error(Errc::invalid, "a manifest of kept blocks is not made of them alone");
+  return Error(Errc::invalid, "a manifest of pinned blocks has other content");
 }
 
 Result<void> check_fingerprint(const std::string& fingerprint, const std::string& domain) {
@@ -75,7 +75,7 @@ Result<void> check_fingerprint(const std::string& fingerprint, const std::string
 Result<void> check_keep(const KeepBlock& keep) {
   const Manifest& manifest = keep.manifest();
   TRY_OK(check_fingerprint(keep.fingerprint(), keep.domain()));
-  if (keep.write().size() != kWriteIdSize || keep.length() == 0) return Error(Errc::invalid, "a block is kept for no write");
+  if (keep.write().size() != kWriteIdSize || keep.length() == 0) return Error(Errc::invalid, "a pin is incomplete");
   if (keep.has_manifest()) {
     const bool one = manifest.blocks_size() == 1 || (manifest.blocks_size() == 0 && !manifest.inline_data().empty());
     if (!one || manifest.size() != keep.length()) return Error(Errc::invalid, "a block to keep comes with something else");
@@ -131,7 +131,7 @@ Result<void> check_split(const SplitRange& split) {
 }
 
 Result<void> check_loan(std::string_view loan) {
-  if (loan.size() > kLoanIdMax) return Error(Errc::too_large, "the id of a loan is longer than 64 bytes");
+  if (loan.size() > kLoanIdMax) return Error(Errc::too_large, "the id of a copy lease is longer than 64 bytes");
   return {};
 }
 
@@ -324,7 +324,7 @@ Result<void> validate(const Command& command) {
       if (command.set_rings().oldest() <= command.set_rings().epoch()) return {};
       return Error(Errc::invalid, "the oldest ring is newer than the newest");
     case Command::kLendManifest:
-      if (command.lend_manifest().loan().empty()) return Error(Errc::invalid, "a loan without an id");
+      if (command.lend_manifest().loan().empty()) return Error(Errc::invalid, "a copy lease has no id");
       return check_loan(command.lend_manifest().loan());
     case Command::kEndLoan: return check_loan(command.end_loan().loan());
     case Command::kRaiseLevel:

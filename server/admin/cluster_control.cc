@@ -350,7 +350,7 @@ task<Result<std::uint64_t>> NodeClusterControl::add_job(Context ctx, metadata::J
       return Error(Errc::conflict,
                    fmt::format("J-{0} is already doing that; watch it with: gabion admin job watch J-{0}", other.id()));
     }
-    job = cluster::start_job(state, wanted, "asked for", facts(state, 0).facts);
+    job = cluster::start_job(state, wanted, "requested", facts(state, 0).facts);
     cluster::find_job(state, job)->set_deep(deep);
     return {};
   };

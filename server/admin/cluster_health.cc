@@ -65,8 +65,8 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
   if (worst->all > 1 && worst->up < worst->all) {
     const std::string where = groups.size() == 1 ? "" : fmt::format(" in {} of {} groups", degraded, groups.size());
     out.push_back({Health::warn, "METADATA_DEGRADED",
-                   fmt::format("{} of {} metadata members are up{}; {} more may fail", worst->up, worst->all, where,
-                               worst->may_fail()),
+                   fmt::format("{} of {} metadata members are up{}; further failures tolerated: {}", worst->up,
+                               worst->all, where, worst->may_fail()),
                    "start the members that are down"});
   }
   const auto members = std::count_if(view.nodes.begin(), view.nodes.end(), [](const NodeView& n) { return n.metadata; });

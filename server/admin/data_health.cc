@@ -32,7 +32,7 @@ void unavailable_data_problems(const ClusterView& view, const Redundancy& redund
 void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
   std::vector<std::string> parts;
   if (stored.damaged_objects != 0) parts.push_back(objects_text(stored.damaged_objects) + " damaged");
-  if (stored.unavailable_objects != 0) parts.push_back(objects_text(stored.unavailable_objects) + " out of reach");
+  if (stored.unavailable_objects != 0) parts.push_back(objects_text(stored.unavailable_objects) + " unavailable");
   if (stored.more_lost) parts.emplace_back("a scrub found more unreadable objects than the list holds");
   if (parts.empty()) return;
   out.push_back({Health::error, "OBJECTS_LOST", fmt::format("{}", fmt::join(parts, "; ")),

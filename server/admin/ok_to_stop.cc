@@ -65,7 +65,9 @@ void check_data(const ClusterView& view, std::vector<NodeId> down, std::vector<S
   if (readable == Readable::unknown) {
     out.push_back({"DATA_UNKNOWN", "cannot tell whether all data would stay readable: " + now.unknown});
   } else if (already.empty()) {
-    out.push_back({"DATA_UNREADABLE", "some data would be unreadable; at present it " + tolerance_text(now.data)});
+    out.push_back({"DATA_UNREADABLE", fmt::format("some data would be unreadable until the node is back; the data currently {}. "
+                                                  "If an upgrade cannot proceed otherwise, restart the node anyway",
+                                                  tolerance_text(now.data))});
   } else {
     out.push_back({"DATA_UNREADABLE", fmt::format("some data would be unreadable; already down: {}", fmt::join(already, ", "))});
   }

@@ -70,6 +70,8 @@ class Upgrade:
         self.replace("n1", binary())
         self.lead("n2")
         self.progress()
+        refusal = self.cluster.admin("node", "ok-to-stop", "n2", via="n1", code=None).stderr
+        check("older version" in refusal, f"a new command must name the old leader as its obstacle: {refusal}")
         self.lead("n1")
         self.check_finish_refused("n2")
         self.replace("n2", binary())

@@ -246,7 +246,7 @@ TEST_CASE("a search for orphans gets its fence when all workers are ready, and g
   world.split("m");
   const std::uint64_t before = world.state().ring_epoch();
   ClusterState next = world.state();
-  start_job(next, JOB_ORPHANS, "asked for", {});
+  start_job(next, JOB_ORPHANS, "requested", {});
   world.set_state(std::move(next));
   world.node(2).write_ring = before;
   const auto job = [&] { return world.state().jobs(world.state().jobs_size() - 1); };
