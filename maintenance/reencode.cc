@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "gateway/data/block_reads.h"
 #include "gateway/data/block_write.h"
+#include "gateway/data/data_store.h"
 #include "gateway/data/encode.h"
 #include "maintenance/coding.h"
 
@@ -313,7 +314,7 @@ task<Result<void>> Reencoder::recode(Context ctx, Assignment begun, Item item) {
 task<Result<void>> Reencoder::commit(Context ctx, Item item, std::uint64_t contents, std::shared_ptr<Attempt> attempt) {
   const auto result = co_await core_.deps.metadata.commit(ctx, attempt->command(item, contents));
   if (!result) {
-    if (result.error().code == Errc::unknown_outcome) {
+    if (may_have_committed(result)) {
       attempt->keep();
       in_doubt_.add(item.blocks);
     }

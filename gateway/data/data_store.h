@@ -45,6 +45,12 @@ class Writer {
   virtual void release() = 0;
 };
 
+// Whether the blocks that a command names may be referenced now, so that their writer must release them. After an unknown outcome
+// they may be; if they are not, the orphan search removes them.
+inline bool may_have_committed(const Result<metadata::CommandResult>& result) {
+  return result ? result->outcome() == metadata::APPLIED : result.error().code == Errc::unknown_outcome;
+}
+
 class Reader {
  public:
   virtual ~Reader() = default;

@@ -192,7 +192,7 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::store(Write& write, Piec
   for (metadata::RepairIntent& intent : written.intents) *keep.add_intents() = std::move(intent);
   const auto kept = co_await write.core.deps.metadata.commit(write.ctx, std::move(command));
   // Somebody may have stored the same meanwhile: then this block is not needed, and goes with its writer.
-  const bool in_use = kept ? kept->outcome() == metadata::APPLIED && !kept->known() : kept.error().code == Errc::unknown_outcome;
+  const bool in_use = may_have_committed(kept) && !(kept && kept->known());
   if (in_use) writer.release();
   if (!kept) co_return kept.error();
   if (kept->outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "cannot pin a block for this object now");

@@ -72,7 +72,7 @@ task<Result<bool>> move_piece(const TransitionNeeds& needs, Context ctx, const V
   }
   const auto result = co_await needs.metadata.commit(ctx, std::move(command));
   const bool applied = result && result->outcome() == metadata::APPLIED;
-  bool in_use = applied || (!result && result.error().code == Errc::unknown_outcome);
+  bool in_use = data::may_have_committed(result);
   if (result && !applied) in_use = co_await may_have_bytes(needs, ctx, version);
   if (writer && in_use) writer->release();
   if (!result) co_return result.error();

@@ -62,15 +62,12 @@ task<Result<std::uint64_t>> Books::write(Context ctx, std::string name, std::str
   CO_TRY(data::Written written, co_await writer->finish());
   auto command = put_command(bucket, std::move(name), content.size(), sequence, std::move(written));
   const auto result = co_await metadata_.commit(ctx, std::move(command));
-  if (!result) {
-    if (result.error().code == Errc::unknown_outcome) writer->release();
-    co_return result.error();
-  }
+  if (data::may_have_committed(result)) writer->release();
+  if (!result) co_return result.error();
   if (result->outcome() == metadata::STALE) co_return Error(Errc::conflict, "the usage record was written concurrently");
   if (result->outcome() != metadata::APPLIED) {
     co_return Error(Errc::internal, "cannot commit usage record: " + metadata::Outcome_Name(result->outcome()));
   }
-  writer->release();
   co_return result->version().sequence();
 }
 
