@@ -65,6 +65,7 @@ Subject BucketWalk::Listed::subject() const {
   Subject out;
   out.key = version.key;
   out.size = version.size;
+  out.link = version.link.get();
   out.modified = version.modified;
   out.superseded = version.superseded;
   out.delete_marker = version.delete_marker;
@@ -166,6 +167,7 @@ task<Result<std::optional<metadata::Version>>> BucketWalk::read_again(Context ct
 Subject BucketWalk::Listed::subject(const metadata::Version& now) const {
   Subject out = subject();
   out.size = now.size();
+  out.link = now.has_link() ? &now.link() : nullptr;
   out.modified = now.modified_us();
   out.delete_marker = now.delete_marker();
   out.storage_class = now.storage_class();

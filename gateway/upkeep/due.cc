@@ -16,13 +16,21 @@ bool has_tag(const Subject& subject, const Tag& wanted) {
   });
 }
 
+// Only a static link records the size of its content. A dynamic one matches no size filter.
+bool has_wanted_size(const Filter& filter, const Subject& subject) {
+  if (!filter.has_larger_than() && !filter.has_smaller_than()) return true;
+  if (subject.link != nullptr && subject.link->etag().empty()) return false;
+  const std::uint64_t size = subject.link != nullptr ? subject.link->size() : subject.size;
+  return (!filter.has_larger_than() || size > filter.larger_than()) &&
+         (!filter.has_smaller_than() || size < filter.smaller_than());
+}
+
 // A delete marker has neither tags nor a size.
 bool wants(const Filter& filter, const Subject& subject) {
   if (!subject.key.starts_with(filter.prefix())) return false;
   const bool of_content = filter.tags_size() != 0 || filter.has_larger_than() || filter.has_smaller_than();
   if (subject.delete_marker) return !of_content;
-  if (filter.has_larger_than() && subject.size <= filter.larger_than()) return false;
-  if (filter.has_smaller_than() && subject.size >= filter.smaller_than()) return false;
+  if (!has_wanted_size(filter, subject)) return false;
   return subject.tags == nullptr ||
          std::all_of(filter.tags().begin(), filter.tags().end(), [&](const Tag& tag) { return has_tag(subject, tag); });
 }

@@ -30,6 +30,7 @@ struct Subject {
   std::string_view storage_class = {};  // empty: STANDARD
   std::size_t newer_noncurrent = 0;  // versions of the key that are neither current nor delete markers
   const google::protobuf::RepeatedPtrField<metadata::Pair>* tags = nullptr;  // nullptr: not known, so any filter may want them
+  const metadata::ObjectLink* link = nullptr;  // of a symlink or large object, whose `size` is not that of its content
 };
 
 enum class Action {

@@ -3,6 +3,7 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/lifecycle.h"
+#include "metadata/level.h"
 #include "tests/support/memory_data.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
@@ -196,6 +197,35 @@ TEST_CASE("objects go soon after the midnight at which they are due, and others 
   CHECK(walks[0].bucket_name() == "photos");
   CHECK(walks[0].finished_us() != 0);
   CHECK(walks[0].tally().expired() == 1);
+}
+
+TEST_CASE("a size filter judges a link by its content, and leaves it alone if that size is unknown") {
+  LifecycleWorld world;
+  metadata::Command raise;
+  raise.mutable_raise_level()->set_level(metadata::kLevelSwift);
+  world.apply(raise);
+  const auto bucket = world.make_bucket("photos");
+  const auto put_link = [&](const std::string& key, metadata::LinkKind kind, std::uint64_t size) {
+    metadata::Command command;
+    command.mutable_put_object()->set_bucket(bucket);
+    command.mutable_put_object()->set_key(key);
+    metadata::ObjectLink& link = *command.mutable_put_object()->mutable_version()->mutable_link();
+    link.set_kind(kind);
+    link.set_size(size);
+    if (kind == metadata::LINK_STATIC) link.set_etag(std::string(32, 'e'));
+    if (kind != metadata::LINK_STATIC) link.set_target("segments/a");
+    world.apply(command);
+  };
+  put_link("dynamic", metadata::LINK_DYNAMIC, 0);
+  put_link("large", metadata::LINK_STATIC, 5000);
+  put_link("small", metadata::LINK_STATIC, 5);
+  put_link("symlink", metadata::LINK_SYMLINK, 0);
+  Rule rule = expiration_after(1);
+  rule.mutable_filter()->set_smaller_than(1000);
+  world.set_rules(bucket, {rule});
+  world.start(1);
+  world.pass(hours(48));
+  CHECK(world.keys(bucket) == "dynamic large symlink ");
 }
 
 TEST_CASE("tags are looked at before an object goes") {
