@@ -27,11 +27,12 @@ running = set()
 
 class Cluster:
     def __init__(self, directory, nodes=6, drives_per_node=2, partitions=False, proxies=False, drive_mib=0, zones=0,
-                 one_session=False, settings=(), environment=()):
+                 one_session=False, settings=(), environment=(), patience=1):
         self.directory = Path(directory)
         self.count, self.drives_per_node, self.partitions, self.drive_mib = nodes, drives_per_node, partitions, drive_mib
         self.zones, self.one_session, self.settings = zones, one_session, list(settings)
         self.proxies, self.environment = proxies, list(environment)  # as --env of tools/cluster
+        self.patience = patience  # multiplies the time that nodes have to start, join and stop
         self.description = None
         self.asked = []  # of gabion admin, all of it
         self.left = set()  # nodes that left for good
@@ -40,8 +41,9 @@ class Cluster:
 
     def tool(self, *arguments, code=0, timeout=300):
         command = [str(TOOL), arguments[0], "--dir", str(self.directory), *map(str, arguments[1:])]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=timeout, check=False,
-                              stdin=subprocess.DEVNULL, env={**os.environ, "GABION": binary()})
+        environment = {**os.environ, "GABION": binary(), "GABION_CLUSTER_PATIENCE": str(self.patience)}
+        done = subprocess.run(command, capture_output=True, text=True, timeout=timeout * self.patience, check=False,
+                              stdin=subprocess.DEVNULL, env=environment)
         if code is not None:
             check(done.returncode == code, f"{' '.join(command)} ended with {done.returncode}:\n{done.stderr[-3000:]}")
         return done
@@ -161,7 +163,7 @@ class Cluster:
             done = self.admin("--json", "node", "ls", code=None)
             return done.returncode == 0 and wanted <= {item["address"] for item in json.loads(done.stdout)["items"]
                                                        if item["state"] in ("up", "draining")}
-        wait_until(up, seconds, f"the cluster sees {', '.join(names) or 'all nodes'} up", step=0.2)
+        wait_until(up, seconds * self.patience, f"the cluster sees {', '.join(names) or 'all nodes'} up", step=0.2)
 
     def drives(self):
         """As `drive ls` tells of them, once the figures of those that are up are known: a node that has just started, and a new

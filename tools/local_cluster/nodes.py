@@ -11,10 +11,10 @@ import urllib.request
 from pathlib import Path
 
 from local_cluster.networks import ADMIN_PORT, CLUSTER_PORT, S3_PORT, Loopback, Namespaces, Proxies
-from local_cluster.processes import STOP_SECONDS, UNAVAILABLE, USAGE, Failed, alive, command_line, end, run, wait_until
+from local_cluster.processes import PATIENCE, STOP_SECONDS, UNAVAILABLE, USAGE, Failed, alive, command_line, end, run, wait_until
 
 CONFLICT = 6  # of gabion admin: it is so already
-READY_SECONDS = 60
+READY_SECONDS = 60 * PATIENCE
 METADATA_MEMBERS = 3
 
 

@@ -7,7 +7,8 @@ import time
 from pathlib import Path
 
 USAGE, UNAVAILABLE = 64, 69
-STOP_SECONDS = 40
+PATIENCE = int(os.environ.get("GABION_CLUSTER_PATIENCE", "1"))  # multiplies the timeouts, for large stores
+STOP_SECONDS = 40 * PATIENCE
 
 
 class Failed(Exception):
