@@ -68,6 +68,7 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   lifecycle.bytes = &blocks_->core().work_limit;
   lifecycle_ = std::make_unique<gateway::upkeep::Lifecycle>(needs_.metadata, needs_.clock, needs_.rng, lifecycle);
   expirer_ = std::make_unique<gateway::upkeep::Expirer>(needs_.metadata, needs_.clock,
+                                                        needs_.config.swift_keep_expired_seconds * kMicrosPerSecond,
                                                         [this] { return needs_.duties().collects_here(); });
 }
 

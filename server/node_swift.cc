@@ -1,5 +1,8 @@
 #include "server/node_swift.h"
 
+#include <boost/asio/thread_pool.hpp>
+
+#include "common/async.h"
 #include "common/net/tls.h"
 #include "gateway/swift/auth/sign_in.h"
 #include "gateway/swift/swift_handler.h"
@@ -11,6 +14,7 @@ namespace gabion::serve {
 namespace {
 
 constexpr auto kKeystoneTimeout = std::chrono::seconds(10);
+constexpr std::size_t kResolverThreads = 4;
 
 Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const NodeSwift::Needs& needs) {
   TRY(auto options, keystone_options(needs.config));
@@ -25,9 +29,20 @@ Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const No
                                                             needs.clock);
 }
 
-gateway::swift::front::Site make_site(const NodeSwift::Needs& needs) {
+std::unique_ptr<gateway::swift::front::CnameLookup> make_cname_lookup(const NodeSwift::Needs& needs) {
+  const std::string& setting = needs.config.swift_cname_lookup;
+  if (setting == "off") return nullptr;
+  const auto threads = std::make_shared<asio::thread_pool>(kResolverThreads);
+  const auto query = [threads, nameserver = setting == "on" ? "" : setting](std::string name) {
+    return offload(threads->get_executor(), [name = std::move(name), nameserver] { return net::query_cname(name, nameserver); });
+  };
+  return std::make_unique<gateway::swift::front::CnameLookup>(needs.clock, query);
+}
+
+gateway::swift::front::Site make_site(const NodeSwift::Needs& needs, gateway::swift::front::CnameLookup* cnames) {
   gateway::swift::front::Site site(needs.clock);
   site.audit = needs.storage.audit();
+  site.cnames = cnames;
   site.url = needs.config.swift_url.substr(0, needs.config.swift_url.find_last_not_of('/') + 1);
   site.region = needs.config.region;
   site.domains = needs.config.swift_domains;
@@ -40,16 +55,18 @@ gateway::swift::front::Site make_site(const NodeSwift::Needs& needs) {
 
 struct NodeSwift::Parts {
   Parts(const Needs& needs, Storage& storage, std::unique_ptr<gateway::swift::ExternalKeystone> external)
-      : site(make_site(needs)),
+      : cnames(make_cname_lookup(needs)),
+        site(make_site(needs, cnames.get())),
         tokens(storage.tenancy().directory(), needs.clock,
                {storage.secrets().master_key, storage.secrets().access_key, needs.config.swift_token_seconds * 1'000'000}),
         keystone(std::move(external)),
-        authenticator(tokens, keystone.get()),
-        core({needs.layer, storage.tenancy().accounts(), authenticator}, metrics,
+        authenticator(tokens, keystone.get(), needs.config.swift_service_users),
+        core({needs.layer, storage.tenancy().accounts(), authenticator, needs.config.swift_keep_expired_seconds != 0}, metrics,
              [&storage] { return storage.level() >= metadata::kLevelSwift; }),
         sign_in(site, tokens),
         front({site, core, authenticator, storage.tenancy().directory()}) {}
 
+  const std::unique_ptr<gateway::swift::front::CnameLookup> cnames;
   const gateway::swift::front::Site site;
   const gateway::swift::Tokens tokens;
   const std::unique_ptr<gateway::swift::ExternalKeystone> keystone;

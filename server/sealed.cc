@@ -30,7 +30,7 @@ constexpr Duration kAttemptInterval = std::chrono::seconds(5);
 constexpr Duration kUnsealInterval = std::chrono::milliseconds(100);
 
 // The root user of the default tenant, whom the node knows without the cluster.
-class RootAlone final : public gateway::iam::CredentialSource {
+class RootAlone final : public gateway::iam::FixedCredentials {
  public:
   explicit RootAlone(const RootCredentials& root) : root_(root) {}
   std::optional<gateway::iam::Credential> find(std::string_view access_key, std::string_view session_token) const override {

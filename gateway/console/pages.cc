@@ -2,26 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "common/markup.h"
 #include "common/text.h"
 
 namespace gabion::gateway::console {
 namespace {
-
-std::string escaped_html(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&#39;"; break;
-      default: out += c;
-    }
-  }
-  return out;
-}
 
 // A basket of stones.
 constexpr std::string_view kMark =
@@ -36,7 +21,7 @@ std::string page_of(std::string_view title, std::string_view header, std::string
 <link rel="icon" href="data:,"><link rel="stylesheet" href="/console/style.css"></head>
 <body>{}<main>{}</main></body></html>
 )",
-                     escaped_html(title), header, content);
+                     escape_markup(title), header, content);
 }
 
 std::string header_of(const Frame& frame) {
@@ -44,11 +29,11 @@ std::string header_of(const Frame& frame) {
                      R"(<a href="/console/password">Password</a><form method="post" action="/console/sign-out">)"
                      R"(<input type="hidden" name="key" value="{}"><button class="quiet">Sign out</button></form></nav>)"
                      "</header>",
-                     kMark, escaped_html(frame.user), escaped_html(frame.tenant), escaped_html(frame.form_key));
+                     kMark, escape_markup(frame.user), escape_markup(frame.tenant), escape_markup(frame.form_key));
 }
 
 std::string problem_of(std::string_view problem) {
-  return problem.empty() ? std::string() : fmt::format(R"(<p class="problem" role="alert">{}</p>)", escaped_html(problem));
+  return problem.empty() ? std::string() : fmt::format(R"(<p class="problem" role="alert">{}</p>)", escape_markup(problem));
 }
 
 std::string field_of(std::string_view label, std::string_view name, std::string_view attributes) {
@@ -58,7 +43,7 @@ std::string field_of(std::string_view label, std::string_view name, std::string_
 std::string day_of(WallMicros at) { return at == 0 ? "never" : iso_date(at).substr(0, 10); }
 
 std::string cell(std::string_view label, std::string_view value, std::string_view kind = "") {
-  return fmt::format(R"(<td data-label="{}" class="{}">{}</td>)", label, kind, escaped_html(value));
+  return fmt::format(R"(<td data-label="{}" class="{}">{}</td>)", label, kind, escape_markup(value));
 }
 
 std::string number_text(const std::optional<std::uint64_t>& number) {
@@ -98,7 +83,7 @@ std::string keys_section(const Overview& overview) {
 }
 
 std::string tile(std::string_view label, std::string_view value) {
-  return fmt::format(R"(<div class="tile"><span>{}</span><b>{}</b></div>)", label, escaped_html(value));
+  return fmt::format(R"(<div class="tile"><span>{}</span><b>{}</b></div>)", label, escape_markup(value));
 }
 
 std::string tiles_of(const Overview& overview) {
@@ -120,7 +105,7 @@ std::string tiles_of(const Overview& overview) {
 }  // namespace
 
 std::string sign_in_page(std::string_view tenant, std::string_view user, std::string_view problem) {
-  const auto value = [](std::string_view text) { return fmt::format(R"(value="{}" required)", escaped_html(text)); };
+  const auto value = [](std::string_view text) { return fmt::format(R"(value="{}" required)", escape_markup(text)); };
   return page_of("Sign in", "",
                  fmt::format(R"(<form class="card" method="post" action="/console/sign-in"><h1>{}Gabion</h1>{}{}{}{}{})"
                              R"(<button>Sign in</button></form>)",
@@ -134,14 +119,14 @@ std::string sign_in_page(std::string_view tenant, std::string_view user, std::st
 
 std::string overview_page(const Frame& frame, const Overview& overview) {
   const std::string identity =
-      fmt::format(R"(<p class="arn"><code>{}</code></p><p class="none">Signed in until {} UTC.</p>)", escaped_html(overview.arn),
+      fmt::format(R"(<p class="arn"><code>{}</code></p><p class="none">Signed in until {} UTC.</p>)", escape_markup(overview.arn),
                   iso_date(overview.until).substr(11, 5));
   return page_of("Overview", header_of(frame),
                  tiles_of(overview) + buckets_section(overview) + keys_section(overview) + "<footer>" + identity + "</footer>");
 }
 
 std::string password_page(const Frame& frame, bool must, std::string_view problem) {
-  const std::string_view why = must ? R"(<p>Please choose a new password before you go on.</p>)" : "";
+  const std::string_view why = must ? R"(<p>Please choose a new password to continue.</p>)" : "";
   return page_of("Password", header_of(frame),
                  fmt::format(R"(<form class="card" method="post" action="/console/password"><h1>New password</h1>{}{}{}{}{})"
                              R"(<input type="hidden" name="key" value="{}"><button>Change it</button></form>)",
@@ -150,13 +135,13 @@ std::string password_page(const Frame& frame, bool must, std::string_view proble
                                       R"(type="password" required autofocus autocomplete="current-password")"),
                              field_of("New password", "new", R"(type="password" required autocomplete="new-password")"),
                              field_of("Repeat new password", "again", R"(type="password" required autocomplete="new-password")"),
-                             escaped_html(frame.form_key)));
+                             escape_markup(frame.form_key)));
 }
 
 std::string message_page(std::string_view title, std::string_view text) {
   return page_of(title, "",
                  fmt::format(R"(<div class="card"><h1>{}{}</h1><p>{}</p><p><a href="/console">To the console</a></p></div>)",
-                             kMark, escaped_html(title), escaped_html(text)));
+                             kMark, escape_markup(title), escape_markup(text)));
 }
 
 std::string_view style_sheet() {

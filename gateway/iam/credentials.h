@@ -51,6 +51,8 @@ struct Credential {
   bool signed_in = false;                     // with a password, at the console
 };
 
+class Limits;
+
 // What S3 has to know of a tenant, whoever asks.
 struct TenantTraits {
   TenantTraits() = default;
@@ -59,6 +61,7 @@ struct TenantTraits {
   bool shares_names = false;   // with others: then everybody learns which are taken, as among the accounts of AWS
   std::string public_access;   // see Tenant.public_access
   bool suspended = false;      // its buckets answer nobody
+  std::shared_ptr<const Limits> class_quotas;  // nullptr unless its limits have quotas for storage classes
 };
 
 // What the Swift API keeps in a tenant. Changed with Accounts::change_swift().
@@ -97,8 +100,15 @@ class CredentialSource {
   }
   // False when somebody may have been shut out without its being known here: catch_up() first, and refuse everybody when it
   // fails.
-  virtual bool current() const { return true; }
-  virtual task<Result<void>> catch_up(Context) { co_return Result<void>(); }
+  virtual bool current() const = 0;
+  virtual task<Result<void>> catch_up(Context) = 0;
+};
+
+// A source whose credentials never change, so that it is always current.
+class FixedCredentials : public CredentialSource {
+ public:
+  bool current() const final { return true; }
+  task<Result<void>> catch_up(Context) final { co_return Result<void>(); }
 };
 
 }  // namespace gabion::gateway::iam

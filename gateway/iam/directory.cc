@@ -111,6 +111,7 @@ TenantTraits Directory::traits(std::string_view tenant_name) const {
     if (!tenant.names_of().empty()) out.names = tenant.names_of();
     out.public_access = tenant.public_access();
     out.suspended = tenant.suspended();
+    if (!tenant.limits().classes().empty()) out.class_quotas = {it->second, &tenant.limits()};
   }
   out.shares_names = now->shared_names.contains(out.names);
   return out;

@@ -17,8 +17,6 @@ class Md5Lanes;
 
 namespace gabion::gateway::objects {
 
-inline constexpr std::uint64_t kUploadBytesMax = 5 * GiB;  // of one upload or part
-
 class Body {
  public:
   virtual ~Body() = default;

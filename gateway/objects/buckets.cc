@@ -10,6 +10,7 @@
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/rules/upload_lookup.h"
 #include "gateway/objects/versions.h"
 
@@ -210,15 +211,11 @@ task<Outcome<std::vector<metadata::Bucket>>> Buckets::list(const Call& call, con
 }
 
 task<Outcome<std::vector<BucketSize>>> Buckets::sizes(const Call& call, const std::vector<metadata::Bucket>& buckets) const {
+  std::vector<metadata::BucketId> ids(buckets.size());
+  std::ranges::transform(buckets, ids.begin(), &metadata::Bucket::id);
+  CO_TRY(const auto counts, co_await count_current(backend_, call, std::move(ids)));
   std::vector<BucketSize> out;
-  if (buckets.empty()) co_return out;
-  metadata::CountRequest request;
-  for (const metadata::Bucket& bucket : buckets) request.buckets.push_back(bucket.id());
-  CO_TRY(const auto page, answered(call, co_await backend_.metadata.counts(call.context, std::move(request))));
-  for (const metadata::BucketCount& count : page.counts) {
-    if (!count.complete) co_return still_counting();
-    out.push_back({count.objects, count.bytes});
-  }
+  for (const metadata::BucketCount& count : counts) out.push_back({count.objects, count.bytes});
   co_return out;
 }
 

@@ -13,6 +13,7 @@
 #include "common/context.h"
 #include "common/crypto/opaque_ids.h"
 #include "common/task.h"
+#include "gateway/iam/credentials.h"
 #include "gateway/iam/identity.h"
 #include "gateway/objects/bucket_access.h"
 #include "gateway/objects/names.h"
@@ -38,7 +39,8 @@ using KeyActions = std::array<std::string_view, 2>;
 struct KnownBucket : BucketAccess {
   KnownBucket() = default;
   metadata::Bucket record;
-  std::string shown;  // its name as the caller wrote it, for errors
+  std::string shown;                                // its name as the caller wrote it, for errors
+  std::shared_ptr<const iam::Limits> class_quotas;  // see iam::TenantTraits
 };
 
 // A service of the cluster that writes on behalf of a bucket's owner. It has no credentials, and may do what the target bucket's
@@ -111,6 +113,8 @@ struct CallState {
   std::optional<TagSet> existing_tags;
   std::vector<metadata::Pair> begun_with;  // the facts with which the call's multipart upload was created
 
+  bool compares_link = false;  // an ETag condition was bound to the sequence of a link: see stored_conditions()
+
   // For the logs.
   struct Item {
     std::string key;
@@ -149,14 +153,15 @@ class Call {
   virtual task<void> wait_for_round() { co_return; }
 
   Context context;
-  iam::IdentityPtr identity;             // nullptr: anonymous, or a service
-  std::string access_key;                // that the caller authenticated with, for the audit log and policies
-  std::optional<ServiceCaller> service;  // absent: a client sent it
-  std::optional<BucketRef> scope;        // all else is denied, also behind links. An empty name is the whole tenant
-  bool agrees_to_pay = false;            // for buckets where the requester pays
-  OpaqueIds version_ids;                 // how callers see version ids
-  TimePoint received;                    // when everything needed for authorization had arrived
-  KnownBucket bucket;                    // set by Buckets::open(); its owner is charged, and its limits and access log apply
+  iam::IdentityPtr identity;                 // nullptr: anonymous, or a service
+  std::string access_key;                    // that the caller authenticated with, for the audit log and policies
+  std::optional<ServiceCaller> service;      // absent: a client sent it
+  std::optional<BucketRef> scope;            // all else is denied, also behind links. An empty name is the whole tenant
+  std::uint64_t upload_bytes_max = 5 * GiB;  // of one upload, copy or part
+  bool agrees_to_pay = false;                // for buckets where the requester pays
+  OpaqueIds version_ids;                     // how callers see version ids
+  TimePoint received;                        // when everything needed for authorization had arrived
+  KnownBucket bucket;                        // set by Buckets::open(); its owner is charged, and its limits and access log apply
   mutable CallState state;
 };
 

@@ -3,6 +3,7 @@
 
 #include "common/check.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/objects/versions.h"
 
@@ -44,6 +45,12 @@ metadata::DeleteObject delete_command(const Backend& backend, const Call& call, 
   if (removal.if_size) out.set_if_size(*removal.if_size);
   if (removal.if_modified) out.set_if_modified_us(*removal.if_modified);
   return out;
+}
+
+task<Outcome<>> resolve_conditions(const Backend& backend, const Call& call, metadata::DeleteObject& command) {
+  if (command.has_version_id()) co_return Outcome<>();
+  CO_TRY(*command.mutable_conditions(), co_await stored_conditions(backend, call, command.key(), command.conditions()));
+  co_return Outcome<>();
 }
 
 // What is not there is deleted already.
@@ -113,6 +120,7 @@ task<Outcome<Removed>> Objects::remove(const Call& call, const Removal& removal,
   if (version && call.bucket.record.mfa_delete()) CO_CHECK(co_await check_second_factor(backend_, call, options.mfa));
   metadata::Command command;
   *command.mutable_delete_object() = delete_command(backend_, call, removal, version, options);
+  if (removal.conditions) CO_CHECK(co_await resolve_conditions(backend_, call, *command.mutable_delete_object()));
   set_origin(call, metadata::CAUSE_PLAIN, command);
   CO_TRY(const auto result, co_await try_commit(backend_, call, std::move(command)));
   co_return removed_by(call, result, object.key);
@@ -130,7 +138,9 @@ task<Outcome<std::vector<Outcome<Removed>>>> Objects::remove(const Call& call, c
       out[i] = version.error();
       continue;
     }
-    *command.mutable_delete_objects()->add_objects() = delete_command(backend_, call, removals[i], *version, options);
+    metadata::DeleteObject& deletion = *command.mutable_delete_objects()->add_objects();
+    deletion = delete_command(backend_, call, removals[i], *version, options);
+    if (removals[i].conditions) CO_CHECK(co_await resolve_conditions(backend_, call, deletion));
     sent.push_back(i);
   }
   // A caller that may delete nothing in another tenant's bucket does not even learn that it exists.

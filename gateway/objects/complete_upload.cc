@@ -8,7 +8,9 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/limits.h"
+#include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/rules/upload_lookup.h"
 #include "gateway/objects/versions.h"
 
@@ -126,7 +128,7 @@ task<Outcome<metadata::Version>> plan_object(const Backend& backend, const Call&
   version.set_etag(*etag);
   CO_CHECK(set_size_and_checksum(uploaded->upload, parts, version));
   if (options.check_object) CO_CHECK(options.check_object(version));
-  if (has_container_quota(call)) CO_CHECK(co_await check_container_quota(backend, call, ref.key, version.size()));
+  if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, ref.key, version.size()));
   co_return version;
 }
 
@@ -155,7 +157,9 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
     named.set_md5(*hex_decode(part.etag));
     if (part.checksum.algorithm() != metadata::CHECKSUM_NONE) *named.mutable_checksum() = part.checksum;
   }
-  if (options.conditions) *complete.mutable_conditions() = *options.conditions;
+  if (options.conditions) {
+    CO_TRY(*complete.mutable_conditions(), co_await stored_conditions(backend_, call, upload.key, *options.conditions));
+  }
   set_origin(call, metadata::CAUSE_COMPLETE, command);
   CO_TRY(auto result, co_await commit(backend_, call, std::move(command), {upload.key, upload.id}));
   Stored out;

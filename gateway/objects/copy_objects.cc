@@ -8,6 +8,7 @@
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/objects/rules/sharing.h"
 #include "gateway/objects/rules/stored_body.h"
+#include "gateway/objects/rules/swift_quotas.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -85,8 +86,8 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
     CO_TRY(selected, options.select(object));
   }
   const ByteRange range = selected.value_or(ByteRange(0, object.version().size()));
-  CO_CHECK(check_copied_size(range.length));
-  if (has_container_quota(call)) CO_CHECK(co_await check_container_quota(backend, call, key, range.length));
+  CO_CHECK(check_copied_size(call, range.length));
+  if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, key, range.length));
   CO_CHECK(co_await make_room(call, key, range.length, 1));
 
   metadata::Version version;
@@ -110,7 +111,9 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   put.set_key(key);
   put.set_versioning(bucket.versioning());
   *put.mutable_version() = version;
-  if (options.write.conditions) *put.mutable_conditions() = *options.write.conditions;
+  if (options.write.conditions) {
+    CO_TRY(*put.mutable_conditions(), co_await stored_conditions(backend, call, key, *options.write.conditions));
+  }
   CO_TRY(const StoredBody written, co_await add_content(backend, call, object, range, to, put));
   set_origin(call, metadata::CAUSE_COPY, command);
   CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), written.writer.get()));

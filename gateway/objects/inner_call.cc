@@ -29,6 +29,7 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   access_key = outer.access_key;
   service = outer.service;
   scope = outer.scope;
+  upload_bytes_max = outer.upload_bytes_max;
   agrees_to_pay = outer.agrees_to_pay;
   version_ids = outer.version_ids;
   received = backend_.clock.now();

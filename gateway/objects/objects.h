@@ -155,9 +155,9 @@ class Objects {
   task<Outcome<metadata::Object>> inspect(const Call& call, std::string_view action, const ObjectRef& object,
                                           const ReadOptions& options) const;
   // The current version as it is stored, for a caller that may write or delete it by `action`, and so needs no right to list to
-  // learn that it is missing. Absent if there is none or it has expired.
+  // learn that it is missing. Absent if there is none, or if it has expired and `hide_expired` is set.
   task<Outcome<std::optional<metadata::Version>>> find_changeable(const Call& call, std::string_view action,
-                                                                  const std::string& key) const;
+                                                                  const std::string& key, bool hide_expired = true) const;
   // Needs s3:GetObject, also for each target of a link.
   task<Outcome<OpenObject>> open(const Call& call, const ObjectRef& object, const ReadOptions& options) const;
   // The same into a new OpenObject of the caller's, which spares small requests the moves of its records. `action` may add a

@@ -5,8 +5,10 @@
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/limits.h"
+#include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/objects/rules/stored_body.h"
+#include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::objects {
@@ -120,7 +122,10 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   keep_encryption(to.encryption, version);
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend_, call, version));
-  if (options.conditions) CO_CHECK(co_await check_conditions_early(backend_, call, key, *options.conditions));
+  if (options.conditions) {
+    CO_TRY(*put.mutable_conditions(), co_await stored_conditions(backend_, call, key, *options.conditions));
+    CO_CHECK(co_await check_conditions_early(backend_, call, key, put.conditions()));
+  }
 
   CO_TRY(StoredBody stored, co_await store_body(backend_, call, body, to));
   if (!to.storage_class.empty()) version.set_storage_class(to.storage_class);
@@ -130,7 +135,6 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   put.set_bucket(bucket.id());
   put.set_key(key);
   put.set_versioning(bucket.versioning());
-  if (options.conditions) *put.mutable_conditions() = *options.conditions;
   if (options.appendable) put.mutable_conditions()->set_if_sequence(0);
   stored.move_into(put);
   set_origin(call, options.cause, command);
@@ -162,7 +166,7 @@ task<Outcome<Stored>> Objects::append(const Call& call, const std::string& key, 
   CO_TRY(to.encryption, co_await encryption_of_appended(backend_, call, existing, options.encryption));
   if (options.conditions) CO_CHECK(co_await check_conditions_early(backend_, call, key, *options.conditions));
   CO_TRY(const StoredBody stored, co_await store_body(backend_, call, body, to));
-  if (has_container_quota(call)) CO_CHECK(co_await check_container_quota(backend_, call, key, existing.size() + stored.size));
+  if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend_, call, key, existing.size() + stored.size));
   Stored out;
   out.encryption = std::move(to.encryption);
   out.version = std::move(existing);

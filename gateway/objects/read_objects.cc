@@ -92,12 +92,12 @@ task<Outcome<metadata::Object>> Objects::inspect(const Call& call, std::string_v
 }
 
 task<Outcome<std::optional<metadata::Version>>> Objects::find_changeable(const Call& call, std::string_view action,
-                                                                         const std::string& key) const {
+                                                                         const std::string& key, bool hide_expired) const {
   const KeyActions actions{action};
   const VersionId current;
   CO_CHECK(co_await require(backend_, call, actions, key, current));
   CO_TRY(auto found, co_await current_version(backend_, call, key));
-  if (found && is_expired(backend_, *found)) found.reset();
+  if (found && hide_expired && is_expired(backend_, *found)) found.reset();
   co_return found;
 }
 

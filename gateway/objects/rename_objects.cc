@@ -3,6 +3,7 @@
 #include "common/crypto/digest.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/limits.h"
+#include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/objects/versions.h"
 
@@ -29,7 +30,9 @@ task<Outcome<metadata::Object>> plan_rename(const Backend& backend, const Call& 
   CO_TRY(auto source, co_await look_up(backend, call, call.bucket, undecided, rename.source(), current, With::version));
   if (options.check_source) CO_CHECK(options.check_source(source.version));
   rename.clear_conditions();
-  if (options.conditions) *rename.mutable_conditions() = *options.conditions;
+  if (options.conditions) {
+    CO_TRY(*rename.mutable_conditions(), co_await stored_conditions(backend, call, rename.key(), *options.conditions));
+  }
   if (options.check_replaced) {
     CO_TRY(const auto replaced, co_await current_version(backend, call, rename.key()));
     CO_CHECK(options.check_replaced(replaced ? &*replaced : nullptr));
@@ -66,6 +69,8 @@ task<Outcome<metadata::CommandResult>> move_across(const Backend& backend, const
   remove.set_key(rename.source());
   remove.set_versioning(rename.versioning());
   remove.mutable_conditions()->set_if_sequence(source.version.sequence());
+  // Swift's POST changes the expiry without a new sequence. The copy has the old one, and must then not be the only copy.
+  if (source.version.delete_at_us() != 0) remove.set_if_delete_at_us(source.version.delete_at_us());
   CO_CHECK(co_await try_commit(backend, call, std::move(removal)));
   copied.set_detail(rename.wish());
   co_return copied;

@@ -101,7 +101,7 @@ task<Outcome<std::optional<metadata::Part>>> copy_part_once(const Backend& backe
   KnownBucket from;
   CO_TRY(const OpenObject object, co_await open_source(backend, call, source, &from));
   CO_TRY(const ByteRange range, select(object));
-  CO_CHECK(check_copied_size(range.length));
+  CO_CHECK(check_copied_size(call, range.length));
   CO_CHECK(co_await make_room(call, to.key, range.length, 0));
   CO_TRY(metadata::Part part, co_await describe_part(backend, call, object, range, part_checksum(upload)));
   if (to.encryption.customer) part.set_md5(opaque_digest(backend.rng));

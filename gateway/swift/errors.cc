@@ -13,7 +13,10 @@ constexpr Translation kTranslations[] = {
     {&s3::kNoSuchBucket, 404, "The container does not exist"},
     {&s3::kNoSuchKey, 404, "The object does not exist"},
     {&s3::kNoSuchVersion, 404, "The specified version does not exist"},
-    {&s3::kBucketNotEmpty, 409, "The container is not empty. Delete all objects and their versions first."},
+    // Tempest looks for the first sentence.
+    {&s3::kBucketNotEmpty, 409,
+     "There was a conflict when trying to complete your request. The container is not empty: delete all objects and their "
+     "versions first."},
     {&s3::kBucketAlreadyExists, 409, "The container name is taken by an account that shares its names with this one"},
     {&s3::kRequestTimeout, 408, "The request timed out"},
     {&s3::kEntityTooLarge, 413, "Your request is too large."},

@@ -15,6 +15,7 @@ inline constexpr s3::ErrorCode kBadRequest{"BadRequest", 400, "Bad request"};
 inline constexpr s3::ErrorCode kContainerNameTooLong{"ContainerNameTooLong", 400, "Container name too long"};
 inline constexpr s3::ErrorCode kInvalidSegments{"InvalidSegments", 400, "Some segments of the manifest cannot be used"};
 inline constexpr s3::ErrorCode kUnauthorized{"Unauthorized", 401, "The token is invalid or has expired"};
+inline constexpr s3::ErrorCode kForbidden{"Forbidden", 403, "Access denied"};
 inline constexpr s3::ErrorCode kNotFound{"NotFound", 404, "The resource does not exist"};
 inline constexpr s3::ErrorCode kNotAllowed{"MethodNotAllowed", 405, "The method is not allowed for this resource"};
 inline constexpr s3::ErrorCode kNotAcceptable{"NotAcceptable", 406, "None of the formats in Accept is available"};

@@ -26,18 +26,25 @@ boost::json::array policy_list(const Service& service) {
 }  // namespace
 
 task<Outcome<>> get_info(const Service& service, Request& request) {
+  if (request.head.method == "OPTIONS") {
+    request.set_header("Allow", "HEAD, GET, OPTIONS");
+    co_return co_await request.respond_empty(200);
+  }
+  if (request.target.find("swiftinfo_sig") || request.target.find("swiftinfo_expires")) {
+    co_return Failure(kForbidden, "/info has no section for administrators");
+  }
   boost::json::object info;
   info["swift"] = boost::json::object{{"version", kFollowedRelease},
                                       {"account_autocreate", false},
-                                      {"allow_account_management", false},
-                                      {"allow_open_expired", false},
+                                      {"allow_account_management", true},
+                                      {"allow_open_expired", service.keeps_expired},
                                       {"account_listing_limit", kListingEntriesMax},
                                       {"container_listing_limit", kListingEntriesMax},
                                       {"extra_header_count", 0},
                                       {"max_account_name_length", kAccountNameBytesMax},
                                       {"max_container_name_length", kContainerNameBytesMax},
                                       {"max_object_name_length", objects::kKeyBytesMax},
-                                      {"max_file_size", objects::kUploadBytesMax},
+                                      {"max_file_size", kObjectBytesMax},
                                       {"max_header_size", kHeaderValueBytesMax},
                                       {"max_meta_count", kMetaItemsMax},
                                       {"max_meta_name_length", kMetaNameBytesMax},
@@ -48,7 +55,7 @@ task<Outcome<>> get_info(const Service& service, Request& request) {
                                     {"max_manifest_size", kManifestBytesMax},
                                     {"min_segment_size", 1},
                                     {"yield_frequency", kHeartbeatSeconds},
-                                    {"allow_async_delete", false}};
+                                    {"allow_async_delete", true}};
   info["symlink"] = boost::json::object{{"symloop_max", objects::kSymlinkDepthMax}, {"static_links", true}};
   info["versioned_writes"].emplace_object()["allowed_flags"] = boost::json::array{"x-versions-location", "x-history-location"};
   info["tempauth"].emplace_object()["account_acls"] = true;

@@ -7,6 +7,7 @@
 
 namespace gabion::gateway::swift {
 
+inline constexpr std::uint64_t kObjectBytesMax = 5 * GiB + 2;  // in one request
 inline constexpr std::size_t kAccountNameBytesMax = 256;
 inline constexpr std::size_t kContainerNameBytesMax = 256;
 inline constexpr std::size_t kListingEntriesMax = 10'000;

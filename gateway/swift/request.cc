@@ -158,6 +158,10 @@ bool owns_account(const Service& service, const Request& request) {
       kActions, [&](std::string_view action) { return service.layer.buckets.allows(request, request.tenant, action); });
 }
 
+bool opens_expired(const Service& service, const Request& request) {
+  return service.keeps_expired && is_true(request.head.get("x-open-expired")) && owns_account(service, request);
+}
+
 task<Outcome<>> expect_no_body(Request& request, std::string_view message) {
   bool has_body = request.head.content_length.value_or(0) > 0;
   if (request.head.chunked) {

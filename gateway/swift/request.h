@@ -7,6 +7,7 @@
 
 #include "gateway/objects/envelope.h"
 #include "gateway/swift/bulk/report.h"
+#include "gateway/swift/limits.h"
 #include "gateway/swift/service.h"
 #include "gateway/swift/target.h"
 
@@ -16,7 +17,7 @@ struct Route;
 
 class Request final : public objects::HttpCall {
  public:
-  explicit Request(http::Exchange& connection) : HttpCall(connection) {}
+  explicit Request(http::Exchange& connection) : HttpCall(connection) { upload_bytes_max = kObjectBytesMax; }
 
   objects::Summary summary() const override;
   objects::AccessDetails access_details() const override;
@@ -60,6 +61,8 @@ Outcome<std::string> tenant_of(const Service& service, std::string_view account)
 // Whether the caller has the rights of the account's owner, such as to see and set its TempURL keys. These open all of
 // the account's objects, so a caller with any Deny statement is no owner.
 bool owns_account(const Service& service, const Request& request);
+// Whether an owner asks with X-Open-Expired for objects that have expired but are still kept.
+bool opens_expired(const Service& service, const Request& request);
 // Fails unless the request has no body. `message` names what needs none.
 task<Outcome<>> expect_no_body(Request& request, std::string_view message);
 // The failure for an error of Exchange::read_body().

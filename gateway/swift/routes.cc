@@ -9,9 +9,12 @@ using usage::RequestKind;
 constexpr Route kRoutes[] = {
     {"GetInfo", Resource::info, "GET", RequestKind::free, &get_info},
     {"HeadInfo", Resource::info, "HEAD", RequestKind::free, &get_info},
+    {"OptionsInfo", Resource::info, "OPTIONS", RequestKind::free, &get_info},
     {"ListContainers", Resource::account, "GET", RequestKind::write, &get_account},
     {"HeadAccount", Resource::account, "HEAD", RequestKind::read, &get_account},
     {"PostAccount", Resource::account, "POST", RequestKind::write, &post_account},
+    {"PutAccount", Resource::account, "PUT", RequestKind::write, &put_account},
+    {"DeleteAccount", Resource::account, "DELETE", RequestKind::erase, &delete_account},
     {"ListObjects", Resource::container, "GET", RequestKind::write, &get_container},
     {"HeadContainer", Resource::container, "HEAD", RequestKind::read, &get_container},
     {"PutContainer", Resource::container, "PUT", RequestKind::write, &put_container},
@@ -44,12 +47,9 @@ Outcome<const Route*> find_route(Request& request) {
   }
   std::string allowed;
   for (const Route& route : kRoutes) {
-    if (route.resource == resource) allowed.append(route.method).append(", ");
+    if (route.resource == resource && route.method != "OPTIONS") allowed.append(route.method).append(", ");
   }
   request.exchange.set_header("Allow", allowed.append("OPTIONS"));
-  if (resource == Resource::account && (method == "PUT" || method == "DELETE")) {
-    return Failure(kNotAllowed, "An account is a tenant. Operators create and delete it with `gabion admin tenant`.");
-  }
   return Failure(kNotAllowed);
 }
 

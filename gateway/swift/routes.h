@@ -24,9 +24,11 @@ std::span<const Route> routes();
 // 405, with the Allow header set, if the target has no such method.
 Outcome<const Route*> find_route(Request& request);
 
-task<Outcome<>> get_info(const Service& service, Request& request);
+task<Outcome<>> get_info(const Service& service, Request& request);     // also HEAD and OPTIONS
 task<Outcome<>> get_account(const Service& service, Request& request);  // also HEAD
+task<Outcome<>> put_account(const Service& service, Request& request);
 task<Outcome<>> post_account(const Service& service, Request& request);
+task<Outcome<>> delete_account(const Service& service, Request& request);
 task<Outcome<>> get_container(const Service& service, Request& request);  // also HEAD
 task<Outcome<>> put_container(const Service& service, Request& request);
 task<Outcome<>> post_container(const Service& service, Request& request);

@@ -15,6 +15,7 @@ struct Service {
   const objects::Layer& layer;
   iam::Accounts& accounts;
   const Authenticator& authenticator;
+  bool keeps_expired = false;  // expired objects stay for a while, and X-Open-Expired reaches them
 };
 
 }  // namespace gabion::gateway::swift

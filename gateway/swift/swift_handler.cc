@@ -49,6 +49,18 @@ task<Outcome<StoredSettings>> read_stored_settings(const Service& service, const
   co_return out;
 }
 
+task<Result<Authenticator::Caller>> add_service_token(const Authenticator& authenticator, Request& request,
+                                                      Authenticator::Caller caller) {
+  std::string token(request.head.get("x-service-token"));
+  if (token.empty()) co_return caller;
+  const std::string tenant = authenticator.tenant_of(request.target.account);
+  CO_TRY(iam::IdentityPtr identity, co_await authenticator.with_service_token(caller.identity, tenant, std::move(token)));
+  // The caller's policies would not recognize the names of its own buckets from there, so a Deny could miss.
+  if (identity != caller.identity) request.scope.emplace(tenant, "");
+  caller.identity = std::move(identity);
+  co_return caller;
+}
+
 }  // namespace
 
 task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) const {
@@ -58,6 +70,9 @@ task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) con
     co_return co_await service_.layer.catch_up(request.context);
   }
   auto caller = co_await service_.authenticator.authenticate(request.context, request.head);
+  if (caller && caller->identity && request.target.account.starts_with(kServiceAccountPrefix)) {
+    caller = co_await add_service_token(service_.authenticator, request, *std::move(caller));
+  }
   if (!caller && caller.error().code == Errc::denied) co_return Failure(kUnauthorized);
   if (!caller) co_return Failure(s3::kServiceUnavailable, "The token cannot be checked at the moment. Please try again.");
   request.identity = std::move(caller->identity);

@@ -13,27 +13,24 @@ constexpr std::size_t kExpiredPerPage = 250;
 constexpr std::uint64_t kExpiredPerSecond = 10'000;
 constexpr std::uint32_t kCountedPerCommand = 10'000;
 constexpr Duration kExpiryPatience = std::chrono::seconds(10);
-constexpr Duration kLockedRetry = std::chrono::hours(1);
+constexpr Duration kExpiryRescan = std::chrono::hours(1);
+// A group without a backlog waits this many times as long as its turn took, so that an unavailable one does not hold up the
+// others.
+constexpr int kSlowGroupBackoff = 10;
+constexpr Duration kSlowGroupWaitMax = std::chrono::seconds(30);
 
 }  // namespace
 
-Expirer::Expirer(metadata::Metadata& metadata, Clock& clock, std::function<bool()> works_here)
+Expirer::Expirer(metadata::Metadata& metadata, Clock& clock, WallMicros keep_us, std::function<bool()> works_here)
     : metadata_(metadata),
       clock_(clock),
+      delay_us_(std::max(keep_us, kGraceMicros)),
       works_here_(std::move(works_here)),
       background_(clock, kInterval),
       limit_(clock, kExpiredPerSecond) {}
 
 void Expirer::start(const Executor& executor) {
   background_.start(executor, [this] { return cycle(); });
-}
-
-void Expirer::set_paused(bool paused) {
-  if (paused == background_.paused()) return;
-  if (paused)
-    background_.pause();
-  else
-    background_.resume();
 }
 
 void Expirer::add_to(MetricsRegistry& registry) const {
@@ -49,8 +46,8 @@ Context Expirer::soon() const {
 
 task<void> Expirer::cycle() {
   if (!works_here_()) co_return;
-  if (rescan_at_ && clock_.now() >= *rescan_at_) {
-    rescan_at_.reset();
+  if (clock_.now() >= rescan_at_) {
+    rescan_at_ = clock_.now() + kExpiryRescan;
     positions_.clear();
   }
   const auto done = co_await sweep_all(soon());
@@ -78,11 +75,15 @@ task<Result<void>> Expirer::sweep_all(Context ctx) {
     const std::vector<metadata::GroupId> turns = std::exchange(busy, {});
     for (const metadata::GroupId group : turns) {
       if (background_.stopping() || !works_here_()) co_return outcome;
+      const TimePoint began = clock_.now();
+      if (began < retry_at_[group]) continue;
       const auto more = co_await sweep(soon(), group);
-      if (!more)
-        outcome = more.error();
-      else if (*more)
+      if (!more) outcome = more.error();
+      if (more && *more) {
         busy.push_back(group);
+      } else {
+        retry_at_[group] = clock_.now() + std::min<Duration>(kSlowGroupBackoff * (clock_.now() - began), kSlowGroupWaitMax);
+      }
     }
   } while (!busy.empty());
   co_return outcome;
@@ -90,17 +91,18 @@ task<Result<void>> Expirer::sweep_all(Context ctx) {
 
 task<Result<bool>> Expirer::sweep(Context ctx, metadata::GroupId group) {
   const WallMicros now = clock_.wall();
-  metadata::ExpiredRequest request{positions_[group], now - std::min(now, kGraceMicros), kExpiredPerPage};
+  metadata::ExpiredRequest request{positions_[group], now - std::min(now, delay_us_), kExpiredPerPage};
   CO_TRY(metadata::ExpiredPage page, co_await metadata_.expired(ctx, group, std::move(request)));
-  if (!page.objects.empty()) CO_CHECK(co_await remove(ctx, page.objects));
-  positions_[group] = std::move(page.next);
+  const bool deletes = !paused_.load();
+  if (deletes && !page.objects.empty()) CO_CHECK(co_await remove(ctx, page.objects));
+  if (deletes) positions_[group] = std::move(page.next);
   if (page.counting) {
     metadata::Command command;
     command.set_group(group);
     command.mutable_count_current()->set_limit(kCountedPerCommand);
     CO_CHECK(co_await metadata_.commit(ctx, std::move(command)));
   }
-  const bool more = page.more || page.counting;
+  const bool more = (deletes && page.more) || page.counting;
   if (more) co_await limit_.take(kExpiredPerPage);
   co_return more;
 }
@@ -122,7 +124,6 @@ task<Result<void>> Expirer::remove(Context ctx, const std::vector<metadata::Expi
   CO_TRY(const metadata::CommandResult result, co_await metadata_.commit(ctx, std::move(command)));
   for (const metadata::CommandResult& each : result.each()) {
     if (each.outcome() == metadata::APPLIED) deleted_.add();
-    if (each.outcome() == metadata::LOCKED && !rescan_at_) rescan_at_ = clock_.now() + kLockedRetry;
   }
   co_return Result<void>();
 }

@@ -4,6 +4,7 @@
 // but for start() and stop(); everything handed in outlives it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <optional>
@@ -20,14 +21,16 @@ namespace gabion::gateway::upkeep {
 class Expirer {
  public:
   static constexpr Duration kInterval = std::chrono::seconds(3);
-  // Objects are deleted this long after their expiry, so that a gateway with a slower clock already hides them.
+  // Objects are deleted at least this long after their expiry, so that a gateway with a slower clock already hides them.
   static constexpr WallMicros kGraceMicros = 5'000'000;
 
-  Expirer(metadata::Metadata& metadata, Clock& clock, std::function<bool()> works_here);
+  // Expired objects are kept for `keep_us`.
+  Expirer(metadata::Metadata& metadata, Clock& clock, WallMicros keep_us, std::function<bool()> works_here);
 
   void start(const Executor& executor);
   task<void> stop() { return background_.stop(); }
-  void set_paused(bool paused);
+  // Pauses the deletions. The counting goes on, because Swift cannot describe a container before it is counted.
+  void set_paused(bool paused) { paused_.store(paused); }
   void add_to(MetricsRegistry& registry) const;
 
  private:
@@ -44,14 +47,17 @@ class Expirer {
 
   metadata::Metadata& metadata_;
   Clock& clock_;
+  const WallMicros delay_us_;
   const std::function<bool()> works_here_;
   data::Background background_;
   Counter deleted_;
+  std::atomic<bool> paused_{false};
   // On the executor of start().
   data::RateLimit limit_;
   bool has_level_ = false;
   std::map<metadata::GroupId, metadata::ExpiryPosition> positions_;
-  std::optional<TimePoint> rescan_at_;  // for the objects that a lock has kept
+  std::map<metadata::GroupId, TimePoint> retry_at_;
+  TimePoint rescan_at_;  // for objects that a lock has kept, or that a wrong clock has passed
   std::map<metadata::BucketId, std::string> bucket_names_;
   std::string logged_;  // the error of the last cycle
 };

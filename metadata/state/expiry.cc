@@ -3,13 +3,20 @@
 #include "metadata/state/reads.h"
 
 namespace gabion::metadata {
+namespace {
+
+constexpr WallMicros kOrderAheadMax = 60'000'000;
+
+}  // namespace
 
 void apply::index_expiry(Transaction& tx, const Step& step, BucketId bucket, std::string_view key, Version& version) {
   version.clear_sweep_at_us();
   if (version.delete_at_us() == 0) return;
   std::uint64_t& order = tx.totals().order;
   order = std::max(order + 1, step.time_us);
-  version.set_sweep_at_us(std::max(version.delete_at_us(), order));
+  // The order never goes back, so a clock that was wrong once leaves it far ahead. The reader's periodic rescan finds such rows.
+  const bool is_order_sound = order - step.time_us <= kOrderAheadMax;
+  version.set_sweep_at_us(std::max(version.delete_at_us(), is_order_sound ? order : step.time_us));
   std::string value;
   append_be64(value, version.delete_at_us());
   tx.put(Table::other, keys::expiry(version.sweep_at_us(), bucket, key), std::move(value));

@@ -86,8 +86,8 @@ bool is_full(const VersionPage& page, std::size_t bytes, const ListVersionsReque
 Result<VersionPage> list_versions_backward(const State& state, const Names& names, const Asked& asked,
                                            const std::optional<Behind>& behind, const ListVersionsRequest& request) {
   const BucketId bucket = request.bucket;
-  // Versions of the marker's key up to this one were listed before.
-  const std::uint64_t listed = behind && behind->sequence != UINT64_MAX ? behind->sequence : 0;
+  // Versions of the marker's key up to this one were listed before. An unknown marker has a higher sequence than any version.
+  const std::uint64_t listed = behind && behind->sequence < INT64_MAX ? behind->sequence : 0;
   std::string end = end_of(request, asked);
   if (behind) end = std::min(end, keys::version_row(bucket, behind->key, listed));
   else if (!request.key_marker.empty()) end = std::min(end, keys::rows_from(bucket, request.key_marker));

@@ -101,12 +101,16 @@ struct Config {
   std::string swift_url;  // empty: the scheme and host of each request
   std::uint64_t swift_token_seconds = 86400;
   std::vector<std::string> swift_domains;
+  std::string swift_cname_lookup = "off";        // "on", or a nameserver
+  std::vector<std::string> swift_service_users;  // TENANT:USER
+  std::uint64_t swift_keep_expired_seconds = 0;
   std::string keystone_url;  // empty: no external Keystone
   std::string keystone_ca_file;
   std::vector<std::string> keystone_projects;  // PROJECT_ID=TENANT
   std::vector<std::string> keystone_operator_roles = {"admin", "member", "swiftoperator"};
   std::vector<std::string> keystone_reader_roles = {"reader"};
   std::vector<std::string> keystone_reseller_roles;
+  std::vector<std::string> keystone_service_roles;
 
   bool speaks_tls() const { return !tls_certificates.empty() || !acme_directory.empty(); }
   bool takes_customer_keys_over_http() const {

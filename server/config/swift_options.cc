@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/net/dns.h"
 #include "common/text.h"
 #include "gateway/iam/names.h"
 
@@ -53,6 +54,7 @@ Result<std::optional<gateway::swift::ExternalKeystone::Options>> keystone_option
   options->operator_roles = config.keystone_operator_roles;
   options->reader_roles = config.keystone_reader_roles;
   options->reseller_roles = config.keystone_reseller_roles;
+  options->service_roles = config.keystone_service_roles;
   return options;
 }
 
@@ -60,6 +62,16 @@ Result<void> check_swift(const Config& config) {
   if (config.swift_api != "on" && config.swift_api != "off") return Error(Errc::invalid, "swift.api must be on or off");
   if (!config.swift_url.empty()) TRY_OK(parse_base_url("swift.url", config.swift_url));
   for (const std::string& domain : config.swift_domains) TRY_OK(check_swift_domain(config, domain));
+  if (const std::string& lookup = config.swift_cname_lookup; lookup != "off") {
+    if (lookup != "on" && !net::is_nameserver(lookup))
+      return Error(Errc::invalid, "swift.cname_lookup must be off, on or IPv4[:PORT]");
+    if (config.swift_domains.empty()) return Error(Errc::invalid, "swift.cname_lookup needs swift.domains");
+  }
+  for (const std::string& user : config.swift_service_users) {
+    const auto parts = split(user, ':');
+    if (parts.size() == 2 && gateway::iam::check_tenant_name(parts[0]) && !parts[1].empty()) continue;
+    return Error(Errc::invalid, fmt::format("swift.service_users: '{}' is not TENANT:USER", user));
+  }
   TRY_OK(keystone_options(config));
   return {};
 }

@@ -61,6 +61,8 @@ def wrong_settings(directory):
     keystone = ["--keystone-url", "https://keystone.test"]
     for flags, cause in [(["--swift", "yes"], "on or off"), (["--swift-url", "swift.test"], "is not an http"),
                          (["--swift-domain", "test", "--domain", "s3.test"], "overlaps"),
+                         (["--swift-cname-lookup", "on"], "needs swift.domains"), (["--swift-cname-lookup", "dns.test"], "IPv4"),
+                         (["--swift-service-user", "glance"], "is not TENANT:USER"),
                          (["--keystone-project", "p=acme"], "needs keystone.url"),
                          ([*keystone, "--keystone-project", "p"], "is not PROJECT_ID=TENANT"),
                          ([*keystone, "--keystone-project", "p=acme,p=beta"], "listed twice")]:

@@ -2,6 +2,9 @@
 
 import html
 import re
+import socket
+import struct
+import threading
 import time
 import urllib.parse
 
@@ -143,14 +146,43 @@ def static_web(account):
     say("static web")
 
 
+def start_nameserver(alias, target):
+    """Knows one CNAME record. Returns its address."""
+    def encoded(name):
+        return b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0"
+
+    def serve():
+        while True:
+            query, peer = listener.recvfrom(512)
+            question = query[12:query.index(b"\0", 12) + 5]
+            known = question[:-4] == encoded(alias)
+            record = b"\xc0\x0c" + struct.pack(">HHIH", 5, 1, 60, len(encoded(target))) + encoded(target) if known else b""
+            listener.sendto(query[:2] + struct.pack(">5H", 0x8180 if known else 0x8183, 1, known, 0, 0) + question + record, peer)
+
+    listener = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    listener.bind(("127.0.0.1", 0))
+    threading.Thread(target=serve, daemon=True).start()
+    return f"127.0.0.1:{listener.getsockname()[1]}"
+
+
+def aliases(server):
+    host = {"Host": "www.acme.test"}
+    check_equal(send(server, "GET", "/", host).body, b"index.html", "an alias of a remapped host")
+    check_equal(send(server, "GET", "/docs", host).headers["location"], "http://www.acme.test/docs/", "its redirect")
+    check_equal(send(server, "GET", "/", {"Host": "other.test"}).error_code(), "AccessDenied", "any other host is S3's")
+    say("aliases")
+
+
 def body(directory):
-    with Server(directory, drives=1, arguments=["--swift-domain", "swift.test"]) as server:
+    nameserver = start_nameserver("www.acme.test", "site.acme.swift.test")
+    with Server(directory, drives=1, arguments=["--swift-domain", "swift.test", "--swift-cname-lookup", nameserver]) as server:
         admin = Admin(server)
         account = Account.of(server, admin.key("tenant", "create", "acme"))
         temp_urls(account, admin)
         form_posts(account)
         cross_origin(account)
         static_web(account)
+        aliases(server)
 
 
 if __name__ == "__main__":

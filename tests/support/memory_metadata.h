@@ -34,6 +34,7 @@ class MemoryMetadata : public metadata::Metadata {
   std::function<void(const metadata::SplitRange&, std::shared_ptr<metadata::MemoryImage>)> on_split;
   // Is told what clients' requests read: "bucket", "document", "object", "version", "list".
   std::function<void(const char*)> on_read;
+  bool renames_across_groups = false;  // a rename is refused as if its source were in another group
   const metadata::GroupRange& range() const { return *machine_->range(); }
   metadata::MemoryKv& store() { return kv_; }
   // The next commits fail with this, once each; with `applied` they happen all the same.
@@ -66,6 +67,11 @@ class MemoryMetadata : public metadata::Metadata {
     if (auto failure = std::exchange(failure_, std::nullopt)) {
       if (failure->applied) apply(std::move(command));
       co_return failure->error;
+    }
+    if (renames_across_groups && command.has_rename_object()) {
+      metadata::CommandResult elsewhere;
+      elsewhere.set_outcome(metadata::SOURCE_ELSEWHERE);
+      co_return elsewhere;
     }
     if (const auto valid = metadata::validate(command); !valid) co_return valid.error();
     if (const auto timely = metadata::check_timely(command, clock_.wall()); !timely) co_return timely.error();

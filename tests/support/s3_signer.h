@@ -28,7 +28,7 @@ inline constexpr std::string_view kScope = "20130524/us-east-1/s3/aws4_request";
 inline constexpr WallMicros kNow = 1369353600000000;  // kTimestamp
 inline constexpr std::string_view kEmptySha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
-class OneCredential final : public s3::CredentialSource {
+class OneCredential final : public gateway::iam::FixedCredentials {
  public:
   explicit OneCredential(std::string tenant = "acme") : root_(gateway::iam::root_of(std::move(tenant))) {}
   std::optional<s3::Credential> find(std::string_view access_key, std::string_view session_token) const override {

@@ -41,7 +41,7 @@ class HandClock final : public Clock {
 };
 
 // Everybody whom a test knows, by access key. All have the same secret. The root of "acme" is there from the start.
-class KnownCredentials final : public gateway::s3::CredentialSource {
+class KnownCredentials final : public gateway::iam::FixedCredentials {
  public:
   // Buckets of tenants with the default one's id are made without a look at the tenant's record, which nobody writes here.
   KnownCredentials() { add(std::string(kAccessKey), gateway::iam::root_of("acme", "default")); }

@@ -16,12 +16,6 @@ Failure not_empty(const Call& call) {
   return out;
 }
 
-// After an unknown outcome the blocks may belong to a committed object, so the writer must not remove them.
-void release_if_committed(data::Writer* writer, const Result<metadata::CommandResult>& result) {
-  const bool may_have_happened = result ? result->outcome() == metadata::APPLIED : result.error().code == Errc::unknown_outcome;
-  if (writer && may_have_happened) writer->release();
-}
-
 // A policy that cannot be read any more denies everything: the tenant's root can replace it.
 iam::PolicyPtr read_policy(std::string_view text) {
   constexpr std::string_view kDenyAll = R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":"*"}})";
@@ -48,8 +42,17 @@ task<Result<std::shared_ptr<const BucketAccess>>> read_access(const Backend& bac
   co_return std::make_shared<const BucketAccess>(std::move(bucket));
 }
 
-void add_tenant_block(BucketAccess& bucket, const iam::TenantTraits& owner) {
+// A bucket without documents needs no lookup. nullptr: its documents must be read.
+std::shared_ptr<const BucketAccess> cached_access(const Backend& backend, const metadata::Bucket& record) {
+  static const BucketAccess kPrivate;
+  if (record.documents_size() == 0) return {std::shared_ptr<void>(), &kPrivate};
+  return backend.documents.access(record);
+}
+
+void set_access(KnownBucket& bucket, const BucketAccess& access, const iam::TenantTraits& owner) {
+  static_cast<BucketAccess&>(bucket) = access;
   if (!owner.public_access.empty()) bucket.block.add(*decode_public_access_block(owner.public_access));
+  bucket.class_quotas = owner.class_quotas;
 }
 
 }  // namespace
@@ -62,12 +65,11 @@ std::shared_ptr<const Container> decode_container(std::string_view text) {
 }
 
 task<Outcome<>> read_settings(const Backend& backend, const Call& call, KnownBucket& bucket, const iam::TenantTraits& owner) {
-  auto access = backend.documents.access(bucket.record);
+  auto access = cached_access(backend, bucket.record);
   if (!access) {
     CO_TRY(access, answered(call, co_await read_access(backend, call.context, bucket.record)));
   }
-  static_cast<BucketAccess&>(bucket) = *access;
-  add_tenant_block(bucket, owner);
+  set_access(bucket, *access, owner);
   co_return Outcome<>();
 }
 
@@ -91,13 +93,11 @@ task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const Buck
   if (owner.suspended && !(call.service && call.service->name == kLogService)) co_return Failure(s3::kAccessDenied);
   if (ref.expected_owner && *ref.expected_owner != found->owner()) co_return Failure(s3::kAccessDenied);
   if (requester_pays(call, *found) && (!who || !call.agrees_to_pay)) co_return Failure(s3::kAccessDenied);
-  std::shared_ptr<const BucketAccess> access;
-  if (found->documents_size() != 0) access = backend.documents.access(*found);
-  if (found->documents_size() != 0 && !access) {
+  auto access = cached_access(backend, *found);
+  if (!access) {
     CO_TRY(access, answered(call, co_await read_access(backend, call.context, *found)));
   }
-  static_cast<BucketAccess&>(out) = access ? *access : BucketAccess();
-  add_tenant_block(out, owner);
+  set_access(out, *access, owner);
   out.record = std::move(*found);
   out.shown = std::move(shown);
   co_return Outcome<>();
@@ -157,7 +157,7 @@ void set_origin(const Call& call, metadata::Cause cause, metadata::Command& comm
 task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call& call, metadata::Command command,
                                               Subject subject, data::Writer* writer) {
   auto result = co_await backend.metadata.commit(call.context, std::move(command));
-  release_if_committed(writer, result);
+  if (writer && data::may_have_committed(result)) writer->release();
   if (!result) co_return failure(call, result.error());
   if (result->outcome() != metadata::APPLIED) co_return refusal(call, *result, subject);
   co_return *std::move(result);
@@ -166,7 +166,7 @@ task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call
 task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const Call& call, metadata::Command command,
                                                   data::Writer* writer) {
   auto result = co_await backend.metadata.commit(call.context, std::move(command));
-  release_if_committed(writer, result);
+  if (writer && data::may_have_committed(result)) writer->release();
   co_return answered(call, std::move(result));
 }
 
@@ -192,7 +192,7 @@ Failure refusal(const Call& call, const metadata::CommandResult& result, Subject
           .with("Key", std::string(subject.key));
     case metadata::SOURCE_GONE:
     case metadata::MOVED: return Failure(s3::kServiceUnavailable);
-    case metadata::STALE: return Failure(kChangedMeanwhile);
+    case metadata::STALE: return Failure(call.state.compares_link ? s3::kPreconditionFailed : kChangedMeanwhile);
     default: return Failure(s3::kInternalError);
   }
 }

@@ -1,7 +1,5 @@
 #include "gateway/objects/rules/limits.h"
 
-#include <fmt/format.h>
-
 #include "gateway/audit/trail.h"
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/rules/catalog.h"
@@ -61,24 +59,6 @@ task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t 
 task<Outcome<>> confirm_room(const Call& call) {
   if (call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
   co_return kept(call, co_await call.state.permit->confirm());
-}
-
-task<Outcome<>> check_container_quota(const Backend& backend, const Call& call, std::string_view key, std::uint64_t size) {
-  const Container& container = *call.bucket.container;
-  metadata::CountRequest request;
-  request.buckets.push_back(call.bucket.record.id());
-  CO_TRY(const auto page, answered(call, co_await backend.metadata.counts(call.context, std::move(request))));
-  CO_TRY(const auto replaced, co_await current_version(backend, call, key));
-  const metadata::BucketCount& now = page.counts.at(0);
-  if (!now.complete) co_return still_counting();
-  const std::uint64_t others = now.bytes - std::min(now.bytes, replaced ? replaced->size() : 0);
-  if (container.has_quota_bytes() && others + size > container.quota_bytes()) {
-    co_return Failure(kQuotaExceeded, fmt::format("the container's quota is {} bytes", container.quota_bytes()));
-  }
-  if (container.has_quota_objects() && now.objects + (replaced ? 0 : 1) > container.quota_objects()) {
-    co_return Failure(kQuotaExceeded, fmt::format("the container's quota is {} objects", container.quota_objects()));
-  }
-  co_return Outcome<>();
 }
 
 }  // namespace gabion::gateway::objects

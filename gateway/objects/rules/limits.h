@@ -18,16 +18,4 @@ task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t 
 // Before what took long to come is committed: whether there still is room.
 task<Outcome<>> confirm_room(const Call& call);
 
-// Swift's quotas of a container count current objects. They are checked against the exact counts before a commit, so concurrent
-// writes can exceed them together.
-inline bool has_container_quota(const Call& call) {
-  const auto& container = call.bucket.container;
-  return container && (container->has_quota_bytes() || container->has_quota_objects());
-}
-inline Failure still_counting() {
-  return {s3::kServiceUnavailable, "The objects that were stored before the upgrade are still being counted. Please try again."};
-}
-// Whether the key may become an object of this size.
-task<Outcome<>> check_container_quota(const Backend& backend, const Call& call, std::string_view key, std::uint64_t size);
-
 }  // namespace gabion::gateway::objects

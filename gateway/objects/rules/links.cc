@@ -73,6 +73,7 @@ bool is_symlink(const metadata::Version& version) { return version.link().kind()
 task<Outcome<>> follow_symlinks(const Backend& backend, const Call& call, const ReadOptions& options, Located& at,
                                 OpenObject& out) {
   out.symlink = at.object.version;
+  ReadOptions of_target = options;
   for (int depth = 0; is_symlink(at.object.version); ++depth) {
     if (depth == kSymlinkDepthMax) {
       co_return Failure(kBrokenLink, fmt::format("Too many levels of symbolic links, maximum allowed is {}", kSymlinkDepthMax));
@@ -82,7 +83,9 @@ task<Outcome<>> follow_symlinks(const Backend& backend, const Call& call, const 
     const BucketRef ref(link.account().empty() ? at.bucket.record.owner() : link.account(), std::move(name));
     const ObjectRef target(std::move(key));
     out.location = ref.tenant + "/" + link.target();
-    auto found = co_await locate(backend, call, ref, target, options, at);
+    // Another account's expired objects are always hidden.
+    if (ref.tenant != at.bucket.record.owner()) of_target.hide_expired = true;
+    auto found = co_await locate(backend, call, ref, target, of_target, at);
     if (!found && found.error().code->status == 404) found = no_such_key(target.key);
     if (!found) co_return std::move(found).error().with("Location", out.location);
     // A static link to another static link repeats that link's ETag.
@@ -314,6 +317,29 @@ task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, cons
   if (object.joined) co_return std::unique_ptr<Reader>(std::make_unique<SegmentReader>(backend, call, object, range, nullptr));
   metadata::Object copy = object.stored;
   co_return co_await open_reader(backend, call, object.encryption, copy, range);
+}
+
+task<Outcome<metadata::Preconditions>> stored_conditions(const Backend& backend, const Call& call, std::string_view key,
+                                                         metadata::Preconditions conditions) {
+  if (conditions.if_match().empty() && conditions.if_none_match().empty()) co_return conditions;
+  CO_TRY(const auto current, co_await current_version(backend, call, key));
+  if (!current || !current->has_link()) co_return conditions;
+  metadata::Object link;
+  link.version = *current;
+  ReadOptions options;
+  options.with_content = false;
+  const auto content = co_await open_found(backend, call, call.bucket, std::move(link), options);
+  if (!content && content.error().code->status >= 500) co_return content.error();
+  if (!content) co_return conditions;
+  for (auto* etags : {conditions.mutable_if_match(), conditions.mutable_if_none_match()}) {
+    std::ranges::replace(*etags, etag_text(content->version()), etag_text(*current));
+  }
+  // Most links have the same own bytes: none.
+  if (!conditions.has_if_sequence()) {
+    conditions.set_if_sequence(current->sequence());
+    call.state.compares_link = true;
+  }
+  co_return conditions;
 }
 
 }  // namespace gabion::gateway::objects

@@ -18,6 +18,11 @@ task<Outcome<OpenObject>> open_source(const Backend& backend, const Call& call, 
 task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, const Call& call, const OpenObject& object,
                                                     ByteRange range);
 
+// Callers know a link by the ETag of its content, but the metadata compares that of the link's own bytes. Returns conditions that
+// mean the same to the metadata, as long as the key's current version stays.
+task<Outcome<metadata::Preconditions>> stored_conditions(const Backend& backend, const Call& call, std::string_view key,
+                                                         metadata::Preconditions conditions);
+
 bool is_expired(const Backend& backend, const metadata::Version& version);
 
 }  // namespace gabion::gateway::objects

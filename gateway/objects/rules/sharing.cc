@@ -5,8 +5,8 @@
 
 namespace gabion::gateway::objects {
 
-Outcome<> check_copied_size(std::uint64_t size) {
-  if (size <= kUploadBytesMax) return {};
+Outcome<> check_copied_size(const Call& call, std::uint64_t size) {
+  if (size <= call.upload_bytes_max) return {};
   return Failure(kCopyTooLarge);
 }
 

@@ -11,7 +11,7 @@ inline constexpr int kCopyAttempts = 4;
 using WrappedKeys = google::protobuf::RepeatedPtrField<metadata::WrappedAnew>;
 
 // InvalidRequest above the limit of one upload.
-Outcome<> check_copied_size(std::uint64_t size);
+Outcome<> check_copied_size(const Call& call, std::uint64_t size);
 // Whether the copy may refer to the source's blocks instead of writing them again.
 bool can_share(const Call& call, const OpenObject& source, const Destination& to);
 // For the command of a copy that shares these bytes of the source: without them it would be lost with the source bucket's key.

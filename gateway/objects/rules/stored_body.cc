@@ -7,14 +7,15 @@
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
+#include "gateway/objects/rules/swift_quotas.h"
 
 namespace gabion::gateway::objects {
 namespace {
 
-Failure upload_too_large(std::uint64_t proposed) {
+Failure upload_too_large(const Call& call, std::uint64_t proposed) {
   return Failure(s3::kEntityTooLarge)
       .with("ProposedSize", std::to_string(proposed))
-      .with("MaxSizeAllowed", std::to_string(kUploadBytesMax));
+      .with("MaxSizeAllowed", std::to_string(call.upload_bytes_max));
 }
 
 task<Outcome<Bytes>> next_to_copy(const Call& call, Reader& reader) {
@@ -27,10 +28,10 @@ task<Outcome<Bytes>> next_to_copy(const Call& call, Reader& reader) {
 task<Outcome<StoredBody>> store_body(const Backend& backend, const Call& call, Body& body, const Destination& to) {
   StoredBody out;
   const std::optional<std::uint64_t> length = body.length();
-  if (length.value_or(0) > kUploadBytesMax) co_return upload_too_large(*length);
+  if (length.value_or(0) > call.upload_bytes_max) co_return upload_too_large(call, *length);
   // Room and the writer come before the first byte, so that a node short of memory answers before the client sends anything.
-  const bool counts = to.is_object && has_container_quota(call);
-  if (counts) CO_CHECK(co_await check_container_quota(backend, call, to.key, length.value_or(0)));
+  const bool counts = to.is_object && has_swift_quota(call);
+  if (counts) CO_CHECK(co_await check_swift_quotas(backend, call, to.key, length.value_or(0)));
   CO_CHECK(co_await make_room(call, to.key, length.value_or(0), to.is_object ? 1 : 0));
   if (length != 0u) {
     CO_TRY(out.writer, co_await open_writer(backend, call, to, length));
@@ -41,14 +42,14 @@ task<Outcome<StoredBody>> store_body(const Backend& backend, const Call& call, B
     CO_TRY(const ByteView piece, co_await body.next());
     if (piece.empty()) break;
     out.size += piece.size();
-    if (out.size > kUploadBytesMax) co_return upload_too_large(out.size);
+    if (out.size > call.upload_bytes_max) co_return upload_too_large(call, out.size);
     if (!length) CO_CHECK(co_await make_room(call, to.key, piece.size(), 0));
     GABION_CHECK(out.writer, "a body of no bytes has bytes");
     auto appended = co_await out.writer->append(piece);
     if (!appended) co_return failure(call, appended.error());
   }
   CO_CHECK(co_await confirm_room(call));
-  if (counts) CO_CHECK(co_await check_container_quota(backend, call, to.key, out.size));
+  if (counts) CO_CHECK(co_await check_swift_quotas(backend, call, to.key, out.size));
   out.md5 = to.encryption.customer ? opaque_digest(backend.rng) : body.md5();
   out.checksum = body.checksum();
   if (out.size == 0) {

@@ -23,6 +23,8 @@ task<Outcome<>> open_account(const Service& service, Request& request, std::stri
   co_return co_await service.layer.buckets.open_tenant(request, account, action);
 }
 
+iam::Actor operator_in(const std::string& tenant) { return {iam::root_of(std::string(iam::kDefaultTenant)), tenant}; }
+
 Failure account_failure(const objects::Call& call, const Error& error) {
   return error.code == Errc::not_found ? Failure(kNotFound, "The account does not exist") : objects::failure(call, error);
 }

@@ -8,6 +8,7 @@
 #include "common/text.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/swift/account/account_acl.h"
+#include "gateway/swift/account/account_quotas.h"
 #include "gateway/swift/account/account_settings.h"
 #include "gateway/swift/container/container_settings.h"
 #include "gateway/swift/formats.h"
@@ -77,11 +78,7 @@ void set_account_headers(Request& request, AccountSettings settings, const iam::
   set_metadata_headers(request, MetadataOf::account, items);
   const std::string acl = format_account_acl(settings.stored);
   if (is_owner && !acl.empty()) request.set_header("X-Account-Access-Control", acl);
-  if (limits.has_bytes()) {
-    request.set_header("X-Account-Quota-Bytes", std::to_string(limits.bytes()));
-    request.set_header("X-Account-Meta-Quota-Bytes", std::to_string(limits.bytes()));
-  }
-  if (limits.has_objects()) request.set_header("X-Account-Quota-Count", std::to_string(limits.objects()));
+  set_quota_headers(request, limits);
 }
 
 void write_containers(ListingWriter& writer, std::vector<ListedContainer> containers, const ListingQuery& query) {

@@ -1,5 +1,10 @@
 #include "gateway/swift/auth/authenticator.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/text.h"
 #include "gateway/swift/auth/external_keystone.h"
 #include "gateway/swift/auth/tokens.h"
 
@@ -28,11 +33,33 @@ task<Result<Authenticator::Caller>> Authenticator::authenticate(Context ctx, con
   co_return caller;
 }
 
+task<Result<bool>> Authenticator::is_service(std::string token) const {
+  if (keystone_ != nullptr && !token.starts_with(kTokenPrefix)) co_return co_await keystone_->is_service(std::move(token));
+  CO_TRY(const Token verified, tokens_.verify(token));
+  if (!verified.identity->session.empty()) co_return false;  // a key that is narrowed by a policy of its own
+  const std::string name = fmt::format("{}:{}", verified.identity->tenant, user_name(*verified.identity));
+  co_return std::ranges::any_of(service_users_, [&](const std::string& user) { return equals_ignoring_case(user, name); });
+}
+
+task<Result<iam::IdentityPtr>> Authenticator::with_service_token(iam::IdentityPtr caller, std::string tenant,
+                                                                 std::string token) const {
+  CO_TRY(const bool vouches, co_await is_service(std::move(token)));
+  const iam::TenantPtr view = tokens_.directory().tenant(tenant);
+  if (!vouches || tenant != std::string(kServiceTenantPrefix) + caller->tenant || !view || view->data().tenant.suspended()) {
+    co_return caller;
+  }
+  auto member = std::make_shared<iam::Identity>(*caller);  // the audit log keeps the caller's ARN
+  member->tenant = std::move(tenant);
+  member->account = view->data().tenant.id();
+  co_return iam::IdentityPtr(std::move(member));
+}
+
 std::string Authenticator::tenant_of(std::string_view account) const {
-  if (!account.starts_with(kAccountPrefix)) return {};
-  account.remove_prefix(kAccountPrefix.size());
+  const bool is_service_account = account.starts_with(kServiceAccountPrefix);
+  if (!is_service_account && !account.starts_with(kAccountPrefix)) return {};
+  account.remove_prefix(account.find('_') + 1);
   const std::string_view mapped = keystone_ != nullptr ? keystone_->tenant_of(account) : std::string_view();
-  return std::string(mapped.empty() ? account : mapped);
+  return std::string(is_service_account ? kServiceTenantPrefix : "").append(mapped.empty() ? account : mapped);
 }
 
 }  // namespace gabion::gateway::swift

@@ -19,6 +19,10 @@ Error rejected_token() { return {Errc::denied, "The token is not valid. Sign in 
 // Only ids that Keystone generates may name a tenant implicitly: others, such as "default", could name an unrelated one.
 bool is_generated_id(std::string_view id) { return id.size() == 32 && id.find_first_not_of("0123456789abcdef") == id.npos; }
 
+bool has_role(const std::vector<std::string>& roles, const std::vector<std::string>& wanted) {
+  return std::ranges::find_first_of(roles, wanted, equals_ignoring_case) != roles.end();
+}
+
 }  // namespace
 
 ExternalKeystone::ExternalKeystone(Options options, Send send, const iam::Directory& directory, Clock& clock)
@@ -34,11 +38,21 @@ std::string_view ExternalKeystone::tenant_of(std::string_view project_id) const 
   return found == options_.projects.end() ? std::string_view() : found->second;
 }
 
-task<Result<iam::IdentityPtr>> ExternalKeystone::identify(std::string token) {
+task<Result<ExternalKeystone::Validated>> ExternalKeystone::find_unexpired(std::string token) {
   const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
   if (token.size() > kExternalTokenMax || !std::ranges::all_of(token, is_visible)) co_return rejected_token();
-  CO_TRY(const Validated validated, co_await find_or_validate(std::move(token)));
+  CO_TRY(Validated validated, co_await find_or_validate(std::move(token)));
   if (clock_.wall() >= validated.expires_us) co_return Error(Errc::denied, "The token has expired. Sign in again.");
+  co_return validated;
+}
+
+task<Result<bool>> ExternalKeystone::is_service(std::string token) {
+  CO_TRY(const Validated validated, co_await find_unexpired(std::move(token)));
+  co_return validated.is_service;
+}
+
+task<Result<iam::IdentityPtr>> ExternalKeystone::identify(std::string token) {
+  CO_TRY(const Validated validated, co_await find_unexpired(std::move(token)));
   if (validated.project_id.empty()) co_return Error(Errc::denied, "The token is not scoped to a project.");
   std::string_view tenant = tenant_of(validated.project_id);
   if (tenant.empty() && is_generated_id(validated.project_id)) tenant = validated.project_id;
@@ -105,16 +119,14 @@ task<Result<ExternalKeystone::Validated>> ExternalKeystone::validate(std::string
   if (response->status == 401 || response->status == 404) co_return rejected_token();
   if (response->status != 200) co_return Error(Errc::unavailable, fmt::format("it responded with status {}", response->status));
   CO_TRY(const KeystoneToken parsed, parse_validation(response->body));
-  co_return Validated{parsed.user_id, parsed.project_id, rights_of(parsed.roles), parsed.expires_us};
+  co_return Validated{parsed.user_id, parsed.project_id, rights_of(parsed.roles), has_role(parsed.roles, options_.service_roles),
+                      parsed.expires_us};
 }
 
 StandInRights ExternalKeystone::rights_of(const std::vector<std::string>& roles) const {
-  const auto has_one_of = [&](const std::vector<std::string>& wanted) {
-    return std::ranges::find_first_of(roles, wanted, equals_ignoring_case) != roles.end();
-  };
-  if (has_one_of(options_.reseller_roles)) return StandInRights::reseller;
-  if (has_one_of(options_.operator_roles)) return StandInRights::full;
-  return has_one_of(options_.reader_roles) ? StandInRights::read : StandInRights::none;
+  if (has_role(roles, options_.reseller_roles)) return StandInRights::reseller;
+  if (has_role(roles, options_.operator_roles)) return StandInRights::full;
+  return has_role(roles, options_.reader_roles) ? StandInRights::read : StandInRights::none;
 }
 
 }  // namespace gabion::gateway::swift

@@ -27,7 +27,7 @@ class ExternalKeystone {
   struct Options {
     http::Address address;                                     // with or without /v3
     std::map<std::string, std::string, std::less<>> projects;  // tenants by project id
-    std::vector<std::string> operator_roles, reader_roles, reseller_roles;
+    std::vector<std::string> operator_roles, reader_roles, reseller_roles, service_roles;
   };
   using Send = std::function<task<Result<http::Answer>>(http::Address, http::Request)>;
 
@@ -35,6 +35,8 @@ class ExternalKeystone {
 
   // denied: Keystone rejects the token, or its project has no active tenant. unavailable or exhausted: try again.
   task<Result<iam::IdentityPtr>> identify(std::string token);
+  // Whether the token has a service role. Its project needs no tenant. Errors as above.
+  task<Result<bool>> is_service(std::string token);
   // Empty unless the operator has mapped the project.
   std::string_view tenant_of(std::string_view project_id) const;
 
@@ -42,6 +44,7 @@ class ExternalKeystone {
   struct Validated {
     std::string user_id, project_id;
     StandInRights rights = StandInRights::none;
+    bool is_service = false;
     WallMicros expires_us = 0;
   };
   struct Cached {
@@ -52,6 +55,7 @@ class ExternalKeystone {
     Result<Validated> result = Error();
     std::vector<std::shared_ptr<Event>> waiters;
   };
+  task<Result<Validated>> find_unexpired(std::string token);
   task<Result<Validated>> find_or_validate(std::string token);
   task<Result<Validated>> validate(std::string token);
   void remember(const std::string& key, const Result<Validated>& result);

@@ -2,6 +2,7 @@
 
 #include "common/text.h"
 #include "gateway/http/parsed_body.h"
+#include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/auth/keystone_documents.h"
 #include "gateway/swift/web/target.h"
 
@@ -20,6 +21,14 @@ bool is_at_or_below(std::string_view path, std::string_view root) {
   return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
 }
 
+// The account of /v1/ACCOUNT/auth or /auth/v1/ACCOUNT/auth; otherwise empty.
+std::string_view account_in_path(std::string_view path) {
+  if (path.starts_with("/auth/")) path.remove_prefix(5);
+  if (!path.starts_with("/v1/") || !path.ends_with("/auth")) return {};
+  const auto segments = split(path, '/');
+  return segments.size() == 4 ? segments[2] : std::string_view();
+}
+
 bool is_get_or_head(const http::RequestHead& head) { return head.method == "GET" || head.method == "HEAD"; }
 
 Error wrong_credentials() { return {Errc::denied, "The user or the secret key is wrong."}; }
@@ -34,7 +43,10 @@ int sign_in_status(Errc code) {
 // "auth" is a legal bucket name, so only the credential headers make such a request Swift's.
 http::Route::Match SignIn::match(const http::RequestHead& head) const {
   const std::string_view path = head.path();
-  const bool is_v1 = (is_at_or_below(path, "/auth") || path == "/v1.0") && head.find("authorization") == nullptr &&
+  // With a token, /v1/ACCOUNT/auth is a container.
+  const bool has_v1_path =
+      is_at_or_below(path, "/auth") || path == "/v1.0" || (!account_in_path(path).empty() && token_of(head).empty());
+  const bool is_v1 = has_v1_path && head.find("authorization") == nullptr &&
                      (head.find("x-auth-user") != nullptr || head.find("x-storage-user") != nullptr ||
                       head.find("x-auth-key") != nullptr || head.find("x-storage-pass") != nullptr);
   if (!is_v1 && !is_at_or_below(path, "/v3")) return Match::no;
@@ -102,10 +114,8 @@ task<Result<void>> SignIn::serve_v1(front::Responder& responder) {
   const http::RequestHead& head = exchange.head();
   if (!is_get_or_head(head)) co_return Error(Errc::invalid, "Use GET to sign in.");
   std::string user(either_header(head, "x-auth-user", "x-storage-user"));
-  const auto segments = split(head.path(), '/');  // /auth/v1/TENANT/auth
-  if (segments.size() == 5 && segments[4] == "auth" && user.find(':') == std::string::npos) {
-    user = std::string(segments[3]) + ":" + user;
-  }
+  const std::string_view account = account_in_path(head.path());
+  if (!account.empty() && user.find(':') == std::string::npos) user = std::string(account) + ":" + user;
   if (const auto colon = user.find(':'); colon != std::string::npos) responder.realm = user.substr(0, colon);
   CO_TRY(const Token token,
          co_await check_secret(responder, user, std::string(either_header(head, "x-auth-key", "x-storage-pass"))));

@@ -6,8 +6,8 @@
 #include <boost/json.hpp>
 
 #include "common/encoding.h"
+#include "common/markup.h"
 #include "common/text.h"
-#include "gateway/swift/web/markup.h"
 #include "gateway/swift/web/responder.h"
 
 namespace gabion::gateway::swift::front {

@@ -11,9 +11,13 @@
 #include "gateway/objects/versions.h"
 #include "gateway/swift/account/account_settings.h"
 #include "gateway/swift/formats.h"
+#include "gateway/swift/limits.h"
 
 namespace gabion::gateway::swift {
 namespace {
+
+// X-Container-Sync-Key among the secrets. Clients expect it back, but nothing uses it.
+constexpr std::string_view kSyncKey = "sync-key";
 
 // Binds a sealed TempURL key to its container. Part of the stored format.
 std::string secret_purpose(const metadata::Bucket& bucket, std::string_view name) {
@@ -91,14 +95,17 @@ bool ContainerChanges::changes_document() const {
 }
 
 Outcome<ContainerChanges> read_container_changes(const http::RequestHead& head) {
-  if (!head.get("x-container-sync-to").empty() || !head.get("x-container-sync-key").empty()) {
-    return bad_request("Container sync (X-Container-Sync-To, X-Container-Sync-Key) is not supported");
-  }
+  if (!head.get("x-container-sync-to").empty()) return bad_request("Container sync (X-Container-Sync-To) is not supported");
   ContainerChanges changes;
   TRY(changes.metadata, read_metadata(head, MetadataOf::container));
   for (auto item = changes.metadata.begin(); item != changes.metadata.end();) {
     const auto current = item++;
     if (is_temp_url_key(current->first)) changes.secrets.insert(changes.metadata.extract(current));
+  }
+  if (const auto key = changed_setting(head, "container-sync-key")) {
+    if (key->size() > kMetaValueBytesMax)
+      return bad_request(fmt::format("The sync key is longer than {} bytes", kMetaValueBytesMax));
+    changes.secrets[std::string(kSyncKey)] = key->empty() ? std::nullopt : std::optional(std::string(*key));
   }
   TRY(changes.quota_bytes, take_container_quota(changes.metadata, "bytes"));
   TRY(changes.quota_objects, take_container_quota(changes.metadata, "count"));
@@ -135,7 +142,11 @@ task<Outcome<>> set_container_headers(const Service& service, Request& request) 
   const metadata::Bucket& bucket = request.bucket.record;
   const objects::Container* const settings = request.bucket.container.get();
   if (settings && !settings->secrets().empty() && owns_account(service, request)) {
-    CO_TRY(const Pairs secrets, co_await open_container_secrets(service, request, request.bucket));
+    CO_TRY(Pairs secrets, co_await open_container_secrets(service, request, request.bucket));
+    if (const auto key = std::ranges::find(secrets, kSyncKey, &metadata::Pair::name); key != secrets.end()) {
+      request.set_header("X-Container-Sync-Key", key->value());
+      secrets.erase(key);
+    }
     set_metadata_headers(request, MetadataOf::container, secrets);
   }
   request.set_header("X-Timestamp", timestamp_text(bucket.created_us()));
@@ -188,7 +199,7 @@ std::string storage_policy_of(const Service& service, const metadata::Bucket& bu
 std::vector<std::string_view> storage_policies(const Service& service) {
   std::vector<std::string_view> names;
   for (const std::string_view name : kStorageClasses) {
-    if (name == kStandardClass || service.layer.buckets.has_storage_class(name)) names.push_back(name);
+    if (service.layer.buckets.has_storage_class(name)) names.push_back(name);
   }
   return names;
 }

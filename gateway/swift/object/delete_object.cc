@@ -71,18 +71,30 @@ class LargeObjectDeletion {
  public:
   LargeObjectDeletion(const Service& service, Request& request) : service_(service), request_(request) {}
 
-  task<Outcome<>> run(objects::ObjectRef object) {
+  task<Outcome<>> run_with_report(objects::ObjectRef object) {
     request_.report.root = "delete";
     CO_CHECK(co_await request_.begin_report(200, false));
-    const ObjectPath path(request_.target.container, object.key);
-    seen_.insert(path);
-    const auto result = co_await remove_tree(path, std::move(object.version), 0);
+    const auto result = co_await remove_root(std::move(object));
     request_.report.counts = {{"Number Deleted", deleted_}, {"Number Not Found", not_found_}};
     CO_CHECK(result);
     co_return co_await request_.respond_report(request_.report.status, {});
   }
 
+  // `async=on` permits Swift to queue the segments, and expects a plain status. They are deleted before the response here too.
+  task<Outcome<>> run_with_status(objects::ObjectRef object) {
+    CO_CHECK(co_await remove_root(std::move(object)));
+    if (first_failure_) co_return *first_failure_;
+    if (deleted_ == 0) co_return Failure(s3::kNoSuchKey);
+    co_return co_await request_.respond_empty(204);
+  }
+
  private:
+  task<Outcome<>> remove_root(objects::ObjectRef object) {
+    const ObjectPath path(request_.target.container, object.key);
+    seen_.insert(path);
+    co_return co_await remove_tree(path, std::move(object.version), 0);
+  }
+
   task<Outcome<std::vector<objects::Segment>>> segments_of(const objects::Source& source, int depth) {
     if (depth > objects::kLargeObjectDepthMax) co_return Failure(kConflict, "The manifests are nested too deeply");
     CO_TRY(const objects::OpenObject object, co_await service_.layer.objects.open(request_, source));
@@ -90,7 +102,12 @@ class LargeObjectDeletion {
     const bool stands_alone = is_multipart(object.version()) || is_link(object.version(), metadata::LINK_SYMLINK);
     if (depth == 0 && !stands_alone && !is_link(object.version(), metadata::LINK_STATIC))
       co_return bad_request("Not an SLO manifest");
-    co_return co_await read_segments(service_, request_, object);
+    CO_TRY(auto segments, co_await read_segments(service_, request_, object));
+    // Without a report there is no heartbeat, so the work must be short.
+    if (!request_.is_reporting() && std::ranges::any_of(segments, &objects::Segment::large)) {
+      co_return bad_request("No segments may be large objects.");
+    }
+    co_return segments;
   }
 
   // Fails only if the whole request must end.
@@ -134,6 +151,7 @@ class LargeObjectDeletion {
 
   void count_failure(const ObjectPath& path, const Failure& failure) {
     const std::string name = "/" + path.text();
+    if (!is_missing(failure) && !first_failure_) first_failure_ = failure;
     if (is_missing(failure)) {
       ++not_found_;
     } else if (failure.code == &kBadRequest) {
@@ -146,6 +164,7 @@ class LargeObjectDeletion {
   const Service& service_;
   Request& request_;
   std::set<ObjectPath> seen_;
+  std::optional<Failure> first_failure_;
   std::uint64_t deleted_ = 0;
   std::uint64_t not_found_ = 0;
 };
@@ -158,7 +177,8 @@ task<Outcome<>> delete_object(const Service& service, Request& request) {
   CO_CHECK(co_await open_for_deleting(service, request, request.container(), removal.object));
   if (request.target.get("multipart-manifest") == "delete") {
     LargeObjectDeletion deletion(service, request);
-    co_return co_await deletion.run(std::move(removal.object));
+    if (is_true(request.target.get("async"))) co_return co_await deletion.run_with_status(std::move(removal.object));
+    co_return co_await deletion.run_with_report(std::move(removal.object));
   }
   if (const std::string* expiry = request.head.find("x-if-delete-at")) {
     CO_CHECK(co_await require_expiry(service, request, *expiry, removal));

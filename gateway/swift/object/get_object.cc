@@ -187,6 +187,7 @@ task<Outcome<>> get_object(const Service& service, Request& request) {
   std::optional<metadata::Version> marker;
   objects::ReadOptions options = read_options(request, object);
   options.with_content = request.head.method == "GET" || request.target.find("part-number") || !options.join_segments;
+  if (opens_expired(service, request)) options.hide_expired = false;
   if (object.version) options.marker = &marker;
   for (int attempt = 1;; ++attempt) {
     auto opened = co_await service.layer.objects.open(request, object, options);

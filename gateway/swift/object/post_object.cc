@@ -10,7 +10,8 @@ constexpr int kPostAttempts = 8;  // while other clients replace the object
 // Returns the version as it is afterwards.
 task<Outcome<metadata::Version>> replace_attributes(const Service& service, const Request& request) {
   const objects::ObjectRef object(request.target.object);
-  CO_TRY(const auto seen, co_await service.layer.objects.find_changeable(request, "s3:PutObject", object.key));
+  const bool hides_expired = !opens_expired(service, request);
+  CO_TRY(const auto seen, co_await service.layer.objects.find_changeable(request, "s3:PutObject", object.key, hides_expired));
   if (!seen) co_return Failure(s3::kNoSuchKey);
   metadata::Version version = *seen;
   clear_object_headers(version);

@@ -23,8 +23,8 @@ task<Outcome<ByteView>> next_request_bytes(http::Exchange& exchange) {
 }
 
 task<Outcome<>> put_content(const Service& service, Request& request, const objects::WriteOptions& options) {
-  if (request.head.content_length.value_or(0) > objects::kUploadBytesMax) {
-    co_return Failure(kTooLarge, fmt::format("An upload has at most {} bytes. Use a large object.", objects::kUploadBytesMax));
+  if (request.head.content_length.value_or(0) > kObjectBytesMax) {
+    co_return Failure(kTooLarge, fmt::format("An upload has at most {} bytes. Use a large object.", kObjectBytesMax));
   }
   objects::PlainBodyOptions promise;
   promise.length = request.head.content_length;

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "common/encoding.h"
+#include "common/markup.h"
 #include "common/text.h"
 #include "gateway/http/form_reader.h"
-#include "gateway/swift/web/markup.h"
 #include "gateway/swift/web/subrequest.h"
 #include "gateway/swift/web/temp_url.h"
 

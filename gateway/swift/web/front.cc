@@ -49,10 +49,24 @@ task<void> dispatch(const Request& request) {
 
 }  // namespace
 
-// "v1" is too short for a bucket name. "info", "healthcheck" and "crossdomain.xml" are legal ones.
-http::Route::Match Front::match(const http::RequestHead& head) const {
+bool Front::needs_cname_lookup(const http::RequestHead& head) const {
   const Site& site = services_.site;
-  if (!site.domains.empty() && site.remap(head.get("host"))) return Match::yes;
+  if (site.cnames == nullptr || is_signed_for_s3(head)) return false;
+  const std::string_view host = head.get("host");
+  return !site.remap_name(host) && !site.names_bucket(host) && site.cnames->needs_lookup(host);
+}
+
+http::Route::Match Front::match(const http::RequestHead& head) const {
+  return needs_cname_lookup(head) ? Match::undecided : match_known_host(head);
+}
+
+// "v1" is too short for a bucket name. "info", "healthcheck" and "crossdomain.xml" are legal ones.
+http::Route::Match Front::match_known_host(const http::RequestHead& head) const {
+  const Site& site = services_.site;
+  if (!site.domains.empty()) {
+    const std::string_view host = head.get("host");
+    if (is_signed_for_s3(head) ? site.remap_name(host) : site.remap(host)) return Match::yes;
+  }
   const std::string_view path = head.path();
   Match match = Match::no;
   if (path.starts_with("/v1/") || path == "/v1" || (token_of(head).starts_with(kTokenPrefix) && !is_signed_for_s3(head))) {
@@ -64,12 +78,19 @@ http::Route::Match Front::match(const http::RequestHead& head) const {
   return match == Match::no || site.names_bucket(head.get("host")) ? Match::no : match;
 }
 
-// When in doubt, S3 reports the outage: a page of Swift's must not pass for the listing of a bucket.
 task<bool> Front::decide(const http::Exchange& exchange) {
-  if (!services_.site.ready()) co_return exchange.head().path() == "/healthcheck";
-  const auto settings = co_await services_.api.settings(services_.site.with_deadline(exchange.context()),
+  const Site& site = services_.site;
+  const http::RequestHead& head = exchange.head();
+  if (needs_cname_lookup(head)) {
+    const CnameLookup::IsTarget is_target = [&site](std::string_view host) { return site.remap_name(host).has_value(); };
+    co_await site.cnames->look_up(std::string(head.get("host")), is_target);
+  }
+  if (const Match match = match_known_host(head); match != Match::undecided) co_return match == Match::yes;
+  // When in doubt, S3 reports the outage: a page of Swift's must not pass for the listing of a bucket.
+  if (!site.ready()) co_return head.path() == "/healthcheck";
+  const auto settings = co_await services_.api.settings(site.with_deadline(exchange.context()),
                                                         std::string(kAccountPrefix).append(iam::kDefaultTenant),
-                                                        std::string(exchange.head().path().substr(1)));
+                                                        std::string(head.path().substr(1)));
   co_return settings && !settings->container_exists;
 }
 

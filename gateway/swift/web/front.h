@@ -16,6 +16,8 @@ class Front final : public http::Route {
   task<void> handle(http::Exchange& exchange) override;
 
  private:
+  bool needs_cname_lookup(const http::RequestHead& head) const;
+  Match match_known_host(const http::RequestHead& head) const;
   task<void> serve_remapped(http::Exchange& exchange, std::string root);
   task<void> serve(http::Exchange& exchange, std::string_view client_path);
   task<void> serve_fixed_page(http::Exchange& exchange);

@@ -14,6 +14,11 @@ std::string Site::base_url(const http::RequestHead& head) const {
 }
 
 std::optional<std::string> Site::remap(std::string_view host) const {
+  auto path = remap_name(host);
+  return path || cnames == nullptr ? path : remap_name(cnames->target_of(host));
+}
+
+std::optional<std::string> Site::remap_name(std::string_view host) const {
   host = host.substr(0, host.find(':'));
   std::string_view labels;  // before the longest domain that matches
   for (const std::string& domain : domains) {

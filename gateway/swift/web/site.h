@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "gateway/audit/trail.h"
 #include "gateway/http/exchange.h"
+#include "gateway/swift/web/cname_lookup.h"
 
 namespace gabion::gateway::swift::front {
 
@@ -20,12 +21,15 @@ struct Site {
   std::string base_url(const http::RequestHead& head) const;
   // The encoded path that a host below one of `domains` stands for: "/v1/AUTH_acme/photos" for photos.acme.DOMAIN, and
   // "/v1/AUTH_acme" for acme.DOMAIN. The account may also be written AUTH_acme or auth-acme.
+  std::optional<std::string> remap_name(std::string_view host) const;
+  // The same, also for a host that `cnames` knows as an alias of such a name.
   std::optional<std::string> remap(std::string_view host) const;
   // Bounds a metadata read of the front's own.
   Context with_deadline(Context ctx) const;
 
   Clock& clock;
   audit::Trail* audit = nullptr;  // nullptr: there is no audit log
+  CnameLookup* cnames = nullptr;  // nullptr: aliases are not looked up
   std::string url;                // without a final slash; may be empty
   std::string region;
   std::vector<std::string> domains;

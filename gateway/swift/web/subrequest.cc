@@ -20,7 +20,8 @@ void Reply::set(std::string_view name, std::string value) {
 }
 
 http::RequestHead derive_head(const http::RequestHead& parent, std::string method, std::string target) {
-  static constexpr std::string_view kKept[] = {"host", "referer", "user-agent", "x-auth-token", "x-storage-token"};
+  static constexpr std::string_view kKept[] = {"host",         "referer",         "user-agent",
+                                               "x-auth-token", "x-storage-token", "x-service-token"};
   http::RequestHead head = parent;
   head.method = std::move(method);
   head.target = std::move(target);

@@ -11,7 +11,7 @@ using namespace gabion::gateway;
 
 namespace {
 
-class Credentials final : public s3::CredentialSource {
+class Credentials final : public gateway::iam::FixedCredentials {
  public:
   std::optional<s3::Credential> find(std::string_view access_key, std::string_view) const override {
     if (access_key != "AKIAIOSFODNN7EXAMPLE") return std::nullopt;

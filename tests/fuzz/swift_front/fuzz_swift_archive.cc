@@ -5,31 +5,12 @@
 
 #include "common/check.h"
 #include "gateway/swift/bulk/decompressor.h"
-#include "gateway/swift/bulk/tar_reader.h"
+#include "tests/support/describe_tar.h"
 
 namespace {
 
 using namespace gabion;
 using namespace gabion::gateway::swift::front;
-
-std::string read_tar(std::string_view archive, std::size_t step) {
-  TarReader reader;
-  std::string out;
-  bool in_file = false;
-  for (std::size_t at = 0; at < archive.size(); at += step) {
-    for (ByteView input = as_bytes(archive.substr(at, step)); !input.empty();) {
-      if (in_file && reader.content_left() != 0) {
-        out += as_text(reader.read_content(input));
-        continue;
-      }
-      const auto found = reader.next_file(input);
-      if (!found) return out + found.error().message;
-      in_file = *found;
-      if (in_file) out += reader.file().name + std::to_string(reader.file().attributes.size());
-    }
-  }
-  return out + (reader.complete() ? "complete" : "truncated");
-}
 
 // Repairs the checksums, which the fuzzer would hardly ever get right.
 std::string with_checksums(std::string archive) {
@@ -60,6 +41,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   expand(Compression::gzip, as_bytes(bytes));
   expand(Compression::bzip2, as_bytes(bytes));
   const std::string archive = with_checksums(std::string(bytes));
-  GABION_CHECK(read_tar(archive, size % 97 + 1) == read_tar(archive, size + 1), "how an archive is split does not matter");
+  GABION_CHECK(test::describe_tar(archive, size % 97 + 1) == test::describe_tar(archive, size + 1),
+               "how an archive is split does not matter");
   return 0;
 }

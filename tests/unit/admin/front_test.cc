@@ -88,7 +88,7 @@ constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "POST tenants/acme/groups"}, {'-', "POST tenants/acme/users/bob/groups/g/add"}, {'-', "POST tenants/acme/roles"},
     {'-', "POST tenants/acme/policy-test"}, {'-', "GET nothing"}};
 
-class Person final : public s3::CredentialSource {
+class Person final : public gateway::iam::FixedCredentials {
  public:
   explicit Person(gateway::iam::IdentityPtr who) : who_(std::move(who)) {}
   std::optional<s3::Credential> find(std::string_view, std::string_view) const override {
@@ -201,7 +201,7 @@ TEST_CASE("a change is taken once, however often the request is sent; what chang
   CHECK(rig.ask(grant(""), {body}).status() == 200);
   const auto replayed = rig.ask(grant(""), {body});
   CHECK(replayed.status() == 409);
-  CHECK(replayed.body().find("carried out already") != std::string::npos);
+  CHECK(replayed.body().find("already processed") != std::string::npos);
   CHECK(rig.ask(grant("?nonce=1"), {body}).status() == 200);
   CHECK(rig.ask(sign(get("nodes"))).status() == 200);
   CHECK(rig.ask(sign(get("nodes"))).status() == 200);

@@ -14,7 +14,7 @@ namespace {
 
 using admin::Exit;
 
-class RootUser final : public gateway::s3::CredentialSource {
+class RootUser final : public gateway::iam::FixedCredentials {
  public:
   std::optional<gateway::s3::Credential> find(std::string_view access_key, std::string_view) const override {
     if (access_key != "root") return std::nullopt;

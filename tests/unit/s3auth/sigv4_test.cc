@@ -420,7 +420,7 @@ TEST_CASE("an unsigned aws-chunked body is recognised without x-amz-content-sha2
 }
 
 TEST_CASE("an access key may contain slashes") {
-  class Slashed final : public CredentialSource {
+  class Slashed final : public gateway::iam::FixedCredentials {
     std::optional<Credential> find(std::string_view key, std::string_view) const override {
       if (key != "tenant/user") return std::nullopt;
       return Credential{std::string(key), std::string(test::kSecretKey), gabion::gateway::iam::root_of("tenant")};

@@ -48,7 +48,6 @@ TEST_CASE("swift: responses carry a transaction id, and requests are audited and
   CHECK(std::tie(record.bucket, record.key, record.path, record.status) == std::tuple("photos", "a", "", 201));
   CHECK(registry.render().find(R"(gabion_swift_requests_total{operation="PutObject",status="2xx"} 1)") != std::string::npos);
   CHECK(world.send("LICK", "/photos").header("allow") == "GET, HEAD, PUT, POST, DELETE, OPTIONS");
-  CHECK(world.put("").status == 405);
 }
 
 TEST_CASE("swift: the access log gets no token or signature") {
@@ -152,7 +151,7 @@ TEST_CASE("swift: only the cluster's root sets account quotas, which are the ten
   CHECK(world.directory.tenant("acme")->data().tenant.limits().bytes() == 123);
   CHECK(world.head("").header("x-account-quota-count") == "0");
   CHECK(world.post("", {{"x-account-quota-bytes", "-1"}}).status == 400);
-  CHECK(world.post("", {{"x-account-quota-bytes-policy-standard", "1"}}).status == 400);
+  CHECK(world.post("", {{"x-account-quota-bytes-policy-gold", "1"}}).status == 400);
   CHECK(world.post("", {{"x-remove-account-quota-bytes", "x"}}).status == 204);
   CHECK_FALSE(world.head("").has("x-account-quota-bytes"));
   CHECK(world.get("/photos").status == 403);
@@ -186,6 +185,63 @@ TEST_CASE("swift: a tenant that shares its names does not see the other's TempUR
   CHECK(world.head("/c").status == 204);
   CHECK_FALSE(world.head("/c").has("x-container-meta-temp-url-key"));
   CHECK(world.sim.run(world.handler.settings(Context(), "AUTH_globex", "c"))->container.empty());
+}
+
+TEST_CASE("swift: only a reseller admin creates and deletes accounts, and only empty ones") {
+  SwiftWorld world;
+  world.put("/photos");
+  CHECK(world.put("").status == 403);
+  CHECK(world.remove("").status == 403);
+  world.token = world.operator_token;
+  CHECK(world.put("").status == 202);
+  CHECK(world.remove("").status == 409);
+  world.root = "/v1/AUTH_No_Tenant";
+  CHECK(world.put("").status == 400);
+  world.root = "/v1/AUTH_fresh";
+  CHECK(world.put("", "", {{"x-account-access-control", "["}}).status == 400);
+  CHECK(world.put("", "", {{"x-account-meta-color", "red"}}).status == 201);
+  CHECK(world.head("").header("x-account-meta-color") == "red");
+  CHECK(world.directory.tenant("fresh")->keys().empty());
+  CHECK(world.remove("?bulk_delete").status == 400);
+  CHECK(world.remove("").status == 204);
+  CHECK(world.remove("").status == 404);
+  CHECK(world.put("").status == 409);
+}
+
+TEST_CASE("swift: a service account needs the tokens of both its user and a service") {
+  SwiftWorld world;
+  const std::string service = world.add_user("glance"), other_user = world.add_user("ann");
+  const std::string stranger = world.add_tenant("other");
+  world.add_tenant("service-acme");
+  world.root = "/v1/SERVICE_acme";
+  const auto status_with = [&](const std::string& user, const std::string& vouching) {
+    world.token = user;
+    return world.put("/images", "", {{"x-service-token", vouching}}).status;
+  };
+  CHECK(status_with(world.owner_token, "") == 403);
+  CHECK(status_with(world.owner_token, other_user) == 403);
+  CHECK(status_with(world.owner_token, "AUTH_tkforged") == 401);
+  CHECK(status_with(service, service) == 403);
+  CHECK(status_with(stranger, service) == 403);
+  CHECK(status_with("", service) == 401);
+  CHECK(status_with(world.owner_token, service) == 201);
+  CHECK(world.put("/images/a", "text", {{"x-service-token", service}}).status == 201);
+  CHECK(world.get("/images/a").status == 403);
+  CHECK(world.get("/images/a", {{"x-service-token", service}}).body == "text");
+  world.root = "/v1/AUTH_acme";
+  CHECK(world.get("").status == 204);
+  world.put("/public", "", {{"x-container-read", ".r:*"}});
+  world.put("/public/a", "text");
+  world.root = "/v1/SERVICE_acme";
+  const SwiftWorld::Headers copy{{"x-service-token", service}, {"x-copy-from", "public/a"}, {"x-copy-from-account", "AUTH_acme"}};
+  CHECK(world.put("/images/b", "", copy).status == 403);
+}
+
+TEST_CASE("swift: /info answers OPTIONS, and has no section for administrators") {
+  SwiftWorld world;
+  world.root = "/info";
+  CHECK(world.send("OPTIONS", "").header("allow") == "HEAD, GET, OPTIONS");
+  CHECK(world.get("?swiftinfo_sig=00&swiftinfo_expires=1").status == 403);
 }
 
 }  // namespace

@@ -141,5 +141,18 @@ TEST_CASE("swift: names stay text in JSON and XML listings") {
   CHECK(world.get("/c", {{"accept", "image/png"}}).status == 406);
 }
 
+TEST_CASE("swift: a sync key is kept as a secret of the owner") {
+  SwiftWorld world;
+  world.put("/c", "", {{"x-container-sync-key", "secret"}, {"x-container-read", "acme:bob"}});
+  CHECK(world.head("/c").header("x-container-sync-key") == "secret");
+  CHECK_FALSE(world.head("/c").has("x-container-meta-sync-key"));
+  world.token = world.add_user("bob");
+  CHECK(world.head("/c").status == 204);
+  CHECK_FALSE(world.head("/c").has("x-container-sync-key"));
+  world.token = world.owner_token;
+  world.post("/c", {{"x-remove-container-sync-key", "x"}});
+  CHECK_FALSE(world.head("/c").has("x-container-sync-key"));
+}
+
 }  // namespace
 }  // namespace gabion::test

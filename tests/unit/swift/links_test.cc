@@ -148,5 +148,22 @@ TEST_CASE("swift: links do not lead out of a container's TempURL grant") {
   CHECK(world.get("/c/outside").body == "aaaa");
 }
 
+TEST_CASE("swift: an asynchronous deletion of a large object answers with a plain status") {
+  SegmentWorld world;
+  world.put_manifest("large", kTwoSegments);
+  const std::string query = "?multipart-manifest=delete&async=yes";
+  CHECK(world.remove("/s/1" + query).status == 400);
+  world.put_manifest("nested", R"([{"path":"/c/large"}])");
+  CHECK(world.remove("/c/nested" + query).status == 400);
+  world.remove("/c/nested");
+  world.post("/c", {{"x-container-read", "acme:bob"}, {"x-container-write", "acme:bob"}});
+  world.token = world.add_user("bob");
+  CHECK(world.remove("/c/large" + query).status == 403);
+  world.token = world.owner_token;
+  CHECK(world.remove("/c/large" + query).status == 204);
+  CHECK(world.remove("/c/large" + query).status == 404);
+  CHECK(world.head("").header("x-account-object-count") == "0");
+}
+
 }  // namespace
 }  // namespace gabion::test

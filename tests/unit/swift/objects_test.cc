@@ -33,7 +33,6 @@ TEST_CASE("swift: a bad upload stores nothing and gets Swift's status") {
   CHECK(world.put("/c/a", "text", {{"etag", md5_hex("other")}}).status == 422);
   CHECK(world.put("/c/a", "text", {{"etag", "nonsense"}}).status == 422);
   CHECK(world.put("/c/a", "text", {{"content-length", "5"}}).status == 499);
-  CHECK(world.put("/c/a", "text", {{"content-length", "5368709121"}}).status == 413);
   CHECK(world.send("PUT", "/c/a").status == 411);
   CHECK(world.put("/c/a", "", {{"if-none-match", "abc"}}).status == 400);
   CHECK(world.put("/c/a", "", {{"x-static-large-object", "true"}}).status == 400);
@@ -144,6 +143,36 @@ TEST_CASE("swift: an object is gone from its expiry on, unless a POST has remove
   CHECK(world.post("/c/a").status == 404);
   CHECK(world.remove("/c/a").status == 404);
   CHECK(world.get("/c/b").status == 200);
+}
+
+TEST_CASE("swift: an owner reads and revives an expired object with X-Open-Expired") {
+  ObjectWorld world;
+  const SwiftWorld::Headers open{{"x-open-expired", "true"}};
+  world.put("/c/a", "text", {{"x-delete-after", "10"}});
+  world.post("/c", {{"x-container-read", "acme:bob,other"}});
+  world.advance(std::chrono::seconds(10));
+  world.token = world.add_user("bob");
+  CHECK(world.get("/c/a", open).status == 404);
+  world.token = world.add_tenant("other");
+  world.root = "/v1/AUTH_other";
+  world.put("/c");
+  world.put("/c/link", "", {{"x-symlink-target", "c/a"}, {"x-symlink-target-account", "AUTH_acme"}});
+  CHECK(world.get("/c/link", open).status == 404);
+  world.root = "/v1/AUTH_acme";
+  world.token = world.owner_token;
+  CHECK(world.get("/c/a", {{"x-open-expired", "false"}}).status == 404);
+  CHECK(world.get("/c/a", open).body == "text");
+  CHECK(world.post("/c/a", open).status == 202);
+  CHECK(world.get("/c/a").body == "text");
+}
+
+TEST_CASE("swift: the size limit of an upload is Swift's, two bytes above S3's") {
+  ObjectWorld world;
+  const auto status_of = [&](std::uint64_t size) {
+    return world.put("/c/a", "", {{"content-length", std::to_string(size)}}).status;
+  };
+  CHECK(status_of(5 * GiB + 2) == 499);
+  CHECK(status_of(5 * GiB + 3) == 413);
 }
 
 }  // namespace

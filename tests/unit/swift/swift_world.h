@@ -102,9 +102,9 @@ class SwiftWorld {
   iam::Accounts accounts{accounts_options()};
   gateway::objects::Layer layer{s3_options(), metadata, data, directory, sim.clock(), sim.rng(), {&trail}};
   swift::Tokens tokens{directory, sim.clock(), {master, std::string(kAccessKey), kTokenLifetime}};
-  swift::Authenticator authenticator{tokens, nullptr};
+  swift::Authenticator authenticator{tokens, nullptr, {"acme:glance"}};
   swift::SwiftMetrics metrics;
-  swift::SwiftHandler handler{{layer, accounts, authenticator}, metrics, [this] { return level_reached; }};
+  swift::SwiftHandler handler{{layer, accounts, authenticator, true}, metrics, [this] { return level_reached; }};
   gateway::s3::S3Metrics s3_metrics;
   gateway::s3::S3Handler s3_handler{s3_options(), layer, s3_metrics, {[] { return true; }}};
 

@@ -25,6 +25,7 @@ TEST_CASE("swift: X-Versions-Enabled keeps versions and delete markers") {
   CHECK(ids("") == std::vector{marker, second, first});
   CHECK(ids("&reverse=true") == std::vector{first, second, marker});
   CHECK(ids("&marker=a&version_marker=" + second) == std::vector{first});
+  CHECK(ids("&reverse=true&marker=a&version_marker=" + std::string(16, '0')) == std::vector{first, second, marker});
   CHECK(world.get("/c?versions&format=xml").status == 406);
   CHECK(world.remove("/c").status == 409);
 

@@ -3,33 +3,11 @@
 
 #include "common/gzip.h"
 #include "gateway/swift/bulk/decompressor.h"
-#include "gateway/swift/bulk/tar_reader.h"
+#include "tests/support/describe_tar.h"
 #include "tests/unit/swift_front/front_world.h"
 
 namespace gabion::test {
 namespace {
-
-std::string describe_tar(std::string_view archive, std::size_t step) {
-  front::TarReader reader;
-  std::string out;
-  bool in_file = false;
-  for (std::size_t at = 0; at < archive.size(); at += step) {
-    for (ByteView input = as_bytes(archive.substr(at, step)); !input.empty();) {
-      if (in_file && reader.content_left() != 0) {
-        out += as_text(reader.read_content(input));
-        continue;
-      }
-      const auto found = reader.next_file(input);
-      if (!found) return found.error().message;
-      in_file = *found;
-      if (!in_file) continue;
-      out += "[" + reader.file().name;
-      for (const auto& [key, value] : reader.file().attributes) out += fmt::format(" {}={}", key, value);
-      out += "]";
-    }
-  }
-  return out + (reader.complete() ? "" : " truncated");
-}
 
 std::string pax_record(const std::string& text) { return fmt::format("{:03} {}\n", text.size() + 5, text); }
 

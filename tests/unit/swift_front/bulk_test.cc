@@ -100,6 +100,9 @@ TEST_CASE("a form uploads the same files however it is split, and nothing of a t
   }
   w.core.requests.clear();
   CHECK(w.serve(w.route, head, {form.substr(0, form.find("12345") + 3)})->status() == 400);
+  const std::string climbing = form.substr(0, form.find("--b\r\nContent-Disposition: form-data; name=f;")) +
+                               part("name=f; filename=\"x/../../a\"", "1") + "--b--";
+  CHECK(w.serve(w.route, head, {climbing})->body() == "FormPost: a file name must not contain '..' segments");
   CHECK(w.core.requests.empty());
   CHECK(w.serve(w.route, head, {part("name=x", std::string(70'000, 'x')) + form})->body() ==
         "FormPost: the fields before a file exceed 64 KiB");

@@ -14,6 +14,7 @@ struct KeystoneWorld : IamWorld {
     out.operator_roles = {"member"};
     out.reader_roles = {"reader"};
     out.reseller_roles = {"ResellerAdmin"};
+    out.service_roles = {"service"};
     return out;
   }
   task<Result<gateway::http::Answer>> respond(gateway::http::Address address, gateway::http::Request) {
@@ -91,6 +92,16 @@ TEST_CASE("requests with one token share a validation, and different tokens are 
   const auto results = w.run(gather(std::move(tasks)));
   CHECK(w.validations == 32);
   CHECK(std::ranges::count_if(results, [](const auto& result) { return result.has_value(); }) == 131);
+}
+
+TEST_CASE("a service token needs a service role, but no tenant") {
+  KeystoneWorld w;
+  w.project = "unmapped";
+  CHECK(!w.run(w.keystone.is_service("member")).value());
+  w.role = "service";
+  CHECK(w.run(w.keystone.is_service("service")).value());
+  w.status = 404;
+  CHECK(w.run(w.keystone.is_service("revoked")).error().code == Errc::denied);
 }
 
 }  // namespace gabion::test

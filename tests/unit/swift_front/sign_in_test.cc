@@ -162,4 +162,13 @@ TEST_CASE("paths that are legal bucket names stay with S3") {
   CHECK(!w.run(w.route.decide(info)));
 }
 
+TEST_CASE("/v1/ACCOUNT/auth signs in, unless a token makes it a container") {
+  FrontWorld w;
+  auto head = request("GET", "/v1/default/auth", {{"X-Storage-User", "root"}, {"X-Storage-Pass", "secret of root"}});
+  CHECK(w.sign_in.match(head) == gateway::http::Route::Match::yes);
+  CHECK(w.serve(w.sign_in, head)->status() == 200);
+  head.headers.push_back({"x-auth-token", w.root_token()});
+  CHECK(w.sign_in.match(head) == gateway::http::Route::Match::no);
+}
+
 }  // namespace gabion::test

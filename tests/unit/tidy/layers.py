@@ -59,7 +59,8 @@ LAYERS = {
                                                        "gateway/usage/books.h"],
     "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h",
                                 "gateway/objects/encryption.pb.h"],
-    **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h"] for folder in SWIFT_FRONT},
+    **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h"]
+       for folder in SWIFT_FRONT},
     **{folder: DIALECT + SWIFT_CORE + SWIFT_FRONT for folder in SWIFT_CORE},
     "tools": BASE + ["server/node.h", "server/config", "tools/admin", "tools/bench"],
     "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h"],

@@ -12,7 +12,7 @@ namespace {
 using gateway::upkeep::Expirer;
 
 struct ExpiryWorld : RoutedWorld {
-  ExpiryWorld() {
+  explicit ExpiryWorld(WallMicros keep_us = 0) : expirer(gateway.metadata(), world.clock(), keep_us, [this] { return leads; }) {
     log::set_level(log::Level::off);
     expirer.start(world.executor());
   }
@@ -30,7 +30,7 @@ struct ExpiryWorld : RoutedWorld {
   BucketCount count(BucketId bucket) { return world.run(gateway.metadata().counts(Context(), {{bucket}})).value().counts.at(0); }
 
   bool leads = true;
-  Expirer expirer{gateway.metadata(), world.clock(), [this] { return leads; }};
+  Expirer expirer;
 };
 
 }  // namespace
@@ -118,7 +118,7 @@ TEST_CASE("the expirer asks little when idle, and does nothing when paused or on
   CHECK(w.text(bucket, "k") == "(none)");
 }
 
-TEST_CASE("the expirer sends nothing new at level 0, and has the old objects counted after the upgrade") {
+TEST_CASE("the expirer sends nothing new at level 0, and has the old objects counted after the upgrade even if paused") {
   ExpiryWorld w;
   const BucketId bucket = w.make_bucket("b");
   put_old_objects(bucket, [&](Command command) { w.groups.at(0).apply(std::move(command)); });
@@ -130,10 +130,50 @@ TEST_CASE("the expirer sends nothing new at level 0, and has the old objects cou
   w.pass(10);
   CHECK(new_reads == 0);
   w.groups.before_read = nullptr;
+  w.expirer.set_paused(true);
   w.finish_upgrade();
   CHECK_FALSE(w.count(bucket).complete);
   w.pass(10);
   CHECK(w.count(bucket) == BucketCount{kOldObjects, 2 * kOldObjects});
+}
+
+TEST_CASE("expired objects are kept for the configured time") {
+  ExpiryWorld w(100'000'000);
+  w.finish_upgrade();
+  const BucketId bucket = w.make_bucket("b");
+  w.commit(expiring(put(bucket, "k", "x"), w.in(1)));
+  w.pass(90);
+  CHECK(w.text(bucket, "k") == "x");
+  w.pass(20);
+  CHECK(w.text(bucket, "k") == "(none)");
+}
+
+TEST_CASE("a write under a clock that was a year ahead does not postpone later expiry") {
+  ExpiryWorld w;
+  w.finish_upgrade();
+  const BucketId bucket = w.make_bucket("b");
+  Command early = put(bucket, "early", "x");
+  early.set_time_us(w.in(365 * 86400));
+  w.groups.at(0).apply(early);
+  w.commit(expiring(put(bucket, "k", "x"), w.in(60)));
+  w.pass(80);
+  CHECK(w.text(bucket, "k") == "(none)");
+}
+
+TEST_CASE("a group that does not answer hardly delays expiry in the others") {
+  ExpiryWorld w;
+  w.finish_upgrade();
+  const BucketId bucket = w.make_bucket("b");
+  for (int i = 0; i < 2000; ++i) w.commit(expiring(put(bucket, std::to_string(i), "x"), w.in(600)));
+  w.groups.split(bucket, "z");
+  w.pass(550);
+  w.groups.before_read = [&](ReadRequest request) -> task<void> {
+    if (request.has_expired() && request.group() != 0) co_await w.world.clock().sleep(std::chrono::seconds(11));
+  };
+  w.pass(85);
+  CHECK(w.count(bucket).objects == 0);
+  w.groups.before_read = nullptr;
+  w.pass(15);
 }
 
 }  // namespace gabion::metadata::test

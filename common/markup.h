@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace gabion::gateway::swift::front {
+namespace gabion {
 
 // Safe as element content and inside a quoted attribute. Control characters become U+FFFD.
 inline std::string escape_markup(std::string_view text) {
@@ -22,4 +22,4 @@ inline std::string escape_markup(std::string_view text) {
   return out;
 }
 
-}  // namespace gabion::gateway::swift::front
+}  // namespace gabion
