@@ -6,6 +6,7 @@ import subprocess
 import time
 from collections import Counter
 from pathlib import Path
+from types import SimpleNamespace
 
 import payload
 from aged_bulk import KeySet
@@ -15,6 +16,7 @@ from outcome import check
 from s3 import Credentials
 from server import binary, clean_environment
 from shifted import ShiftedClient, shifted_environment
+from swift_api import Account
 
 TENANTS = ("default", "acme", "globex")
 # Every tenant has these buckets. In MIXED they also use the same keys.
@@ -38,6 +40,7 @@ class Store:
         self.credentials = {}
         self.objects = {}  # (tenant, bucket, key) to bytes, or None once deleted; everything but the bulk
         self.writes = 0
+        self.swift_expiring = []  # keys of acme in MIXED; not empty once Swift has been used
         wide = min(WIDE_OBJECTS, objects * 4 // 5) // len(TENANTS)
         small = -(-objects // len(TENANTS)) - wide
         sets = [KeySet(tenant, f"{tenant}/wide/", WIDE_BYTES, WIDE_BYTES, wide, wide) for tenant in TENANTS]
@@ -46,7 +49,7 @@ class Store:
         table_size = max(64 * KIB, len(TENANTS) * (wide * WIDE_BYTES + small * 500) // TABLES_WANTED)
         # Variables rather than flags: a release that does not know them still starts.
         environment = [f"GABION_METADATA_TABLE_SIZE={table_size}", f"GABION_METADATA_OPEN_FILES={OPEN_FILES}"]
-        self.cluster = Cluster(directory / "cluster", nodes=1, drives_per_node=3, environment=environment)
+        self.cluster = Cluster(directory / "cluster", nodes=1, drives_per_node=3, environment=environment, patience=self.scale)
 
     @property
     def patience(self):
@@ -59,6 +62,9 @@ class Store:
     def client(self, tenant, node="n1"):
         plain = self.cluster.s3(node)
         return ShiftedClient(plain.host, plain.port, self.credentials[tenant], self.shift)
+
+    def swift(self, tenant, node="n1"):
+        return Account.of(SimpleNamespace(endpoint=self.cluster.nodes[node]["endpoint"]), self.credentials[tenant])
 
     def bench(self, keys, *arguments):
         """Runs `gabion bench` on a set of keys and returns its report."""

@@ -15,7 +15,7 @@ class Reader:
     """One connection for each tenant, as a client keeps it: the server's per-thread and per-connection state is reused."""
 
     def __init__(self, store, node):
-        self.store = store
+        self.store, self.node = store, node
         self.clients = {tenant: store.client(tenant, node) for tenant in TENANTS}
         self.sample = min(SAMPLE_MAX, 30 * store.scale)  # for each set of keys and pattern
         self.reads = 0
@@ -118,8 +118,25 @@ def copies(reader):
             reader.expect(tenant, COPIES, f"of/{key}", data)
 
 
+def through_swift(reader):
+    """The exact counts of the bulk containers, and the objects that Swift wrote."""
+    store = reader.store
+    if not store.swift_expiring:
+        return
+    for tenant in TENANTS:
+        account = store.swift(tenant, reader.node)
+        live = sum(keys.live for keys in store.bulk.values() if keys.tenant == tenant)
+        counted = succeed(account.request, "HEAD", BULK).headers["x-container-object-count"]
+        check_equal(int(counted), live, f"the object count of {tenant}:{BULK}")
+        for (owner, bucket, key), data in store.objects.items():
+            if owner == tenant and "swift" in key:
+                answer = retried(account.request, "GET", f"{bucket}/{key}")
+                reader.reads += 1
+                check(answer.body == data if data else answer.status == 404, f"Swift's GET of {bucket}/{key}: {answer}")
+
+
 # The first finds the most tables cold: a listing caches the rows of objects and leaves their manifests on the drive.
-PATTERNS = (list_then_get, hot_key, missing_keys, copies, all_sizes)
+PATTERNS = (list_then_get, hot_key, missing_keys, copies, all_sizes, through_swift)
 
 
 def report(problems, what, reads):

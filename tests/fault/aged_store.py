@@ -8,6 +8,7 @@ To add a round, write a function that changes the store and its model, and list 
 through. Read patterns are in aged_reads.py.
 """
 
+import json
 import os
 import sys
 import threading
@@ -63,6 +64,28 @@ def kill(store):
     key, data = unanswered[0]
     if retried(store.client("acme").get, MIXED, key).body == data:
         store.objects["acme", MIXED, key] = data
+
+
+def use_swift(store):
+    """A large object, a symlink, and an object that expires when the clock is moved. Later rounds also read through Swift."""
+    account = store.swift("acme")
+
+    def put(key, data, headers=None):
+        account.must("PUT", f"{MIXED}/{key}", headers, data)
+        store.objects["acme", MIXED, key] = data
+        return data
+
+    segments = {f"swift/segment-{size}": size for size in (200, SIZES[-1], SIZES[-3])}
+    whole = b"".join(put(key, store.content("acme", MIXED, key, size)) for key, size in segments.items())
+    manifest = json.dumps([{"path": f"/{MIXED}/{key}"} for key in segments])
+    account.must("PUT", f"{MIXED}/swift/large", body=manifest, query="multipart-manifest=put")
+    store.objects["acme", MIXED, "swift/large"] = whole
+    target = "swift/segment-200"
+    etag = account.must("HEAD", f"{MIXED}/{target}").headers["etag"]
+    account.must("PUT", f"{MIXED}/swift/link", {"X-Symlink-Target": f"{MIXED}/{target}", "X-Symlink-Target-Etag": etag}, b"")
+    store.objects["acme", MIXED, "swift/link"] = store.objects["acme", MIXED, target]
+    put("expiring-by-swift", store.content("acme", MIXED, "expiring-by-swift", 40_000), {"X-Delete-After": str(50 * 86400)})
+    store.swift_expiring.append("expiring-by-swift")
 
 
 def split_in_half(store, keys):
@@ -132,8 +155,8 @@ def move_clock(store):
     store.shift += LATER
     restart(store, [f"{name}={value}" for name, value in shifted_environment(store.shift).items()])
     client = store.client("acme")
-    wait_until(lambda: not client.list(MIXED, "expiring/"), store.patience, "the lifecycle rule is applied", step=0.2)
-    store.objects.update({("acme", MIXED, key): None for key in expiring})
+    wait_until(lambda: not client.list(MIXED, "expiring"), store.patience, "the expired objects are deleted", step=0.2)
+    store.objects.update({("acme", MIXED, key): None for key in expiring + store.swift_expiring})
     succeed(client.request, "DELETE", "/locked/record", version)
 
     def key_destroyed():
@@ -204,6 +227,7 @@ def deep_scrub(store):
 
 ROUNDS = (
     kill,
+    use_swift,
     split_range,
     rotate_keys,
     delete_most,

@@ -11,10 +11,11 @@ from server import ROOT
 
 def send(server, method, target, headers=None, body=None):
     """One request on a new connection. A body that is an iterator is sent in chunks."""
-    if server.scheme == "https":
-        connection = http.client.HTTPSConnection("127.0.0.1", server.port, timeout=120, context=unverified_tls())
+    url = urllib.parse.urlsplit(server.endpoint)
+    if url.scheme == "https":
+        connection = http.client.HTTPSConnection(url.netloc, timeout=120, context=unverified_tls())
     else:
-        connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=120)
+        connection = http.client.HTTPConnection(url.netloc, timeout=120)
     try:
         connection.request(method, target, body, headers or {})
         response = connection.getresponse()
