@@ -1,7 +1,8 @@
 // The package oidc-provider on loopback, with a user who is whoever he says. Prints its address; GET /login?as=NAME&client=CLIENT
 // goes through the whole flow as a browser does and answers with the ID token.
 import { generateKeyPairSync } from 'node:crypto';
-import { createServer } from 'node:http';
+import { createServer, get } from 'node:http';
+import { text } from 'node:stream/consumers';
 import Provider from 'oidc-provider';
 
 const back = 'https://app.example.com/back';
@@ -48,13 +49,15 @@ async function login(name, client) {
   let next = `${url}/auth?${query}`;
   while (!next.startsWith(back)) {
     const cookie = [...cookies].map(([n, v]) => `${n}=${v}`).join('; ');
-    const answer = await fetch(next, { redirect: 'manual', headers: { cookie } });
-    for (const set of answer.headers.getSetCookie()) {
+    // Not fetch(): in Debian 12's Node.js it cannot list the cookies.
+    const answer = await new Promise((resolve, reject) => get(next, { headers: { cookie } }, resolve).on('error', reject));
+    const body = await text(answer);
+    for (const set of answer.headers['set-cookie'] ?? []) {
       const [, n, v] = set.match(/^([^=]+)=([^;]*)/);
       if (v) cookies.set(n, v); else cookies.delete(n);
     }
-    const location = answer.headers.get('location');
-    if (!location) throw new Error(`${answer.status} at ${next}: ${await answer.text()}`);
+    const { location } = answer.headers;
+    if (!location) throw new Error(`${answer.statusCode} at ${next}: ${body}`);
     next = new URL(location, url).href;
   }
   const token = new URLSearchParams(new URL(next).hash.slice(1)).get('id_token');
