@@ -12,7 +12,7 @@ using namespace gabion::gateway;
 
 namespace {
 
-struct OneTenant final : iam::CredentialSource {
+struct OneTenant final : iam::FixedCredentials {
   std::optional<iam::Credential> find(std::string_view, std::string_view) const override { return std::nullopt; }
   bool has_tenant(std::string_view name) const override { return name == "acme"; }
 };
