@@ -14,6 +14,8 @@ using Level = std::uint32_t;
 inline constexpr Level kLevelBoundRows = 1;
 // Also level 1: what the Swift API stores (links, expiry, attributes, documents), counts of buckets, and listings in reverse.
 inline constexpr Level kLevelSwift = 1;
+// Also level 1: disks, and the mark that trimming leaves in a journal.
+inline constexpr Level kLevelDisks = 1;
 
 inline constexpr Level kNewestLevel = 1;
 

@@ -24,6 +24,11 @@
 namespace gabion::metadata {
 
 using BucketId = std::uint64_t;
+// A disk is a versioned bucket with real folders: see docs/design/disks.md.
+inline constexpr BucketId kDiskBit = BucketId{1} << 48;
+constexpr bool is_disk(BucketId bucket) { return (bucket & kDiskBit) != 0; }
+class TreeRequest;  // tree.proto
+class TreePage;
 // Group 0 has the cluster's state and the directory of buckets; and keys like any other, as far as they were not split off.
 using GroupId = std::uint32_t;
 inline constexpr GroupId kRootGroup = 0;

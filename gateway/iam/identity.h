@@ -38,6 +38,7 @@ struct Identity {
   // for the whole tenant, is here for root alone.
   std::vector<std::string> principals;
   std::vector<PolicyPtr> policies;      // attached, inline, of its groups: one of them must allow
+  std::vector<std::string> groups;      // ids of the user's groups
   PolicyPtr boundary;                   // must allow as well; nullptr: there is none
   std::vector<PolicyPtr> session;       // each must allow as well; of sessions and service accounts
   std::optional<WallMicros> mfa_us;     // when the second factor was shown

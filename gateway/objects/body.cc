@@ -19,7 +19,7 @@ s3::BodyPromise promise_of(const PlainBodyOptions& options) {
 
 s3::PayloadOptions digests_of(const PlainBodyOptions& options) {
   s3::PayloadOptions out;
-  out.default_checksum = metadata::CRC64NVME;
+  out.default_checksum = options.checksum;
   out.compute_md5 = true;
   out.lanes = options.lanes;
   return out;

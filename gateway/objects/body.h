@@ -33,6 +33,7 @@ struct PlainBodyOptions {
   std::optional<std::uint64_t> length;  // IncompleteBody if the source has another one
   std::optional<std::string> md5;       // raw; BadDigest if the content has another one
   s3::Md5Lanes* lanes = nullptr;        // Layer::md5_lanes()
+  metadata::ChecksumAlgorithm checksum = metadata::CRC64NVME;
 };
 
 // Returns the next bytes, valid until its next call; empty at the end.

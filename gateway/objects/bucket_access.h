@@ -39,6 +39,7 @@ struct PublicAccessBlock {
 
 struct Acl;
 class Container;
+class Members;
 
 // Everything that says who may use a bucket.
 struct BucketAccess {
@@ -48,6 +49,7 @@ struct BucketAccess {
   Ownership ownership = Ownership::bucket_owner_enforced;
   PublicAccessBlock block;
   std::shared_ptr<const Container> container;    // Swift's settings; nullptr: it has none
+  std::shared_ptr<const Members> members;        // of a disk; nullptr: it has none
 };
 
 // Whether the bucket takes the ACL, for itself or one of its objects: AccessControlListNotSupported, or AccessDenied for a public

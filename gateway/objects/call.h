@@ -161,6 +161,7 @@ class Call {
   bool agrees_to_pay = false;                // for buckets where the requester pays
   OpaqueIds version_ids;                     // how callers see version ids
   TimePoint received;                        // when everything needed for authorization had arrived
+  std::string token;                         // on a disk: makes the call's change idempotent. See Disks::find_result()
   KnownBucket bucket;                        // set by Buckets::open(); its owner is charged, and its limits and access log apply
   mutable CallState state;
 };

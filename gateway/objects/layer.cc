@@ -9,7 +9,9 @@ Layer::Layer(Options options, metadata::Metadata& metadata, data::DataStore& dat
     : backend_(std::make_unique<Backend>(std::move(options), metadata, data, credentials, clock, rng, std::move(companions))),
       buckets(*backend_, backend_->documents),
       objects(*backend_),
-      uploads(*backend_) {}
+      uploads(*backend_),
+      disks(*backend_),
+      trees(*backend_) {}
 
 Layer::~Layer() = default;
 

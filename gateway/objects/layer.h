@@ -10,7 +10,9 @@
 #include "common/rng.h"
 #include "gateway/iam/credentials.h"
 #include "gateway/objects/buckets.h"
+#include "gateway/objects/disks.h"
 #include "gateway/objects/objects.h"
+#include "gateway/objects/trees.h"
 #include "gateway/objects/uploads.h"
 
 namespace gabion::gateway::audit {
@@ -33,6 +35,8 @@ struct Options {
   Ownership object_ownership = Ownership::bucket_owner_enforced;  // of new buckets that name none
   Duration list_patience = std::chrono::seconds(10);              // for a listing to find a key among deleted ones
   OpaqueIds version_ids;
+  bool home_disks = true;                // users get one at their first sign-in
+  std::uint32_t disk_history_days = 30;  // of new disks
 };
 
 // Whether `code` is the unused current code of the MFA device `serial`, which belongs to the caller or, for a root, to its
@@ -76,6 +80,8 @@ class Layer {
   const Buckets buckets;
   const Objects objects;
   const Uploads uploads;
+  const Disks disks;
+  const Trees trees;
 };
 
 }  // namespace gabion::gateway::objects

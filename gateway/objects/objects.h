@@ -130,6 +130,8 @@ struct Removal {
   std::optional<metadata::Preconditions> conditions;
   std::optional<std::uint64_t> if_size;
   std::optional<WallMicros> if_modified;
+  std::string deletion;   // on a disk: what is deleted with the same 16 bytes is one item of the trash
+  bool if_empty = false;  // on a disk: kFolderNotEmpty for a folder with children
 };
 
 struct RemoveOptions {

@@ -24,4 +24,20 @@ inline constexpr s3::ErrorCode kChangedMeanwhile{"ServiceUnavailable", 503, "Ple
 // A symlink or large object cannot be resolved: a loop, too many levels, or a target or segment that is missing or changed.
 inline constexpr s3::ErrorCode kBrokenLink{"InvalidObjectState", 409, "The object refers to other objects that cannot be read."};
 
+// Of disks.
+inline constexpr s3::ErrorCode kNoSuchDisk{"NoSuchDisk", 404, "The disk does not exist."};
+inline constexpr s3::ErrorCode kInvalidName{"InvalidName", 409, "A disk cannot have a file or folder of this name."};
+inline constexpr s3::ErrorCode kNameTaken{"NameTaken", 409, "Another file or folder has this name."};
+inline constexpr s3::ErrorCode kNodeMoved{"NodeMoved", 409, "Another file or folder is at this path now."};
+inline constexpr s3::ErrorCode kParentMoved{"ParentMoved", 409, "The folder was moved or deleted."};
+inline constexpr s3::ErrorCode kNodeIdTaken{"NodeIdTaken", 409, "Another file or folder has this id."};
+inline constexpr s3::ErrorCode kStaleRevision{"StaleRevision", 412, "The file or folder has another revision now."};
+inline constexpr s3::ErrorCode kFolderNotEmpty{"FolderNotEmpty", 409, "The folder is not empty."};
+inline constexpr s3::ErrorCode kMoveIntoItself{"MoveIntoItself", 409, "A folder cannot be moved or copied into itself."};
+inline constexpr s3::ErrorCode kPathTooLong{"PathTooLong", 409, "A path in the folder would be longer than 1024 bytes."};
+inline constexpr s3::ErrorCode kRepeated{"Repeated", 409, "An operation with this token was carried out already."};
+inline constexpr s3::ErrorCode kNotOnDisks{"NotSupportedOnDisks", 409, "A disk does not support this."};
+inline constexpr s3::ErrorCode kCursorExpired{"CursorExpired", 410, "The changes since this cursor are no longer kept."};
+inline constexpr s3::ErrorCode kForeignCursor{"ForeignCursor", 410, "The cursor is not one of this disk."};
+
 }  // namespace gabion::gateway::objects

@@ -44,6 +44,7 @@ struct CompleteOptions {
   std::vector<PartToComplete> parts;
   std::optional<metadata::Preconditions> conditions;
   std::optional<CustomerKey> customer_key;  // not needed, but checked if it is there
+  std::string target;                       // on a disk: the file's path, if its folder has moved since the upload began
   // The dialect's checks of the upload before its parts are compared, and of the object that it would become.
   std::function<Outcome<>(const metadata::Upload& upload)> check_upload;
   std::function<Outcome<>(const metadata::Version& version)> check_object;

@@ -13,7 +13,8 @@ namespace gabion::gateway::objects {
 
 struct WriteOptions {
   WriteOptions() = default;
-  // Only these fields count: content_type, headers, user_metadata, tags, link and delete_at_us.
+  // Only these fields count: content_type, headers, user_metadata, tags, link and delete_at_us. On a disk also the node,
+  // mtime_ns and mode of `entry`.
   metadata::Version attributes;
   std::optional<metadata::Preconditions> conditions;
   std::optional<std::string> canned_acl;    // a name that Acl::canned() knows

@@ -50,6 +50,8 @@ struct Question {
   std::string_view resource;  // ARN. Not looked at by trust policies
   const Caller& caller;       // not looked at by identity policies
   const Facts& facts;
+  // About every resource that begins with `resource`: an Allow counts if it covers all of them, a Deny if it could match any.
+  bool whole_prefix = false;
 };
 
 }  // namespace gabion::gateway::policy

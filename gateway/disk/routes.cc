@@ -1,0 +1,48 @@
+#include "gateway/disk/routes.h"
+
+#include "gateway/disk/openapi_text.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+task<Outcome<>> describe_api(const Service& /*service*/, Request& request) {
+  co_return co_await request.respond(json::parse(kOpenApiText));
+}
+
+using enum Route::Scope;
+
+constexpr Route kRoutes[] = {
+    {open, "GET", "openapi.json", "DescribeApi", "", describe_api},
+    {open, "POST", "login", "LogIn", "", log_in},
+    {caller, "GET", "devices", "ListDevices", "", list_devices},
+    {caller, "DELETE", "devices", "DeleteDevice", "id", delete_device},
+    {caller, "GET", "disks", "ListDisks", "", list_disks},
+    {caller, "POST", "disks", "CreateDisk", "", create_disk},
+    {disk, "GET", "settings", "GetSettings", "", get_settings},
+    {disk, "PUT", "settings", "PutSettings", "", put_settings},
+    {disk, "GET", "members", "ListMembers", "", list_members},
+    {disk, "PUT", "members", "PutMember", "", put_member},
+    {disk, "DELETE", "members", "DeleteMember", "user group id", delete_member},
+    {disk, "GET", "node", "GetNode", "node path", get_node},
+    {disk, "GET", "children", "ListChildren", "node path page limit", list_children},
+    {disk, "GET", "nodes", "ListNodes", "page limit", list_nodes},
+    {disk, "GET", "changes", "ListChanges", "cursor wait limit", list_changes},
+    {disk, "GET", "search", "Search", "q page limit", search_names},
+    {disk, "GET", "history", "ListHistory", "node path page limit", list_history},
+    {disk, "GET", "trash", "ListTrash", "page limit", list_trash},
+    {disk, "DELETE", "trash", "PurgeTrash", "path all", purge_trash},
+    {disk, "POST", "rewind", "Rewind", "", rewind_disk},
+    {disk, "POST", "operations", "RunOperations", "", run_operations},
+    {disk, "POST", "instant", "UploadInstantly", "", upload_instantly},
+    {disk, "PUT", "delta", "UploadDelta", "base base_revision size digest path if_revision mtime_ns mode upload part", upload_delta},
+    {disk, "GET", "zip", "DownloadZip", "node path", download_zip},
+    {disk, "GET", "links", "ListLinks", "page limit", list_links},
+    {disk, "POST", "links", "CreateLink", "", create_link},
+    {disk, "DELETE", "links", "DeleteLink", "id", delete_link},
+};
+
+}  // namespace
+
+std::span<const Route> all_routes() { return kRoutes; }
+
+}  // namespace gabion::gateway::disk

@@ -1,0 +1,55 @@
+// The routes of the disk API, as openapi.json describes them, and what they work on.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "gateway/disk/request.h"
+
+namespace gabion::gateway::iam::api {
+struct Backend;
+}
+namespace gabion::gateway::links {
+class Links;
+}
+
+namespace gabion::gateway::disk {
+
+// Everything here outlives the requests, and is thread-safe.
+struct Service {
+  const objects::Layer& layer;
+  const iam::api::Backend& accounts;
+  links::Links& links;
+};
+
+struct Route {
+  enum class Scope {
+    open,    // /_disk/v1/NAME, without a signature
+    caller,  // /_disk/v1/NAME, signed. The handler admits the call
+    disk,    // /_disk/v1/DISK/NAME, signed, and admitted by Disks::open()
+  };
+  using Handler = task<Outcome<>>(const Service& service, Request& request);
+
+  Scope scope;
+  std::string_view method, name;
+  std::string_view operation;   // in the audit log, the metrics and openapi.json
+  std::string_view parameters;  // the query parameters that it takes, separated by spaces
+  Handler* run;
+};
+
+std::span<const Route> all_routes();
+
+// reading.cc
+Route::Handler get_node, list_children, list_nodes, list_changes, search_names, list_history;
+// recovery.cc
+Route::Handler list_trash, purge_trash, rewind_disk;
+// operations.cc, instant.cc, delta.cc
+Route::Handler run_operations, upload_instantly, upload_delta;
+// disks.cc, members.cc
+Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member;
+// devices.cc
+Route::Handler log_in, list_devices, delete_device;
+// links.cc
+Route::Handler list_links, create_link, delete_link, download_zip;
+
+}  // namespace gabion::gateway::disk

@@ -1,0 +1,21 @@
+// Restoring and erasing what was deleted from a disk. `call` was admitted by Disks::open(). References must outlive the tasks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "gateway/files/files.h"
+
+namespace gabion::gateway::files {
+
+// Brings back the deleted file at `path`, or the folder with everything that was deleted with it. `deletion` names that deletion,
+// so that an interrupted restore can be finished; absent: the one that deleted `path`. Returns the restored file or folder.
+// kNameTaken if something else has its name now.
+task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion);
+
+// Erases the deleted files at and below `path` for good, with their history. An empty path is the whole trash. Returns the number
+// of versions that were erased.
+task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path);
+
+}  // namespace gabion::gateway::files

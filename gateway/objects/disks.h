@@ -1,0 +1,67 @@
+// Disks creates, lists and configures disks: versioned buckets with real folders. Their files are read and written with Objects
+// and Uploads, and navigated with Trees. Each operation authorizes itself. Thread-safe. References must outlive the tasks.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/task.h"
+#include "gateway/objects/call.h"
+#include "gateway/objects/members.pb.h"
+
+namespace gabion::gateway::objects {
+
+struct Backend;
+
+bool is_disk(const metadata::Bucket& bucket);
+
+struct NewDisk {
+  NewDisk() = default;
+
+  std::string name;                           // a valid S3 bucket name
+  std::optional<std::uint32_t> history_days;  // absent: Options::disk_history_days
+};
+
+struct VisibleDisk {
+  VisibleDisk() = default;
+
+  metadata::Bucket record;
+  std::string name;       // within its tenant
+  Role role = ROLE_NONE;  // what the caller may do to the disk as a whole, as a member or by policies
+  bool is_home = false;   // the caller's
+};
+
+class Disks {
+ public:
+  explicit Disks(const Backend& backend) : backend_(backend) {}
+
+  // Buckets::open() for a call whose operations will authorize themselves. kNoSuchDisk also for a bucket that is no disk.
+  task<Outcome<>> open(Call& call, const BucketRef& disk) const;
+
+  // The disks of the caller's tenant that the caller may list, by name. Admits the call if that has not happened.
+  task<Outcome<std::vector<VisibleDisk>>> list(Call& call) const;
+  // The same, after giving a user a home disk if it has none and may have one.
+  task<Outcome<std::vector<VisibleDisk>>> sign_in(Call& call) const;
+
+  // In the caller's tenant; needs s3:CreateBucket. A user becomes its manager. Admits the call and sets Call::bucket's record.
+  task<Outcome<>> create(Call& call, const NewDisk& disk) const;
+
+  // --- Of Call::bucket. ---
+
+  Role role(const Call& call) const;
+  task<Outcome<Members>> members(const Call& call) const;
+  // Applies `edit` to the newest members, again if another change came first.
+  task<Outcome<>> change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const;
+
+  // For how long deleted and overwritten files can be restored. Absent: its lifecycle rules do not say.
+  task<Outcome<std::optional<std::uint32_t>>> history_days(const Call& call) const;
+  task<Outcome<>> set_history_days(const Call& call, std::uint32_t days) const;
+
+ private:
+  const Backend& backend_;
+};
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,128 @@
+// Trees navigates and rearranges the disk in Call::bucket, and reads its change feed. A path is a key of the disk: that of a
+// folder ends with a slash, and the root's is empty. Each operation authorizes itself. Thread-safe. References must outlive the
+// tasks.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/task.h"
+#include "gateway/objects/call.h"
+#include "metadata/tree.pb.h"
+
+namespace gabion::gateway::objects {
+
+struct Backend;
+
+inline constexpr std::size_t kNodeIdBytes = 16;
+inline constexpr std::size_t kNameBytesMax = 255;
+inline constexpr std::size_t kEntriesPerPageMax = 10'000;
+
+// kInvalidName unless a disk can have a file or folder of this name.
+Outcome<> check_name(std::string_view name);
+// The same for each name of a path, which may end with a slash, and for its length.
+Outcome<> check_path(std::string_view path);
+// "a/b/" for "a/b/c" and "a/b/c/"; empty for what is in the root.
+std::string_view folder_of(std::string_view path);
+
+// A sequence as callers see it. A file's revision is also the S3 version id of its current version.
+std::string revision_text(const OpaqueIds& ids, std::uint64_t sequence);
+std::optional<std::uint64_t> parse_revision(const OpaqueIds& ids, std::string_view text);
+// 32 hexadecimal digits; "root" for the root, whose id is empty.
+std::string node_text(std::string_view node);
+std::optional<std::string> parse_node(std::string_view text);
+
+struct NodeRef {
+  NodeRef() = default;
+  static NodeRef by_id(std::string id);
+  static NodeRef by_path(std::string path);  // a folder's may lack the slash
+
+  std::optional<std::string> node;
+  std::string path;
+};
+
+// A file or folder: `state`, `path` and `version`. The version of a folder may have `delete_marker` set although it is live;
+// `state.deleted` tells.
+using Entry = metadata::TreeEntry;
+
+struct PageQuery {
+  PageQuery() = default;
+  explicit PageQuery(std::string page, std::size_t most = 1000) : token(std::move(page)), limit(most) {}
+
+  std::string token;  // EntryPage::next; empty: the first page
+  std::size_t limit = 1000;
+};
+
+struct EntryPage {
+  EntryPage() = default;
+
+  Entry subject;  // the folder or file that was asked about
+  std::vector<Entry> entries;
+  std::string next;    // opaque and URL-safe; empty: there is no more. A page may be short or empty and still have it
+  std::string cursor;  // of nodes(): the head of the feed when the page was read
+};
+
+struct ChangePage {
+  ChangePage() = default;
+
+  std::vector<metadata::JournalEntry> changes;  // each has `node`
+  std::string cursor;
+  bool more = false;
+};
+
+struct Move {
+  Move() = default;
+
+  std::string from, to;            // both end with a slash, or neither
+  metadata::Preconditions source;  // if_node and if_sequence pin what was looked up
+  metadata::Preconditions target;  // a file replaces a file unless these forbid it
+};
+
+class Trees {
+ public:
+  explicit Trees(const Backend& backend) : backend_(backend) {}
+
+  // A live file or folder, for a caller that may read or list its path. NoSuchKey.
+  task<Outcome<Entry>> find(const Call& call, const NodeRef& ref) const;
+  // The live children of a folder, in the order of their paths. A file has none.
+  task<Outcome<EntryPage>> children(const Call& call, const NodeRef& folder, const PageQuery& query) const;
+  // The same with those that were deleted and can be restored. A path may also name a deleted file or folder.
+  task<Outcome<EntryPage>> children_with_deleted(const Call& call, const NodeRef& folder, const PageQuery& query) const;
+  // All versions and deletions at a file's path, the newest first. The path may be that of a deleted file.
+  task<Outcome<EntryPage>> history(const Call& call, const NodeRef& file, const PageQuery& query) const;
+
+  // --- For a caller that may list the whole disk. ---
+
+  // All live nodes by id, without paths, so that moves hide none.
+  task<Outcome<EntryPage>> nodes(const Call& call, const PageQuery& query) const;
+  task<Outcome<EntryPage>> search(const Call& call, const std::string& text, const PageQuery& query) const;
+  // What can be restored. A folder stands for everything that was deleted with it.
+  task<Outcome<EntryPage>> trash(const Call& call, const PageQuery& query) const;
+  // Some live files with this raw SHA-256 checksum.
+  task<Outcome<std::vector<Entry>>> find_digest(const Call& call, const std::string& digest) const;
+  // The version that has the content of an earlier state; absent if it has expired.
+  task<Outcome<std::optional<Entry>>> find_content(const Call& call, const metadata::NodeState& state) const;
+  // kCursorExpired or kForeignCursor. Waits up to `wait` for a change, without its admission slot.
+  task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
+  // The cursor of a moment, or without one of the present. kCursorExpired.
+  task<Outcome<std::string>> cursor_at(const Call& call, std::optional<WallMicros> moment) const;
+
+  // --- Changes. Files and folders are created with Objects::put(), and deleted with Objects::remove(). ---
+
+  // Atomic, whatever is below a folder. Returns the new current version.
+  task<Outcome<metadata::Version>> move(const Call& call, const Move& move) const;
+  // Brings deleted files back by removing their delete markers, in one commit and with a result for each. Each entry has `marker`;
+  // at most 1,000. The caller needs the rights to read the versions and write the paths, but not to erase history.
+  task<Outcome<std::vector<Outcome<>>>> undelete(const Call& call, const std::vector<Entry>& files) const;
+  // The version that an earlier call of this caller with the same Call::token has committed; absent if none has.
+  task<Outcome<std::optional<metadata::Version>>> find_result(const Call& call) const;
+
+ private:
+  const Backend& backend_;
+};
+
+}  // namespace gabion::gateway::objects
