@@ -1,0 +1,104 @@
+// Links creates, lists and revokes the share links of a disk. Each call was admitted by Disks::open(). A creator sees and revokes
+// its own links, and a manager all links of the disk. Thread-safe. References must outlive the tasks.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/objects/call.h"
+#include "gateway/objects/trees.h"
+
+namespace gabion::gateway::links {
+
+using objects::Failure;
+using objects::Outcome;
+
+struct Service;
+
+inline constexpr WallMicros kDefaultLifetime = 7 * 86'400'000'000ULL;
+inline constexpr std::size_t kCodeBytesMin = 6, kCodeBytesMax = 128;
+inline constexpr std::size_t kLinksPerCreatorMax = 1000;  // on one disk
+// The caps of an upload link that was created without any.
+inline constexpr std::uint64_t kDefaultUploadFiles = 1000, kDefaultUploadBytes = 10 * GiB;
+
+inline constexpr s3::ErrorCode kNoSuchLink{"NoSuchLink", 404, "The link does not exist, has expired or was revoked."};
+inline constexpr s3::ErrorCode kLinksDisabled{"LinksDisabled", 403, "Share links are turned off on this server (disk.links)."};
+inline constexpr s3::ErrorCode kTooManyLinks{"TooManyLinks", 409, "A user can have at most 1000 links on a disk. Revoke some."};
+
+enum class Access : std::uint8_t { view, download, upload };
+std::string_view name_of(Access access);
+// Ignores case and surrounding spaces. InvalidArgument.
+Outcome<Access> parse_access(std::string_view text);
+
+struct NewLink {
+  NewLink() = default;
+
+  objects::NodeRef node;
+  Access access = Access::download;
+  std::optional<std::string> code;    // case and surrounding spaces do not count
+  std::optional<WallMicros> expires;  // absent: after kDefaultLifetime, unless `never_expires`
+  bool never_expires = false;
+  std::optional<std::uint64_t> max_downloads;         // only with Access::download
+  std::optional<std::uint64_t> max_files, max_bytes;  // only with Access::upload
+  std::string origin;                                 // "https://host:port" of the S3 port; used if disk.url is not set
+};
+
+// What a creator or manager is told of a link. The token and the code are not stored, and so are not here.
+struct Link {
+  Link() = default;
+
+  std::string id;
+  std::string node;                 // as objects::node_text() has it
+  std::optional<std::string> path;  // absent: the node is deleted, or the caller may not see it
+  bool is_folder = false;
+  Access access = Access::download;
+  bool has_code = false;
+  WallMicros created = 0;
+  std::string creator;  // the user's name at that time, or "root"
+  std::optional<WallMicros> expires;
+  bool expired = false;
+  std::optional<std::uint64_t> max_downloads, max_files, max_bytes;
+  std::uint64_t downloads = 0, uploaded_files = 0, uploaded_bytes = 0;
+  std::uint64_t wrong_codes = 0;
+};
+
+// As the disk API shows it.
+boost::json::object to_json(const Link& link);
+
+struct CreatedLink {
+  CreatedLink() = default;
+
+  Link link;
+  std::string url;  // contains the token: never log it
+};
+
+struct LinkPage {
+  LinkPage() = default;
+
+  std::vector<Link> links;  // by creator, then the oldest first
+  std::string next;         // empty: there is no more
+};
+
+class Links {
+ public:
+  explicit Links(const Service& service) : service_(service) {}
+
+  // The caller is a user or the root of the disk's tenant, and may itself do what the link allows.
+  task<Outcome<CreatedLink>> create(const objects::Call& call, const NewLink& wanted) const;
+  // At most 1,000 links a page. AccessDenied for a caller that has neither a role nor a link on the disk.
+  task<Outcome<LinkPage>> list(const objects::Call& call, const objects::PageQuery& query) const;
+  // kNoSuchLink also for a link that the caller may not see.
+  task<Outcome<>> revoke(const objects::Call& call, const std::string& id) const;
+
+  const Service& service() const { return service_; }
+
+ private:
+  const Service& service_;
+};
+
+}  // namespace gabion::gateway::links

@@ -1,0 +1,44 @@
+// NodeLinks assembles this gateway's share links: their pages under /_s/, and the sweep that deletes dead ones. Everything it is
+// given must outlive it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "common/metrics.h"
+#include "gateway/http/router.h"
+#include "gateway/links/links.h"
+#include "gateway/objects/layer.h"
+#include "server/config/config.h"
+
+namespace gabion::serve {
+
+class Storage;
+
+class NodeLinks {
+ public:
+  struct Needs {
+    const Config& config;
+    Storage& storage;
+    const gateway::objects::Layer& layer;
+    Clock& clock;
+    Rng& rng;
+    std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
+  };
+  NodeLinks(Needs needs, MetricsRegistry& registry);
+  ~NodeLinks();
+
+  gateway::links::Links& links();
+  // Also if disk.links is off: as an S3 request, a link would have its token written to the audit log.
+  void add_routes(gateway::http::Router& router);
+
+  void start(const Executor& executor);
+  task<void> stop();
+
+ private:
+  struct Parts;
+  const std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace gabion::serve
