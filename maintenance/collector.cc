@@ -161,6 +161,7 @@ task<Result<void>> Collector::clean_up_groups(Context ctx) {
   const TimePoint until = core_.deps.clock.now() + kCleanUpTime;
   metadata::Command trim;
   trim.mutable_trim_journal()->set_before_us(before(options_.journal_age));
+  trim.mutable_trim_journal()->set_disks_before_us(before(options_.disk_journal_age));
   trim.mutable_trim_journal()->set_limit(kRowsAtOnce);
   CO_CHECK(co_await commit_in(ctx, groups, std::move(trim), until));
   const bool trimmed = core_.deps.clock.now() < until;

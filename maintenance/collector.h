@@ -29,6 +29,7 @@ class Collector {
     Duration loan_age = metadata::kLoanAge;  // of manifests lent for a copy that was never ended
     Duration kept_age = std::chrono::hours(24);  // of blocks kept for a write that has neither committed nor ended since
     Duration journal_age = std::chrono::hours(7 * 24);  // who follows the journals has so long to hear of a change
+    Duration disk_journal_age = std::chrono::hours(90 * 24);  // for sync clients that were away, and for rewinding
     std::size_t batch = 1000;         // entries in one metadata command
     std::size_t round_batches = 128;  // batches in one round; bounds the memory
     // In a cluster: whether this node is the one that collects, and what the readers of all other gateways hold on to, as

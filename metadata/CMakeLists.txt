@@ -1,7 +1,8 @@
 # metadata: the replicated state machine over RocksDB and its log. The gateway includes metadata.h and records.pb.h only.
 gabion_protobuf(metadata_records SOURCES records.proto tree.proto remote/rpc.proto)
 
-gabion_component(metadata FOLDERS local log raft state store LINK common ring rocks metadata_records ${gabion_rocksdb} PkgConfig::raft)
+gabion_component(metadata FOLDERS local log raft state store
+                 LINK common ring rocks metadata_records ${gabion_rocksdb} PkgConfig::raft PkgConfig::utf8proc)
 
 # Metadata by RPC: the replicas on other nodes, routing to the leader, and this node's answers.
 gabion_component(metadata_remote FOLDERS remote LINK common metadata_cluster metadata_records)

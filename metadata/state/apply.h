@@ -7,6 +7,7 @@
 #include <unordered_set>
 
 #include "metadata/state/transaction.h"
+#include "metadata/state/tree_rows.h"
 
 namespace gabion::metadata::apply {
 
@@ -26,6 +27,7 @@ Result<CommandResult> create_bucket(Transaction& tx, const Step& step, CreateBuc
 Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBucket& command);
 Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& command);
 Result<CommandResult> rename_object(Transaction& tx, const Step& step, RenameObject& command);
+Result<CommandResult> move_node(Transaction& tx, const Step& step, const MoveNode& command);
 Result<CommandResult> delete_object(Transaction& tx, const Step& step, DeleteObject& command);
 Result<CommandResult> delete_objects(Transaction& tx, const Step& step, DeleteObjects& command);
 Result<CommandResult> create_upload(Transaction& tx, const Step& step, CreateUpload& command);
@@ -96,10 +98,11 @@ Result<bool> takes_bucket(Transaction& tx, BucketId id);
 // The refusal, or nullopt when the conditions hold for what there is; nullptr: nothing.
 std::optional<CommandResult> check_write(const Preconditions& conditions, const Version* current);
 
-// --- Versions: how they are stored is in stored_versions.cc alone ---
+// --- Versions: how they are stored is in stored_versions.cc, and for disks in tree.h ---
 struct StoredVersion {
   Version version;
   bool current = false;  // the newest of its key
+  tree::Walk walk = {};  // on a disk: where it is
 };
 // What there is of a key before a command puts a version on top of it.
 struct Predecessors {
@@ -107,6 +110,8 @@ struct Predecessors {
   std::optional<Version> null_version;  // that is not the current one, and goes
   bool replaces_current = false;        // the current one is a null version, and goes
   Versioning versioning = VERSIONING_NEVER;  // that decides it
+
+  tree::Walk walk;                           // on a disk: where the key leads
 
   // nullptr: nothing goes.
   const Version* replaced() const { return replaces_current ? &*current : null_version ? &*null_version : nullptr; }
@@ -119,12 +124,16 @@ Result<Predecessors> find_predecessors(Transaction& tx, BucketId bucket, const s
 // Makes `version` the current one: fills in its sequence, id and time, journals it, and removes what it takes the place of.
 Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version,
                          const Predecessors& before);
+// On a disk, `key` is a stored key here and in remove_version(), and a path elsewhere.
 Result<std::optional<Version>> current_version(Transaction& tx, BucketId bucket, std::string_view key);
+Result<std::optional<StoredVersion>> find_current(Transaction& tx, BucketId bucket, const std::string& key);
 // By its id, the empty one of the null version.
 Result<std::optional<StoredVersion>> find_version(Transaction& tx, BucketId bucket, const std::string& key,
                                                   const std::string& id);
 // It stays the version that it is, with other attributes.
 void write_version(Transaction& tx, BucketId bucket, const std::string& key, const StoredVersion& stored);
+// An entry with the sequence that was taken last, not yet written.
+JournalEntry journal_entry(Transaction& tx, const Step& step, const std::string& key, JournalKind kind, const Version& version);
 // Journals that a version has other attributes, where the command says how that came about.
 void note_change(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, const Version& version);
 // It is gone for good, and `next` is the current one from here on, where it was that.

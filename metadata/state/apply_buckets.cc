@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
 #include "ring/ring.h"
@@ -58,6 +59,10 @@ Result<void> discard_uploads(Transaction& tx, const Step& step, BucketId id) {
   return {};
 }
 
+void erase_trim_mark(Transaction& tx, BucketId id) {
+  if (tx.totals().level >= kLevelDisks) tx.erase(Table::other, keys::trim_mark(id));
+}
+
 Result<bool> is_within_quotas(Transaction& tx, const CreateBucket& command) {
   if (!command.has_owner_quota() && !command.has_maker_quota()) return true;
   const std::string prefix = keys::owned_buckets(command.owner());
@@ -108,12 +113,13 @@ Result<CommandResult> create_bucket(Transaction& tx, const Step& step, CreateBuc
   }
   TRY(const bool has_room, is_within_quotas(tx, command));
   if (!has_room) return refuse(TOO_MANY_BUCKETS);
-  bucket.set_id(step.index);
+  bucket.set_id(step.index | (command.disk() ? kDiskBit : 0));
+  bucket.set_home_of(command.home_of());
   bucket.set_name(command.name());
   bucket.set_created_us(step.time_us);
   bucket.set_owner(command.owner());
   bucket.set_maker(command.maker());
-  bucket.set_versioning(command.object_lock() ? VERSIONING_ENABLED : command.versioning());
+  bucket.set_versioning(command.object_lock() || command.disk() ? VERSIONING_ENABLED : command.versioning());
   bucket.set_object_lock(command.object_lock());
   for (Document& document : *command.mutable_documents()) {
     put_document(tx, step, bucket, document.kind(), std::move(*document.mutable_content()));
@@ -160,6 +166,7 @@ Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBuc
   tx.erase(Table::other, keys::owned_bucket(bucket.owner(), bucket.name()));
   erase_documents(tx, bucket);
   erase_count(tx, id);
+  erase_trim_mark(tx, id);
   if (closed_elsewhere) tx.put(Table::other, keys::deleted_bucket(id), {});
   tx.known_buckets().erase(id);
   --tx.totals().buckets;
@@ -191,6 +198,7 @@ Result<CommandResult> close_bucket(Transaction& tx, const Step& step, CloseBucke
     if (!access.gone()) retire_usage(tx, step, id, std::move(expired));
     access.set_gone(true);
     erase_count(tx, id);
+    erase_trim_mark(tx, id);
   } else {
     if (!tx.range()->covers(command.from(), command.to())) return refuse(MOVED);
     if (!access.closed() && access.generation() > command.generation()) return refuse(STALE, "generation");

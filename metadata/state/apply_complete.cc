@@ -3,6 +3,7 @@
 #include "common/crypto/crc.h"
 #include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -160,7 +161,13 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
   TRY(auto stored, find_upload(tx, command.bucket(), command.key(), command.upload_id()));
   if (!stored) return remembered(tx, command);
-  TRY(const Predecessors before, find_predecessors(tx, command.bucket(), command.key(), command.versioning()));
+  const std::string& key = command.target().empty() ? command.key() : command.target();
+  TRY(const Predecessors before, find_predecessors(tx, command.bucket(), key, command.versioning()));
+  Tree tree(tx, step, command.bucket());
+  if (is_disk(command.bucket())) {
+    TRY(auto obstacle, tree.check_addition(before, key, command.conditions(), stored->upload.attributes().entry().node()));
+    if (obstacle) return *std::move(obstacle);
+  }
   TRY(auto refusal, check_conditions(tx, command, *stored, before.visible()));
   if (refusal) return *std::move(refusal);
   if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
@@ -188,7 +195,8 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
     version.mutable_lock()->set_mode(command.version().lock().mode());
     version.mutable_lock()->set_until_us(command.version().lock().until_us());
   }
-  TRY_OK(add_version(tx, step, command.bucket(), command.key(), version, before));
+  TRY_OK(is_disk(command.bucket()) ? tree.add_version(before, key, version, false)
+                                   : add_version(tx, step, command.bucket(), key, version, before));
   forget(tx, std::move(forgettable));
   CommandResult result;
   result.mutable_version()->Swap(&version);

@@ -1,6 +1,7 @@
 // Deletions: of a key, which leaves a delete marker where the bucket keeps versions, and of one version for good.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/DeletingObjectVersions.html
 #include "metadata/state/apply.h"
+#include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -65,6 +66,30 @@ class Succession {
   std::unique_ptr<KvIterator> rows_;
 };
 
+// Removing a delete marker brings a file back, which needs its name.
+Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const DeleteObject& command, const StoredVersion& found,
+                                 const std::optional<Version>& next) {
+  Tree tree(tx, step, command.bucket());
+  if (next && !next->delete_marker() && found.version.delete_marker()) {
+    TRY(auto refusal, tree.check_names(found.walk, command.key()));
+    if (refusal) return refusal;
+  }
+  TRY_OK(tree.delete_version(found.walk, command.key(), found, next));
+  return Refusal();
+}
+
+// A disk gets no marker for what is not there.
+Result<CommandResult> move_to_trash(Transaction& tx, const Step& step, const DeleteObject& command, const Predecessors& before) {
+  if (auto refusal = Tree::check_nodes(before.walk, before.current, command.conditions())) return *std::move(refusal);
+  const Version* const live = before.current && tree::is_live(*before.current) ? &*before.current : nullptr;
+  if (auto refusal = check_deletion(command, live)) return *std::move(refusal);
+  if (live != nullptr && command.if_empty() && live->entry().live() != 0) return refuse(FOLDER_NOT_EMPTY);
+  if (before.visible() == nullptr) return CommandResult();
+  TRY(Version marker, Tree(tx, step, command.bucket()).add_marker(before, command.key(), command.deletion()));
+  TRY_OK(note_deletion(tx, command.bucket(), command.key()));
+  return with_version(marker);
+}
+
 Result<CommandResult> remove_for_good(Transaction& tx, const Step& step, const DeleteObject& command, Succession& succession) {
   TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
@@ -76,9 +101,14 @@ Result<CommandResult> remove_for_good(Transaction& tx, const Step& step, const D
   if (!why.empty()) return refuse(LOCKED, why);
   std::optional<Version> next;
   if (found->current) {
-    TRY(next, succession.next(tx, command.bucket(), command.key()));
+    TRY(next, succession.next(tx, command.bucket(), is_disk(command.bucket()) ? found->walk.key : command.key()));
   }
-  TRY_OK(delete_version(tx, step, command.bucket(), command.key(), *found, next));
+  if (is_disk(command.bucket())) {
+    TRY(auto refusal, remove_from_disk(tx, step, command, *found, next));
+    if (refusal) return *std::move(refusal);
+  } else {
+    TRY_OK(delete_version(tx, step, command.bucket(), command.key(), *found, next));
+  }
   if (found->current && (!next || next->delete_marker())) TRY_OK(note_deletion(tx, command.bucket(), command.key()));
   return with_version(found->version);
 }
@@ -96,6 +126,7 @@ Result<CommandResult> remove_key(Transaction& tx, const Step& step, const Delete
   TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
   TRY(Predecessors before, find_predecessors(tx, command.bucket(), command.key(), command.versioning()));
+  if (is_disk(command.bucket())) return move_to_trash(tx, step, command, before);
   const Version* visible = before.visible();
   if (auto refusal = check_deletion(command, visible)) return *std::move(refusal);
   const bool keeps_versions = before.versioning != VERSIONING_NEVER;

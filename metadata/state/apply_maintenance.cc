@@ -1,8 +1,24 @@
 #include <algorithm>
+#include <map>
 
+#include "common/bytes.h"
+#include "metadata/level.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/journal_bounds.h"
 
 namespace gabion::metadata::apply {
+namespace {
+
+// False if the bucket was deleted, or is another group's as a whole.
+Result<bool> may_be_followed(Transaction& tx, BucketId bucket) {
+  if (!tx.range()->touches(bucket)) return false;
+  if (tx.range()->group == kRootGroup) return tx.exists(Table::other, keys::bucket_by_id(bucket));
+  BucketAccess access;
+  TRY_OK(tx.read(Table::other, keys::access(bucket), access));
+  return !access.gone();
+}
+
+}  // namespace
 
 Result<CommandResult> add_repairs(Transaction& tx, const Step& step, AddRepairs& command) {
   for (const RepairIntent& intent : command.intents()) {
@@ -68,13 +84,21 @@ Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoo
 // The oldest entries of each bucket, also of buckets that are gone.
 Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJournal& command) {
   std::vector<std::string> old;
+  std::map<BucketId, std::string> marks;
+  BucketId bucket = 0;
+  bool is_followed = false;
   TRY(const auto rows, tx.scan_queue(Table::journal, {}));
   while (rows->valid() && old.size() < command.limit()) {
     JournalEntry entry;
     if (!entry.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
       return Error(Errc::corrupt, "a journal entry is damaged");
     }
-    if (entry.time_us() < command.before_us()) {
+    if (const BucketId of_entry = load_be64(rows->key().data()); of_entry != bucket && tx.totals().level >= kLevelDisks) {
+      bucket = of_entry;
+      TRY(is_followed, may_be_followed(tx, bucket));
+    }
+    if (entry.time_us() < (is_followed && is_disk(bucket) ? command.disks_before_us() : command.before_us())) {
+      if (is_followed) marks[bucket] = encode_trim_mark(entry);
       old.emplace_back(rows->key());
       rows->next();
       continue;
@@ -88,6 +112,7 @@ Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJourna
   CommandResult result;
   result.set_more(old.size() == command.limit() && command.limit() != 0);
   for (std::string& key : old) tx.erase(Table::journal, std::move(key));
+  for (auto& [trimmed, mark] : marks) tx.put(Table::other, keys::trim_mark(trimmed), std::move(mark));
   return result;
 }
 

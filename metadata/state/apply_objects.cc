@@ -3,6 +3,7 @@
 #include "common/encoding.h"
 #include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -46,6 +47,11 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
   TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
   TRY(const Predecessors before, find_predecessors(tx, command.bucket(), command.key(), command.versioning()));
+  Tree tree(tx, step, command.bucket());
+  if (is_disk(command.bucket())) {
+    TRY(auto refusal, tree.check_addition(before, command.key(), command.conditions(), command.version().entry().node()));
+    if (refusal) return *std::move(refusal);
+  }
   if (auto refusal = check_write(command.conditions(), before.visible())) return *std::move(refusal);
   if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
   if (placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE);
@@ -71,7 +77,8 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
     version.set_manifest(step.made);
     TRY_OK(add_manifest(tx, step, command));
   }
-  TRY_OK(add_version(tx, step, command.bucket(), command.key(), version, before));
+  TRY_OK(is_disk(command.bucket()) ? tree.add_version(before, command.key(), version, command.new_folder())
+                                   : add_version(tx, step, command.bucket(), command.key(), version, before));
   CommandResult result;
   result.mutable_version()->Swap(&version);
   return result;

@@ -8,7 +8,7 @@ namespace {
 constexpr std::uint32_t kTrimAtOnce = 10'000;
 
 // In the order in which they go. Part of the format: Trimming has the number.
-enum Kind : std::uint32_t { kObjects = 1, kUploads, kCompletions, kAccess, kDirectory, kUsage, kCounts };
+enum Kind : std::uint32_t { kObjects = 1, kUploads, kCompletions, kAccess, kDirectory, kUsage, kCounts, kTrimMarks, kDisks };
 
 // Rows of one kind that are to go: at most so many, from where the command before stopped.
 struct Leftovers {
@@ -150,6 +150,19 @@ Result<std::string> trim_by_bucket(Transaction& tx, const std::string& prefix, c
   return std::move(found.next);
 }
 
+// No boundary lies inside a disk, so the bucket id in these rows decides whose they are.
+Result<std::string> trim_disk_indexes(Transaction& tx, const std::string& from, std::size_t limit) {
+  for (const std::string& prefix : keys::all_disk_indexes()) {
+    if (from >= keys::successor(prefix)) continue;
+    TRY(auto found, find_not_owned(tx, Table::other, prefix, from, limit));
+    if (found.rows.empty()) continue;
+    std::string next = after(found.rows.back());
+    for (std::string& row : found.rows) tx.erase(Table::other, std::move(row));
+    return next;
+  }
+  return std::string();
+}
+
 Result<std::string> trim(Transaction& tx, const Step& step, const Trimming& at, std::size_t limit) {
   switch (at.kind()) {
     case kObjects: return trim_objects(tx, step, at.next(), limit);
@@ -159,6 +172,8 @@ Result<std::string> trim(Transaction& tx, const Step& step, const Trimming& at, 
     case kDirectory: return trim_directory(tx, at.next(), limit);
     case kUsage: return trim_by_bucket(tx, keys::all_usage(), at.next(), limit);
     case kCounts: return trim_by_bucket(tx, keys::all_counts(), at.next(), limit);
+    case kTrimMarks: return trim_by_bucket(tx, keys::all_trim_marks(), at.next(), limit);
+    case kDisks: return trim_disk_indexes(tx, at.next(), limit);
     default: return Error(Errc::corrupt, "the split cleanup record is damaged");
   }
 }
@@ -179,7 +194,7 @@ Result<CommandResult> trim_range(Transaction& tx, const Step& step, TrimRange& c
   if (next.empty()) at.set_kind(at.kind() + 1);
   at.set_next(std::move(next));
   CommandResult result;
-  result.set_more(at.kind() <= (tx.totals().level >= kLevelSwift ? kCounts : kUsage));
+  result.set_more(at.kind() <= (tx.totals().level >= kLevelSwift ? kDisks : kUsage));
   if (result.more()) tx.write(Table::other, keys::trimming(), at);
   else tx.erase(Table::other, keys::trimming());
   return result;

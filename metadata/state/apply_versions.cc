@@ -17,11 +17,12 @@ std::string_view shortened(const Lock& old, const Lock& retention, WallMicros no
 
 Result<std::optional<StoredVersion>> find_changed(Transaction& tx, const ChangeVersion& command) {
   if (command.has_version_id()) return find_version(tx, command.bucket(), command.key(), command.version_id());
-  TRY(auto current, current_version(tx, command.bucket(), command.key()));
-  return current ? std::optional(StoredVersion{*std::move(current), true}) : std::nullopt;
+  return find_current(tx, command.bucket(), command.key());
 }
 
-void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& command, Version& version) {
+void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& command, StoredVersion& stored) {
+  Version& version = stored.version;
+  const std::string& key = is_disk(command.bucket()) ? stored.walk.key : command.key();
   ChangeVersion::Attributes& attributes = *command.mutable_attributes();
   if (attributes.has_content_type()) version.set_content_type(attributes.content_type());
   version.mutable_headers()->Swap(attributes.mutable_headers());
@@ -29,9 +30,9 @@ void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& comman
   if (attributes.has_link()) *version.mutable_link() = attributes.link();
   else version.clear_link();
   version.set_posted_us(std::max({step.time_us, version.modified_us(), version.posted_us()}));
-  unindex_expiry(tx, command.bucket(), command.key(), version);
+  unindex_expiry(tx, command.bucket(), key, version);
   version.set_delete_at_us(attributes.delete_at_us());
-  index_expiry(tx, step, command.bucket(), command.key(), version);
+  index_expiry(tx, step, command.bucket(), key, version);
 }
 
 }  // namespace
@@ -79,7 +80,7 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   if (command.has_tags()) version.mutable_tags()->Swap(command.mutable_tags()->mutable_tags());
   if (command.has_acl()) version.set_acl(std::move(*command.mutable_acl()));
   if (command.has_encryption()) version.set_encryption(std::move(*command.mutable_encryption()));
-  if (command.has_attributes()) replace_attributes(tx, step, command, version);
+  if (command.has_attributes()) replace_attributes(tx, step, command, *found);
   write_version(tx, command.bucket(), command.key(), *found);
   note_change(tx, step, command.bucket(), command.key(), version);
   CommandResult result;

@@ -1,6 +1,7 @@
 #include "metadata/state/expiry.h"
 
 #include "metadata/state/reads.h"
+#include "metadata/state/tree_reads.h"
 
 namespace gabion::metadata {
 namespace {
@@ -48,7 +49,12 @@ Result<ExpiredPage> reads::expired(const State& state, const ExpiredRequest& req
     }
     const std::string_view row = rows->key().substr(first.size());
     if (!state.range.owns(row)) continue;  // left by a split, until it is trimmed with its object
-    page.objects.push_back({load_be64(row.data()), std::string(row.substr(keys::kBucketSize)), load_be64(rows->value().data())});
+    const BucketId bucket = load_be64(row.data());
+    std::optional<std::string> key(row.substr(keys::kBucketSize));
+    if (is_disk(bucket)) {
+      TRY(key, path_of(state.store, bucket, row.substr(keys::kBucketSize)));
+    }
+    if (key) page.objects.push_back({bucket, *std::move(key), load_be64(rows->value().data())});
   }
   TRY_OK(rows->status());
   page.more = rows->valid();

@@ -19,7 +19,12 @@ constexpr char kExpiry = 'E';
 constexpr char kCopiesRefused = 'f';
 constexpr char kKeyFence = 'F';
 constexpr char kOwnRange = 'g';
+constexpr char kDigest = 'H';
 constexpr char kUncounted = 'i';
+constexpr char kTrimMark = 'j';
+constexpr char kNode = 'N';
+constexpr char kFolder = 'T';
+constexpr char kMovedContent = 'V';
 constexpr char kCount = 'o';
 constexpr char kOwnedBucket = 'O';
 constexpr char kCompleted = 'k';
@@ -49,6 +54,12 @@ constexpr std::uint64_t kEncryptedForClients = std::uint64_t{OpaqueIds::kHidden}
 
 std::string numbered(char kind, std::uint64_t number) {
   std::string out(1, kind);
+  append_be64(out, number);
+  return out;
+}
+
+std::string numbered_in(char kind, BucketId bucket, std::uint64_t number) {
+  std::string out = numbered(kind, bucket);
   append_be64(out, number);
   return out;
 }
@@ -213,6 +224,13 @@ std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32
 }
 
 std::string count(BucketId bucket) { return numbered(kCount, bucket); }
+std::string trim_mark(BucketId bucket) { return numbered(kTrimMark, bucket); }
+std::string node(BucketId disk, std::string_view id) { return in_bucket(kNode, disk, id); }
+std::string folder(BucketId disk, std::uint64_t number) { return numbered_in(kFolder, disk, number); }
+std::string digests(BucketId disk, std::string_view digest) { return in_bucket(kDigest, disk, digest); }
+std::string moved_content(BucketId disk, std::uint64_t content) { return numbered_in(kMovedContent, disk, content); }
+std::array<std::string, 4> all_disk_indexes() { return {{{kDigest}, {kNode}, {kFolder}, {kMovedContent}}}; }
+std::string all_trim_marks() { return {kTrimMark}; }
 std::string uncounted() { return {kUncounted}; }
 std::string expiry_from(WallMicros sweep_at) { return numbered(kExpiry, sweep_at); }
 std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key) {

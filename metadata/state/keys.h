@@ -2,9 +2,11 @@
 //
 // Objects: bucket id (big-endian) | object key | 0x00 for the current version, so that a listing is one scan. The others
 // follow it as ... | 0x00 | inverted sequence, the newest first. Object keys contain no 0x00. All that depends on how a
-// bucket's names map to rows goes through object_row() .. key_of_row(): the seam where trees come in.
+// bucket's names map to rows goes through object_row() .. key_of_row(): a disk has stored keys in
+// place of object keys (tree_rows.h).
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -95,6 +97,13 @@ std::string count(BucketId bucket);                                  // see coun
 std::string uncounted();
 std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key);  // see expiry.h
 std::string expiry_from(WallMicros sweep_at);                                    // the first row of this time or later
+std::string trim_mark(BucketId bucket);                                          // see journal_bounds.h
+// The indexes of a disk. The values of the first two are stored keys (tree_rows.h).
+std::string node(BucketId disk, std::string_view id);             // of each live file and folder
+std::string folder(BucketId disk, std::uint64_t number);          // of each folder that has a row
+std::string digests(BucketId disk, std::string_view digest);      // prefix; the node id of a live file follows
+std::string moved_content(BucketId disk, std::uint64_t content);  // the sequence and stored key of a version that was moved
+std::array<std::string, 4> all_disk_indexes();                    // their prefixes, ascending
 // Of a manifest that a command removed, from this one on.
 std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32_t first);
 std::string all_buckets();
@@ -121,6 +130,7 @@ std::string usage_of(BucketId bucket);
 std::string all_usage();
 std::string all_ended_usage();
 std::string all_counts();
+std::string all_trim_marks();
 
 // The parts of upload_order(): nullopt when it is not one.
 struct UploadOrder {

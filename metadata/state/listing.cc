@@ -2,6 +2,7 @@
 
 #include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/tree_view.h"
 #include "metadata/state/wire.h"
 
 namespace gabion::metadata::reads {
@@ -102,6 +103,10 @@ Result<bool> decode_listed(std::string_view row, ListedObject& out, bool attribu
 }
 
 Result<ObjectPage> list_objects(const State& state, const ListRequest& request) {
+  if (needs_view(state, request.bucket)) {
+    if (request.reverse) return not_in_reverse();
+    return through_view(state, request.bucket, TreeView::Rows::live, [&](const State& flat) { return list_objects(flat, request); });
+  }
   ObjectPage page;
   TRY(const Asked asked, asked_rows(state.range, request));
   if (request.limit == 0) return page;

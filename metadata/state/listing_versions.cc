@@ -1,5 +1,6 @@
 // All versions of keys, and one of them by its id.
 #include "metadata/state/listing.h"
+#include "metadata/state/tree_view.h"
 #include "metadata/state/wire.h"
 
 namespace gabion::metadata::reads {
@@ -32,12 +33,21 @@ Result<std::optional<Version>> find_version(const State& state, BucketId bucket,
   return found && version.version_id() == id ? std::optional(std::move(version)) : std::nullopt;
 }
 
+WallMicros superseded_in(std::string_view disk_entry) {
+  WireReader reader(disk_entry);
+  for (Field field; reader.next(field);) {
+    if (field.number == DiskEntry::kSupersededUsFieldNumber) return field.value;
+  }
+  return 0;
+}
+
 Result<void> decode_version(std::string_view row, ListedVersion& out, bool attributes) {
   TRY(const bool present, decode_listed(row, out, attributes));
   out.delete_marker = !present;
   WireReader reader(row);
   for (Field field; reader.next(field);) {
     if (field.number == Version::kVersionIdFieldNumber) out.version_id = field.bytes;
+    if (field.number == Version::kEntryFieldNumber) out.superseded = superseded_in(field.bytes);
   }
   return {};
 }
@@ -126,6 +136,10 @@ Result<VersionPage> list_versions_backward(const State& state, const Names& name
 }  // namespace
 
 Result<VersionPage> list_versions(const State& state, const ListVersionsRequest& request) {
+  if (needs_view(state, request.bucket)) {
+    if (request.reverse) return not_in_reverse();
+    return through_view(state, request.bucket, TreeView::Rows::all, [&](const State& flat) { return list_versions(flat, request); });
+  }
   VersionPage page;
   TRY(const Asked asked, asked_rows(state.range, request));
   if (request.limit == 0) return page;
@@ -160,7 +174,7 @@ Result<VersionPage> list_versions(const State& state, const ListVersionsRequest&
     TRY_OK(decode_version(rows->value(), version, request.attributes));
     version.key = key;
     version.current = current;
-    if (!current) version.superseded = newer_of == key ? newer_since : version.modified;
+    if (!current && version.superseded == 0) version.superseded = newer_of == key ? newer_since : version.modified;
     newer_since = version.modified;
     newer_of = key;
     if (!listed_before) {
@@ -179,6 +193,10 @@ Result<Object> version(const State& state, BucketId bucket, std::string_view key
                        Metadata::With with, ReadMode mode) {
   if (!state.range.owns(bucket, key)) {
     return Error(Errc::moved, fmt::format("group {} does not have this key", state.range.group));
+  }
+  if (needs_view(state, bucket)) {
+    return through_view(state, bucket, TreeView::Rows::all,
+                        [&](const State& flat) { return version(flat, bucket, key, version_id, with, mode); });
   }
   std::uint64_t seen = 0;
   for (int i = 0; i < kVersionRereads; ++i) {

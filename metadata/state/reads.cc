@@ -4,7 +4,9 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/bound_rows.h"
+#include "metadata/state/journal_bounds.h"
 #include "metadata/state/stored_usage.h"
+#include "metadata/state/tree_view.h"
 
 namespace gabion::metadata::reads {
 namespace {
@@ -111,6 +113,9 @@ Result<Manifest> manifest(const KvStore& store, ManifestId id, ReadMode mode) {
 
 Result<Object> object(const State& state, BucketId bucket, std::string_view key, Metadata::With with, ReadMode mode) {
   TRY_OK(check_owned(state.range, bucket, key));
+  if (needs_view(state, bucket)) {
+    return through_view(state, bucket, TreeView::Rows::all, [&](const State& flat) { return object(flat, bucket, key, with, mode); });
+  }
   const std::string row = keys::object_row(bucket, key);
   std::uint64_t seen = 0;
   for (int i = 0; i < kRereads; ++i) {
@@ -168,16 +173,21 @@ Result<PartPage> list_parts(const State& state, BucketId bucket, std::string_vie
 }
 
 // Entries of keys that went to another group, or came from one, stay until they are trimmed: that group has them too.
-Result<std::vector<JournalEntry>> journal(const State& state, BucketId bucket, std::uint64_t after, std::size_t limit) {
-  std::vector<JournalEntry> out;
-  if (after == UINT64_MAX) return out;
-  const auto rows = state.store.iterate(Table::journal, keys::successor(keys::rows_from(bucket, {})));
+Result<JournalPage> journal(const State& state, BucketId bucket, std::uint64_t after, std::size_t limit) {
+  JournalPage page;
+  std::vector<JournalEntry>& out = page.entries;
+  if (after == UINT64_MAX) limit = 0;
+  const auto store = state.store.snapshot();
+  const auto rows = store->iterate(Table::journal, keys::successor(keys::rows_from(bucket, {})));
   for (rows->seek(keys::journal(bucket, after + 1)); rows->valid() && out.size() < limit; rows->next()) {
     TRY_OK(decode(rows->value(), out.emplace_back()));
     if (!state.range.owns(bucket, out.back().key())) out.pop_back();
   }
   TRY_OK(rows->status());
-  return out;
+  TRY(const JournalBounds bounds, journal_bounds(*store, bucket));
+  page.trimmed = bounds.trimmed;
+  page.head = bounds.head;
+  return page;
 }
 
 Result<std::vector<RepairIntent>> repairs(const KvStore& store, std::string_view after_block, std::size_t limit) {

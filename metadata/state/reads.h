@@ -13,6 +13,7 @@ namespace gabion::metadata::reads {
 struct State {
   const KvStore& store;
   const GroupRange& range;
+  bool is_view = false;  // the store presents a disk as a flat bucket: see tree_view.h
 };
 
 Result<Bucket> bucket(const State& state, std::string_view name, ReadMode mode);
@@ -30,7 +31,7 @@ Result<VersionPage> list_versions(const State& state, const ListVersionsRequest&
 Result<UploadPage> list_uploads(const State& state, const ListUploadsRequest& request);
 Result<PartPage> list_parts(const State& state, BucketId bucket, std::string_view key, std::string_view upload_id,
                             std::uint32_t after, std::size_t limit);
-Result<std::vector<JournalEntry>> journal(const State& state, BucketId bucket, std::uint64_t after, std::size_t limit);
+Result<JournalPage> journal(const State& state, BucketId bucket, std::uint64_t after, std::size_t limit);
 Result<std::vector<RepairIntent>> repairs(const KvStore& store, std::string_view after_block, std::size_t limit);
 Result<std::vector<Doomed>> doomed(const KvStore& store, ManifestId after, std::size_t limit);
 Result<std::vector<Metadata::ListedManifest>> manifests(const KvStore& store, ManifestId after, std::size_t limit);

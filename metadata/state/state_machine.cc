@@ -13,6 +13,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kDeleteBucket: return apply::delete_bucket(tx, step, *command.mutable_delete_bucket());
     case Command::kPutObject: return apply::put_object(tx, step, *command.mutable_put_object());
     case Command::kRenameObject: return apply::rename_object(tx, step, *command.mutable_rename_object());
+    case Command::kMoveNode: return apply::move_node(tx, step, command.move_node());
     case Command::kDeleteObject: return apply::delete_object(tx, step, *command.mutable_delete_object());
     case Command::kDeleteObjects: return apply::delete_objects(tx, step, *command.mutable_delete_objects());
     case Command::kCreateUpload: return apply::create_upload(tx, step, *command.mutable_create_upload());
@@ -65,7 +66,12 @@ Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& 
   if (level_needed(command) > tx.totals().level) return apply::refuse(STALE, "level");
   TRY(const bool fenced, apply::brings_fenced_key(tx, command));
   if (fenced) return apply::refuse(STALE, "key");
-  return dispatch(tx, step, command);
+  if (command.token().empty()) return dispatch(tx, step, command);
+  TRY(const auto earlier, apply::find_remembered(tx, command.token()));
+  if (earlier) return apply::refuse(REPEATED);
+  TRY(CommandResult result, dispatch(tx, step, command));
+  if (result.outcome() == APPLIED) TRY_OK(apply::remember(tx, command.token(), result.SerializeAsString()));
+  return result;
 }
 
 // Whether an encoded command may be one that splits a range: asked for each that is applied.

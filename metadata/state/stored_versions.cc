@@ -6,6 +6,7 @@
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/expiry.h"
+#include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -22,22 +23,7 @@ std::string row_of(BucketId bucket, std::string_view key, const StoredVersion& s
 
 void journal(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, JournalKind kind,
              const Version& version) {
-  JournalEntry entry;
-  entry.set_sequence(tx.totals().sequence);
-  entry.set_time_us(step.time_us);
-  entry.set_kind(kind);
-  entry.set_key(key);
-  entry.set_size(version.size());
-  entry.set_etag(version.etag());
-  entry.set_etag_parts(version.etag_parts());
-  if (!version.version_id().empty()) entry.set_version_id(version.version_id());
-  if (step.origin != nullptr) {
-    tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
-    entry.set_order(tx.totals().order);
-    if (!version.storage_class().empty()) entry.set_storage_class(version.storage_class());
-    if (step.origin->ByteSizeLong() != 0) *entry.mutable_origin() = *step.origin;
-  }
-  tx.write(Table::journal, keys::journal(bucket, entry.sequence()), entry);
+  tx.write(Table::journal, keys::journal(bucket, tx.totals().sequence), journal_entry(tx, step, key, kind, version));
 }
 
 // The current version is to be one of the others.
@@ -72,17 +58,8 @@ Result<std::optional<Version>> null_version_aside(Transaction& tx, BucketId buck
   return std::optional(std::move(version));
 }
 
-}  // namespace
-
-Result<std::optional<Version>> current_version(Transaction& tx, BucketId bucket, std::string_view key) {
-  Version version;
-  TRY(const bool found, tx.read(Table::objects, keys::object_row(bucket, key), version));
-  if (!found) return std::optional<Version>();
-  return std::optional<Version>(std::move(version));
-}
-
-Result<std::optional<StoredVersion>> find_version(Transaction& tx, BucketId bucket, const std::string& key,
-                                                  const std::string& id) {
+Result<std::optional<StoredVersion>> find_stored(Transaction& tx, BucketId bucket, const std::string& key,
+                                                 const std::string& id) {
   TRY(auto current, current_version(tx, bucket, key));
   if (current && current->version_id() == id) return std::optional(StoredVersion{*std::move(current), true});
   std::optional<Version> found;
@@ -97,8 +74,59 @@ Result<std::optional<StoredVersion>> find_version(Transaction& tx, BucketId buck
   return std::optional(StoredVersion{*std::move(found), false});
 }
 
+}  // namespace
+
+JournalEntry journal_entry(Transaction& tx, const Step& step, const std::string& key, JournalKind kind, const Version& version) {
+  JournalEntry entry;
+  entry.set_sequence(tx.totals().sequence);
+  entry.set_time_us(step.time_us);
+  entry.set_kind(kind);
+  entry.set_key(key);
+  entry.set_size(version.size());
+  entry.set_etag(version.etag());
+  entry.set_etag_parts(version.etag_parts());
+  if (!version.version_id().empty()) entry.set_version_id(version.version_id());
+  if (step.origin != nullptr) {
+    tx.totals().order = std::max(tx.totals().order + 1, step.time_us);
+    entry.set_order(tx.totals().order);
+    if (!version.storage_class().empty()) entry.set_storage_class(version.storage_class());
+    if (step.origin->ByteSizeLong() != 0) *entry.mutable_origin() = *step.origin;
+  }
+  return entry;
+}
+
+Result<std::optional<Version>> current_version(Transaction& tx, BucketId bucket, std::string_view key) {
+  Version version;
+  TRY(const bool found, tx.read(Table::objects, keys::object_row(bucket, key), version));
+  if (!found) return std::optional<Version>();
+  return std::optional<Version>(std::move(version));
+}
+
+Result<std::optional<StoredVersion>> find_version(Transaction& tx, BucketId bucket, const std::string& key,
+                                                  const std::string& id) {
+  if (!is_disk(bucket)) return find_stored(tx, bucket, key, id);
+  TRY(tree::Walk walk, Tree::walk(tx, bucket, key));
+  if (walk.key.empty() || id.empty()) return std::optional<StoredVersion>();
+  TRY(auto found, find_stored(tx, bucket, walk.key, id));
+  if (found) found->walk = std::move(walk);
+  return found;
+}
+
+Result<std::optional<StoredVersion>> find_current(Transaction& tx, BucketId bucket, const std::string& key) {
+  TRY(Predecessors found, find_predecessors(tx, bucket, key, VERSIONING_ENABLED));
+  if (!found.current) return std::optional<StoredVersion>();
+  return std::optional(StoredVersion{*std::move(found.current), true, std::move(found.walk)});
+}
+
 Result<Predecessors> find_predecessors(Transaction& tx, BucketId bucket, const std::string& key, Versioning versioning) {
   Predecessors before;
+  if (is_disk(bucket)) {
+    before.versioning = VERSIONING_ENABLED;
+    TRY(before.walk, Tree::walk(tx, bucket, key));
+    if (before.walk.key.empty()) return before;
+    TRY(before.current, current_version(tx, bucket, before.walk.key));
+    return before;
+  }
   before.versioning = versioning;
   TRY(before.current, current_version(tx, bucket, key));
   if (!before.current) return before;
@@ -140,7 +168,7 @@ Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, con
 }
 
 void write_version(Transaction& tx, BucketId bucket, const std::string& key, const StoredVersion& stored) {
-  tx.write(Table::objects, row_of(bucket, key, stored), stored.version);
+  tx.write(Table::objects, row_of(bucket, is_disk(bucket) ? stored.walk.key : key, stored), stored.version);
 }
 
 void note_change(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, const Version& version) {

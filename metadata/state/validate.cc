@@ -3,9 +3,11 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "common/bytes.h"
 #include "metadata/loans.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/state_machine.h"
+#include "metadata/state/validate_disks.h"
 
 namespace gabion::metadata {
 namespace {
@@ -115,6 +117,9 @@ Result<void> check_adopted(const google::protobuf::RepeatedPtrField<AdoptedManif
 // Where a range begins or ends: a bucket and a key, or nothing.
 Result<void> check_boundary(std::string_view row) {
   if (row.empty()) return {};
+  if (row.size() > keys::kBucketSize && is_disk(load_be64(row.data()))) {
+    return Error(Errc::invalid, "a boundary of a range lies inside a disk");
+  }
   if (row.size() < keys::kBucketSize || row.size() > keys::kBucketSize + kKeyMax ||
       row.find('\0', keys::kBucketSize) != std::string_view::npos) {
     return Error(Errc::invalid, "a boundary of a range is not a bucket and a key");
@@ -283,7 +288,11 @@ Result<void> validate(const Command& command) {
   if (!command.id().empty() && command.id().size() != kCommandIdSize) {
     return Error(Errc::invalid, "the id of a command is not 16 bytes");
   }
+  TRY_OK(validate_for_disks(command));
   switch (command.op_case()) {
+    case Command::kMoveNode:
+      TRY_OK(check_key(command.move_node().source()));
+      return check_key(command.move_node().key());
     case Command::kPutObject: return check_put(command.put_object());
     case Command::kCreateBucket: return check_new_bucket(command.create_bucket());
     case Command::kRenameObject: return check_rename(command.rename_object());
@@ -298,6 +307,7 @@ Result<void> validate(const Command& command) {
       return check_key(command.create_upload().upload().key());
     case Command::kPutPart: return check_part(command.put_part());
     case Command::kCompleteUpload:
+      if (!command.complete_upload().target().empty()) TRY_OK(check_key(command.complete_upload().target()));
       TRY_OK(check_upload_id(command.complete_upload().upload_id()));
       return check_key(command.complete_upload().key());
     case Command::kAbortUpload:
@@ -338,7 +348,7 @@ Result<void> validate(const Command& command) {
 Level level_needed(const Command& command) {
   switch (command.op_case()) {
     case Command::kSetClusterState: return command.set_cluster_state().state().level();
-    default: return needs_swift(command) ? kLevelSwift : 0;
+    default: return std::max(needs_swift(command) ? kLevelSwift : 0, needs_disks(command) ? kLevelDisks : 0);
   }
 }
 

@@ -1,0 +1,86 @@
+// Tree makes one command's changes to a disk. It keeps the folders, the indexes and the change feed consistent with the rows:
+// every live node has one live parent and one row in the node index, and every prefix of the feed is a valid tree.
+// A transaction cannot roll back, so a command calls the checks first. Internal to the state machine.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "metadata/state/apply.h"
+#include "metadata/state/tree_rows.h"
+
+namespace gabion::metadata::apply {
+
+using Refusal = std::optional<CommandResult>;
+
+class Tree {
+ public:
+  Tree(Transaction& tx, const Step& step, BucketId bucket) : tx_(tx), step_(step), bucket_(bucket) {}
+
+  // A walk is valid until something changes through another one.
+  static Result<tree::Walk> walk(Transaction& tx, BucketId bucket, std::string_view path);
+
+  // --- Checks. `current` is the first row at the path, if there is one. ---
+
+  // Preconditions.if_node and .if_parent.
+  static Refusal check_nodes(const tree::Walk& walk, const std::optional<Version>& current, const Preconditions& conditions);
+  // Whether something can become live at the path without a live file and a live folder sharing a name.
+  Result<Refusal> check_names(const tree::Walk& walk, const std::string& path);
+  // All checks for a new version of this node; an empty one is any.
+  Result<Refusal> check_addition(const Predecessors& before, const std::string& path, const Preconditions& conditions,
+                                 const std::string& node);
+
+  // --- Changes. ---
+
+  // As add_version() of flat buckets. See PutObject.new_folder.
+  Result<void> add_version(const Predecessors& before, const std::string& path, Version& version, bool new_folder);
+  // Deletes a file or an explicit folder, and returns its delete marker.
+  Result<Version> add_marker(const Predecessors& before, const std::string& path, const std::string& deletion);
+  // As delete_version() of flat buckets.
+  Result<void> delete_version(tree::Walk walk, const std::string& path, const StoredVersion& stored, std::optional<Version> next);
+  Result<CommandResult> move(const MoveNode& command);
+
+ private:
+  struct History;
+  struct Moving;
+
+  Result<std::optional<Version>> current_at(const std::string& key);
+  Result<bool> is_live_at(const std::string& key);
+  Result<std::string> free_node(const std::string& wanted);
+  void take_sequence(Version& version);
+  void write_row(const std::string& key, const Version& row);
+  void set_aside(const std::string& key, Version version);
+  void index(const std::string& key, Version& row);
+  void unindex(const std::string& key, const Version& row);
+  void write_entry(const JournalEntry& entry);
+  void note_implied(const tree::Walk& walk, std::size_t depth, std::string_view path);
+
+  // Makes every folder of the path live. The caller then adds a live child. `below`: the length of paths below the path.
+  Result<void> open_folders(tree::Walk& walk, const std::string& path, std::size_t below);
+  // The last folder of the walk has gained or lost a live or a stored child. Ends and removes the folders that this empties.
+  void count_child(tree::Walk& walk, std::string_view path, int live, int stored, const std::string& deletion);
+  // Replaces the first row of the path, and writes `entry` with the change of the node. Either row may be nullptr.
+  Result<void> set_current(tree::Walk& walk, const std::string& path, const Version* old, Version* now, JournalEntry entry);
+
+  Result<void> add_file(tree::Walk& walk, const std::string& path, const Version* old, Version& version);
+  Result<void> add_folder(tree::Walk& walk, const std::string& path, const Version* old, Version& version);
+  Version folder_marker(const Version& old, const std::string& deletion) const;
+  // A free name for the deleted folder at the path; empty if the paths below it would get too long.
+  Result<std::string> name_aside(const tree::Walk& walk, const std::string& path, const Version& folder);
+  void rename_aside(tree::Walk& walk, const Version& folder, const std::string& name);
+
+  Result<Refusal> plan_move(const MoveNode& command, Moving& moving);
+  Result<History> read_history(const std::string& key, const std::string& node);
+  void index_content(const std::string& key, Version& version);
+  Result<Version> move_file(const MoveNode& command, Moving& moving);
+  Result<Version> move_folder(const MoveNode& command, Moving& moving);
+  Result<void> leave_source(const MoveNode& command, bool keeps_rows);
+
+  Transaction& tx_;
+  const Step& step_;
+  const BucketId bucket_;
+};
+
+}  // namespace gabion::metadata::apply

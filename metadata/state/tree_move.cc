@@ -1,0 +1,179 @@
+// MoveNode. A folder is one row, whatever is below it. A file takes its newest versions along.
+#include <vector>
+
+#include "common/bytes.h"
+#include "metadata/state/counts.h"
+#include "metadata/state/keys.h"
+#include "metadata/state/tree.h"
+
+namespace gabion::metadata::apply {
+namespace {
+
+constexpr std::size_t kVersionsMovedMax = 1000;  // with the current one
+
+}  // namespace
+
+// The noncurrent versions at a file's path.
+struct Tree::History {
+  std::vector<Version> moving;     // those of its node
+  std::optional<Version> staying;  // the newest of the others
+};
+
+struct Tree::Moving {
+  tree::Walk from, to;
+  Version source;
+  std::optional<Version> target;  // the first row at the new path
+  std::string aside;              // the name that a deleted folder at the new path gets
+};
+
+Result<Refusal> Tree::plan_move(const MoveNode& command, Moving& moving) {
+  const std::string& path = command.key();
+  TRY(moving.from, walk(tx_, bucket_, command.source()));
+  TRY(auto source, current_at(moving.from.key));
+  if (auto refusal = check_nodes(moving.from, source, command.source_conditions())) return refusal;
+  if (!source || !tree::is_live(*source)) return Refusal(refuse(NO_SUCH_KEY));
+  if (auto refusal = check_write(command.source_conditions(), &*source)) return refusal;
+  moving.source = *std::move(source);
+  if (path.size() + moving.source.entry().longest() > tree::kPathMax) return Refusal(refuse(PATH_TOO_LONG));
+
+  TRY(moving.to, walk(tx_, bucket_, path));
+  TRY(moving.target, current_at(moving.to.key));
+  if (auto refusal = check_nodes(moving.to, moving.target, command.conditions())) return refusal;
+  const bool is_taken = moving.target && tree::is_live(*moving.target);
+  if (is_taken && tree::is_folder(path)) return Refusal(refuse(NAME_TAKEN, path));
+  if (auto refusal = check_write(command.conditions(), is_taken ? &*moving.target : nullptr)) return refusal;
+  if (is_taken) return Refusal();
+  if (moving.target && moving.target->entry().stored() != 0) {
+    TRY(moving.aside, name_aside(moving.to, path, *moving.target));
+    if (moving.aside.empty()) return Refusal(refuse(PATH_TOO_LONG));
+  }
+  return check_names(moving.to, path);
+}
+
+Result<Tree::History> Tree::read_history(const std::string& key, const std::string& node) {
+  History history;
+  TRY(const auto rows, tx_.scan(Table::objects, keys::version_row(bucket_, key, UINT64_MAX), keys::row_after_object(bucket_, key)));
+  for (std::size_t seen = 1; rows->valid() && (seen < kVersionsMovedMax || !history.staying); rows->next(), ++seen) {
+    Version version;
+    if (!version.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
+      return Error(Errc::corrupt, "a row of a disk is damaged");
+    }
+    if (seen < kVersionsMovedMax && version.entry().node() == node) {
+      history.moving.push_back(std::move(version));
+    } else if (!history.staying) {
+      history.staying = std::move(version);
+    }
+  }
+  TRY_OK(rows->status());
+  return history;
+}
+
+// The journal names a version by the path and the sequence that it was written with. This row says where it is now.
+void Tree::index_content(const std::string& key, Version& version) {
+  if (version.delete_marker()) return;
+  version.mutable_entry()->set_moved(true);
+  std::string place;
+  append_be64(place, version.sequence());
+  tx_.put(Table::other, keys::moved_content(bucket_, version.entry().content()), place + key);
+}
+
+// The source's folders are read again, as the target may share them.
+Result<void> Tree::leave_source(const MoveNode& command, bool keeps_rows) {
+  TRY(tree::Walk from, walk(tx_, bucket_, command.source()));
+  count_child(from, command.source(), -1, keeps_rows ? 0 : -1, {});
+  return {};
+}
+
+Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
+  const std::string& from = moving.from.key;
+  TRY(History history, read_history(from, moving.source.entry().node()));
+  TRY_OK(open_folders(moving.to, command.key(), 0));
+  const std::string& to = moving.to.key;
+  const Version* const target = moving.target ? &*moving.target : nullptr;
+  const bool replaces = target != nullptr && tree::is_live(*target);
+  const std::string node = (replaces ? *target : moving.source).entry().node();
+  const NodeState before = tree::state_of(from, moving.from.parent(), moving.source);
+
+  unindex(from, moving.source);
+  tx_.erase(Table::objects, keys::object_row(bucket_, from));
+  TRY_OK(count_change(tx_, bucket_, from, &moving.source, nullptr));
+  ++tx_.totals().sequence;
+  JournalEntry left = journal_entry(tx_, step_, command.source(), JOURNAL_DELETE, moving.source);
+  if (replaces) {
+    *left.mutable_before() = before;
+    *left.mutable_node() = before;
+    left.mutable_node()->set_deleted(true);
+    left.mutable_node()->set_revision(left.sequence());
+  }
+  write_entry(left);
+
+  // What stays behind is deleted: the top row there must be a marker.
+  if (history.staying && history.staying->delete_marker()) {
+    tx_.erase(Table::objects, keys::version_row(bucket_, from, history.staying->sequence()));
+    history.staying->mutable_entry()->clear_superseded_us();
+    write_row(from, *history.staying);
+  } else if (history.staying) {
+    Version marker;
+    take_sequence(marker);
+    marker.set_delete_marker(true);
+    marker.set_modified_us(step_.time_us);
+    marker.set_owner(history.staying->owner());
+    marker.mutable_entry()->set_node(history.staying->entry().node());
+    write_row(from, marker);
+    ++tx_.totals().objects;
+  }
+  for (Version& version : history.moving) {
+    tx_.erase(Table::objects, keys::version_row(bucket_, from, version.sequence()));
+    version.mutable_entry()->set_node(node);
+    index_content(to, version);
+    tx_.write(Table::objects, keys::version_row(bucket_, to, version.sequence()), version);
+  }
+
+  Version moved = moving.source;
+  take_sequence(moved);
+  moved.mutable_entry()->set_node(node);
+  index_content(to, moved);
+  if (target != nullptr) set_aside(to, *target);
+  JournalEntry arrived = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, moved);
+  *arrived.mutable_before() = before;  // unless a file is replaced, which set_current() then describes
+  TRY_OK(set_current(moving.to, command.key(), target, &moved, std::move(arrived)));
+  TRY_OK(leave_source(command, history.staying.has_value()));
+  return moved;
+}
+
+Result<Version> Tree::move_folder(const MoveNode& command, Moving& moving) {
+  TRY_OK(open_folders(moving.to, command.key(), moving.source.entry().longest()));
+  const Version* replaced = moving.target ? &*moving.target : nullptr;  // deleted, and without anything below
+  if (!moving.aside.empty()) rename_aside(moving.to, *std::exchange(replaced, nullptr), moving.aside);
+  if (replaced != nullptr) --tx_.totals().objects;
+
+  unindex(moving.from.key, moving.source);
+  tx_.erase(Table::objects, keys::object_row(bucket_, moving.from.key));
+  TRY_OK(count_change(tx_, bucket_, moving.from.key, &moving.source, nullptr));
+  Version moved = moving.source;
+  take_sequence(moved);
+  if (tree::is_hidden(moving.source)) moved.clear_version_id();
+  JournalEntry entry = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, moved);
+  entry.set_internal(true);
+  *entry.mutable_before() = tree::state_of(moving.from.key, moving.from.parent(), moving.source);
+  TRY_OK(set_current(moving.to, command.key(), replaced, &moved, std::move(entry)));
+  TRY_OK(leave_source(command, false));
+  return moved;
+}
+
+Result<CommandResult> Tree::move(const MoveNode& command) {
+  Moving moving;
+  TRY(auto refusal, plan_move(command, moving));
+  if (refusal) return *std::move(refusal);
+  CommandResult result;
+  TRY(*result.mutable_version(), tree::is_folder(command.key()) ? move_folder(command, moving) : move_file(command, moving));
+  return result;
+}
+
+Result<CommandResult> move_node(Transaction& tx, const Step& step, const MoveNode& command) {
+  TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
+  if (!in_bucket) return refuse(NO_SUCH_BUCKET);
+  return Tree(tx, step, command.bucket()).move(command);
+}
+
+}  // namespace gabion::metadata::apply

@@ -1,0 +1,396 @@
+#include "metadata/state/tree_reads.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <unordered_map>
+
+#include "common/bytes.h"
+#include "metadata/state/journal_bounds.h"
+#include "metadata/state/keys.h"
+#include "metadata/state/listing.h"
+#include "metadata/state/name_matcher.h"
+#include "metadata/state/transaction.h"
+#include "metadata/state/tree_rows.h"
+#include "metadata/state/wire.h"
+
+namespace gabion::metadata::reads {
+namespace {
+
+constexpr std::uint32_t kTreePageMax = 10'000;
+constexpr std::size_t kTreePageBytesMax = 8 * MiB;
+constexpr std::size_t kRowsScannedMax = 200'000;  // by one read: well under 100 ms
+constexpr std::size_t kFoldersCachedMax = 10'000;
+
+Error no_such_node() { return {Errc::not_found, "no such file or folder"}; }
+Error damaged_tree() { return {Errc::corrupt, "the tree of a disk is damaged"}; }
+
+template <class Message>
+Result<void> parse_row(std::string_view value, Message& out) {
+  return out.ParseFromArray(value.data(), static_cast<int>(value.size())) ? Result<void>() : damaged_tree();
+}
+
+bool has_delete_marker(std::string_view value) {
+  WireReader reader(value);
+  for (Field field; reader.next(field) && field.number <= Version::kDeleteMarkerFieldNumber;) {
+    if (field.number == Version::kDeleteMarkerFieldNumber) return field.value != 0;
+  }
+  return false;
+}
+
+// Answers one request from one snapshot.
+class TreeReader {
+ public:
+  TreeReader(const KvStore& store, const TreeRequest& request, ReadMode mode)
+      : store_(store.snapshot()),
+        request_(request),
+        disk_(request.bucket()),
+        limit_(std::clamp(request.limit(), 1U, kTreePageMax)),
+        get_([this, mode](Table table, std::string_view key) { return store_->get(table, key, mode); }) {}
+
+  Result<TreePage> run() {
+    TRY_OK(dispatch());
+    return std::move(page_);
+  }
+
+  struct Folder {
+    std::string node, path, deletion;
+    bool is_live = true;
+  };
+
+  // not_found if it is gone. Valid until the next call.
+  Result<const Folder*> folder(std::uint64_t number) {
+    if (folders_.size() > kFoldersCachedMax) folders_.clear();
+    folders_.try_emplace(tree::kRootFolder);
+    std::vector<std::string> unknown;  // stored keys, from the folder upwards
+    for (; !folders_.contains(number); number = tree::folder_in(unknown.back())) {
+      TRY(Row key, get_(Table::other, keys::folder(disk_, number)));
+      if (!key) return no_such_node();
+      if (unknown.size() > tree::kPathMax || key->size() <= tree::kFolderDigits) return damaged_tree();
+      unknown.push_back(*std::move(key));
+    }
+    const Folder* found = &folders_[number];
+    for (auto key = unknown.rbegin(); key != unknown.rend(); ++key) {
+      TRY(const auto row, tree::get_version(get_, keys::object_row(disk_, *key)));
+      if (!row) return damaged_tree();
+      const DiskEntry& entry = row->entry();
+      found = &(folders_[entry.folder()] = {entry.node(), found->path + std::string(tree::name_in(*key)), entry.deletion(),
+                                            tree::is_live(*row)});
+    }
+    return found;
+  }
+
+ private:
+  Result<void> dispatch() {
+    switch (request_.read()) {
+      case TREE_FIND: return find_subject(false);
+      case TREE_CHILDREN: return children(false);
+      case TREE_DELETED: return children(true);
+      case TREE_HISTORY: return history();
+      case TREE_NODES: return nodes();
+      case TREE_SEARCH: return search();
+      case TREE_TRASH: return trash();
+      case TREE_DIGEST: return digests();
+      case TREE_CONTENT: return content();
+      case TREE_CHANGES: return changes();
+      case TREE_MOMENT: return moment();
+      case TREE_RESULT: return result();
+      default: return Error(Errc::invalid, "unknown kind of tree read");
+    }
+  }
+
+  bool is_full() const {
+    return static_cast<std::uint32_t>(page_.entries_size() + page_.changes_size()) >= limit_ || bytes_ >= kTreePageBytesMax;
+  }
+
+  Result<void> describe(std::string_view key, Version row, TreeEntry& out) {
+    TRY(const Folder* const parent, folder(tree::folder_in(key)));
+    *out.mutable_state() = tree::state_of(key, parent->node, row);
+    out.set_path(parent->path + std::string(tree::name_in(key)));
+    bytes_ += 2 * out.path().size() + row.ByteSizeLong();
+    *out.mutable_version() = std::move(row);
+    return {};
+  }
+
+  Result<void> describe_node(std::string_view key, TreeEntry& out) {
+    TRY(auto row, tree::get_version(get_, keys::object_row(disk_, key)));
+    if (!row || key.size() <= tree::kFolderDigits) return damaged_tree();
+    return describe(key, *std::move(row), out);
+  }
+
+  // A live file or folder comes before a deleted one, and the kind that the path names before the other.
+  Result<void> find_by_path(bool may_be_deleted) {
+    TRY(const tree::Walk walk, tree::walk(get_, disk_, request_.path()));
+    if (walk.key.empty()) return no_such_node();
+    std::string key = walk.key;
+    TRY(auto row, tree::get_version(get_, keys::object_row(disk_, key)));
+    if (!tree::is_folder(key) && !(row && (may_be_deleted || tree::is_live(*row)))) {
+      key.push_back('/');
+      TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
+    }
+    if (!row || !(may_be_deleted || tree::is_live(*row))) return no_such_node();
+    return describe(key, *std::move(row), *page_.mutable_subject());
+  }
+
+  Result<void> find_subject(bool may_be_deleted) {
+    if (request_.has_node() ? request_.node().empty() : request_.path().empty()) {
+      page_.mutable_subject()->mutable_state()->set_is_folder(true);
+      return {};
+    }
+    if (!request_.has_node()) return find_by_path(may_be_deleted);
+    TRY(const Row key, get_(Table::other, keys::node(disk_, request_.node())));
+    if (!key) return no_such_node();
+    return describe_node(*key, *page_.mutable_subject());
+  }
+
+  std::string subject_key() const {
+    const NodeState& state = page_.subject().state();
+    return tree::stored_key(state.folder(), state.name() + (state.is_folder() ? "/" : ""));
+  }
+
+  // Calls `visit` with the first row of each stored key that begins with `prefix`, after the request's position. It may move the
+  // iterator within the key's rows.
+  template <class Visit>
+  Result<void> scan(const std::string& prefix, const std::string& after, Visit visit) {
+    const auto rows = store_->iterate(Table::objects, keys::successor(keys::rows_from(disk_, prefix)));
+    rows->seek(after.empty() ? keys::rows_from(disk_, prefix) : keys::row_after_object(disk_, after));
+    std::string row;  // the first of the last key
+    for (std::size_t seen = 0; rows->valid(); ++seen) {
+      if (is_full() || seen == kRowsScannedMax) {
+        const std::string_view last = keys::key_of_row(row).key;
+        page_.mutable_next()->set_number(tree::folder_in(last));
+        page_.mutable_next()->set_text(std::string(tree::name_in(last)));
+        break;
+      }
+      row = rows->key();
+      const std::string_view key = keys::key_of_row(row).key;
+      if (key.size() <= tree::kFolderDigits) return damaged_tree();
+      TRY_OK(visit(key, *rows));
+      skip_prefix(*rows, row);
+    }
+    return rows->status();
+  }
+
+  template <class Visit>
+  Result<void> scan_disk(Visit visit) {
+    const TreePosition& after = request_.after();
+    return scan({}, request_.has_after() ? tree::stored_key(after.number(), after.text()) : std::string(), visit);
+  }
+
+  // Adds a deleted file with the version that its marker hides, or else the row itself. A lone marker is left out.
+  Result<void> add_entry(std::string_view key, Version row, KvIterator& rows) {
+    if (tree::is_folder(key) || !row.delete_marker()) return describe(key, std::move(row), *page_.add_entries());
+    rows.next();
+    if (!rows.valid() || keys::key_of_row(rows.key()).key != key || has_delete_marker(rows.value())) return {};
+    Version hidden;
+    TRY_OK(parse_row(rows.value(), hidden));
+    TreeEntry& entry = *page_.add_entries();
+    TRY_OK(describe(key, std::move(hidden), entry));
+    entry.mutable_state()->set_deleted(true);
+    *entry.mutable_marker() = std::move(row);
+    return {};
+  }
+
+  Result<void> children(bool with_deleted) {
+    TRY_OK(find_subject(with_deleted));
+    if (!page_.subject().state().is_folder()) return with_deleted ? complete_deleted_file() : Result<void>();
+    const std::string prefix = tree::stored_key(page_.subject().version().entry().folder(), {});
+    return scan(prefix, request_.has_after() ? prefix + request_.after().text() : std::string(),
+                [&](std::string_view key, KvIterator& rows) -> Result<void> {
+                  if (!with_deleted && !tree::is_folder(key) && has_delete_marker(rows.value())) return {};
+                  Version row;
+                  TRY_OK(parse_row(rows.value(), row));
+                  return with_deleted || tree::is_live(row) ? add_entry(key, std::move(row), rows) : Result<void>();
+                });
+  }
+
+  // Describes a subject that is a deleted file as the trash does.
+  Result<void> complete_deleted_file() {
+    if (!page_.subject().state().deleted()) return {};
+    const std::string key = subject_key();
+    const auto rows = store_->iterate(Table::objects, keys::row_after_object(disk_, key));
+    rows->seek(keys::object_row(disk_, key));
+    if (rows->valid()) TRY_OK(add_entry(key, page_.subject().version(), *rows));
+    if (page_.entries_size() != 0) page_.mutable_subject()->Swap(page_.mutable_entries(0));
+    page_.clear_entries();
+    return rows->status();
+  }
+
+  Result<void> history() {
+    TRY_OK(find_subject(true));
+    if (page_.subject().state().is_folder()) return {};
+    const std::string key = subject_key();
+    const auto rows = store_->iterate(Table::objects, keys::row_after_object(disk_, key));
+    const std::uint64_t after = request_.after().number();
+    rows->seek(after == 0 ? keys::object_row(disk_, key) : keys::version_row(disk_, key, after - 1));
+    for (; rows->valid() && !is_full(); rows->next()) {
+      Version row;
+      TRY_OK(parse_row(rows->value(), row));
+      TRY_OK(describe(key, std::move(row), *page_.add_entries()));
+    }
+    if (rows->valid()) page_.mutable_next()->set_number(page_.entries().rbegin()->state().revision());
+    return rows->status();
+  }
+
+  Result<void> nodes() {
+    TRY_OK(describe_feed());
+    const std::string prefix = keys::node(disk_, {});
+    const auto rows = store_->iterate(Table::other, keys::successor(prefix));
+    for (rows->seek(prefix + request_.after().text() + '\0'); rows->valid() && !is_full(); rows->next()) {
+      TreeEntry& entry = *page_.add_entries();
+      TRY_OK(describe_node(rows->value(), entry));
+      entry.clear_path();
+      entry.clear_version();
+    }
+    if (rows->valid()) page_.mutable_next()->set_text(page_.entries().rbegin()->state().node());
+    return rows->status();
+  }
+
+  Result<void> search() {
+    NameMatcher matcher(request_.text());
+    return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
+      if (!matcher.matches(tree::without_slash(tree::name_in(key)))) return {};
+      Version row;
+      TRY_OK(parse_row(rows.value(), row));
+      return tree::is_live(row) ? describe(key, std::move(row), *page_.add_entries()) : Result<void>();
+    });
+  }
+
+  Result<void> trash() {
+    return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
+      if (!has_delete_marker(rows.value())) return {};
+      Version row;
+      TRY_OK(parse_row(rows.value(), row));
+      if (tree::is_live(row)) return {};
+      TRY(const Folder* const parent, folder(tree::folder_in(key)));
+      if (!parent->is_live && parent->deletion == row.entry().deletion()) return {};
+      return add_entry(key, std::move(row), rows);
+    });
+  }
+
+  Result<void> digests() {
+    const std::string prefix = keys::digests(disk_, request_.text());
+    const auto rows = store_->iterate(Table::other, keys::successor(prefix));
+    for (rows->seek(prefix); rows->valid() && !is_full(); rows->next()) {
+      if (rows->key().size() != prefix.size() + tree::kNodeSize) break;  // the text is no whole digest
+      TRY(const Row key, get_(Table::other, keys::node(disk_, rows->key().substr(prefix.size()))));
+      if (!key) return damaged_tree();
+      TRY_OK(describe_node(*key, *page_.add_entries()));
+    }
+    return rows->status();
+  }
+
+  Result<void> content() {
+    const NodeState& state = request_.state();
+    std::uint64_t sequence = state.content();
+    std::string key = tree::stored_key(state.folder(), state.name());
+    TRY(const Row moved, get_(Table::other, keys::moved_content(disk_, state.content())));
+    if (moved && moved->size() <= sizeof sequence + tree::kFolderDigits) return damaged_tree();
+    if (moved) {
+      sequence = load_be64(moved->data());
+      key = moved->substr(sizeof sequence);
+    }
+    TRY(auto row, tree::get_version(get_, keys::version_row(disk_, key, sequence)));
+    if (!row) {
+      TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
+    }
+    if (!row || row->delete_marker() || row->entry().content() != state.content()) return {};
+    return describe(key, *std::move(row), *page_.add_entries());
+  }
+
+  Result<JournalBounds> describe_feed() {
+    TRY(const JournalBounds bounds, journal_bounds(*store_, disk_));
+    TRY(const Row stored, get_(Table::other, keys::totals()));
+    TRY(const Totals totals, decode_totals(stored.value_or("")));
+    page_.set_head(bounds.head);
+    page_.set_trimmed(bounds.trimmed);
+    page_.set_cluster(std::string(totals.cluster.raw()));
+    return bounds;
+  }
+
+  std::unique_ptr<KvIterator> journal_rows() const {
+    return store_->iterate(Table::journal, keys::successor(keys::rows_from(disk_, {})));
+  }
+
+  Result<void> changes() {
+    TRY_OK(describe_feed());
+    TreePosition& next = *page_.mutable_next();
+    next.set_number(request_.after().number());
+    if (next.number() < page_.trimmed() || next.number() >= page_.head()) return {};
+    const auto rows = journal_rows();
+    rows->seek(keys::journal(disk_, next.number() + 1));
+    for (std::size_t seen = 0; rows->valid() && !is_full() && seen < kRowsScannedMax; rows->next(), ++seen) {
+      JournalEntry entry;
+      TRY_OK(parse_row(rows->value(), entry));
+      next.set_number(entry.sequence());
+      if (!entry.has_node()) continue;
+      bytes_ += rows->value().size();
+      *page_.add_changes() = std::move(entry);
+    }
+    return rows->status();
+  }
+
+  // A binary search: the times of the entries ascend, as far as the clocks of the nodes agree.
+  Result<void> moment() {
+    TRY(const JournalBounds bounds, describe_feed());
+    if (request_.time_us() < bounds.trimmed_at) return Error(Errc::not_found, "the journal does not reach back that far");
+    const auto rows = journal_rows();
+    std::uint64_t low = bounds.trimmed;  // an entry that is not later
+    for (std::uint64_t high = bounds.head; low < high;) {
+      const std::uint64_t middle = high - (high - low) / 2;
+      rows->seek(keys::journal(disk_, middle));
+      TRY_OK(rows->status());
+      JournalEntry entry;
+      if (rows->valid()) TRY_OK(parse_row(rows->value(), entry));
+      if (rows->valid() && entry.sequence() <= high && entry.time_us() <= request_.time_us()) {
+        low = entry.sequence();
+      } else {
+        high = middle - 1;
+      }
+    }
+    page_.mutable_next()->set_number(low);
+    return {};
+  }
+
+  Result<void> result() {
+    TRY(const Row row, get_(Table::other, keys::remembered(request_.text())));
+    if (!row) return Error(Errc::not_found, "no command had this token");
+    return parse_row(*row, *page_.mutable_result());
+  }
+
+  const std::unique_ptr<const KvStore> store_;
+  const TreeRequest& request_;
+  const BucketId disk_;
+  const std::uint32_t limit_;
+  const tree::GetRow get_;
+  std::unordered_map<std::uint64_t, Folder> folders_;
+  TreePage page_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace
+
+Result<TreePage> tree(const State& state, const TreeRequest& request, ReadMode mode) {
+  if (!is_disk(request.bucket())) return Error(Errc::invalid, "the bucket is not a disk");
+  if (!state.range.touches(request.bucket())) {
+    return Error(Errc::moved, fmt::format("group {} does not have this disk", state.range.group));
+  }
+  if (request.path().find('\0') != std::string::npos) return no_such_node();
+  if (request.after().text().find('\0') != std::string::npos && request.read() != TREE_NODES) {
+    return Error(Errc::invalid, "the position of a page is not a name");
+  }
+  return TreeReader(state.store, request, mode).run();
+}
+
+Result<std::optional<std::string>> path_of(const KvStore& store, BucketId disk, std::string_view stored_key) {
+  if (stored_key.size() <= tree::kFolderDigits) return damaged_tree();
+  TreeRequest request;
+  request.set_bucket(disk);
+  TreeReader reader(store, request, ReadMode::wait);
+  const auto parent = reader.folder(tree::folder_in(stored_key));
+  if (!parent && parent.error().code == Errc::not_found) return std::optional<std::string>();
+  if (!parent) return parent.error();
+  return std::optional((*parent)->path + std::string(tree::name_in(stored_key)));
+}
+
+}  // namespace gabion::metadata::reads

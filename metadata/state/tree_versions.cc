@@ -1,0 +1,161 @@
+// How Tree adds and removes the versions of files, and the rows of folders.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/bytes.h"
+#include "metadata/state/keys.h"
+#include "metadata/state/tree.h"
+
+namespace gabion::metadata::apply {
+
+Result<void> Tree::add_version(const Predecessors& before, const std::string& path, Version& version, bool new_folder) {
+  tree::Walk walk = before.walk;
+  const Version* old = before.current ? &*before.current : nullptr;
+  TRY_OK(open_folders(walk, path, 0));
+  if (new_folder && old != nullptr && !tree::is_live(*old) && old->entry().stored() != 0) {
+    TRY(const std::string aside, name_aside(walk, path, *old));
+    if (!aside.empty()) rename_aside(walk, *std::exchange(old, nullptr), aside);
+  }
+  take_sequence(version);
+  // Clocks may be set back; what clients see of a key must not be.
+  version.set_modified_us(old != nullptr ? std::max(step_.time_us, old->modified_us()) : step_.time_us);
+  version.clear_class_since_us();
+  version.clear_posted_us();
+
+  DiskEntry sent;
+  sent.Swap(version.mutable_entry());
+  DiskEntry& entry = *version.mutable_entry();
+  const bool was_live = old != nullptr && tree::is_live(*old);
+  if (old != nullptr && tree::is_folder(path)) entry = old->entry();
+  if (was_live) {
+    entry.set_node(old->entry().node());
+    entry.set_mode(old->entry().mode());
+  } else {
+    TRY(*entry.mutable_node(), free_node(sent.node().empty() ? entry.node() : sent.node()));
+  }
+  if (sent.has_mtime_ns()) entry.set_mtime_ns(sent.mtime_ns());
+  if (sent.mode() != 0) entry.set_mode(sent.mode());
+  TRY_OK(count_version(tx_, bucket_, version));
+  return tree::is_folder(path) ? add_folder(walk, path, old, version) : add_file(walk, path, old, version);
+}
+
+Result<void> Tree::add_file(tree::Walk& walk, const std::string& path, const Version* old, Version& version) {
+  version.mutable_entry()->set_content(version.sequence());
+  if (old != nullptr) set_aside(walk.key, *old);
+  ++tx_.totals().objects;
+  return set_current(walk, path, old, &version, journal_entry(tx_, step_, path, JOURNAL_PUT, version));
+}
+
+Result<void> Tree::add_folder(tree::Walk& walk, const std::string& path, const Version* old, Version& version) {
+  DiskEntry& entry = *version.mutable_entry();
+  entry.clear_implied();
+  entry.clear_deletion();
+  entry.clear_ended_us();
+  if (old == nullptr) {
+    entry.set_folder(version.sequence());
+    ++tx_.totals().objects;
+  } else {
+    TRY_OK(discount_version(tx_, step_, bucket_, *old));
+  }
+  return set_current(walk, path, old, &version, journal_entry(tx_, step_, path, JOURNAL_PUT, version));
+}
+
+// The hidden form of a folder's row.
+Version Tree::folder_marker(const Version& old, const std::string& deletion) const {
+  Version marker;
+  marker.set_delete_marker(true);
+  marker.set_sequence(old.sequence());
+  marker.set_modified_us(old.modified_us());
+  marker.set_owner(old.owner());
+  DiskEntry& entry = *marker.mutable_entry();
+  entry = old.entry();
+  entry.set_implied(entry.live() != 0);
+  if (tree::is_live(old) && !entry.implied()) {
+    entry.set_deletion(deletion);
+    entry.set_ended_us(step_.time_us);
+  }
+  return marker;
+}
+
+Result<Version> Tree::add_marker(const Predecessors& before, const std::string& path, const std::string& deletion) {
+  tree::Walk walk = before.walk;
+  const Version& old = *before.visible();
+  Version marker;
+  if (tree::is_folder(path)) {
+    marker = folder_marker(old, deletion);
+    TRY_OK(discount_version(tx_, step_, bucket_, old));
+  } else {
+    marker.set_delete_marker(true);
+    marker.set_owner(old.owner());
+    marker.mutable_entry()->set_node(old.entry().node());
+    marker.mutable_entry()->set_deletion(deletion);
+    set_aside(walk.key, old);
+    ++tx_.totals().objects;
+  }
+  take_sequence(marker);
+  marker.set_modified_us(std::max(step_.time_us, old.modified_us()));
+  TRY_OK(set_current(walk, path, &old, &marker, journal_entry(tx_, step_, path, JOURNAL_PUT, marker)));
+  return marker;
+}
+
+Result<void> Tree::delete_version(tree::Walk walk, const std::string& path, const StoredVersion& stored,
+                                  std::optional<Version> next) {
+  const Version& gone = stored.version;
+  if (next) {
+    tx_.erase(Table::objects, keys::version_row(bucket_, walk.key, next->sequence()));
+    DiskEntry& entry = *next->mutable_entry();
+    entry.clear_superseded_us();
+    if (tree::is_live(*next) && tree::is_live(gone)) {
+      entry.set_node(gone.entry().node());
+    } else if (tree::is_live(*next)) {
+      TRY_OK(open_folders(walk, path, 0));
+      TRY(*entry.mutable_node(), free_node(entry.node()));
+    }
+  }
+  ++tx_.totals().sequence;
+  JournalEntry entry = journal_entry(tx_, step_, path, JOURNAL_DELETE, gone);
+  TRY_OK(discount_version(tx_, step_, bucket_, gone));
+  if (gone.entry().moved()) tx_.erase(Table::other, keys::moved_content(bucket_, gone.entry().content()));
+  if (gone.entry().stored() != 0) {
+    Version hidden = folder_marker(gone, {});
+    return set_current(walk, path, &gone, &hidden, std::move(entry));
+  }
+  TRY_OK(remove_version(tx_, step_, bucket_, walk.key, stored));
+  if (stored.current) return set_current(walk, path, &gone, next ? &*next : nullptr, std::move(entry));
+  write_entry(entry);
+  return {};
+}
+
+Result<std::string> Tree::name_aside(const tree::Walk& walk, const std::string& path, const Version& folder) {
+  constexpr std::size_t kMarkBytes = 4;
+  constexpr std::size_t kSuffixSize = std::string_view(" (deleted )").size() + 2 * kMarkBytes;
+  std::string_view stem = tree::without_slash(tree::name_in(walk.key));
+  const std::size_t others = path.size() - stem.size() + folder.entry().longest() + kSuffixSize;
+  if (others >= tree::kPathMax) return std::string();
+  std::size_t length = std::min({stem.size(), tree::kNameMax - kSuffixSize, tree::kPathMax - others});
+  while (length != 0 && length < stem.size() && (static_cast<unsigned char>(stem[length]) & 0xc0) == 0x80) --length;
+  stem = stem.substr(0, length);
+  for (std::uint32_t mark = load_le<std::uint32_t>(folder.entry().node().data());; ++mark) {
+    std::string name = fmt::format("{} (deleted {:08x})/", stem, mark);
+    TRY(const auto taken, current_at(tree::stored_key(walk.last_number(), name)));
+    if (!taken) return name;
+  }
+}
+
+// Nothing is live in it, so the feed has nothing to say.
+void Tree::rename_aside(tree::Walk& walk, const Version& folder, const std::string& name) {
+  const std::string key = tree::stored_key(walk.last_number(), name);
+  Version row = folder;
+  tx_.erase(Table::objects, keys::object_row(bucket_, walk.key));
+  index(key, row);
+  write_row(key, row);
+  const std::size_t length = walk.last_end() + name.size() + folder.entry().longest();
+  for (tree::Walk::Folder& above : walk.folders) {
+    if (length - above.end <= above.row.entry().longest()) continue;
+    above.row.mutable_entry()->set_longest(static_cast<std::uint32_t>(length - above.end));
+    write_row(above.key, above.row);
+  }
+}
+
+}  // namespace gabion::metadata::apply
