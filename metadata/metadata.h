@@ -233,6 +233,37 @@ struct ExpiredPage {
   bool counting = false;  // the group needs CountCurrent commands, which the same background task sends
 };
 
+struct JournalPage {
+  std::vector<JournalEntry> entries;
+  // Both are 0 from a node of release 0.1.0.
+  std::uint64_t trimmed = 0;  // the highest sequence that is no longer kept: a cursor below it has expired
+  std::uint64_t head = 0;     // the sequence of the bucket's last entry in this group
+};
+
+struct BucketPage {
+  std::vector<Bucket> buckets;  // by name
+  bool more = false;
+};
+
+// How far a caller has followed the changes of a group: the index of a command, which is the same at every member. Absent: the
+// caller has not asked before.
+using ChangePosition = std::optional<std::uint64_t>;
+
+// A change may be reported more than once, but none is left out.
+struct ChangedBuckets {
+  std::uint64_t position = 0;     // for the next call
+  bool known = false;             // false: the group does not remember that far back, or was split. Anything may have changed
+  std::vector<BucketId> buckets;  // that have new journal entries or other usage, ascending
+};
+
+// The same for the records of buckets.
+struct DirectoryChanges {
+  std::uint64_t position = 0;
+  bool known = false;
+  std::vector<Bucket> changed;       // created or changed: as they are now
+  std::vector<std::string> removed;  // names
+};
+
 class Metadata {
  public:
   virtual ~Metadata() = default;
@@ -242,7 +273,10 @@ class Metadata {
 
   // not_found for all that look one thing up.
   virtual task<Result<Bucket>> bucket(Context ctx, std::string name) = 0;
-  virtual task<Result<std::vector<Bucket>>> buckets(Context ctx) = 0;  // by name
+  // By name. A long list is read in pages, so a bucket that is created or deleted during the call may or may not be in it.
+  virtual task<Result<std::vector<Bucket>>> buckets(Context ctx) = 0;
+  // Those with a greater name. A node of release 0.1.0 ignores both arguments and returns all buckets.
+  virtual task<Result<BucketPage>> bucket_page(Context ctx, std::string after, std::size_t limit) = 0;
   virtual task<Result<std::vector<Bucket>>> owned_buckets(Context ctx, OwnedBucketsRequest request) = 0;
   // One that the bucket's record names; its revision may be a later one by now.
   virtual task<Result<Document>> document(Context ctx, BucketId bucket, DocumentKind kind) = 0;
@@ -262,8 +296,8 @@ class Metadata {
   virtual task<Result<std::vector<GroupId>>> groups(Context ctx) = 0;
   // Entries of one bucket with a greater sequence number, oldest first, of keys that the group has. Sequence numbers are the
   // group's, so they have gaps; a group that was split off goes on from its parent's.
-  virtual task<Result<std::vector<JournalEntry>>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after,
-                                                          std::size_t limit) = 0;
+  virtual task<Result<JournalPage>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after,
+                                            std::size_t limit) = 0;
   virtual task<Result<std::vector<RepairIntent>>> repairs(Context ctx, GroupId group, std::string after_block,
                                                           std::size_t limit) = 0;
   virtual task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) = 0;
@@ -291,6 +325,13 @@ class Metadata {
   // What changed in the records of group 0 since a position, at least `limit` of them where there are as many.
   virtual task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) = 0;
   virtual task<Result<Statistics>> statistics(Context ctx) = 0;  // of all groups together
+
+  // --- A node of release 0.1.0 answers these with Errc::invalid. ---
+  // Callers include metadata/tree.pb.h.
+  virtual task<Result<TreePage>> tree(Context ctx, TreeRequest request) = 0;
+  // Both are answered from the leader's memory, and include every change that was acknowledged before the call.
+  virtual task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) = 0;
+  virtual task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) = 0;
 
   // --- From kLevelSwift on. The defaults are for implementations that serve only a part of this interface. ---
   // One read for each group that has any of the buckets, however many buckets and objects there are.

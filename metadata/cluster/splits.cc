@@ -6,6 +6,7 @@
 
 #include "common/bytes.h"
 #include "common/check.h"
+#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 
@@ -34,6 +35,10 @@ std::vector<KeyRange> key_ranges(const ClusterState& state) {
 }
 
 Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
+  if (at.size() > sizeof(BucketId) && is_disk(boundary_of(at).bucket)) {
+    return Error(Errc::invalid, "a disk cannot be split, because one group must hold all of its folders; give no key to split "
+                                "at the start of the disk");
+  }
   const auto ranges = key_ranges(state);
   const auto after = std::upper_bound(ranges.begin(), ranges.end(), at,
                                       [](const std::string& key, const KeyRange& range) { return key < range.start; });
@@ -69,6 +74,7 @@ bool finish_split(ClusterState& state, GroupId child) {
   RangeInfo& range = *state.add_ranges();
   range.set_start(split->at());
   range.set_group(child);
+  if (state.level() >= kLevelDisks) range.set_parent(split->parent());
   std::sort(state.mutable_ranges()->begin(), state.mutable_ranges()->end(),
             [](const RangeInfo& a, const RangeInfo& b) { return a.start() < b.start(); });
   splits.erase(split);

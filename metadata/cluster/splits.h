@@ -33,7 +33,7 @@ struct KeyRange {
 std::vector<KeyRange> key_ranges(const ClusterState& state);
 
 // Decides that a new group takes over what is at `at` and after it, up to the end of its range. denied: a range begins there
-// already, or there are groups enough; conflict: too much is being split now. Both say what to do.
+// already, or there are groups enough; conflict: too much is being split now; invalid: `at` is inside a disk. All say what to do.
 Result<PendingSplit> begin_split(ClusterState& state, std::string at);
 
 // The child has its keys: from now on the table says so. False when it does already.

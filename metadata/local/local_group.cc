@@ -4,7 +4,10 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/loans.h"
+#include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
+#include "metadata/state/tree_reads.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::metadata {
 namespace {
@@ -46,6 +49,7 @@ bool store_failed(const Error& error) {
   return error.code == Errc::corrupt || error.code == Errc::unavailable || error.code == Errc::exhausted;
 }
 
+Error being_replaced() { return {Errc::unavailable, "the metadata state of this node is being replaced"}; }
 Error not_open() { return {Errc::not_leader, "this node is not a member of the group"}; }
 
 }  // namespace
@@ -125,7 +129,7 @@ task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
   for (bool moved = false;;) {
     auto view = state_->current();
     if (view == nullptr) view = co_await run_on(options_.commit, settled());
-    if (view == nullptr) co_return Error(Errc::unavailable, "the metadata state of this node is being replaced");
+    if (view == nullptr) co_return being_replaced();
     const reads::State state{*view->store, *view->range};
     Result<Value> result = where == Where::cached_first ? read(state, ReadMode::cached_only) : Error(Errc::would_block, "");
     if (!result && result.error().code == Errc::would_block) {
@@ -150,6 +154,12 @@ task<Result<Bucket>> LocalGroup::bucket(Context ctx, std::string name) {
 task<Result<std::vector<Bucket>>> LocalGroup::buckets(Context ctx) {
   return read<std::vector<Bucket>>(ctx, Where::reader,
                                    [](const reads::State& state, ReadMode) { return reads::buckets(state); });
+}
+
+task<Result<BucketPage>> LocalGroup::bucket_page(Context ctx, std::string after, std::size_t limit) {
+  return read<BucketPage>(ctx, Where::reader, [after = std::move(after), limit](const reads::State& state, ReadMode) {
+    return reads::bucket_page(state, after, limit);
+  });
 }
 
 task<Result<std::vector<Bucket>>> LocalGroup::owned_buckets(Context ctx, OwnedBucketsRequest request) {
@@ -211,9 +221,8 @@ task<Result<PartPage>> LocalGroup::list_parts(Context ctx, BucketId bucket, std:
 
 task<Result<std::vector<GroupId>>> LocalGroup::groups(Context) { co_return std::vector<GroupId>{id()}; }
 
-task<Result<std::vector<JournalEntry>>> LocalGroup::journal(Context ctx, GroupId, BucketId bucket, std::uint64_t after,
-                                                            std::size_t limit) {
-  return read<std::vector<JournalEntry>>(ctx, Where::reader, [bucket, after, limit](const reads::State& state, ReadMode) {
+task<Result<JournalPage>> LocalGroup::journal(Context ctx, GroupId, BucketId bucket, std::uint64_t after, std::size_t limit) {
+  return read<JournalPage>(ctx, Where::reader, [bucket, after, limit](const reads::State& state, ReadMode) {
     return reads::journal(state, bucket, after, limit);
   });
 }
@@ -266,6 +275,38 @@ task<Result<RecordPage>> LocalGroup::records(Context ctx, RecordPosition since, 
 task<Result<Statistics>> LocalGroup::statistics(Context ctx) {
   return read<Statistics>(ctx, Where::cached_first,
                           [](const reads::State& state, ReadMode mode) { return reads::statistics(state.store, mode); });
+}
+
+task<Result<TreePage>> LocalGroup::tree(Context ctx, TreeRequest request) {
+  const Where where = request.read() == TREE_FIND ? Where::cached_first : Where::reader;
+  return read<TreePage>(ctx, where, [request = std::move(request)](const reads::State& state, ReadMode mode) {
+    return reads::tree(state, request, mode);
+  });
+}
+
+task<Result<std::shared_ptr<const RecentChanges>>> LocalGroup::recent_changes(Context ctx) {
+  if (!is_open()) co_return not_open();
+  CO_CHECK(co_await raft().read_barrier(ctx));
+  auto view = state_->current();
+  if (view == nullptr) view = co_await run_on(options_.commit, settled());
+  if (view == nullptr) co_return being_replaced();
+  co_return view->changes;
+}
+
+task<Result<ChangedBuckets>> LocalGroup::changed_buckets(Context ctx, GroupId, ChangePosition since) {
+  CO_TRY(const auto recent, co_await recent_changes(ctx));
+  co_return recent->buckets_since(since);
+}
+
+task<Result<DirectoryChanges>> LocalGroup::directory_changes(Context ctx, ChangePosition since) {
+  if (id() != kRootGroup) co_return Error(Errc::moved, "only group 0 has the directory of buckets");
+  CO_TRY(const auto recent, co_await recent_changes(ctx));
+  ChangedNames changed = recent->names_since(since);
+  if (changed.names.empty()) co_return DirectoryChanges{changed.position, changed.known, {}, {}};
+  auto records = [changed = std::move(changed)](const reads::State& state, ReadMode) {
+    return reads::directory_changes(state, changed);
+  };
+  co_return co_await read<DirectoryChanges>(ctx, Where::reader, std::move(records));
 }
 
 task<Result<CountPage>> LocalGroup::counts(Context ctx, CountRequest request) {

@@ -43,6 +43,7 @@ class LocalGroup final : public Metadata {
   task<Result<CommandResult>> commit(Context ctx, Command command) override;
   task<Result<Bucket>> bucket(Context ctx, std::string name) override;
   task<Result<std::vector<Bucket>>> buckets(Context ctx) override;
+  task<Result<BucketPage>> bucket_page(Context ctx, std::string after, std::size_t limit) override;
   task<Result<std::vector<Bucket>>> owned_buckets(Context ctx, OwnedBucketsRequest request) override;
   task<Result<Document>> document(Context ctx, BucketId bucket, DocumentKind kind) override;
   task<Result<Object>> object(Context ctx, BucketId bucket, std::string key, With with) override;
@@ -55,8 +56,7 @@ class LocalGroup final : public Metadata {
                                     std::size_t limit) override;
   // Of others it does not know.
   task<Result<std::vector<GroupId>>> groups(Context ctx) override;
-  task<Result<std::vector<JournalEntry>>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after,
-                                                  std::size_t limit) override;
+  task<Result<JournalPage>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after, std::size_t limit) override;
   task<Result<std::vector<RepairIntent>>> repairs(Context ctx, GroupId group, std::string after_block,
                                                   std::size_t limit) override;
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
@@ -67,6 +67,9 @@ class LocalGroup final : public Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
   task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) override;
   task<Result<Statistics>> statistics(Context ctx) override;
+  task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
+  task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
+  task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
@@ -77,6 +80,8 @@ class LocalGroup final : public Metadata {
   void name_founders(SplitRange& split) const;
   task<void> move_away(std::shared_ptr<const StateView> seen, std::string why);
   task<std::shared_ptr<const StateView>> settled();
+  // They include every command that was acknowledged before the call.
+  task<Result<std::shared_ptr<const RecentChanges>>> recent_changes(Context ctx);
 
   // Reads from the state: on the calling thread when it is in memory (`cached_first`), else on a reader.
   enum class Where { cached_first, reader };

@@ -3,15 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/check.h"
 #include "metadata/remote/remote_metadata.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::metadata {
 namespace {
 
 constexpr Duration kFirstPause = std::chrono::milliseconds(10);
 constexpr Duration kLongestPause = std::chrono::milliseconds(200);
+constexpr std::size_t kBucketsPerPage = 5000;
 
 // Another member, or the same one a little later, may do better.
 bool passing(Errc code) {
@@ -59,6 +62,10 @@ NodeId ClusterMetadata::leader() const {
   if (local != NodeId{}) return local;
   const std::lock_guard lock(mutex_);
   return leader_;
+}
+
+bool ClusterMetadata::is_led_here() const {
+  return options_.local != nullptr && (alone() || options_.local_leader() == options_.self);
 }
 
 bool ClusterMetadata::alone() const {
@@ -166,7 +173,22 @@ task<Result<Bucket>> ClusterMetadata::bucket(Context ctx, std::string name) {
 }
 
 task<Result<std::vector<Bucket>>> ClusterMetadata::buckets(Context ctx) {
-  return persist<std::vector<Bucket>>(ctx, Kind::read, [](Metadata& to, Context c) { return to.buckets(c); });
+  std::vector<Bucket> all;
+  for (std::string after;;) {
+    CO_TRY(BucketPage page, co_await bucket_page(ctx, after, kBucketsPerPage));
+    // A leader of release 0.1.0, which may have taken over since the last page, sends all buckets.
+    if (!page.buckets.empty() && page.buckets.front().name() <= after) all.clear();
+    std::move(page.buckets.begin(), page.buckets.end(), std::back_inserter(all));
+    if (!page.more) co_return all;
+    if (all.empty() || all.back().name() <= after) co_return Error(Errc::corrupt, "a page of buckets does not advance");
+    after = all.back().name();
+  }
+}
+
+task<Result<BucketPage>> ClusterMetadata::bucket_page(Context ctx, std::string after, std::size_t limit) {
+  return persist<BucketPage>(ctx, Kind::read, [after = std::move(after), limit](Metadata& to, Context c) {
+    return to.bucket_page(c, after, limit);
+  });
 }
 
 task<Result<std::vector<Bucket>>> ClusterMetadata::owned_buckets(Context ctx, OwnedBucketsRequest request) {
@@ -224,9 +246,9 @@ task<Result<PartPage>> ClusterMetadata::list_parts(Context ctx, BucketId bucket,
 
 task<Result<std::vector<GroupId>>> ClusterMetadata::groups(Context) { co_return std::vector<GroupId>{options_.group}; }
 
-task<Result<std::vector<JournalEntry>>> ClusterMetadata::journal(Context ctx, GroupId group, BucketId bucket,
-                                                                 std::uint64_t after, std::size_t limit) {
-  return persist<std::vector<JournalEntry>>(ctx, Kind::read, [group, bucket, after, limit](Metadata& to, Context c) {
+task<Result<JournalPage>> ClusterMetadata::journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after,
+                                                   std::size_t limit) {
+  return persist<JournalPage>(ctx, Kind::read, [group, bucket, after, limit](Metadata& to, Context c) {
     return to.journal(c, group, bucket, after, limit);
   });
 }
@@ -275,6 +297,20 @@ task<Result<RecordPage>> ClusterMetadata::records(Context ctx, RecordPosition si
 
 task<Result<Statistics>> ClusterMetadata::statistics(Context ctx) {
   return persist<Statistics>(ctx, Kind::read, [](Metadata& to, Context c) { return to.statistics(c); });
+}
+
+task<Result<TreePage>> ClusterMetadata::tree(Context ctx, TreeRequest request) {
+  return persist<TreePage>(ctx, Kind::read,
+                           [request = std::move(request)](Metadata& to, Context c) { return to.tree(c, request); });
+}
+
+task<Result<ChangedBuckets>> ClusterMetadata::changed_buckets(Context ctx, GroupId group, ChangePosition since) {
+  return persist<ChangedBuckets>(ctx, Kind::read,
+                                 [group, since](Metadata& to, Context c) { return to.changed_buckets(c, group, since); });
+}
+
+task<Result<DirectoryChanges>> ClusterMetadata::directory_changes(Context ctx, ChangePosition since) {
+  return persist<DirectoryChanges>(ctx, Kind::read, [since](Metadata& to, Context c) { return to.directory_changes(c, since); });
 }
 
 task<Result<CountPage>> ClusterMetadata::counts(Context ctx, CountRequest request) {

@@ -42,6 +42,8 @@ class ClusterMetadata final : public Metadata {
   void set_members(std::vector<NodeId> members);
   // Who leads, as far as this node knows. 0: unknown.
   NodeId leader() const;
+  // Whether calls are answered by this node's own member, as far as this node knows.
+  bool is_led_here() const;
 
   task<Result<CommandResult>> commit(Context ctx, Command command) override;
   // The same of a command that stays the caller's, to be sent to another group when this one answers `moved`: with the id and
@@ -49,6 +51,7 @@ class ClusterMetadata final : public Metadata {
   task<Result<CommandResult>> commit_kept(Context ctx, Command& command);
   task<Result<Bucket>> bucket(Context ctx, std::string name) override;
   task<Result<std::vector<Bucket>>> buckets(Context ctx) override;
+  task<Result<BucketPage>> bucket_page(Context ctx, std::string after, std::size_t limit) override;
   task<Result<std::vector<Bucket>>> owned_buckets(Context ctx, OwnedBucketsRequest request) override;
   task<Result<Document>> document(Context ctx, BucketId bucket, DocumentKind kind) override;
   task<Result<Object>> object(Context ctx, BucketId bucket, std::string key, With with) override;
@@ -60,8 +63,7 @@ class ClusterMetadata final : public Metadata {
   task<Result<PartPage>> list_parts(Context ctx, BucketId bucket, std::string key, std::string upload_id, std::uint32_t after,
                                     std::size_t limit) override;
   task<Result<std::vector<GroupId>>> groups(Context ctx) override;
-  task<Result<std::vector<JournalEntry>>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after,
-                                                  std::size_t limit) override;
+  task<Result<JournalPage>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after, std::size_t limit) override;
   task<Result<std::vector<RepairIntent>>> repairs(Context ctx, GroupId group, std::string after_block,
                                                   std::size_t limit) override;
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
@@ -72,6 +74,9 @@ class ClusterMetadata final : public Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
   task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) override;
   task<Result<Statistics>> statistics(Context ctx) override;
+  task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
+  task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
+  task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 

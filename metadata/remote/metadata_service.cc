@@ -13,6 +13,15 @@ task<Result<std::string>> encoded(task<Result<Value>> work) {
   co_return wire::encode(value).SerializeAsString();
 }
 
+task<Result<std::string>> encoded(task<Result<TreePage>> work) {
+  CO_TRY(const TreePage page, co_await std::move(work));
+  co_return page.SerializeAsString();
+}
+
+ChangePosition position_of(const ReadRequest::OfChanges& of) {
+  return of.has_since() ? ChangePosition(of.since()) : std::nullopt;
+}
+
 std::size_t limited(std::uint64_t limit) { return static_cast<std::size_t>(std::min(limit, wire::kLimitMax)); }
 
 }  // namespace
@@ -54,7 +63,16 @@ task<Result<rpc::Reply>> MetadataService::handle(Context ctx, rpc::Peer peer, rp
 task<Result<std::string>> MetadataService::read(Context ctx, Metadata& member, ReadRequest request) {
   switch (request.what_case()) {
     case ReadRequest::kBucket: co_return co_await encoded(member.bucket(ctx, request.bucket()));
-    case ReadRequest::kBuckets: co_return co_await encoded(member.buckets(ctx));
+    case ReadRequest::kBuckets: {
+      if (!request.has_bucket_page()) co_return co_await encoded(member.buckets(ctx));
+      const auto& of = request.bucket_page();
+      co_return co_await encoded(member.bucket_page(ctx, of.after(), limited(of.limit())));
+    }
+    case ReadRequest::kTree: co_return co_await encoded(member.tree(ctx, std::move(*request.mutable_tree())));
+    case ReadRequest::kChangedBuckets:
+      co_return co_await encoded(member.changed_buckets(ctx, request.group(), position_of(request.changed_buckets())));
+    case ReadRequest::kDirectoryChanges:
+      co_return co_await encoded(member.directory_changes(ctx, position_of(request.directory_changes())));
     case ReadRequest::kDocument:
       co_return co_await encoded(member.document(ctx, request.document().bucket(), request.document().kind()));
     case ReadRequest::kObject: {

@@ -54,6 +54,14 @@ task<Result<std::vector<Bucket>>> RemoteMetadata::buckets(Context ctx) {
   return read<std::vector<Bucket>, BucketList>(ctx, std::move(request));
 }
 
+task<Result<BucketPage>> RemoteMetadata::bucket_page(Context ctx, std::string after, std::size_t limit) {
+  ReadRequest request;
+  request.set_buckets(true);
+  request.mutable_bucket_page()->set_after(std::move(after));
+  request.mutable_bucket_page()->set_limit(limit);
+  return read<BucketPage, BucketPageAnswer>(ctx, std::move(request));
+}
+
 task<Result<std::vector<Bucket>>> RemoteMetadata::owned_buckets(Context ctx, OwnedBucketsRequest owned) {
   ReadRequest request;
   ReadRequest::OfOwned& buckets = *request.mutable_owned_buckets();
@@ -157,13 +165,12 @@ task<Result<PartPage>> RemoteMetadata::list_parts(Context ctx, BucketId bucket, 
 
 task<Result<std::vector<GroupId>>> RemoteMetadata::groups(Context) { co_return std::vector<GroupId>{group_}; }
 
-task<Result<std::vector<JournalEntry>>> RemoteMetadata::journal(Context ctx, GroupId, BucketId bucket,
-                                                                std::uint64_t after, std::size_t limit) {
+task<Result<JournalPage>> RemoteMetadata::journal(Context ctx, GroupId, BucketId bucket, std::uint64_t after, std::size_t limit) {
   ReadRequest request;
   request.mutable_journal()->set_bucket(bucket);
   request.mutable_journal()->set_after(after);
   request.mutable_journal()->set_limit(limit);
-  return read<std::vector<JournalEntry>, JournalList>(ctx, std::move(request));
+  return read<JournalPage, JournalList>(ctx, std::move(request));
 }
 
 task<Result<std::vector<RepairIntent>>> RemoteMetadata::repairs(Context ctx, GroupId, std::string after_block,
@@ -221,6 +228,26 @@ task<Result<Statistics>> RemoteMetadata::statistics(Context ctx) {
   ReadRequest request;
   request.set_statistics(true);
   return read<Statistics, StatisticsAnswer>(ctx, std::move(request));
+}
+
+task<Result<TreePage>> RemoteMetadata::tree(Context ctx, TreeRequest wanted) {
+  ReadRequest request;
+  *request.mutable_tree() = std::move(wanted);
+  return read<TreePage, TreePage>(ctx, std::move(request));
+}
+
+task<Result<ChangedBuckets>> RemoteMetadata::changed_buckets(Context ctx, GroupId, ChangePosition since) {
+  ReadRequest request;
+  ReadRequest::OfChanges& of = *request.mutable_changed_buckets();
+  if (since) of.set_since(*since);
+  return read<ChangedBuckets, ChangedBucketsAnswer>(ctx, std::move(request));
+}
+
+task<Result<DirectoryChanges>> RemoteMetadata::directory_changes(Context ctx, ChangePosition since) {
+  ReadRequest request;
+  ReadRequest::OfChanges& of = *request.mutable_directory_changes();
+  if (since) of.set_since(*since);
+  return read<DirectoryChanges, DirectoryChangesAnswer>(ctx, std::move(request));
 }
 
 task<Result<CountPage>> RemoteMetadata::counts(Context ctx, CountRequest wanted) {

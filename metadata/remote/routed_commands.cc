@@ -22,6 +22,7 @@ std::optional<KeyOfCommand> key_of(const Command& command) {
   switch (command.op_case()) {
     case Command::kPutObject: return key_in(command.put_object());
     case Command::kRenameObject: return key_in(command.rename_object());
+    case Command::kMoveNode: return key_in(command.move_node());
     case Command::kDeleteObject: return key_in(command.delete_object());
     case Command::kCreateUpload: return KeyOfCommand{command.create_upload().bucket(), &command.create_upload().upload().key()};
     case Command::kPutPart: return key_in(command.put_part());

@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "metadata/deduplicated.h"
 #include "metadata/remote/routed_asking.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::metadata {
 namespace {
@@ -15,7 +16,7 @@ constexpr Duration kLongestRoutePause = std::chrono::milliseconds(200);
 
 }  // namespace
 
-RoutedMetadata::RoutedMetadata(RoutedMetadataOptions options) : options_(std::move(options)) {
+RoutedMetadata::RoutedMetadata(RoutedMetadataOptions options) : options_(std::move(options)), directory_(options_.clock) {
   GABION_CHECK(options_.group && options_.clock != nullptr && options_.rng != nullptr, "an option is missing");
   tables_.push_back(std::make_unique<Table>());
   table_.store(tables_.back().get());
@@ -58,11 +59,25 @@ task<Result<void>> RoutedMetadata::look_again(Context ctx, const Table& stale, A
   co_return co_await pause(ctx, attempts);
 }
 
+// At the leader, a read of the store costs no more than a check of the cache.
 task<Result<Bucket>> RoutedMetadata::bucket(Context ctx, std::string name) {
-  return group(kRootGroup).bucket(ctx, std::move(name));
+  ClusterMetadata& root = group(kRootGroup);
+  return root.is_led_here() ? root.bucket(ctx, std::move(name)) : directory_.bucket(ctx, root, std::move(name));
 }
 
-task<Result<std::vector<Bucket>>> RoutedMetadata::buckets(Context ctx) { return group(kRootGroup).buckets(ctx); }
+task<Result<std::vector<Bucket>>> RoutedMetadata::buckets(Context ctx) {
+  ClusterMetadata& root = group(kRootGroup);
+  return root.is_led_here() ? root.buckets(ctx) : directory_.buckets(ctx, root);
+}
+
+task<Result<BucketPage>> RoutedMetadata::bucket_page(Context ctx, std::string after, std::size_t limit) {
+  return group(kRootGroup).bucket_page(ctx, std::move(after), limit);
+}
+
+task<Result<DirectoryChanges>> RoutedMetadata::directory_changes(Context ctx, ChangePosition since) {
+  return group(kRootGroup).directory_changes(ctx, since);
+}
+
 task<Result<std::vector<Bucket>>> RoutedMetadata::owned_buckets(Context ctx, OwnedBucketsRequest request) {
   return group(kRootGroup).owned_buckets(ctx, std::move(request));
 }
@@ -105,8 +120,20 @@ task<Result<Manifest>> RoutedMetadata::manifest(Context ctx, GroupId group_id, M
   return group(group_id).manifest(ctx, group_id, id);
 }
 
-task<Result<std::vector<JournalEntry>>> RoutedMetadata::journal(Context ctx, GroupId group_id, BucketId bucket,
-                                                                std::uint64_t after, std::size_t limit) {
+// No range begins inside a disk, so the group of its first key has all of it.
+task<Result<TreePage>> RoutedMetadata::tree(Context ctx, TreeRequest request) {
+  const BucketId disk = request.bucket();
+  return ask_by_key<TreePage>(ctx, disk, {}, [request = std::move(request)](ClusterMetadata& to, Context c, const std::string&) {
+    return to.tree(c, request);
+  });
+}
+
+task<Result<ChangedBuckets>> RoutedMetadata::changed_buckets(Context ctx, GroupId group_id, ChangePosition since) {
+  return group(group_id).changed_buckets(ctx, group_id, since);
+}
+
+task<Result<JournalPage>> RoutedMetadata::journal(Context ctx, GroupId group_id, BucketId bucket, std::uint64_t after,
+                                                  std::size_t limit) {
   return group(group_id).journal(ctx, group_id, bucket, after, limit);
 }
 

@@ -14,6 +14,7 @@
 
 #include "metadata/cluster/ranges.h"
 #include "metadata/remote/cluster_metadata.h"
+#include "metadata/remote/directory_cache.h"
 
 namespace gabion::metadata {
 
@@ -35,6 +36,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<CommandResult>> commit(Context ctx, Command command) override;
   task<Result<Bucket>> bucket(Context ctx, std::string name) override;
   task<Result<std::vector<Bucket>>> buckets(Context ctx) override;
+  task<Result<BucketPage>> bucket_page(Context ctx, std::string after, std::size_t limit) override;
   task<Result<std::vector<Bucket>>> owned_buckets(Context ctx, OwnedBucketsRequest request) override;
   task<Result<Document>> document(Context ctx, BucketId bucket, DocumentKind kind) override;
   task<Result<Object>> object(Context ctx, BucketId bucket, std::string key, With with) override;
@@ -46,8 +48,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<PartPage>> list_parts(Context ctx, BucketId bucket, std::string key, std::string upload_id, std::uint32_t after,
                                     std::size_t limit) override;
   task<Result<std::vector<GroupId>>> groups(Context ctx) override;
-  task<Result<std::vector<JournalEntry>>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after,
-                                                  std::size_t limit) override;
+  task<Result<JournalPage>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after, std::size_t limit) override;
   task<Result<std::vector<RepairIntent>>> repairs(Context ctx, GroupId group, std::string after_block,
                                                   std::size_t limit) override;
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
@@ -58,6 +59,9 @@ class RoutedMetadata final : public Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
   task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) override;
   task<Result<Statistics>> statistics(Context ctx) override;
+  task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
+  task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
+  task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
@@ -123,6 +127,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<Page>> list(Context ctx, Request request, Ask ask);
 
   const RoutedMetadataOptions options_;
+  DirectoryCache directory_;
   std::atomic<const Table*> table_;
   std::mutex mutex_;
   std::uint64_t version_ = 0;                         // of the state that the table is from; guarded by mutex_

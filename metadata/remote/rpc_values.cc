@@ -68,6 +68,41 @@ BucketList encode(const std::vector<Bucket>& value) {
 }
 std::vector<Bucket> decode(BucketList message) { return take<Bucket>(*message.mutable_buckets()); }
 
+BucketPageAnswer encode(const BucketPage& value) {
+  BucketPageAnswer message;
+  add_while_they_fit(value.buckets, [&](const Bucket& bucket) {
+    *message.add_buckets() = bucket;
+    return bucket.ByteSizeLong();
+  });
+  message.set_more(value.more || static_cast<std::size_t>(message.buckets_size()) < value.buckets.size());
+  return message;
+}
+BucketPage decode(BucketPageAnswer message) { return {take<Bucket>(*message.mutable_buckets()), message.more()}; }
+
+ChangedBucketsAnswer encode(const ChangedBuckets& value) {
+  ChangedBucketsAnswer message;
+  message.set_position(value.position);
+  message.set_known(value.known);
+  message.mutable_buckets()->Add(value.buckets.begin(), value.buckets.end());
+  return message;
+}
+ChangedBuckets decode(const ChangedBucketsAnswer& message) {
+  return {message.position(), message.known(), {message.buckets().begin(), message.buckets().end()}};
+}
+
+DirectoryChangesAnswer encode(const DirectoryChanges& value) {
+  DirectoryChangesAnswer message;
+  message.set_position(value.position);
+  message.set_known(value.known);
+  for (const Bucket& bucket : value.changed) *message.add_changed() = bucket;
+  for (const std::string& name : value.removed) message.add_removed(name);
+  return message;
+}
+DirectoryChanges decode(DirectoryChangesAnswer message) {
+  return {message.position(), message.known(), take<Bucket>(*message.mutable_changed()),
+          take<std::string>(*message.mutable_removed())};
+}
+
 ObjectAnswer encode(const Object& value) {
   ObjectAnswer message;
   *message.mutable_version() = value.version;
@@ -172,15 +207,21 @@ PartPage decode(PartList message) {
   return page;
 }
 
-JournalList encode(const std::vector<JournalEntry>& value) {
+JournalList encode(const JournalPage& value) {
   JournalList message;
-  add_while_they_fit(value, [&](const JournalEntry& entry) {
+  message.set_trimmed(value.trimmed);
+  message.set_head(value.head);
+  add_while_they_fit(value.entries, [&](const JournalEntry& entry) {
     *message.add_entries() = entry;
     return entry.ByteSizeLong();
   });
   return message;
 }
-std::vector<JournalEntry> decode(JournalList message) { return take<JournalEntry>(*message.mutable_entries()); }
+JournalPage decode(JournalList message) {
+  return {take<JournalEntry>(*message.mutable_entries()), message.trimmed(), message.head()};
+}
+
+TreePage decode(TreePage message) { return message; }
 
 RepairList encode(const std::vector<RepairIntent>& value) {
   RepairList message;

@@ -4,6 +4,7 @@
 #include "common/bytes.h"
 #include "metadata/metadata.h"
 #include "metadata/remote/rpc.pb.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::metadata::wire {
 
@@ -21,7 +22,7 @@ VersionList encode(const VersionPage& value);
 UsageList encode(const std::vector<BucketUsage>& value);
 UploadList encode(const UploadPage& value);
 PartList encode(const PartPage& value);
-JournalList encode(const std::vector<JournalEntry>& value);
+JournalList encode(const JournalPage& value);
 RepairList encode(const std::vector<RepairIntent>& value);
 DoomedList encode(const std::vector<Doomed>& value);
 IdList encode(const std::vector<ManifestId>& value);
@@ -31,6 +32,9 @@ RecordList encode(const RecordPage& value);
 StatisticsAnswer encode(const Statistics& value);
 CountList encode(const CountPage& value);
 ExpiredList encode(const ExpiredPage& value);
+BucketPageAnswer encode(const BucketPage& value);
+ChangedBucketsAnswer encode(const ChangedBuckets& value);
+DirectoryChangesAnswer encode(const DirectoryChanges& value);
 CommandResult encode(const CommandResult& value);
 
 Bucket decode(Bucket message);
@@ -43,7 +47,7 @@ VersionPage decode(VersionList message);
 std::vector<BucketUsage> decode(UsageList message);
 UploadPage decode(UploadList message);
 PartPage decode(PartList message);
-std::vector<JournalEntry> decode(JournalList message);
+JournalPage decode(JournalList message);
 std::vector<RepairIntent> decode(RepairList message);
 std::vector<Doomed> decode(DoomedList message);
 std::vector<ManifestId> decode(IdList message);
@@ -53,6 +57,10 @@ RecordPage decode(RecordList message);
 Statistics decode(StatisticsAnswer message);
 CountPage decode(CountList message);
 ExpiredPage decode(ExpiredList message);
+BucketPage decode(BucketPageAnswer message);
+ChangedBuckets decode(const ChangedBucketsAnswer& message);
+DirectoryChanges decode(DirectoryChangesAnswer message);
+TreePage decode(TreePage message);
 CommandResult decode(CommandResult message);
 
 }  // namespace gabion::metadata::wire

@@ -57,6 +57,9 @@ class KvStore {
   virtual std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const = 0;
   // In descending order: its seek() goes to the last key that is less than the one given. `lower_bound` is the last key to see.
   virtual std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const = 0;
+  // A view in which every get() and every iterator sees the state as it is now. The store must outlive it, and it must outlive
+  // its iterators. Thread-safe, and does no I/O. Keep it only briefly: flush() may wait until it is destroyed.
+  virtual std::unique_ptr<const KvStore> snapshot() const = 0;
   // All or nothing, also over a crash; durable after the next flush(). An error means that the store is broken.
   virtual Result<void> write(const Changes& changes) = 0;
   virtual Result<void> flush() = 0;

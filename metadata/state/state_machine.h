@@ -29,6 +29,7 @@ class StateMachine {
   // What the group owns, as of the last command applied: another object after each split. Who reads from the store goes by the
   // one that was published with it, and reads again when another was published meanwhile.
   const std::shared_ptr<const GroupRange>& range() const { return tx_.range(); }
+  std::shared_ptr<const RecentChanges> recent_changes() const { return tx_.recent_changes(); }
   // The split that applying `command` next would carry out; nullopt for all other commands, and when it was carried out already
   // or will be refused. Before that split is applied, the state as it is has to be copied: see become_child().
   Result<std::optional<SplitRange>> split_due(std::string_view command);

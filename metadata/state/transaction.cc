@@ -1,5 +1,7 @@
 #include "metadata/state/transaction.h"
 
+#include <utility>
+
 #include "common/planted_bugs.h"
 #include "metadata/state/bound_rows.h"
 
@@ -67,6 +69,7 @@ Result<void> Transaction::load() {
   TRY(const Row row, store_.get(Table::other, keys::totals(), ReadMode::wait));
   if (!row) return {};
   TRY(totals_, decode_totals(*row));
+  recent_->start_at(totals_.index);
   OwnRange own;
   TRY(const bool divided, read(Table::other, keys::own_range(), own));
   if (divided) range_ = range_of(own);
@@ -76,6 +79,7 @@ Result<void> Transaction::load() {
 
 void Transaction::set_range(const OwnRange& own) {
   range_ = range_of(own);
+  range_changed_ = true;
   write(Table::other, keys::own_range(), own);
 }
 
@@ -91,7 +95,11 @@ Result<void> Transaction::write_pending() {
   if (!planted(Bug::skip_applied_index)) {
     changes_[static_cast<std::size_t>(Table::other)].insert_or_assign(keys::totals(), encode_totals(totals_));
   }
+  recent_->begin_write(changes_, totals_.index);
   TRY_OK(store_.write(changes_));
+  // After a split, callers have to look for the new group: they are told that anything may have changed.
+  if (std::exchange(range_changed_, false)) recent_->start_at(totals_.index);
+  else recent_->end_write(totals_.index);
   for (TableChanges& table : changes_) table.clear();
   pending_ = false;
   return {};

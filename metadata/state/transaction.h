@@ -13,6 +13,7 @@
 #include "metadata/state/group_range.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/kv_store.h"
+#include "metadata/state/recent_changes.h"
 
 namespace gabion::metadata {
 
@@ -85,6 +86,8 @@ class Transaction {
   // What the group owns: another object after each change.
   const std::shared_ptr<const GroupRange>& range() const { return range_; }
   void set_range(const OwnRange& range);
+  // What the batches written so far have changed. The object itself may be read from any thread.
+  std::shared_ptr<const RecentChanges> recent_changes() const { return recent_; }
   // The row of the objects table from which on nothing is counted yet (counts.h); empty: everything is counted.
   const std::string& uncounted() const { return uncounted_; }
   void set_uncounted(std::string row);
@@ -101,6 +104,8 @@ class Transaction {
   std::array<EmptySpans, kTables> empty_;
   Totals totals_;
   std::shared_ptr<const GroupRange> range_ = std::make_shared<GroupRange>();
+  const std::shared_ptr<RecentChanges> recent_ = std::make_shared<RecentChanges>();
+  bool range_changed_ = false;  // by the pending batch
   bool pending_ = false;
   bool changed_ = false;
   int slices_dropped_ = 0;

@@ -35,13 +35,12 @@ Error error_of(const rocksdb::Status& status, std::string_view what) {
 
 class RocksIterator final : public KvIterator {
  public:
-  enum class Direction { forward, backward };
   // `end` is the upper bound, or backward the lower one.
-  RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, Table table, Direction direction, std::string end,
-                TombstoneCompactor& tombstones)
-      : table_(table), forward_(direction == Direction::forward), tombstones_(tombstones), end_(std::move(end)),
-        bound_(slice(end_)) {
+  RocksIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, Table table, bool forward, std::string end,
+                const rocksdb::Snapshot* at, TombstoneCompactor& tombstones)
+      : table_(table), forward_(forward), tombstones_(tombstones), end_(std::move(end)), bound_(slice(end_)) {
     rocksdb::ReadOptions options = scan_options();
+    options.snapshot = at;
     if (!end_.empty()) (forward_ ? options.iterate_upper_bound : options.iterate_lower_bound) = &bound_;
     iterator_.reset(db.NewIterator(options, family));
   }
@@ -147,6 +146,28 @@ rocksdb::DBOptions db_options(const RocksOptions& options) {
 
 }  // namespace
 
+// It reads past the cache of bucket rows, which holds the current state.
+class RocksKv::View final : public KvStore {
+ public:
+  View(const RocksKv& store, std::shared_ptr<const rocksdb::Snapshot> at) : store_(store), at_(std::move(at)) {}
+  Result<Row> get(Table table, std::string_view key, ReadMode mode) const override {
+    return store_.read(table, key, mode, at_.get());
+  }
+  std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override {
+    return store_.scan(table, Direction::forward, std::move(upper_bound), at_.get());
+  }
+  std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const override {
+    return store_.scan(table, Direction::backward, std::move(lower_bound), at_.get());
+  }
+  std::unique_ptr<const KvStore> snapshot() const override { return std::make_unique<View>(store_, at_); }
+  Result<void> write(const Changes&) override { return Error(Errc::internal, "a snapshot cannot be written"); }
+  Result<void> flush() override { return Error(Errc::internal, "a snapshot cannot be flushed"); }
+
+ private:
+  const RocksKv& store_;
+  const std::shared_ptr<const rocksdb::Snapshot> at_;
+};
+
 RocksMemory::RocksMemory(const RocksOptions& options)
     : options_(options),
       cache_(rocksdb::NewLRUCache(options.block_cache_bytes, 4)),
@@ -184,13 +205,14 @@ RocksKv::~RocksKv() {
 }
 
 Result<Row> RocksKv::get(Table table, std::string_view key, ReadMode mode) const {
-  if (!is_bucket_row(table, key)) return read(table, key, mode);
-  return buckets_.get(key, [&] { return read(table, key, mode); });
+  if (!is_bucket_row(table, key)) return read(table, key, mode, nullptr);
+  return buckets_.get(key, [&] { return read(table, key, mode, nullptr); });
 }
 
-Result<Row> RocksKv::read(Table table, std::string_view key, ReadMode mode) const {
+Result<Row> RocksKv::read(Table table, std::string_view key, ReadMode mode, const rocksdb::Snapshot* at) const {
   rocksdb::SetPerfLevel(rocksdb::kDisable);  // or this thread counts every comparison of keys
   rocksdb::ReadOptions options;
+  options.snapshot = at;
   if (mode == ReadMode::cached_only) options.read_tier = rocksdb::kBlockCacheTier;
   std::string value;
   const auto status = db_->Get(options, families_[static_cast<std::size_t>(table)], slice(key), &value);
@@ -203,15 +225,42 @@ Result<Row> RocksKv::read(Table table, std::string_view key, ReadMode mode) cons
 }
 
 std::unique_ptr<KvIterator> RocksKv::iterate(Table table, std::string upper_bound) const {
-  auto* const family = families_[static_cast<std::size_t>(table)];
-  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, RocksIterator::Direction::forward,
-                                                            std::move(upper_bound), *tombstones_));
+  return scan(table, Direction::forward, std::move(upper_bound), nullptr);
 }
 
 std::unique_ptr<KvIterator> RocksKv::iterate_backward(Table table, std::string lower_bound) const {
+  return scan(table, Direction::backward, std::move(lower_bound), nullptr);
+}
+
+std::unique_ptr<KvIterator> RocksKv::scan(Table table, Direction direction, std::string end, const rocksdb::Snapshot* at) const {
   auto* const family = families_[static_cast<std::size_t>(table)];
-  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, RocksIterator::Direction::backward,
-                                                            std::move(lower_bound), *tombstones_));
+  return unbind_rows(table, std::make_unique<RocksIterator>(*db_, family, table, direction == Direction::forward, std::move(end),
+                                                            at, *tombstones_));
+}
+
+std::unique_ptr<const KvStore> RocksKv::snapshot() const {
+  const rocksdb::Snapshot* taken = nullptr;
+  {
+    const std::lock_guard lock(snapshots_mutex_);
+    taken = db_->GetSnapshot();
+    GABION_CHECK(taken != nullptr, "the memtables of the state support snapshots");
+    snapshots_.insert(taken->GetSequenceNumber());
+  }
+  return std::make_unique<View>(*this, std::shared_ptr<const rocksdb::Snapshot>(taken, [this](auto* at) { release(at); }));
+}
+
+void RocksKv::release(const rocksdb::Snapshot* snapshot) const {
+  const std::uint64_t sequence = snapshot->GetSequenceNumber();
+  db_->ReleaseSnapshot(snapshot);
+  const std::lock_guard lock(snapshots_mutex_);
+  snapshots_.erase(snapshots_.find(sequence));
+  snapshot_released_.notify_all();
+}
+
+void RocksKv::wait_for_older_snapshots() const {
+  const std::uint64_t now = db_->GetLatestSequenceNumber();
+  std::unique_lock lock(snapshots_mutex_);
+  snapshot_released_.wait(lock, [&] { return snapshots_.empty() || *snapshots_.begin() >= now; });
 }
 
 Result<void> RocksKv::write(const Changes& changes) {
@@ -279,6 +328,7 @@ Result<void> RocksKv::purge_rows() {
 
 // The files that have anything of these rows are written anew down to the last level, where deletions end.
 Result<void> RocksKv::rewrite(Table table, const std::string& from, const std::string& to) {
+  wait_for_older_snapshots();  // a compaction keeps every row that a snapshot can see
   const auto status = compact_files(*db_, families_[static_cast<std::size_t>(table)], from, to);
   return status.ok() ? Result<void>() : error_of(status, "purge");
 }

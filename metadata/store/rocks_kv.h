@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -18,6 +19,7 @@ namespace rocksdb {
 class DB;
 class Cache;
 class ColumnFamilyHandle;
+class Snapshot;
 class WriteBufferManager;
 }  // namespace rocksdb
 
@@ -53,6 +55,7 @@ class RocksKv final : public KvStore {
   Result<Row> get(Table table, std::string_view key, ReadMode mode) const override;
   std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override;
   std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const override;
+  std::unique_ptr<const KvStore> snapshot() const override;
   Result<void> write(const Changes& changes) override;
   // Nothing is left in the files, either, of records that were erased or replaced before the last flush: they may have wrapped
   // keys. Only where the drive has kPurgeRoom.
@@ -67,8 +70,15 @@ class RocksKv final : public KvStore {
   Result<void> checkpoint(const std::string& path);
 
  private:
+  class View;
+  enum class Direction { forward, backward };
+
   RocksKv() = default;
-  Result<Row> read(Table table, std::string_view key, ReadMode mode) const;
+  // `at` is nullptr for the current state.
+  Result<Row> read(Table table, std::string_view key, ReadMode mode, const rocksdb::Snapshot* at) const;
+  std::unique_ptr<KvIterator> scan(Table table, Direction direction, std::string end, const rocksdb::Snapshot* at) const;
+  void release(const rocksdb::Snapshot* snapshot) const;
+  void wait_for_older_snapshots() const;
   bool has_purge_room() const;
   Result<void> purge_rows();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
@@ -79,6 +89,9 @@ class RocksKv final : public KvStore {
   std::atomic<bool> records_replaced_{true};  // since the last purge; before this process, perhaps
   std::mutex purged_mutex_;
   std::array<std::set<std::string>, kTables> purged_;  // with the next flush; guarded by purged_mutex_
+  mutable std::mutex snapshots_mutex_;
+  mutable std::condition_variable snapshot_released_;
+  mutable std::multiset<std::uint64_t> snapshots_;  // the sequence numbers of the open ones; guarded by snapshots_mutex_
 };
 
 }  // namespace gabion::metadata

@@ -208,7 +208,7 @@ void StateHost::set_applied() {
 }
 
 void StateHost::publish() {
-  view_ = std::make_shared<StateView>(StateView{opened_, machine_->range(), primary_});
+  view_ = std::make_shared<StateView>(StateView{opened_, machine_->range(), primary_, machine_->recent_changes()});
   range_.store(view_->range.get(), std::memory_order_release);
 }
 

@@ -19,6 +19,7 @@ struct StateView {
   std::shared_ptr<KvStore> store;
   std::shared_ptr<const GroupRange> range;
   std::size_t drive = 0;
+  std::shared_ptr<const RecentChanges> changes;
 };
 
 // By which the state on a drive is read and flushed, so that one that hangs keeps its own threads alone.

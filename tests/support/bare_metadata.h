@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "metadata/metadata.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::test {
 
@@ -32,8 +33,8 @@ class BareMetadata : public metadata::Metadata {
     co_return not_faked();
   }
   task<Result<std::vector<metadata::GroupId>>> groups(Context) override { co_return not_faked(); }
-  task<Result<std::vector<metadata::JournalEntry>>> journal(Context, metadata::GroupId, metadata::BucketId, std::uint64_t,
-                                                            std::size_t) override {
+  task<Result<metadata::JournalPage>> journal(Context, metadata::GroupId, metadata::BucketId, std::uint64_t,
+                                              std::size_t) override {
     co_return not_faked();
   }
   task<Result<std::vector<metadata::RepairIntent>>> repairs(Context, metadata::GroupId, std::string, std::size_t) override {
@@ -55,6 +56,14 @@ class BareMetadata : public metadata::Metadata {
   task<Result<VersionedClusterState>> cluster_state(Context) override { co_return not_faked(); }
   task<Result<metadata::RecordPage>> records(Context, metadata::RecordPosition, std::size_t) override { co_return not_faked(); }
   task<Result<metadata::Statistics>> statistics(Context) override { co_return not_faked(); }
+  task<Result<metadata::BucketPage>> bucket_page(Context, std::string, std::size_t) override { co_return not_faked(); }
+  task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest) override { co_return not_faked(); }
+  task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition) override {
+    co_return not_faked();
+  }
+  task<Result<metadata::DirectoryChanges>> directory_changes(Context, metadata::ChangePosition) override {
+    co_return not_faked();
+  }
 
  protected:
   static Error not_faked() { return {Errc::internal, "not faked"}; }

@@ -94,6 +94,11 @@ std::unique_ptr<KvIterator> MemoryKv::iterate_backward(Table table, std::string 
   return unbind_rows(table, std::make_unique<BackwardMemoryIterator>(rows, std::move(lower_bound), alive()));
 }
 
+std::unique_ptr<const KvStore> MemoryKv::snapshot() const {
+  const std::lock_guard lock(image_->mutex);
+  return std::make_unique<MemoryKv>(*this);
+}
+
 Result<void> MemoryKv::write(const Changes& changes) {
   const std::lock_guard lock(image_->mutex);
   TRY_OK(alive());

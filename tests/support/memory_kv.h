@@ -35,6 +35,7 @@ class MemoryKv final : public KvStore {
   Result<Row> get(Table table, std::string_view key, ReadMode mode) const override;
   std::unique_ptr<KvIterator> iterate(Table table, std::string upper_bound) const override;
   std::unique_ptr<KvIterator> iterate_backward(Table table, std::string lower_bound) const override;
+  std::unique_ptr<const KvStore> snapshot() const override;
   Result<void> write(const Changes& changes) override;
   Result<void> flush() override;
 

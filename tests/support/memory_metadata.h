@@ -12,8 +12,11 @@
 #include "common/check.h"
 #include "metadata/loans.h"
 #include "metadata/metadata.h"
+#include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
+#include "metadata/state/tree_reads.h"
+#include "metadata/tree.pb.h"
 #include "tests/support/memory_kv.h"
 
 namespace gabion::test {
@@ -32,7 +35,7 @@ class MemoryMetadata : public metadata::Metadata {
   // --- For tests ---
   // Gets the state of the child before a split is applied; without it nothing is split.
   std::function<void(const metadata::SplitRange&, std::shared_ptr<metadata::MemoryImage>)> on_split;
-  // Is told what clients' requests read: "bucket", "document", "object", "version", "list".
+  // Is told what clients' requests read: "bucket", "document", "object", "version", "list", "tree".
   std::function<void(const char*)> on_read;
   bool renames_across_groups = false;  // a rename is refused as if its source were in another group
   const metadata::GroupRange& range() const { return *machine_->range(); }
@@ -123,9 +126,8 @@ class MemoryMetadata : public metadata::Metadata {
                                               std::uint32_t after, std::size_t limit) override {
     co_return metadata::reads::list_parts(state(), bucket, key, upload_id, after, limit);
   }
-  task<Result<std::vector<metadata::JournalEntry>>> journal(Context, metadata::GroupId,
-                                                            metadata::BucketId bucket, std::uint64_t after,
-                                                            std::size_t limit) override {
+  task<Result<metadata::JournalPage>> journal(Context, metadata::GroupId, metadata::BucketId bucket, std::uint64_t after,
+                                              std::size_t limit) override {
     co_return metadata::reads::journal(state(), bucket, after, limit);
   }
   task<Result<std::vector<metadata::RepairIntent>>> repairs(Context, metadata::GroupId, std::string after_block,
@@ -155,6 +157,19 @@ class MemoryMetadata : public metadata::Metadata {
   }
   task<Result<metadata::Statistics>> statistics(Context) override {
     co_return metadata::reads::statistics(kv_, ReadMode::wait);
+  }
+  task<Result<metadata::BucketPage>> bucket_page(Context, std::string after, std::size_t limit) override {
+    co_return metadata::reads::bucket_page(state(), after, limit);
+  }
+  task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest request) override {
+    if (on_read) on_read("tree");
+    co_return metadata::reads::tree(state(), request, ReadMode::wait);
+  }
+  task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition since) override {
+    co_return machine_->recent_changes()->buckets_since(since);
+  }
+  task<Result<metadata::DirectoryChanges>> directory_changes(Context, metadata::ChangePosition since) override {
+    co_return metadata::reads::directory_changes(state(), machine_->recent_changes()->names_since(since));
   }
   task<Result<metadata::CountPage>> counts(Context, metadata::CountRequest request) override {
     co_return metadata::reads::counts(state(), request, ReadMode::wait);

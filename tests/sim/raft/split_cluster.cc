@@ -408,11 +408,11 @@ task<void> SplitCluster::check_all() {
   std::map<std::string, int> puts;
   for (const GroupId group : all_groups()) {
     std::vector<GroupId> one{group};
-    const auto entries = co_await ask_until<std::vector<JournalEntry>>(
+    const auto entries = co_await ask_until<JournalPage>(
         std::move(one),
         [bucket = bucket_](LocalGroup& from, Context ctx) { return from.journal(ctx, from.id(), bucket, 0, 1'000'000); });
     if (!entries) co_return;
-    for (const JournalEntry& entry : entries->second) ++puts[entry.key()];
+    for (const JournalEntry& entry : entries->second.entries) ++puts[entry.key()];
   }
   for (const auto& [key, done] : written_) {
     if (puts[key] != 1) broken(fmt::format("{} was written {} times", key, puts[key]));

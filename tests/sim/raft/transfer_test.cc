@@ -178,7 +178,7 @@ struct Rig {
         if (found.version.manifest() == 0) continue;
         all += world.run(metadata.manifest(ctx(), kRootGroup, found.version.manifest())).value().SerializeAsString();
       }
-      const auto entries = world.run(metadata.journal(ctx(), kRootGroup, bucket.id(), 0, 10'000)).value();
+      const auto entries = world.run(metadata.journal(ctx(), kRootGroup, bucket.id(), 0, 10'000)).value().entries;
       for (const JournalEntry& entry : entries) all += entry.SerializeAsString();
     }
     for (const auto& listed : world.run(metadata.manifests(ctx(), kRootGroup, 0, 10'000)).value()) {

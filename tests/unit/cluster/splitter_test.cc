@@ -100,6 +100,23 @@ TEST_CASE("what cannot be split is refused with the reason") {
   CHECK(refused.error().message.find("4 splits are under way") == 0);
 }
 
+TEST_CASE("a range may begin at a disk, but not inside one") {
+  ClusterState state;
+  const auto refused = begin_split(state, boundary_at(kDiskBit | 7, "folder/"));
+  CHECK(refused.error().code == Errc::invalid);
+  CHECK(refused.error().message.find("a disk cannot be split") == 0);
+  CHECK(state.last_group() == 0);
+  CHECK(begin_split(state, boundary_at(kDiskBit | 7, "")).has_value());
+}
+
+TEST_CASE("a range names its parent from feature level 1 on") {
+  ClusterState state = split_at({}, 7, "");
+  CHECK_FALSE(state.ranges(1).has_parent());
+  state.set_level(1);
+  state = split_at(std::move(state), 9, "");
+  CHECK(state.ranges(2).parent() == 1);
+}
+
 TEST_CASE("a cluster has a limited number of groups, pending ones among them") {
   ClusterState state;
   for (BucketId bucket = 1; bucket < kGroupsMax - 1; ++bucket) state = split_at(std::move(state), bucket, "");

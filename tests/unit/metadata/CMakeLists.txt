@@ -1,6 +1,6 @@
 gabion_test(metadata_test unit
   SOURCES adoption_test.cc ballast_test.cc begun_entry_test.cc buckets_test.cc cluster_metadata_test.cc contract_test.cc
-    contract_swift_test.cc contract_uploads_test.cc
+    changes_test.cc contract_swift_test.cc contract_uploads_test.cc
     kv_test.cc listing_test.cc local_metadata_test.cc local_split_test.cc log_record_test.cc
     ranges_test.cc records_test.cc references_test.cc remembered_test.cc renaming_test.cc replace_test.cc
     split_property_test.cc state_transfer_test.cc usage_test.cc versions_test.cc

@@ -64,7 +64,8 @@ TEMPLATE_TEST_CASE("new attributes replace the old ones and leave the bytes, the
   CHECK(now.version.headers_size() == 0);
   CHECK(now.version.delete_at_us() == 0);
   CHECK_FALSE(now.version.has_link());
-  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 10)).value().back().kind() == JOURNAL_CHANGE);
+  const JournalPage journal = subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 10)).value();
+  CHECK(journal.entries.back().kind() == JOURNAL_CHANGE);
 
   attributes.set_content_type("text/html");
   *attributes.mutable_link() = dynamic_link();

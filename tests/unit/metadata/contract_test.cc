@@ -334,22 +334,25 @@ TEMPLATE_TEST_CASE("the journal has every change of a bucket in order, and is tr
   timed(put(other, "x", "1"));
   timed(put(bucket, "b", "2"));
   timed(remove(bucket, "a"));
-  const auto entries = subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 100)).value();
+  const auto entries = subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 100)).value().entries;
   REQUIRE(entries.size() == 3);
   CHECK(entries[0].key() == "a");
   CHECK(entries[0].sequence() < entries[1].sequence());
   CHECK(entries[2].kind() == JOURNAL_DELETE);
-  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, entries[1].sequence(), 100)).value().size() == 1);
-  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 2)).value().size() == 2);
+  const auto rest = subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, entries[1].sequence(), 100)).value();
+  CHECK(rest.entries.size() == 1);
+  CHECK(rest.head == entries[2].sequence());
+  CHECK(rest.trimmed == 0);
+  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 2)).value().entries.size() == 2);
   Command trim;
   trim.mutable_trim_journal()->set_before_us(4000);
   trim.mutable_trim_journal()->set_limit(1);
   subject.commit(trim);
-  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 100)).value().size() == 2);
+  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 100)).value().entries.size() == 2);
   trim.mutable_trim_journal()->set_limit(100);
   subject.commit(trim);
-  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 100)).value().size() == 2);
-  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, other, 0, 100)).value().empty());
+  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, bucket, 0, 100)).value().entries.size() == 2);
+  CHECK(subject.run(subject.metadata().journal(Context(), kRootGroup, other, 0, 100)).value().entries.empty());
 }
 
 TEMPLATE_TEST_CASE("the cluster state is replaced only by those who have seen it", "", SUBJECTS) {

@@ -2,6 +2,11 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <iterator>
+
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
 #include "metadata/store/rocks_kv.h"
@@ -149,6 +154,64 @@ TEST_CASE("what was flushed is there after the store was dropped, and later batc
   const auto store = stores.open(real);
   CHECK(get(*store, Table::objects, "kept") == "1");
   CHECK(get(*store, Table::objects, "late") == get(*store, Table::manifests, "late"));
+}
+
+TEST_CASE("all reads of a snapshot see the state in which it was taken") {
+  Stores stores;
+  const auto store = stores.open(GENERATE(false, true));
+  const std::string bucket = keys::bucket_by_name("photos");
+  Changes changes;
+  put(changes, Table::objects, "a", "1");
+  put(changes, Table::objects, "b", "1");
+  put(changes, Table::other, bucket, "1");
+  REQUIRE(store->write(changes).has_value());
+  REQUIRE(store->flush().has_value());
+  auto snapshot = store->snapshot();
+  Changes later;
+  put(later, Table::objects, "a", "2");
+  erase(later, Table::objects, "b");
+  put(later, Table::objects, "c", "2");
+  put(later, Table::other, bucket, "2");
+  REQUIRE(store->write(later).has_value());
+  if (GENERATE(false, true)) REQUIRE(store->flush().has_value());
+  if (GENERATE(false, true)) snapshot = snapshot->snapshot();
+  CHECK(get(*store, Table::other, bucket) == "2");  // which puts it into the cache of bucket rows
+  CHECK(get(*snapshot, Table::other, bucket) == "1");
+  for (const auto& [key, value] : std::map<std::string, Row>{{"a", "1"}, {"b", "1"}, {"c", std::nullopt}}) {
+    const auto cold = snapshot->get(Table::objects, key, ReadMode::cached_only);
+    CHECK((cold ? *cold == value : cold.error().code == Errc::would_block));
+    CHECK(get(*snapshot, Table::objects, key) == value);
+    CHECK(snapshot->get(Table::objects, key, ReadMode::cached_only).value() == value);
+  }
+  CHECK(keys_of(*snapshot->iterate(Table::objects, ""), "") == "a=1 b=1 ");
+  CHECK(keys_of(*snapshot->iterate_backward(Table::objects, ""), "z") == "b=1 a=1 ");
+  CHECK(keys_of(*store->snapshot()->iterate(Table::objects, ""), "") == "a=2 c=2 ");
+}
+
+TEST_CASE("a purge leaves nothing in the files that an older snapshot could still see") {
+  Stores stores;
+  const auto store = stores.open(true);
+  Changes changes;
+  put(changes, Table::manifests, "m", "a wrapped key");
+  REQUIRE(store->write(changes).has_value());
+  REQUIRE(store->flush().has_value());
+  const auto is_stored = [&] {
+    for (const auto& entry : std::filesystem::directory_iterator(stores.dir.path() + "/db")) {
+      std::ifstream file(entry.path(), std::ios::binary);
+      if (std::string(std::istreambuf_iterator<char>(file), {}).find("a wrapped key") != std::string::npos) return true;
+    }
+    return false;
+  };
+  REQUIRE(is_stored());
+  auto snapshot = store->snapshot();
+  erase(changes, Table::manifests, "m");
+  REQUIRE(store->write(changes).has_value());
+  store->purge(Table::manifests, {"m"});
+  auto flushed = std::async(std::launch::async, [&] { return store->flush(); });
+  CHECK(flushed.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
+  snapshot.reset();
+  REQUIRE(flushed.get().has_value());
+  CHECK_FALSE(is_stored());
 }
 
 TEST_CASE("what is in memory is found without waiting") {

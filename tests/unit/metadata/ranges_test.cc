@@ -268,8 +268,8 @@ TEST_CASE("each group tells of the changes of its own keys") {
   child.apply(remove(1, "x"));
   const auto names = [](const GroupMachine& group, std::uint64_t after, std::size_t limit) {
     std::vector<std::string> out;
-    const auto entries = reads::journal(group.state(), 1, after, limit);
-    for (const JournalEntry& entry : entries.value()) out.push_back(entry.key());
+    const auto page = reads::journal(group.state(), 1, after, limit);
+    for (const JournalEntry& entry : page.value().entries) out.push_back(entry.key());
     return out;
   };
   using Names = std::vector<std::string>;

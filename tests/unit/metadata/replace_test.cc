@@ -201,7 +201,7 @@ TEST_CASE("a version comes into another storage class with other bytes, and stay
   CHECK(after.class_since_us() == 9'000'000);
   CHECK(w.current("copy").storage_class().empty());
   CHECK(w.at(w.current("copy").manifest()).blocks(0).id() == etag_bytes("old"));
-  const auto journal = reads::journal(w.state(), 1, after.sequence(), 10).value();
+  const auto journal = reads::journal(w.state(), 1, after.sequence(), 10).value().entries;
   CHECK(journal.back().kind() == JOURNAL_CHANGE);
   CHECK(journal.back().storage_class() == "STANDARD_IA");
   after.set_manifest(before.manifest());

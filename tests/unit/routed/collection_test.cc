@@ -131,7 +131,9 @@ TEST_CASE("collection trims the journals even while a node does not report its r
   Collector collector(w.store, std::move(options));
   w.put_bytes("a", w.text_of(20'000));
   w.erase("a");
-  const auto journal = [&] { return w.world.run(w.gateway.metadata().journal(Context(), kRootGroup, w.bucket, 0, 10)).value(); };
+  const auto journal = [&] {
+    return w.world.run(w.gateway.metadata().journal(Context(), kRootGroup, w.bucket, 0, 10)).value().entries;
+  };
   REQUIRE_FALSE(journal().empty());
   w.world.run_for(std::chrono::hours(8 * 24));
   CHECK_FALSE(w.world.run(collector.run_once(Context())).has_value());

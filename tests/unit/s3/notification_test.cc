@@ -153,8 +153,8 @@ TEST_CASE("events tell how an object came to be, who did it, and what became of 
   const auto document = runner.run(world.metadata.document({}, buckets->at(0).id(), metadata::DOCUMENT_NOTIFICATION));
   gateway::upkeep::Notifications all;
   REQUIRE(all.ParseFromString(document->content()));
-  const auto entries = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(0).id(), 0, 100));
-  const std::string message = gateway::upkeep::event_message({"here", "box", "acme"}, {all.notifications(0)}, *entries);
+  const auto page = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(0).id(), 0, 100));
+  const std::string message = gateway::upkeep::event_message({"here", "box", "acme"}, {all.notifications(0)}, page->entries);
   std::vector<std::string> told;
   const auto records = boost::json::parse(message);
   for (const auto& record : records.at("Records").as_array()) {
@@ -170,6 +170,6 @@ TEST_CASE("events tell how an object came to be, who did it, and what became of 
                                          "ObjectRemoved:Delete b"});
   // Nobody is told of the other bucket, so its journal says no more than it needs to.
   const auto quiet = runner.run(world.metadata.journal({}, metadata::kRootGroup, buckets->at(1).id(), 0, 100));
-  REQUIRE(quiet->size() == 1);
-  CHECK_FALSE(quiet->at(0).has_origin());
+  REQUIRE(quiet->entries.size() == 1);
+  CHECK_FALSE(quiet->entries.at(0).has_origin());
 }

@@ -48,7 +48,7 @@ TEST_CASE("expired objects of all groups are deleted within seconds, and no othe
   CHECK(w.count(bucket).objects == 702);
   w.pass(10);
   CHECK(w.names(list_of(bucket)) == std::vector<std::string>{"later", "never"});
-  CHECK(w.world.run(w.gateway.metadata().journal(Context(), 0, bucket, 0, 10'000)).value().back().origin().cause() ==
+  CHECK(w.world.run(w.gateway.metadata().journal(Context(), 0, bucket, 0, 10'000)).value().entries.back().origin().cause() ==
         CAUSE_EXPIRATION);
   w.commit(expiring(put(bucket, "late", "x"), w.in(-3600)));
   w.pass(80);

@@ -1,0 +1,134 @@
+#include "metadata/remote/directory_cache.h"
+
+#include <utility>
+
+namespace gabion::metadata {
+
+task<Result<Bucket>> DirectoryCache::bucket(Context ctx, Metadata& root, std::string name) {
+  if (find(name) != nullptr) {
+    const bool current = co_await check(ctx, root);
+    if (const Entry entry = current ? find(name) : nullptr) co_return *entry;
+  }
+  const std::uint64_t began = generation();
+  auto record = co_await root.bucket(ctx, std::move(name));
+  if (record) fill({std::make_shared<const Bucket>(*record)}, began, false);
+  co_return record;
+}
+
+task<Result<std::vector<Bucket>>> DirectoryCache::buckets(Context ctx, Metadata& root) {
+  const bool current = co_await check(ctx, root);
+  if (!current) co_return co_await root.buckets(ctx);
+  if (const auto entries = find_all()) {
+    std::vector<Bucket> all;
+    all.reserve(entries->size());
+    for (const Entry& entry : *entries) all.push_back(*entry);
+    co_return all;
+  }
+  const std::uint64_t began = generation();
+  CO_TRY(auto all, co_await root.buckets(ctx));
+  std::vector<Entry> records;
+  records.reserve(all.size());
+  for (const Bucket& record : all) records.push_back(std::make_shared<const Bucket>(record));
+  fill(records, began, true);
+  co_return all;
+}
+
+task<bool> DirectoryCache::check(Context ctx, Metadata& root) {
+  const TimePoint now = clock_->now();
+  std::shared_ptr<Check> shared;
+  std::shared_ptr<Event> ended;  // nullptr: this call runs the check
+  bool queued = false;
+  {
+    const std::lock_guard lock(mutex_);
+    // A call may wait for two checks, and must have time left to read by itself after them.
+    if (now < paused_until_ || ctx.deadline < now + 3 * kCheckPatience) co_return false;
+    if (next_ != nullptr) {
+      ended = next_->waiters.emplace_back(std::make_shared<Event>());
+    } else {
+      next_ = std::make_shared<Check>();
+      queued = std::exchange(checking_, true);
+    }
+    shared = next_;
+  }
+  if (queued) co_await shared->turn.wait();
+  if (ended != nullptr)
+    co_await ended->wait();
+  else
+    co_await run(ctx, root, shared);
+  co_return shared->passed;
+}
+
+task<void> DirectoryCache::run(Context ctx, Metadata& root, std::shared_ptr<Check> check) {
+  const TimePoint now = clock_->now();
+  ChangePosition since;
+  bool paused = false;
+  {
+    const std::lock_guard lock(mutex_);
+    next_.reset();
+    since = position_;
+    paused = now < paused_until_;
+  }
+  ctx.deadline = now + kCheckPatience;
+  ctx.priority = Priority::interactive;
+  std::optional<Result<DirectoryChanges>> changes;
+  if (!paused) changes.emplace(co_await root.directory_changes(ctx, since));
+  check->passed = changes && changes->has_value();
+  std::shared_ptr<Check> next;
+  {
+    const std::lock_guard lock(mutex_);
+    if (check->passed)
+      apply(std::move(**changes));
+    else if (!paused)
+      paused_until_ = clock_->now() + kPauseAfterFailure;
+    next = next_;
+    checking_ = next != nullptr;
+  }
+  if (next != nullptr) next->turn.set();
+  for (const auto& waiter : check->waiters) waiter->set();
+}
+
+void DirectoryCache::apply(DirectoryChanges changes) {
+  position_ = changes.position;
+  for (Bucket& record : changes.changed) {
+    auto entry = std::make_shared<const Bucket>(std::move(record));
+    entries_.insert_or_assign(entry->name(), entry);
+  }
+  for (std::string& name : changes.removed) entries_.insert_or_assign(std::move(name), nullptr);
+  removed_ += changes.removed.size();
+  if (changes.known && removed_ <= kRemovedMax) return;
+  std::erase_if(entries_, [&](const auto& entry) { return !changes.known || entry.second == nullptr; });
+  complete_ = complete_ && changes.known;
+  removed_ = 0;
+  ++generation_;
+}
+
+DirectoryCache::Entry DirectoryCache::find(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  const auto entry = entries_.find(name);
+  return entry == entries_.end() ? nullptr : entry->second;
+}
+
+std::optional<std::vector<DirectoryCache::Entry>> DirectoryCache::find_all() const {
+  const std::lock_guard lock(mutex_);
+  if (!complete_) return std::nullopt;
+  std::vector<Entry> all;
+  all.reserve(entries_.size());
+  for (const auto& [name, entry] : entries_) {
+    if (entry != nullptr) all.push_back(entry);
+  }
+  return all;
+}
+
+std::uint64_t DirectoryCache::generation() const {
+  const std::lock_guard lock(mutex_);
+  return generation_;
+}
+
+void DirectoryCache::fill(const std::vector<Entry>& records, std::uint64_t generation, bool all) {
+  const std::lock_guard lock(mutex_);
+  if (generation != generation_) return;
+  for (const Entry& record : records) entries_.try_emplace(entries_.end(), record->name(), record);
+  complete_ = complete_ || all;
+}
+
+}  // namespace gabion::metadata

@@ -1,0 +1,179 @@
+// The directory of buckets as a gateway caches it: never stale, and with few questions to the leader.
+#include "metadata/remote/directory_cache.h"
+
+#include <fmt/format.h>
+
+#include "tests/unit/routed/routed_world.h"
+
+namespace gabion::metadata::test {
+namespace {
+
+using std::chrono::milliseconds;
+
+struct DirectoryWorld : RoutedWorld {
+  explicit DirectoryWorld(std::uint64_t seed = 1) : RoutedWorld(seed) {}
+  // Behind the gateway's back.
+  BucketId create(const std::string& name) { return groups.at(0).apply(create_bucket(name)).bucket().id(); }
+  void erase(const std::string& name) { REQUIRE(groups.at(0).apply(delete_bucket(name)).outcome() == APPLIED); }
+  BucketId id_of(const std::string& name) {
+    const auto bucket = world.run(gateway.metadata().bucket(Context(), name));
+    REQUIRE((bucket || bucket.error().code == Errc::not_found));
+    return bucket ? bucket->id() : 0;
+  }
+  std::string all_names() {
+    std::string names;
+    const auto all = world.run(gateway.metadata().buckets(Context())).value();
+    for (const Bucket& bucket : all) names += bucket.name() + " ";
+    return names;
+  }
+};
+
+// Deletes and creates "b" again and again. Ids ascend, so a read must not give a lower one than was current when it began.
+struct Churn {
+  task<void> write() {
+    for (int i = 0; i < 100; ++i) {
+      co_await pause(40);
+      w.erase("b");
+      latest = w.create("b");
+    }
+    done = true;
+  }
+  task<void> read(bool listing) {
+    while (!done) {
+      co_await pause(listing ? 30 : 5);
+      const BucketId before = latest;
+      BucketId seen = 0;
+      if (listing) {
+        const auto all = co_await w.gateway.metadata().buckets(Context());
+        if (all && all->size() == 1) seen = all->front().id();
+      } else {
+        const auto one = co_await w.gateway.metadata().bucket(Context(), "b");
+        if (one) seen = one->id();
+      }
+      stale += seen < before ? 1 : 0;
+    }
+  }
+  task<void> pause(std::uint64_t most) { return w.world.clock().sleep(milliseconds(1 + w.world.rng().below(most))); }
+
+  DirectoryWorld& w;
+  BucketId latest = 0;
+  bool done = false;
+  int stale = 0;
+};
+
+// A leader of release 0.1.0: it does not know the newer fields of a read.
+class OldLeader final : public rpc::Handler {
+ public:
+  explicit OldLeader(MemoryGroups& groups) : groups_(groups) {}
+  task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
+    ReadRequest request;
+    if (old_after-- <= 0 && request.ParseFromString(header)) {
+      request.clear_bucket_page();
+      request.clear_directory_changes();
+      header = request.SerializeAsString();
+    }
+    return groups_.handle(ctx, peer, method, std::move(header), std::move(payload));
+  }
+  int old_after = 0;  // questions
+
+ private:
+  MemoryGroups& groups_;
+};
+
+}  // namespace
+
+TEST_CASE("a cached bucket is never older than the call") {
+  DirectoryWorld w;
+  const BucketId first = w.create("b");
+  for (int i = 0; i < 3; ++i) CHECK(w.id_of("b") == first);
+  w.erase("b");
+  CHECK(w.id_of("b") == 0);
+  const BucketId second = w.create("b");
+  CHECK(w.id_of("b") == second);
+  Command versioning;
+  versioning.mutable_set_versioning()->set_bucket(second);
+  versioning.mutable_set_versioning()->set_versioning(VERSIONING_ENABLED);
+  REQUIRE(w.groups.at(0).apply(versioning).outcome() == APPLIED);
+  CHECK(w.world.run(w.gateway.metadata().bucket(Context(), "b")).value().versioning() == VERSIONING_ENABLED);
+  w.erase("b");
+  w.groups.split(second + 100, "");  // after which group 0 does not know what has changed
+  CHECK(w.id_of("b") == 0);
+}
+
+TEST_CASE("concurrent reads of the directory are linearizable while it changes") {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    DirectoryWorld w(seed);
+    w.groups.slowest = milliseconds(10);
+    Churn churn{w, w.create("b")};
+    Gate gate;
+    spawn(w.world.executor(), gate, "write", churn.write());
+    for (int i = 0; i < 6; ++i) spawn(w.world.executor(), gate, "read", churn.read(i < 2));
+    w.world.run(gate.close());
+    CHECK(churn.stale == 0);
+  }
+}
+
+TEST_CASE("requests that wait at the same time share a check") {
+  DirectoryWorld w;
+  w.create("a");
+  w.create("b");
+  CHECK(w.all_names() == "a b ");
+  w.groups.slowest = milliseconds(10);
+  const std::uint64_t before = w.groups.answered;
+  std::vector<task<Result<Bucket>>> reads;
+  for (int i = 0; i < 100; ++i) reads.push_back(w.gateway.metadata().bucket(Context(), i % 2 == 0 ? "a" : "b"));
+  const auto results = w.world.run(gather(std::move(reads)));
+  for (std::size_t i = 0; i < results.size(); ++i) CHECK(results[i].value().name() == (i % 2 == 0 ? "a" : "b"));
+  CHECK(w.groups.answered - before == 2);  // the first request's, and one for all that came after it had begun
+}
+
+TEST_CASE("a change during the reading of the whole directory is not overwritten by that reading") {
+  DirectoryWorld w;
+  w.create("a");
+  w.create("b");
+  w.groups.after_read = [&w](ReadRequest read) -> task<void> {
+    if (!read.has_buckets()) co_return;
+    co_await w.gateway.metadata().bucket(Context(), "a");
+    w.erase("b");
+    w.create("c");
+    co_await w.gateway.metadata().bucket(Context(), "a");  // its check brings both changes
+  };
+  CHECK(w.all_names() == "a b ");
+  const std::uint64_t before = w.groups.answered;
+  CHECK(w.all_names() == "a c ");
+  CHECK(w.groups.answered - before == 1);
+}
+
+TEST_CASE("the directory is read from a leader of the old release, also when it takes over between two pages") {
+  DirectoryWorld w;
+  constexpr std::size_t kBuckets = 5001;
+  for (std::size_t i = 0; i < kBuckets; ++i) w.create(fmt::format("home-{:05}", i));
+  OldLeader leader(w.groups);
+  gabion::test::LoopbackPeers peers(NodeId{1});
+  const auto& channel = peers.add(MemoryGroups::kNode, leader);
+  ClusterMetadataOptions options;
+  options.self = NodeId{1};
+  options.peers = &peers;
+  options.clock = &w.world.clock();
+  options.rng = &w.world.rng();
+  ClusterMetadata root(options);
+  root.set_members({MemoryGroups::kNode});
+  for (const int old_after : {2, 1, 0}) {
+    leader.old_after = old_after;
+    const std::uint64_t before = channel.calls;
+    const auto all = w.world.run(root.buckets(Context())).value();
+    REQUIRE(all.size() == kBuckets);
+    CHECK(all.back().name() == "home-05000");
+    CHECK(channel.calls - before == (old_after == 0 ? 1 : 2));
+  }
+
+  DirectoryCache cache(&w.world.clock());
+  const std::uint64_t before = channel.calls;
+  for (int i = 0; i < 10; ++i) CHECK(w.world.run(cache.bucket(Context(), root, "home-00000")).has_value());
+  CHECK(channel.calls - before == 11);  // one check, which fails
+  w.erase("home-00000");
+  w.world.run_for(2 * DirectoryCache::kPauseAfterFailure);
+  CHECK(w.world.run(cache.bucket(Context(), root, "home-00000")).error().code == Errc::not_found);
+}
+
+}  // namespace gabion::metadata::test
