@@ -14,6 +14,7 @@
 #include "common/metrics.h"
 #include "gateway/upkeep/claims.h"
 #include "gateway/upkeep/events.h"
+#include "gateway/upkeep/follower.h"
 
 namespace gabion::gateway::upkeep {
 
@@ -39,29 +40,22 @@ class Notifier {
 
  private:
   // A bucket with notifications.
-  struct Follower {
+  struct Subscription {
     std::uint64_t revision = 0;  // of the document that says what is wanted
     EventSource source;
     std::vector<Notification> wanted;  // of this target; none: they are for others
   };
 
-  // As they were before any journal was read.
-  struct Groups {
-    std::vector<metadata::GroupId> all;
-    metadata::ClusterState state;
-  };
+  class Delivery;
 
   task<void> cycle();
   task<Result<void>> work(Context ctx);
   task<Result<void>> look_for_buckets(Context ctx);
-  task<Result<Follower>> read_follower(Context ctx, metadata::Bucket bucket);
+  task<Result<Subscription>> read_subscription(Context ctx, metadata::Bucket bucket);
   task<Result<void>> forget_others(Context ctx);
-  task<Result<void>> tell(Context ctx, metadata::BucketId bucket, const Follower& follower, const Groups& groups);
-  task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Follower& follower, Told& told);
-  task<Result<Told>> how_far(Context ctx, metadata::BucketId bucket, const Follower& follower, const Groups& groups);
-  task<Result<std::uint64_t>> find_beginning(Context ctx, metadata::BucketId bucket, const Follower& follower,
-                                             metadata::GroupId group);
-  task<Result<void>> keep(Context ctx, std::string name, const Told& told);
+  task<Result<void>> tell(Context ctx, metadata::BucketId bucket, const Subscription& subscription,
+                          const Follower::Groups& groups);
+  task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Subscription& subscription, Told& told);
   task<Result<void>> send(std::string message);
 
   metadata::Metadata& metadata_;
@@ -71,11 +65,13 @@ class Notifier {
   Claims claims_;
   // On the executor of start().
   Post post_;
-  std::map<metadata::BucketId, Follower> followers_;
+  Follower follower_;
+  std::map<metadata::BucketId, Subscription> subscriptions_;
   std::optional<TimePoint> looked_;
   Duration pause_{};  // 0: the target took the last message
   TimePoint next_try_ = TimePoint::min();
   Counter messages_;
+  Counter losses_;
   Gauge failing_;
 };
 

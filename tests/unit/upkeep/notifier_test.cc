@@ -40,6 +40,11 @@ class NotifierWorld {
     world.run(notifiers_.at(node)->stop());
     notifiers_.erase(node);
   }
+  std::string metrics(std::uint32_t node) const {
+    MetricsRegistry registry;
+    notifiers_.at(node)->add_to(registry);
+    return registry.render();
+  }
   void notify(std::vector<std::string> events, const std::string& prefix = "", const std::string& target = "hook") {
     Notifications all;
     Notification& notification = *all.add_notifications();
@@ -205,6 +210,38 @@ TEST_CASE("what lifecycle rules do is not what clients do") {
   CHECK(name(JOURNAL_CHANGE, metadata::CAUSE_TRANSITION, "e") == "LifecycleTransition");
   CHECK(name(JOURNAL_CHANGE, metadata::CAUSE_PUT_TAGS, "e").empty());
   CHECK(name(JOURNAL_CHANGE, metadata::CAUSE_PLAIN, "e").empty());
+}
+
+TEST_CASE("an internal journal entry is no event") {
+  Notification all;
+  all.add_events("s3:ObjectRemoved:*");
+  metadata::JournalEntry entry;
+  entry.set_kind(metadata::JOURNAL_DELETE);
+  CHECK(is_wanted(all, entry));
+  entry.set_internal(true);
+  CHECK_FALSE(is_wanted(all, entry));
+  CHECK(event_message({"here", "photos", "acme"}, {all}, {entry}).empty());
+}
+
+TEST_CASE("events that are trimmed while the target is down are counted as a loss") {
+  NotifierWorld world;
+  metadata::Command level;
+  level.mutable_raise_level()->set_level(metadata::kLevelDisks);
+  world.metadata.apply(level);
+  world.notify({"s3:ObjectCreated:*"});
+  world.away = true;
+  world.start(1);
+  world.put("lost");
+  world.world.run_for(seconds(10));
+  metadata::Command trim;
+  trim.mutable_trim_journal()->set_before_us(world.world.clock().wall());
+  trim.mutable_trim_journal()->set_limit(1000);
+  world.metadata.apply(trim);
+  world.put("kept");
+  world.away = false;
+  world.world.run_for(seconds(60));
+  CHECK(world.heard == "+kept ");
+  CHECK(world.metrics(1).find("gabion_events_losses_total{target=\"hook\"} 1\n") != std::string::npos);
 }
 
 TEST_CASE("events of other targets are not this one's") {
