@@ -5,16 +5,9 @@
 namespace gabion::gateway::limits {
 namespace {
 
-constexpr std::size_t kPage = 1000;
 constexpr int kRestTimes = 20;  // a reading takes at most so small a part of the time
 constexpr Duration kRestMax = std::chrono::minutes(1);
 constexpr Duration kStep = std::chrono::milliseconds(100);  // how late a stop is noticed
-
-Amount amount_of(const metadata::BucketUsage& row) {
-  Amount out;
-  for (const metadata::ClassUsage& stored : row.classes()) out += Amount{stored.bytes(), stored.objects()};
-  return out;
-}
 
 // Nobody is refused for it: it is for operators to see in time.
 void warn(const Subject& subject, const Amount& before, const Amount& now) {
@@ -119,21 +112,19 @@ task<Result<void>> Readings::find_buckets(Context ctx, const Subjects& subjects,
 }
 
 task<Result<void>> Readings::read_group(Context ctx, metadata::GroupId group, const Subjects& subjects, Sums& sums) {
-  metadata::Metadata::UsagePosition after;
-  for (;;) {
-    CO_TRY(const auto rows, co_await options_.metadata->usage(ctx, group, after, kPage));
-    for (const metadata::BucketUsage& row : rows) {
-      const Amount amount = amount_of(row);
-      if (const auto user = find(subjects.users, row.writer())) sums[user.get()] += amount;
-      const auto bucket = buckets_.find(row.bucket());
+  GroupUsage& usage = groups_.try_emplace(group, group).first->second;
+  CO_CHECK(co_await usage.refresh(ctx, *options_.metadata));
+  for (const auto& [id, writers] : usage.buckets()) {
+    const auto bucket = buckets_.find(id);
+    for (const auto& [writer, amount] : writers) {
+      if (const auto user = find(subjects.users, writer)) sums[user.get()] += amount;
       if (bucket == buckets_.end()) continue;
       for (const SubjectPtr& subject : {bucket->second.owner, bucket->second.bucket}) {
         if (subject) sums[subject.get()] += amount;
       }
     }
-    if (rows.size() < kPage) co_return Result<void>();
-    after = {rows.back().bucket(), rows.back().writer()};
   }
+  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::limits

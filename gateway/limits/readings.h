@@ -7,11 +7,13 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <unordered_map>
 #include <vector>
 
 #include "common/async.h"
+#include "gateway/limits/group_usage.h"
 #include "gateway/limits/subject.h"
 #include "metadata/metadata.h"
 
@@ -55,6 +57,7 @@ class Readings {
 
   // On the executor.
   std::unordered_map<metadata::BucketId, Concerned> buckets_;  // as of the newest reading
+  std::map<metadata::GroupId, GroupUsage> groups_;
   std::uint64_t begun_ = 0, ended_ = 0;
   TimePoint began_at_ = TimePoint::min();
   Duration took_{};
