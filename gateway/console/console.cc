@@ -19,7 +19,6 @@ namespace {
 constexpr std::string_view kCookie = "gabion_console=";
 constexpr std::size_t kFormMax = 16 * KiB;
 constexpr std::size_t kBucketsShown = 1000;
-constexpr std::size_t kEnteringMax = 4;  // at once from one address
 constexpr WallMicros kStockKept = 10'000'000;
 
 constexpr std::string_view kPolicy =
@@ -30,10 +29,6 @@ std::string_view cookie_in(const http::RequestHead& head) {
     if (trim(part).starts_with(kCookie)) return trim(part).substr(kCookie.size());
   }
   return {};
-}
-
-bool is_of_this_machine(std::string_view peer) {
-  return peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
 }
 
 // Whether a page of ours sent the form, as far as the browser says. Old ones say nothing, but keep the cookie to themselves.
@@ -103,7 +98,7 @@ task<void> Console::handle(http::Exchange& exchange) {
 }
 
 task<Answer> Console::answer(Visit& visit) {
-  if (!visit.head.encrypted && !is_of_this_machine(visit.head.peer)) {
+  if (!iam::api::may_carry_password(visit.head)) {
     co_return Answer(403, message_page("HTTPS required",
                                        "The console is available only over HTTPS, or from the server itself."),
                      "AccessDenied");
@@ -172,13 +167,11 @@ task<Answer> Console::enter(Visit& visit) {
   form.password = visit.form.get("password");
   form.code = visit.form.get("code");
   visit.visitor.reset();
-  // What is nobody's name may be a password in the wrong field.
-  const iam::TenantPtr tenant = backend_.directory.tenant(form.tenant);
-  if (tenant && tenant->data().users.find(form.user) != nullptr) visit.claimed = form.tenant + "/" + form.user;
-  const http::Shares::Share share(entering_, visit.head.peer);
-  if (share.held() > kEnteringMax) {
-    co_return Answer(503, sign_in_page(form.tenant, form.user,
-                                       "Too many sign-in attempts from your address. Please try again later."), "SlowDown");
+  form.tidy();
+  visit.claimed = iam::api::claimed_user(backend_, form);
+  const iam::api::SignInAttempt attempt(backend_, visit.head.peer);
+  if (attempt.is_over_limit()) {
+    co_return Answer(503, sign_in_page(form.tenant, form.user, iam::api::SignInAttempt::kTooMany), "SlowDown");
   }
   const auto session = co_await sign_in_.enter(visit.exchange.context(), form);
   if (!session) {
@@ -188,6 +181,7 @@ task<Answer> Console::enter(Visit& visit) {
     co_return Answer(is_theirs ? 403 : 503, sign_in_page(form.tenant, form.user, why), code_of(error));
   }
   if (auto found = sign_in_.find(*session)) visit.visitor = *std::move(found);
+  if (visit.visitor && signed_in_) co_await signed_in_(visit.exchange.context(), visit.visitor->identity);
   Answer out = go_to("/console");
   out.cookie = *session;
   co_return out;

@@ -5,6 +5,7 @@
 // what it is made from outlives it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -14,7 +15,6 @@
 #include "gateway/console/pages.h"
 #include "gateway/console/sign_in.h"
 #include "gateway/http/exchange.h"
-#include "gateway/http/shares.h"
 #include "gateway/policy/decide.h"
 #include "gateway/usage/stock.h"
 #include "metadata/metadata.h"
@@ -40,6 +40,10 @@ class Console final : public http::Handler {
   static bool serves(std::string_view path) { return path == "/console" || path.starts_with("/console/"); }
   task<void> handle(http::Exchange& exchange) override;
 
+  // `hook` runs after each successful sign-in, before the response. Set it before the first request.
+  using SignInHook = std::function<task<void>(Context, iam::IdentityPtr)>;
+  void on_sign_in(SignInHook hook) { signed_in_ = std::move(hook); }
+
  private:
   struct Visit;  // a request, as far as it is understood
 
@@ -63,7 +67,7 @@ class Console final : public http::Handler {
   metadata::Metadata& metadata_;
   audit::Trail* const audit_;
   const SignIn sign_in_;
-  http::Shares entering_;  // who wait for their passwords to be checked, by address
+  SignInHook signed_in_;
   std::mutex mutex_;
   std::shared_ptr<const usage::StockPage> stock_;  // guarded by mutex_
 };

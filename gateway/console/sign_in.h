@@ -7,13 +7,11 @@
 #include <string_view>
 
 #include "gateway/iam_api/call.h"
+#include "gateway/iam_api/password_sign_in.h"
 
 namespace gabion::gateway::console {
 
-struct SignInForm {
-  SignInForm() = default;
-  std::string tenant, user, password, code;
-};
+using iam::api::SignInForm;
 
 // Who is signed in.
 struct Visitor {
@@ -38,7 +36,6 @@ class SignIn {
   task<Result<void>> leave(Context ctx, iam::IdentityPtr who) const;
 
  private:
-  task<Result<bool>> take_code(Context ctx, iam::IdentityPtr who, const iam::TenantView& tenant, std::string code) const;
   // For as long as he has the password that he has in `tenant`.
   Result<std::string> issue(const iam::TenantPtr& tenant, const iam::Identity& who, WallMicros mfa_us) const;
 

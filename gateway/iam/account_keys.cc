@@ -31,6 +31,8 @@ Result<Place> find_key(const TenantData& data, const std::string& id) {
   return Error(Errc::not_found, fmt::format("there is no access key '{}'", id));
 }
 
+}  // namespace
+
 Result<void> add_key(TenantData& data, const std::string& owner, const AccessKey& key) {
   if (!owner.empty()) TRY_OK(find(data.users, "user", owner));
   Keys& keys = *keys_of(data, owner);
@@ -38,8 +40,6 @@ Result<void> add_key(TenantData& data, const std::string& owner, const AccessKey
   *keys.Add() = key;
   return {};
 }
-
-}  // namespace
 
 task<Result<NewKey>> Accounts::create_key(Context ctx, Actor actor, std::string user, std::string policy,
                                           std::string description) {
@@ -62,6 +62,7 @@ task<Result<NewKey>> Accounts::renew_key(Context ctx, Actor actor, std::string i
     const AccessKey& old = owner.empty() ? data.tenant.keys(place.index) : data.users.find(owner)->keys(place.index);
     key.set_policy(old.policy());
     key.set_description(old.description());
+    key.set_device(old.device());
     return add_key(data, owner, key);
   }));
   co_return NewKey{key.id(), secret, owner, key.created_us()};

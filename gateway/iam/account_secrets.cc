@@ -6,6 +6,9 @@
 namespace gabion::gateway::iam {
 namespace {
 
+// One command changes at most 1,000 records and 1 MiB.
+constexpr std::size_t kResealedRecordsMax = 500, kResealedBytesMax = 512 * KiB;
+
 // False: there is nothing to do.
 class Resealing {
  public:
@@ -29,24 +32,34 @@ class Resealing {
   Rng& rng_;
 };
 
-Result<void> reseal_all(TenantData& data, Resealing resealing) {
+// False: the change is full, and there may be more to do.
+bool reseal_some(TenantData& data, Resealing resealing) {
   resealing.reseal_keys(*data.tenant.mutable_keys());
   Tenant& tenant = data.tenant;
   if (!tenant.swift().empty()) resealing.reseal(*tenant.mutable_swift(), swift_owner(tenant));
   if (!tenant.document_key().empty()) resealing.reseal(*tenant.mutable_document_key(), document_key_owner(tenant));
+  std::size_t records = 0, bytes = 0;
+  const auto fills_change = [&](const auto& entity) {
+    bytes += entity.ByteSizeLong();
+    return ++records >= kResealedRecordsMax || bytes >= kResealedBytesMax;
+  };
   const auto users = data.users.all();
   for (const auto& [name, user] : users) {
     User changed = *user;
     bool anew = resealing.reseal_keys(*changed.mutable_keys());
     if (user->has_password()) anew |= resealing.reseal(*changed.mutable_password()->mutable_verifier(), user->id());
-    if (anew) data.users.put(std::move(changed));
+    if (!anew) continue;
+    data.users.put(std::move(changed));
+    if (fills_change(*user)) return false;
   }
   const auto devices = data.devices.all();
   for (const auto& [name, device] : devices) {
     MfaDevice changed = *device;
-    if (resealing.reseal(*changed.mutable_seed(), changed.id())) data.devices.put(std::move(changed));
+    if (!resealing.reseal(*changed.mutable_seed(), changed.id())) continue;
+    data.devices.put(std::move(changed));
+    if (fills_change(*device)) return false;
   }
-  return {};
+  return true;
 }
 
 }  // namespace
@@ -55,9 +68,16 @@ task<Result<void>> Accounts::seal_anew(Context ctx) {
   const IdentityPtr operators = root_of(std::string(kDefaultTenant));
   CO_TRY(const auto all, co_await tenants(ctx));
   for (const TenantPtr& tenant : all) {
-    const auto edit = [this](TenantData& data) { return reseal_all(data, {options_.directory->secrets(), *options_.rng}); };
-    const auto done = co_await change(ctx, Actor(operators, tenant->name()), edit);
-    if (!done && done.error().code != Errc::not_found) co_return done.error();  // it was deleted meanwhile
+    bool finished = false;
+    const Edit edit = [&](TenantData& data) {
+      finished = reseal_some(data, {options_.directory->secrets(), *options_.rng});
+      return Result<void>();
+    };
+    while (!finished) {
+      const auto done = co_await change(ctx, Actor(operators, tenant->name()), edit);
+      if (!done && done.error().code == Errc::not_found) break;  // it was deleted meanwhile
+      CO_CHECK(done);
+    }
   }
   co_return Result<void>();
 }

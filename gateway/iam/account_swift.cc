@@ -29,10 +29,10 @@ Result<SecretKey> open_document_key(const SecretBox& box, const TenantPtr& view)
 
 }  // namespace
 
-task<Result<void>> check_swift_level(metadata::Metadata& metadata, Context ctx, std::string_view what) {
+task<Result<void>> check_level(metadata::Metadata& metadata, Context ctx, metadata::Level level, std::string_view what) {
   const auto current = co_await metadata.cluster_state(ctx);
   if (!current && current.error().code != Errc::not_found) co_return current.error();
-  if (current && current->state.level() >= metadata::kLevelSwift) co_return Result<void>();
+  if (current && current->state.level() >= level) co_return Result<void>();
   co_return Error(Errc::conflict, fmt::format("{} needs a finished upgrade: run `gabion admin upgrade finish`", what));
 }
 
@@ -50,7 +50,7 @@ Result<std::string> Directory::open_secret(std::string_view tenant_name, std::st
 }
 
 task<Result<void>> Accounts::change_swift(Context ctx, std::string tenant_name, SwiftEdit edit) {
-  CO_CHECK(co_await check_swift_level(*options_.metadata, ctx, "the Swift API"));
+  CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelSwift, "the Swift API"));
   const Edit reseal = [this, &edit](TenantData& data) -> Result<void> {
     const SecretBox& box = options_.directory->secrets();
     TRY(const std::string old, open_swift_content(box, data.tenant));
@@ -69,7 +69,7 @@ task<Result<std::string>> Accounts::seal_secret(Context ctx, std::string tenant_
   const SecretBox& box = options_.directory->secrets();
   TenantPtr view = options_.directory->tenant(tenant_name);
   if (!view || view->data().tenant.document_key().empty()) {
-    CO_CHECK(co_await check_swift_level(*options_.metadata, ctx, "the Swift API"));
+    CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelSwift, "the Swift API"));
     const Edit make = [this, &box](TenantData& data) {
       if (data.tenant.document_key().empty()) {
         const SecretKey made = SecretKey::random(*options_.rng);

@@ -141,6 +141,13 @@ class Accounts {
   task<Result<void>> enable_key(Context ctx, Actor actor, std::string id, bool enabled);
   task<Result<void>> delete_key(Context ctx, Actor actor, std::string id);
 
+  // --- Devices: named keys of a user that may do on disks what an editor does, and nothing else ---
+  // For a user whose password was just checked; `password_us` is its Password.changed_us. denied: it has changed since.
+  // conflict, naming `upgrade finish`, below metadata::kLevelDisks.
+  task<Result<NewKey>> create_device(Context ctx, IdentityPtr user, std::string name, WallMicros password_us);
+  // not_found also for a key that is no device, or that belongs to another user than `user_id`.
+  task<Result<void>> delete_device(Context ctx, Actor actor, std::string id, std::optional<std::string> user_id);
+
   // --- Passwords ---
   // invalid: it is not what the tenant wants of passwords; the text says what is missing.
   task<Result<void>> set_password(Context ctx, Actor actor, std::string user, NewPassword password);

@@ -13,7 +13,9 @@
 namespace gabion::gateway::iam {
 
 inline constexpr std::size_t kEntitiesMax = 10'000;     // of each kind in a tenant
-inline constexpr std::size_t kKeysMax = 5;              // of a user, and of root
+inline constexpr std::size_t kKeysMax = 55;             // of a user, devices included, and of root
+inline constexpr std::size_t kDevicesMax = 50;          // of a user
+inline constexpr std::size_t kDeviceNameMax = 128;      // bytes
 inline constexpr std::size_t kGroupsOfUserMax = 10;
 inline constexpr std::size_t kAttachedMax = 10;
 inline constexpr std::size_t kPolicyVersionsMax = 5;
@@ -31,6 +33,8 @@ Result<void> check_tenant_name(std::string_view name);
 Result<void> check_name(std::string_view name, std::size_t length_max, std::string_view what);
 // "/" or "/division/team/".
 Result<void> check_path(std::string_view path);
+// UTF-8 without control characters.
+Result<void> check_device_name(std::string_view name);
 
 // "arn:aws:iam::acme:user/division/team/Bob". `kind`: user, group, role, policy.
 std::string make_arn(std::string_view tenant, std::string_view kind, std::string_view path, std::string_view name);

@@ -26,11 +26,12 @@ const std::string& current_document(const ManagedPolicy& policy) {
 }
 
 // A key with a policy of its own is a service account: it may do what both that and its owner's policies allow.
-IdentityPtr narrowed(const IdentityPtr& owner, const std::string& key, const PolicyPtr& policy) {
+IdentityPtr narrowed(const IdentityPtr& owner, const std::string& key, const PolicyPtr& policy, bool device) {
   auto identity = std::make_shared<Identity>(*owner);
   if (owner->kind != Identity::Kind::root) identity->kind = Identity::Kind::service;
   identity->name = key;
   identity->session.push_back(policy);
+  identity->device = device;
   identity->operates = false;
   return identity;
 }
@@ -43,7 +44,7 @@ void TenantView::add_keys(Parsed& out, const google::protobuf::RepeatedPtrField<
     auto secret = box.open(key.secret(), key.id());
     bool sound = secret.has_value();
     PolicyPtr narrowing = key.policy().empty() ? nullptr : parse_document(key.policy(), sound);
-    if (sound) out.keys.push_back({key.id(), *std::move(secret), std::move(narrowing)});
+    if (sound) out.keys.push_back({key.id(), *std::move(secret), std::move(narrowing), key.device()});
     else LOG(error, "iam", "rejecting an access key that cannot be read", field("access_key", key.id()));
   }
 }
@@ -148,6 +149,7 @@ IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std:
     for (const std::string& group_name : entity.groups()) {
       const Group* const group = data_.groups.find(group_name);
       sound = sound && group != nullptr && collect(*group, *identity);
+      if (group != nullptr) identity->groups.push_back(group->id());
     }
   }
   if (!entity.boundary().empty()) {
@@ -177,7 +179,7 @@ void TenantView::make_identities(const Named<T>& entities, Identity::Kind kind, 
 
 void TenantView::add_keys(const Parsed& parsed, const IdentityPtr& owner) {
   for (const Parsed::Key& key : parsed.keys) {
-    keys_.push_back({key.id, key.secret, key.narrowing ? narrowed(owner, key.id, key.narrowing) : owner});
+    keys_.push_back({key.id, key.secret, key.narrowing ? narrowed(owner, key.id, key.narrowing, key.device) : owner});
   }
 }
 

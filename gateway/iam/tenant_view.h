@@ -45,6 +45,7 @@ class TenantView {
     struct Key {
       std::string id, secret;
       PolicyPtr narrowing;  // nullptr: none
+      bool device = false;
     };
     std::vector<Key> keys;
   };

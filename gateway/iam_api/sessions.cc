@@ -42,6 +42,7 @@ void become_role_session(Identity& identity, const SessionClaims& claims) {
 void become_federated(Identity& identity, const SessionClaims& claims, const PolicyPtr& narrowing) {
   if (identity.kind == Identity::Kind::root && narrowing) identity.policies = {narrowing};
   if (!narrowing) identity.policies.clear();
+  identity.groups.clear();  // it is a principal of its own, and a member of no disk
   identity.kind = Identity::Kind::federated;
   identity.id = identity.account + ":" + claims.name();
   identity.arn = session_arn(identity.tenant, "federated-user", claims.name());

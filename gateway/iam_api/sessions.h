@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "gateway/http/shares.h"
 #include "gateway/iam/credentials.h"
 #include "gateway/iam/directory.h"
 #include "gateway/iam_api/session_token.h"
@@ -50,6 +51,9 @@ class Sessions final : public CredentialSource {
   // of them cannot be read. denied: its principal is not let in.
   Result<Issued> issue(SessionClaims claims) const;
 
+  // The sign-ins that wait for their passwords to be checked, by address. See SignInAttempt.
+  http::Shares& signing_in() { return signing_in_; }
+
  private:
   // What was made of a token, as long as nothing changes in its tenant.
   struct Known {
@@ -71,6 +75,7 @@ class Sessions final : public CredentialSource {
   Directory& directory_;
   Rng& rng_;
   mutable std::array<Shard, 16> shards_;
+  http::Shares signing_in_;
 };
 
 }  // namespace gabion::gateway::iam::api

@@ -123,6 +123,7 @@ object key_json(const iam::AccessKey& key, const std::string& owner, iam::LastUs
   out["created"] = iso_date(key.created_us());
   if (used.us != 0) out["lastUsed"] = iso_date(used.us);
   if (!key.description().empty()) out["description"] = key.description();
+  if (key.device()) out["device"] = true;
   if (!key.policy().empty()) out["policy"] = key.policy();
   return out;
 }

@@ -11,6 +11,7 @@
 #include "server/admin/accounts_api.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/cluster_api.h"
+#include "server/admin/disks_api.h"
 #include "server/admin/keys_api.h"
 #include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
@@ -122,6 +123,10 @@ AdminAnswer admin_error(const Error& error) {
 task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
   if (usage_ != nullptr && UsageApi::tenant_of(request.path)) {
     auto done = co_await answer_at_this_node(*usage_, ctx, std::move(request));
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
+  if (disks_ != nullptr && DisksApi::serves(request.path)) {
+    auto done = co_await answer_at_this_node(*disks_, ctx, std::move(request));
     co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
   }
   if (accounts_ != nullptr && AccountsApi::serves(request.path)) {

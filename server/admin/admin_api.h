@@ -101,6 +101,7 @@ inline constexpr std::size_t kAdminBodyMax = 64 * 1024;
 AdminAnswer admin_error(const Error& error);
 
 class AccountsApi;
+class DisksApi;
 class UsageApi;
 class KeysApi;
 class UpgradeApi;
@@ -121,6 +122,9 @@ class AdminApi final : public AdminAnswers {
            KeysApi* keys = nullptr, UpgradeApi* upgrade = nullptr)
       : control_(control), ask_(std::move(ask)), accounts_(accounts), usage_(usage), keys_(keys), upgrade_(upgrade) {}
 
+  // Before the first request. Without it there are no routes of disks.
+  void serve_disks(DisksApi& disks) { disks_ = &disks; }
+
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;
   // For a request that another node has sent here: it is not sent on, and may be one that only nodes ask each other.
   task<AdminAnswer> answer_here(Context ctx, AdminRequest request);
@@ -132,6 +136,7 @@ class AdminApi final : public AdminAnswers {
   UsageApi* const usage_;
   KeysApi* const keys_;
   UpgradeApi* const upgrade_;
+  DisksApi* disks_ = nullptr;
 };
 
 }  // namespace gabion::serve

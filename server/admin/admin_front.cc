@@ -34,7 +34,8 @@ constexpr std::string_view kRecorded[] = {
     "bytes", "softBytes", "objects", "softObjects", "buckets", "softBuckets",
     "requestsPerSecond", "bytesInPerSecond", "bytesOutPerSecond",
     "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
-    "class", "code", "paused", "bytesPerSecond"};
+    "class", "code", "paused", "bytesPerSecond",
+    "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes"};
 
 void add_recorded_part(const boost::json::object& body, boost::json::object& out) {
   for (const std::string_view name : kRecorded) {

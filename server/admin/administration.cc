@@ -31,8 +31,15 @@ Administration::Administration(Options options)
       usage_(*options.control.metadata, std::move(options.books), *options.control.clock),
       keys_(options.keys),
       upgrade_(*options.control.metadata, control_, ask_through(options.peers, options.control.clock), *options.control.clock),
+      disk_parts_{options.control.metadata, options.accounts, options.directory},
       api_(control_, ask_through(options.peers, options.control.clock), &accounts_, &usage_, &keys_, &upgrade_),
       front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {}
+
+void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
+  disk_parts_.layer = &layer;
+  disk_parts_.links = &links;
+  api_.serve_disks(disks_.emplace(disk_parts_));
+}
 
 task<Result<rpc::Reply>> Administration::handle(Context ctx, rpc::Peer peer, rpc::Method, std::string header, Bytes) {
   return answer_node(api_, ctx, peer, std::move(header));

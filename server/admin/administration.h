@@ -2,10 +2,13 @@
 // nodes. Thread-safe; everything in the options outlives it.
 #pragma once
 
+#include <optional>
+
 #include "server/admin/accounts_api.h"
 #include "server/admin/admin_front.h"
 #include "server/admin/admin_rpc.h"
 #include "server/admin/cluster_control.h"
+#include "server/admin/disks_api.h"
 #include "server/admin/keys_api.h"
 #include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
@@ -27,6 +30,9 @@ class Administration final : public rpc::Handler {
   };
   explicit Administration(Options options);
 
+  // Adds the routes of disks, before the first request. Both must outlive the requests.
+  void serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links);
+
   gateway::http::Handler& http() { return front_; }
   // Method::admin.
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
@@ -40,6 +46,8 @@ class Administration final : public rpc::Handler {
   UsageApi usage_;
   KeysApi keys_;
   UpgradeApi upgrade_;
+  DisksApi::Parts disk_parts_;
+  std::optional<DisksApi> disks_;
   AdminApi api_;
   AdminFront front_;
 };

@@ -18,6 +18,8 @@ void add_account_commands(CLI::App& app, Options& options, const AddVerb& verb);
 void add_query_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // kms, destroy, receipt.
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb);
+// disk.
+void add_disk_commands(CLI::App& app, const AddVerb& verb);
 // upgrade.
 void add_upgrade_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // For a command that destroys. Gives --backups.

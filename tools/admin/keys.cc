@@ -1,13 +1,12 @@
 // The key store, what is destroyed for good, and receipts of that.
 #include <fmt/format.h>
-#include <unistd.h>
 
-#include <cstdio>
 #include <fstream>
 
 #include "common/encoding.h"
 #include "gateway/audit/chain.h"
 #include "tools/admin/backups.h"
+#include "tools/admin/confirm.h"
 #include "tools/admin/key_commands.h"
 
 namespace gabion::admin {
@@ -27,21 +26,6 @@ std::string key_lines(const boost::json::object& key) {
     if (!text_of(key, name).empty()) out += fmt::format("{}\t{}\n", name, text_of(key, name));
   }
   return out + fmt::format("version\t{}\n", number_of(key, "version"));
-}
-
-// What cannot be undone wants its name typed.
-bool is_meant(const std::string& name, const std::string& confirm) {
-  if (!confirm.empty() || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return confirm == name;
-  fmt::print(stderr, "Type {} to destroy it permanently: ", name);
-  std::fflush(stderr);
-  std::string typed;
-  for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) typed.push_back(static_cast<char>(c));
-  return typed == name;
-}
-
-int not_meant(Session& session, const std::string& name) {
-  return session.fail(Exit::no_change, fmt::format("nothing was destroyed; pass --confirm {} to confirm without a terminal",
-                                                   name));
 }
 
 // Waits until all is removed and no node has traces of the keys, and prints the receipt.

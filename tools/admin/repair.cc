@@ -29,25 +29,12 @@ int show_repair(Session& session, const Answer& answer) {
   });
 }
 
-// Keys are chosen by users. Control characters and backslashes become \xNN, so that each key is one unambiguous cell.
-std::string escaped_key(std::string_view key) {
-  std::string out;
-  for (std::size_t i = 0; i < key.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(key[i]);
-    const bool c1_control = byte == 0xC2 && i + 1 < key.size() && static_cast<unsigned char>(key[i + 1]) < 0xA0;
-    if (c1_control) out += fmt::format("\\xc2\\x{:02x}", static_cast<unsigned char>(key[++i]));
-    else if (byte < 0x20 || byte == 0x7F || byte == '\\') out += fmt::format("\\x{:02x}", byte);
-    else out += key[i];
-  }
-  return out;
-}
-
 Table lost_table(const boost::json::object& body) {
   Table table({"TENANT", "BUCKET", "KEY", "VERSION", "STATE", "REASON"});
   for (const auto& item : list_of(body, "items")) {
     if (!item.is_object()) continue;
     const auto& lost = item.get_object();
-    table.add({or_dash(text_of(lost, "tenant")), text_of(lost, "bucket"), escaped_key(text_of(lost, "key")),
+    table.add({or_dash(text_of(lost, "tenant")), text_of(lost, "bucket"), escaped_text(text_of(lost, "key")),
                text_of(lost, "version"), text_of(lost, "state"), text_of(lost, "reason")});
   }
   return table;

@@ -40,6 +40,18 @@ std::size_t width_of(std::string_view text) {
       std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
 }
 
+std::string escaped_text(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto byte = static_cast<unsigned char>(text[i]);
+    const bool c1_control = byte == 0xC2 && i + 1 < text.size() && static_cast<unsigned char>(text[i + 1]) < 0xA0;
+    if (c1_control) out += fmt::format("\\xc2\\x{:02x}", static_cast<unsigned char>(text[++i]));
+    else if (byte < 0x20 || byte == 0x7F || byte == '\\') out += fmt::format("\\x{:02x}", byte);
+    else out += text[i];
+  }
+  return out;
+}
+
 void Table::add(std::vector<std::string> row) {
   GABION_CHECK(row.size() == columns_.size(), "a row has a cell for each column");
   rows_.push_back(std::move(row));

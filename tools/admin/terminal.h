@@ -35,5 +35,7 @@ class Table {
 
 // Columns that a terminal needs for UTF-8 text of single-width characters.
 std::size_t width_of(std::string_view text);
+// For names that users chose. Control characters and backslashes become \xNN, so that each name is one unambiguous cell.
+std::string escaped_text(std::string_view text);
 
 }  // namespace gabion::admin

@@ -1,0 +1,156 @@
+// The routes that trade a password for a device key, and that list and revoke a user's devices.
+#include <fmt/format.h>
+
+#include "common/text.h"
+#include "gateway/disk/routes.h"
+#include "gateway/iam/names.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
+#include "gateway/iam_api/password_sign_in.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+constexpr std::size_t kLoginBodyMax = 16 * KiB;
+
+constexpr s3::ErrorCode kTlsRequired{"TlsRequired", 403, "A password can be sent only over HTTPS, or from the server itself."};
+constexpr s3::ErrorCode kPasswordChangeRequired{"PasswordChangeRequired", 403,
+                                                "The password is temporary or has expired. Change it in the console first."};
+constexpr s3::ErrorCode kTooManyDevices{"TooManyDevices", 409, "The user has too many devices or access keys."};
+constexpr s3::ErrorCode kNoSuchDevice{"NoSuchDevice", 404, "The user has no such device."};
+
+Failure account_failure(const Request& request, const Error& error) {
+  switch (error.code) {
+    case Errc::denied: return {s3::kAccessDenied, error.message};
+    case Errc::exhausted: return {s3::kSlowDown, error.message};
+    case Errc::conflict: return {s3::kInvalidRequest, error.message};
+    case Errc::too_large: return {kTooManyDevices, fmt::format("Revoke a device first: {}.", error.message)};
+    case Errc::not_found: return kNoSuchDevice;
+    default: return objects::failure(request, error);
+  }
+}
+
+struct LoginBody {
+  LoginBody() = default;
+
+  iam::api::SignInForm form;
+  std::string device;
+};
+
+Outcome<LoginBody> parse_login(const json::object& body) {
+  const Fields fields(body);
+  TRY_OK(fields.allow_only({"tenant", "user", "password", "code", "device"}));
+  LoginBody out;
+  TRY(const auto tenant, fields.text("tenant"));
+  TRY(out.form.user, fields.required_text("user"));
+  TRY(out.form.password, fields.required_text("password"));
+  TRY(const auto code, fields.text("code"));
+  TRY(const std::string device, fields.required_text("device"));
+  out.form.tenant = tenant.value_or("");
+  out.form.code = code.value_or("");
+  out.form.tidy();
+  if (out.form.tenant.empty()) out.form.tenant = iam::kDefaultTenant;
+  out.device = trim(device);
+  if (const auto named = iam::check_device_name(out.device); !named) return invalid(named.error().message);
+  return out;
+}
+
+task<Outcome<iam::api::SignedInUser>> check_login(const iam::api::Backend& accounts, const Request& request,
+                                                  iam::api::SignInForm form) {
+  const iam::api::SignInAttempt attempt(accounts, request.head.peer);
+  if (attempt.is_over_limit()) co_return Failure(s3::kSlowDown, std::string(iam::api::SignInAttempt::kTooMany));
+  auto user = co_await iam::api::check_sign_in(accounts, request.context, std::move(form));
+  if (!user) co_return account_failure(request, user.error());
+  co_return *std::move(user);
+}
+
+// A device needs no permission, but a policy that explicitly denies the user new access keys denies it devices too.
+Outcome<> check_device_allowed(const Request& request, WallMicros now) {
+  constexpr std::string_view kAction = "iam:CreateAccessKey";
+  const iam::Identity& user = *request.identity;
+  const iam::api::RequestFacts facts(request.head, &user, {}, now);
+  const policy::Caller caller = iam::api::caller_of(user);
+  const policy::Question question{kAction, user.arn, caller, facts};
+  if (policy::decide(question, iam::api::rights_of(user), nullptr, policy::Side::own_account) != policy::Decision::denied)
+    return {};
+  return Failure(s3::kAccessDenied, fmt::format("A policy denies {} to {}, and a device is an access key.", kAction, user.arn));
+}
+
+// Admits a user's own credentials or one of its devices, and returns the user's newest record.
+task<Outcome<iam::User>> admit_device_owner(const Service& service, Request& request) {
+  const iam::IdentityPtr who = request.identity;
+  if (!who || (!who->session.empty() && !who->device)) {
+    co_return Failure(s3::kAccessDenied, "A key or session that is restricted by a policy cannot manage devices.");
+  }
+  CO_CHECK(co_await service.layer.buckets.admit(request));
+  const auto tenant = co_await service.accounts.accounts.tenant(request.context, who->tenant);
+  if (!tenant && tenant.error().code != Errc::not_found) co_return objects::failure(request, tenant.error());
+  const iam::User* const user = tenant ? (*tenant)->user(who->id) : nullptr;
+  if (user == nullptr) co_return Failure(s3::kAccessDenied, "Only users have devices.");
+  co_return *user;
+}
+
+}  // namespace
+
+task<Outcome<>> log_in(const Service& service, Request& request) {
+  const iam::api::Backend& accounts = service.accounts;
+  if (!iam::api::may_carry_password(request.head)) co_return Failure(kTlsRequired);
+  CO_TRY(const json::object body, co_await request.read_json(kLoginBodyMax));
+  CO_TRY(LoginBody login, parse_login(body));
+  request.detail = iam::api::claimed_user(accounts, login.form);
+  CO_TRY(const iam::api::SignedInUser user, co_await check_login(accounts, request, std::move(login.form)));
+
+  auto identity = std::make_shared<iam::Identity>(*user.identity);
+  if (user.mfa_us != 0) identity->mfa_us = user.mfa_us;
+  request.identity = identity;
+  const WallMicros now = accounts.clock.wall();
+  const iam::Password& password = user.tenant->user(identity->id)->password();
+  if (iam::api::must_change_password(user.tenant->data().tenant, password, now)) co_return Failure(kPasswordChangeRequired);
+  CO_CHECK(check_device_allowed(request, now));
+  // The key comes last, so that a failure leaves none behind.
+  CO_CHECK(co_await service.layer.disks.sign_in(request));
+  const auto key = co_await accounts.accounts.create_device(request.context, identity, login.device, password.changed_us());
+  if (!key) co_return account_failure(request, key.error());
+
+  request.detail = key->id;
+  json::object out;
+  out["tenant"] = identity->tenant;
+  out["user"] = identity->name;
+  out["access_key"] = key->id;
+  out["secret_key"] = key->secret;
+  out["device"] = login.device;
+  co_return co_await request.respond(std::move(out));
+}
+
+task<Outcome<>> list_devices(const Service& service, Request& request) {
+  CO_TRY(const iam::User user, co_await admit_device_owner(service, request));
+  json::object body;
+  json::array& devices = body["devices"].emplace_array();
+  for (const iam::AccessKey& key : user.keys()) {
+    if (!key.device()) continue;
+    json::object device;
+    device["id"] = key.id();
+    device["name"] = key.description();
+    device["created"] = iso_date(key.created_us());
+    if (const WallMicros used = service.accounts.directory.last_use(key.id()).us; used != 0) device["last_used"] = iso_date(used);
+    devices.push_back(std::move(device));
+  }
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> delete_device(const Service& service, Request& request) {
+  CO_TRY(const std::string given, request.required("id"));
+  const std::string id(trim(given));
+  request.detail = fmt::format("{:.128}", id);
+  CO_TRY(const iam::User user, co_await admit_device_owner(service, request));
+  const iam::Identity& who = *request.identity;
+  if (who.device && id != request.access_key) co_return Failure(s3::kAccessDenied, "A device can revoke only itself.");
+  // A user may always revoke its own devices, whatever its policies allow.
+  const iam::Actor root(iam::root_of(who.tenant, who.account));
+  const auto deleted = co_await service.accounts.accounts.delete_device(request.context, root, id, user.id());
+  if (!deleted) co_return account_failure(request, deleted.error());
+  const json::value empty = json::object();
+  co_return co_await request.respond(empty);
+}
+
+}  // namespace gabion::gateway::disk

@@ -1,0 +1,71 @@
+// The routes that list and create disks, and those of a disk's settings.
+#include <fmt/format.h>
+
+#include "common/text.h"
+#include "gateway/disk/routes.h"
+#include "gateway/disk/sharing.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+json::object visible_disk_json(std::string_view name, objects::Role role, bool is_home) {
+  json::object out;
+  out["name"] = name;
+  out["role"] = role_name(role);
+  out["home"] = is_home;
+  return out;
+}
+
+Outcome<std::optional<std::uint32_t>> history_days_in(const Fields& fields) {
+  TRY(const auto days, fields.integer("history_days", kHistoryDaysMin, kHistoryDaysMax));
+  return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
+}
+
+task<Outcome<>> respond_with_settings(Request& request, std::optional<std::uint32_t> days) {
+  json::object body;
+  body["history_days"] = days ? json::value(*days) : json::value();
+  co_return co_await request.respond(std::move(body));
+}
+
+}  // namespace
+
+task<Outcome<>> list_disks(const Service& service, Request& request) {
+  CO_TRY(const auto disks, co_await service.layer.disks.sign_in(request));
+  json::object body;
+  json::array& items = body["disks"].emplace_array();
+  for (const objects::VisibleDisk& disk : disks) items.push_back(visible_disk_json(disk.name, disk.role, disk.is_home));
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> create_disk(const Service& service, Request& request) {
+  CO_TRY(const json::object body, co_await request.read_json());
+  const Fields fields(body);
+  CO_CHECK(fields.allow_only({"name", "history_days"}));
+  CO_TRY(const std::string name, fields.required_text("name"));
+  objects::NewDisk wanted;
+  wanted.name = trim(name);
+  CO_TRY(wanted.history_days, history_days_in(fields));
+  if (!objects::is_valid_bucket_name(wanted.name)) co_return Failure(s3::kInvalidBucketName, std::string(kDiskNameRule));
+  request.disk = wanted.name;
+  CO_CHECK(co_await service.layer.disks.create(request, wanted));
+  json::object created = visible_disk_json(wanted.name, objects::ROLE_MANAGER, false);
+  co_return co_await request.respond(std::move(created), 201);
+}
+
+task<Outcome<>> get_settings(const Service& service, Request& request) {
+  CO_TRY(const auto days, co_await service.layer.disks.history_days(request));
+  co_return co_await respond_with_settings(request, days);
+}
+
+task<Outcome<>> put_settings(const Service& service, Request& request) {
+  CO_TRY(const json::object body, co_await request.read_json());
+  const Fields fields(body);
+  CO_CHECK(fields.allow_only({"history_days"}));
+  CO_TRY(const auto days, history_days_in(fields));
+  if (!days) co_return invalid("'history_days' is required.");
+  request.detail = fmt::format("history_days {}", *days);
+  CO_CHECK(co_await service.layer.disks.set_history_days(request, *days));
+  co_return co_await respond_with_settings(request, days);
+}
+
+}  // namespace gabion::gateway::disk

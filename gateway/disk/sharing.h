@@ -1,0 +1,51 @@
+// The members of a disk as people name them, for the disk API and the admin API. `call` was admitted by Disks::open().
+// References must outlive the tasks.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "gateway/iam/directory.h"
+#include "gateway/objects/layer.h"
+
+namespace gabion::gateway::disk {
+
+inline constexpr std::size_t kMembersMax = 1000;
+inline constexpr std::uint32_t kHistoryDaysMin = 1, kHistoryDaysMax = 36'500;
+inline constexpr std::string_view kDiskNameRule =
+    "The name of a disk must be a valid bucket name: 3 to 63 lower-case letters, digits, hyphens and dots.";
+
+inline constexpr s3::ErrorCode kNoSuchMember{"NoSuchMember", 404, "The user or group is not a member of the disk."};
+inline constexpr s3::ErrorCode kTooManyMembers{"TooManyMembers", 409, "A disk can have at most 1000 members. Use groups."};
+
+std::string_view role_name(objects::Role role);
+// Ignores case and surrounding spaces. InvalidArgument.
+objects::Outcome<objects::Role> parse_role(std::string_view text);
+
+// Exactly one is set. A name is looked up in the disk's tenant; `id` also names a member that has been deleted since.
+struct MemberRef {
+  MemberRef() = default;
+
+  std::string user, group, id;
+};
+
+// Each returns all members as {id, kind, name, role}, where a deleted user or group has no name.
+class Sharing {
+ public:
+  Sharing(const objects::Layer& layer, const iam::Directory& directory) : layer_(layer), directory_(directory) {}
+
+  task<objects::Outcome<boost::json::array>> list(const objects::Call& call) const;
+  // Adds a member or changes its role. ROLE_NONE removes it.
+  task<objects::Outcome<boost::json::array>> set(const objects::Call& call, MemberRef member, objects::Role role) const;
+
+ private:
+  task<objects::Outcome<iam::TenantPtr>> tenant_of(const objects::Call& call) const;
+
+  const objects::Layer& layer_;
+  const iam::Directory& directory_;
+};
+
+}  // namespace gabion::gateway::disk

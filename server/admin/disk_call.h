@@ -1,0 +1,34 @@
+// Calls into the object layer for requests that arrive on the admin port, which the admin API and the console audit themselves.
+#pragma once
+
+#include <functional>
+
+#include "gateway/objects/inner_call.h"
+
+namespace gabion::serve {
+
+// One call, with the rate limits and quotas of `identity`. It belongs to one task; the layer outlives it.
+class DiskCall {
+ public:
+  DiskCall(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr identity, gateway::objects::Step step);
+
+  gateway::objects::Call& operator*() { return call_; }
+
+ private:
+  class Origin final : public gateway::objects::Call {
+   public:
+    Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who);
+
+    gateway::objects::Transport transport() const override;
+    gateway::objects::Summary summary() const override;
+    gateway::objects::AccessDetails access_details() const override { return {}; }
+  };
+
+  const Origin origin_;
+  gateway::objects::InnerCall call_;
+};
+
+// For Console::on_sign_in(): creates the user's home disk. A failure is logged and does not prevent the sign-in.
+std::function<task<void>(Context, gateway::iam::IdentityPtr)> home_disk_hook(const gateway::objects::Layer& layer);
+
+}  // namespace gabion::serve

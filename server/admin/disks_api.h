@@ -1,0 +1,47 @@
+// The part of the admin API that is about a tenant's disks and devices, for the cluster's operator. It acts as the tenant's root,
+// and every node answers for itself. Thread-safe; what it is made from outlives it.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+#include <string_view>
+
+#include "common/context.h"
+#include "common/result.h"
+#include "common/task.h"
+
+namespace gabion::metadata {
+class Metadata;
+}
+namespace gabion::gateway::iam {
+class Accounts;
+class Directory;
+}  // namespace gabion::gateway::iam
+namespace gabion::gateway::objects {
+class Layer;
+}
+namespace gabion::gateway::links {
+class Links;
+}
+
+namespace gabion::serve {
+
+class DisksApi {
+ public:
+  struct Parts {
+    metadata::Metadata* metadata = nullptr;
+    gateway::iam::Accounts* accounts = nullptr;
+    const gateway::iam::Directory* directory = nullptr;
+    const gateway::objects::Layer* layer = nullptr;
+    const gateway::links::Links* links = nullptr;
+  };
+  explicit DisksApi(Parts parts) : parts_(parts) {}
+
+  static bool serves(std::string_view path);
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
+
+ private:
+  const Parts parts_;
+};
+
+}  // namespace gabion::serve

@@ -1,0 +1,105 @@
+#include "server/admin/disks_json.h"
+
+#include <fmt/format.h>
+
+#include <limits>
+
+#include "common/text.h"
+#include "gateway/disk/sharing.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+Result<std::optional<std::uint64_t>> bounded_number_in(const boost::json::object& body, std::string_view name, std::int64_t least,
+                                                       std::int64_t most = std::numeric_limits<std::int64_t>::max()) {
+  const auto* const value = body.if_contains(name);
+  if (value == nullptr) return std::optional<std::uint64_t>();
+  if (!value->is_int64() || value->get_int64() < least || value->get_int64() > most) {
+    return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number from {} to {}", name, least, most));
+  }
+  return std::optional(static_cast<std::uint64_t>(value->get_int64()));
+}
+
+}  // namespace
+
+boost::json::object trash_item_json(const gateway::objects::Entry& entry) {
+  boost::json::object out;
+  out["path"] = entry.path();
+  out["type"] = entry.state().is_folder() ? "folder" : "file";
+  if (!entry.state().is_folder()) out["bytes"] = entry.state().size();
+  out["deleted"] = iso_date((entry.has_marker() ? entry.marker() : entry.version()).modified_us());
+  return out;
+}
+
+boost::json::object share_link_json(const gateway::links::Link& link) {
+  boost::json::object out;
+  out["id"] = link.id;
+  if (link.path) out["path"] = *link.path;
+  out["type"] = link.is_folder ? "folder" : "file";
+  out["access"] = gateway::links::name_of(link.access);
+  out["hasCode"] = link.has_code;
+  out["creator"] = link.creator;
+  out["created"] = iso_date(link.created);
+  if (link.expires) out["expires"] = iso_date(*link.expires);
+  out["expired"] = link.expired;
+  out["downloads"] = link.downloads;
+  if (link.max_downloads) out["maxDownloads"] = *link.max_downloads;
+  out["uploadedFiles"] = link.uploaded_files;
+  if (link.max_files) out["maxFiles"] = *link.max_files;
+  out["uploadedBytes"] = link.uploaded_bytes;
+  if (link.max_bytes) out["maxBytes"] = *link.max_bytes;
+  out["wrongCodes"] = link.wrong_codes;
+  return out;
+}
+
+boost::json::object device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used) {
+  boost::json::object out;
+  out["id"] = key.id();
+  out["user"] = owner.name();
+  out["name"] = key.description();
+  out["state"] = key.inactive() ? "disabled" : "enabled";
+  out["created"] = iso_date(key.created_us());
+  if (used != 0) out["lastUsed"] = iso_date(used);
+  return out;
+}
+
+Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body) {
+  TRY(const auto days, bounded_number_in(body, "historyDays", gateway::disk::kHistoryDaysMin, gateway::disk::kHistoryDaysMax));
+  return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
+}
+
+Result<std::string> read_disk_path(const boost::json::object& body) {
+  TRY(std::string path, text_in(body, "path"));
+  path.erase(0, path.find_first_not_of('/'));
+  return path;
+}
+
+Result<gateway::links::NewLink> read_new_link(const boost::json::object& body) {
+  gateway::links::NewLink link;
+  if (!body.contains("path")) return Error(Errc::invalid, "\"path\" is missing");
+  TRY(std::string path, read_disk_path(body));
+  link.node = gateway::objects::NodeRef::by_path(std::move(path));
+  if (body.contains("access")) {
+    TRY(const std::string text, text_in(body, "access"));
+    const auto access = gateway::links::parse_access(text);
+    if (!access) return Error(Errc::invalid, access.error().message);
+    link.access = *access;
+  }
+  // Not "code": the audit log records members of that name.
+  if (body.contains("accessCode")) {
+    TRY(link.code, text_in(body, "accessCode"));
+  }
+  if (body.contains("expires")) {
+    TRY(const std::string text, text_in(body, "expires"));
+    link.never_expires = text == "never";
+    link.expires = parse_iso_date(text);
+    if (!link.never_expires && !link.expires) return Error(Errc::invalid, R"("expires" must be an RFC 3339 time or "never")");
+  }
+  TRY(link.max_downloads, bounded_number_in(body, "maxDownloads", 1));
+  TRY(link.max_files, bounded_number_in(body, "maxFiles", 1));
+  TRY(link.max_bytes, bounded_number_in(body, "maxBytes", 1));
+  return link;
+}
+
+}  // namespace gabion::serve

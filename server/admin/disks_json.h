@@ -1,0 +1,25 @@
+// How the admin API writes the trash, links and devices of disks, and reads what is asked of them. Pure.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <optional>
+
+#include "common/result.h"
+#include "gateway/iam/accounts.pb.h"
+#include "gateway/links/links.h"
+
+namespace gabion::serve {
+
+boost::json::object trash_item_json(const gateway::objects::Entry& entry);
+boost::json::object share_link_json(const gateway::links::Link& link);
+// `used`: 0 if it never was.
+boost::json::object device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
+
+// Absent if the body has no "historyDays".
+Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
+// "path" without leading slashes; empty for the root, or if there is none.
+Result<std::string> read_disk_path(const boost::json::object& body);
+Result<gateway::links::NewLink> read_new_link(const boost::json::object& body);
+
+}  // namespace gabion::serve

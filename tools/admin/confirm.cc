@@ -1,0 +1,24 @@
+#include "tools/admin/confirm.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cstdio>
+
+namespace gabion::admin {
+
+bool is_meant(const std::string& name, const std::string& confirm, std::string_view what) {
+  if (!confirm.empty() || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return confirm == name;
+  fmt::print(stderr, "Type {} to destroy {} permanently: ", name, what);
+  std::fflush(stderr);
+  std::string typed;
+  for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) typed.push_back(static_cast<char>(c));
+  return typed == name;
+}
+
+int not_meant(Session& session, const std::string& name) {
+  return session.fail(Exit::no_change,
+                      fmt::format("nothing was destroyed; pass --confirm {} to confirm without a terminal", name));
+}
+
+}  // namespace gabion::admin
