@@ -1,0 +1,106 @@
+// The routes that manage share links, and the download of a folder as a zip.
+#include "gateway/links/links.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/text.h"
+#include "gateway/disk/routes.h"
+#include "gateway/links/service.h"
+#include "gateway/links/zip_download.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+Outcome<std::optional<std::uint64_t>> link_limit(const Fields& fields, std::string_view name) {
+  TRY(const auto value, fields.integer(name, 1, INT64_MAX));
+  return value ? std::optional(static_cast<std::uint64_t>(*value)) : std::nullopt;
+}
+
+// RFC 3339, in any time zone.
+std::optional<WallMicros> parse_expiry(std::string_view text) {
+  constexpr std::size_t kOffsetBytes = sizeof "+08:00" - 1;
+  const std::size_t sign = text.find_last_of("+-");
+  if (sign == std::string_view::npos || sign + kOffsetBytes != text.size()) return parse_iso_date(text);
+  const auto local = parse_iso_date(fmt::format("{}Z", text.substr(0, sign)));
+  const auto offset = parse_iso_date(fmt::format("1970-01-01T{}:00Z", text.substr(sign + 1)));
+  if (!local || !offset) return std::nullopt;
+  return text[sign] == '-' ? *local + *offset : *local - std::min(*local, *offset);
+}
+
+Outcome<links::NewLink> parse_new_link(const json::object& body) {
+  const Fields fields(body);
+  TRY_OK(fields.allow_only({"node", "path", "access", "code", "expires", "max_downloads", "max_files", "max_bytes"}));
+  // A forgotten member must not share the whole disk.
+  if (!body.contains("node") && !body.contains("path")) return invalid(R"(A link needs "node" or "path".)");
+  links::NewLink out;
+  TRY(out.node, fields.node_ref());
+  TRY(const std::string access, fields.required_text("access"));
+  TRY(out.access, links::parse_access(access));
+  TRY(out.code, fields.text("code"));
+  TRY(out.max_downloads, link_limit(fields, "max_downloads"));
+  TRY(out.max_files, link_limit(fields, "max_files"));
+  TRY(out.max_bytes, link_limit(fields, "max_bytes"));
+  const json::value* const expires = body.if_contains("expires");
+  out.never_expires = expires != nullptr && expires->is_null();
+  if (expires != nullptr && !out.never_expires) {
+    TRY(const std::string text, fields.required_text("expires"));
+    out.expires = parse_expiry(trim(text));
+    if (!out.expires) return invalid(R"("expires" must be a time such as "2030-01-31T12:00:00Z", or null for never.)");
+  }
+  return out;
+}
+
+}  // namespace
+
+task<Outcome<>> list_links(const Service& service, Request& request) {
+  CO_TRY(const objects::PageQuery query, request.page_query());
+  CO_TRY(const links::LinkPage page, co_await service.links.list(request, query));
+  json::array listed;
+  for (const links::Link& link : page.links) listed.push_back(links::to_json(link));
+  json::object out;
+  out["links"] = std::move(listed);
+  if (!page.next.empty()) out["next"] = page.next;
+  const json::value body(std::move(out));
+  co_return co_await request.respond(body);
+}
+
+task<Outcome<>> create_link(const Service& service, Request& request) {
+  CO_TRY(const json::object sent, co_await request.read_json());
+  CO_TRY(links::NewLink wanted, parse_new_link(sent));
+  wanted.origin = fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
+  request.subject = wanted.node.path;
+  CO_TRY(const links::CreatedLink created, co_await service.links.create(request, wanted));
+  request.subject = created.link.path.value_or("");
+  request.detail = created.link.id;
+  json::object out = links::to_json(created.link);
+  out["url"] = created.url;
+  const json::value body(std::move(out));
+  co_return co_await request.respond(body, 201);
+}
+
+task<Outcome<>> delete_link(const Service& service, Request& request) {
+  CO_TRY(const std::string id, request.required("id"));
+  CO_CHECK(co_await service.links.revoke(request, id));
+  // Only now: the caller might have sent a token by mistake.
+  request.detail = to_lower(trim(id));
+  const json::value body(json::object_kind);
+  co_return co_await request.respond(body);
+}
+
+task<Outcome<>> download_zip(const Service& service, Request& request) {
+  CO_TRY(const objects::NodeRef ref, request.node_ref());
+  CO_TRY(objects::Entry folder, co_await service.layer.trees.find(request, ref));
+  request.subject = folder.path();
+  links::ZipDownload zip(service.layer, service.links.service().zips, request, links::ZipDownload::Unreadable::fail);
+  CO_CHECK(co_await zip.prepare(std::move(folder)));
+  links::set_private_headers(request.exchange);
+  co_return co_await zip.send(nullptr);
+}
+
+}  // namespace gabion::gateway::disk

@@ -1,0 +1,60 @@
+#include "gateway/links/allowance.h"
+
+#include <algorithm>
+
+#include "common/text.h"
+#include "gateway/links/tokens.h"
+
+namespace gabion::gateway::links {
+namespace {
+
+std::uint64_t remainder_of(std::uint64_t limit, std::uint64_t used) { return limit - std::min(limit, used); }
+
+}  // namespace
+
+std::optional<std::uint64_t> downloads_left(const Record& link) {
+  return link.has_max_downloads() ? std::optional(remainder_of(link.max_downloads(), link.downloads())) : std::nullopt;
+}
+
+std::uint64_t files_left(const Record& link) { return remainder_of(link.max_files(), link.uploaded_files()); }
+
+std::uint64_t bytes_left(const Record& link) { return remainder_of(link.max_bytes(), link.uploaded_bytes()); }
+
+bool is_counted(const Record& link, const std::string& key, WallMicros now) {
+  return std::ranges::any_of(link.counted(),
+                             [&](const CountedDownload& one) { return one.key() == key && one.until_us() > now; });
+}
+
+objects::Outcome<> count_download(Record& link, const std::string& key, WallMicros now) {
+  if (is_counted(link, key, now)) return {};
+  if (downloads_left(link) == 0U) return objects::Failure(kNoDownloadsLeft);
+  link.set_downloads(link.downloads() + 1);
+  if (key.empty()) return {};
+  auto& counted = *link.mutable_counted();
+  while (!counted.empty() && (counted.size() >= kResumableMax || counted.Get(0).until_us() <= now)) counted.DeleteSubrange(0, 1);
+  CountedDownload& added = *counted.Add();
+  added.set_key(key);
+  added.set_until_us(now + kSessionLifetime);
+  return {};
+}
+
+objects::Outcome<> check_upload(const Record& link, std::uint64_t bytes) {
+  if (files_left(link) == 0) return objects::Failure(kUploadLimitReached);
+  if (bytes <= bytes_left(link)) return {};
+  return objects::Failure(kUploadLimitReached,
+                          "The file is too large: the link accepts " + format_size(bytes_left(link)) + " more.");
+}
+
+objects::Outcome<> count_upload(Record& link, std::uint64_t bytes) {
+  TRY_OK(check_upload(link, bytes));
+  link.set_uploaded_files(link.uploaded_files() + 1);
+  link.set_uploaded_bytes(link.uploaded_bytes() + bytes);
+  return {};
+}
+
+void uncount_upload(Record& link, std::uint64_t bytes) {
+  link.set_uploaded_files(remainder_of(link.uploaded_files(), 1));
+  link.set_uploaded_bytes(remainder_of(link.uploaded_bytes(), bytes));
+}
+
+}  // namespace gabion::gateway::links

@@ -1,0 +1,125 @@
+// The content of a file, and a folder as a zip. A download is counted before its first byte is sent.
+#include <fmt/format.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/crypto/digest.h"
+#include "gateway/links/allowance.h"
+#include "gateway/links/names.h"
+#include "gateway/links/routes.h"
+#include "gateway/links/sender.h"
+#include "gateway/links/subtree.h"
+#include "gateway/links/zip_download.h"
+#include "gateway/objects/versions.h"
+#include "gateway/s3/range.h"
+
+namespace gabion::gateway::links {
+namespace {
+
+constexpr std::size_t kDownloadKeyBytes = 16;
+
+// The same for all requests of one session for the same bytes, also if the file is renamed.
+std::string download_key(const Visit& visit, const objects::Entry& file) {
+  std::string message = visit.session + file.state().node();
+  append_be64(message, file.state().content());
+  return sha256(as_bytes(message)).substr(0, kDownloadKeyBytes);
+}
+
+// Refuses early what charge_download() would refuse.
+Outcome<> check_download(const Visit& visit, const std::string& key) {
+  if (downloads_left(visit.link) == 0U && !is_counted(visit.link, key, visit.service.layer.clock().wall())) {
+    return Failure(kNoDownloadsLeft);
+  }
+  return {};
+}
+
+task<Outcome<>> charge_download(Visit& visit, const std::string& key) {
+  const WallMicros now = visit.service.layer.clock().wall();
+  if (visit.head.method == "HEAD" || visit.link.right() != Record::DOWNLOAD || is_counted(visit.link, key, now)) {
+    co_return Outcome<>();
+  }
+  const auto count = [&key, now](Record& stored) { return count_download(stored, key, now); };
+  co_return co_await visit.change_link(count);
+}
+
+// Absent: the whole file.
+Outcome<std::optional<objects::ByteRange>> wanted_range(const http::RequestHead& head, std::string_view etag,
+                                                        std::uint64_t size) {
+  const std::string* const condition = head.find("if-range");
+  if (condition && *condition != etag) return std::nullopt;
+  auto range = s3::parse_range(head.get("range"), size);
+  if (!range) return Failure(s3::kInvalidRange).with("Content-Range", fmt::format("bytes */{}", size));
+  return range;
+}
+
+// Empty: the file is sent as an attachment.
+Outcome<std::string_view> wanted_preview(const Visit& visit, std::string_view name) {
+  const bool is_view = visit.link.right() == Record::VIEW;
+  const std::string_view type = is_view || visit.parameter("inline") == "true" ? preview_type(name) : std::string_view();
+  if (is_view && type.empty())
+    return Failure(kNotPermitted, "The link is for viewing only, and this type of file cannot be shown.");
+  return type;
+}
+
+Sender::Recheck recheck_of(Visit& visit) {
+  return [&visit] { return visit.admit(); };
+}
+
+}  // namespace
+
+task<Outcome<>> get_content(Visit& visit) {
+  const objects::Layer& layer = visit.service.layer;
+  CO_TRY(const objects::Entry file, co_await find_below(layer, visit, visit.top, visit.parameter("path")));
+  visit.subject = file.path();
+  if (is_folder(file)) co_return Failure(kBadVisit, "The path is that of a folder.");
+  const metadata::NodeState& state = file.state();
+  CO_TRY(const std::string_view preview, wanted_preview(visit, state.name()));
+  if (visit.session.empty()) visit.begin_session();
+  const std::string key = download_key(visit, file);
+  CO_CHECK(check_download(visit, key));
+  CO_TRY(objects::OpenObject object, co_await open_in_place(layer, visit, state.node(), state.revision(), file.path()));
+  const std::uint64_t size = object.version().size();
+  const std::string etag = fmt::format("\"{}\"", objects::etag_text(object.version()));
+  CO_TRY(const auto part, wanted_range(visit.head, etag, size));
+  const objects::ByteRange range = part.value_or(objects::ByteRange(0, size));
+
+  // A file that cannot be read does not use up a download.
+  std::unique_ptr<objects::Reader> reader;
+  Bytes piece;
+  if (visit.head.method != "HEAD" && range.length != 0) {
+    CO_TRY(reader, co_await layer.objects.read_once(visit, object, range));
+    CO_TRY(piece, co_await reader->next());
+  }
+  CO_CHECK(co_await charge_download(visit, key));
+
+  http::Exchange& exchange = visit.exchange;
+  set_content_headers(exchange, state.name(), preview);
+  exchange.set_header("Accept-Ranges", "bytes");
+  exchange.set_header("ETag", etag);
+  if (part) exchange.set_header("Content-Range", s3::content_range(range, size));
+  if (!co_await exchange.begin(part ? 206 : 200, range.length)) co_return Failure(kClientGone);
+  Sender sender(exchange, layer.clock(), recheck_of(visit));
+  while (!piece.empty()) {
+    CO_CHECK(co_await sender.write(std::move(piece)));
+    CO_TRY(piece, co_await reader->next());
+  }
+  co_return Outcome<>();
+}
+
+task<Outcome<>> get_zip(Visit& visit) {
+  const objects::Layer& layer = visit.service.layer;
+  CO_TRY(objects::Entry folder, co_await find_below(layer, visit, visit.top, visit.parameter("path")));
+  visit.subject = folder.path();
+  if (!is_folder(folder)) co_return Failure(kBadVisit, "Only a folder can be downloaded as a zip.");
+  const std::string no_key;
+  CO_CHECK(check_download(visit, no_key));
+  ZipDownload zip(layer, visit.service.zips, visit, ZipDownload::Unreadable::leave_out);
+  CO_CHECK(co_await zip.prepare(std::move(folder)));
+  CO_CHECK(co_await charge_download(visit, no_key));
+  co_return co_await zip.send(recheck_of(visit));
+}
+
+}  // namespace gabion::gateway::links

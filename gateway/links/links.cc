@@ -1,0 +1,235 @@
+#include "gateway/links/links.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/text.h"
+#include "gateway/files/files.h"
+#include "gateway/links/codes.h"
+#include "gateway/links/creator.h"
+#include "gateway/links/service.h"
+#include "gateway/links/store.h"
+#include "gateway/links/subtree.h"
+#include "gateway/links/tokens.h"
+
+namespace gabion::gateway::links {
+namespace {
+
+constexpr std::size_t kLinksPerPageMax = 1000, kSessionKeyBytes = 32;
+
+struct AccessName {
+  Access access;
+  Record::Right right;
+  std::string_view name;
+};
+
+constexpr AccessName kAccessNames[] = {{Access::view, Record::VIEW, "view"},
+                                       {Access::download, Record::DOWNLOAD, "download"},
+                                       {Access::upload, Record::UPLOAD, "upload"}};
+
+const AccessName& describe_access(Access access) { return kAccessNames[static_cast<std::size_t>(access)]; }
+
+Failure bad_link(std::string message) { return {s3::kInvalidArgument, std::move(message)}; }
+
+Outcome<> check_options(const NewLink& wanted, WallMicros now) {
+  if (wanted.expires && wanted.never_expires) return bad_link("A link cannot both have an expiry and never expire.");
+  if (wanted.expires && *wanted.expires <= now) return bad_link("The expiry of the link is in the past.");
+  if (wanted.max_downloads && wanted.access != Access::download) return bad_link("Only a download link can have max_downloads.");
+  if ((wanted.max_files || wanted.max_bytes) && wanted.access != Access::upload) {
+    return bad_link("Only an upload link can have max_files and max_bytes.");
+  }
+  if (wanted.max_downloads == 0U || wanted.max_files == 0U || wanted.max_bytes == 0U) {
+    return bad_link("max_downloads, max_files and max_bytes must be at least 1.");
+  }
+  return {};
+}
+
+Outcome<> check_sharing(const Service& service, const objects::Call& call) {
+  if (!service.settings.enabled) return Failure(kLinksDisabled);
+  if (!service.settings.level_reached()) {
+    return Failure(s3::kServiceUnavailable, "Share links need a finished upgrade: run \"gabion admin upgrade finish\".");
+  }
+  const objects::PublicAccessBlock& block = call.bucket.block;
+  if (block.block_public_acls || block.block_public_policy || block.ignore_public_acls || block.restrict_public_buckets) {
+    return Failure(s3::kAccessDenied, "The public access block of the disk or its tenant forbids share links.");
+  }
+  return {};
+}
+
+Record new_record(const objects::Call& call, const NewLink& wanted, const objects::Entry& node, WallMicros now) {
+  Record out;
+  out.set_bucket(call.bucket.record.id());
+  out.set_disk(call.bucket.record.name());
+  out.set_node(node.state().node());
+  out.set_is_folder(is_folder(node));
+  out.set_right(describe_access(wanted.access).right);
+  out.set_created_us(now);
+  if (!wanted.never_expires) out.set_expires_us(wanted.expires.value_or(now + kDefaultLifetime));
+  if (wanted.max_downloads) out.set_max_downloads(*wanted.max_downloads);
+  if (wanted.access == Access::upload) {
+    out.set_max_files(wanted.max_files.value_or(kDefaultUploadFiles));
+    out.set_max_bytes(wanted.max_bytes.value_or(kDefaultUploadBytes));
+  }
+  return out;
+}
+
+Link describe_link(const Record& record, WallMicros now) {
+  Link out;
+  out.id = record.id();
+  out.node = objects::node_text(record.node());
+  out.is_folder = record.is_folder();
+  for (const AccessName& known : kAccessNames) {
+    if (known.right == record.right()) out.access = known.access;
+  }
+  out.has_code = !record.verifier().empty();
+  out.created = record.created_us();
+  out.creator = record.creator().name();
+  if (record.has_expires_us()) out.expires = record.expires_us();
+  out.expired = out.expires && *out.expires <= now;
+  if (record.has_max_downloads()) out.max_downloads = record.max_downloads();
+  if (record.has_max_files()) out.max_files = record.max_files();
+  if (record.has_max_bytes()) out.max_bytes = record.max_bytes();
+  out.downloads = record.downloads();
+  out.uploaded_files = record.uploaded_files();
+  out.uploaded_bytes = record.uploaded_bytes();
+  out.wrong_codes = record.guesses().total();
+  return out;
+}
+
+// A key that is narrowed to other resources does not reach the links that its user made with other keys.
+bool may_manage(const objects::Call& call, objects::Role role, const Record& link) {
+  if (link.bucket() != call.bucket.record.id() || !objects::is_own(call, call.bucket.record)) return false;
+  if (role == objects::ROLE_MANAGER) return true;
+  if (link.creator().id() != call.identity->id) return false;
+  return role != objects::ROLE_NONE || call.identity->session.empty() || link.creator().access_key() == call.access_key;
+}
+
+// A page token is the end of an index page's name, with dots for slashes.
+Outcome<std::string> index_position(const std::string& disk_prefix, std::string token) {
+  if (token.empty()) return token;
+  std::ranges::replace(token, '.', '/');
+  auto entry = IndexEntry::parse(disk_prefix + token);
+  if (!entry) return bad_link("The page token is not one of a listing of links.");
+  return std::move(entry->name);
+}
+
+task<Outcome<std::optional<std::string>>> current_path(const objects::Layer& layer, const objects::Call& call, std::string node) {
+  const objects::NodeRef ref = objects::NodeRef::by_id(std::move(node));
+  const auto found = co_await layer.trees.find(call, ref);
+  if (!found && found.error().code->status >= 500) co_return found.error();
+  co_return found ? std::optional(found->path()) : std::nullopt;
+}
+
+}  // namespace
+
+std::string_view name_of(Access access) { return describe_access(access).name; }
+
+Outcome<Access> parse_access(std::string_view text) {
+  for (const AccessName& known : kAccessNames) {
+    if (equals_ignoring_case(trim(text), known.name)) return known.access;
+  }
+  return bad_link(R"(The access must be "view", "download" or "upload".)");
+}
+
+boost::json::object to_json(const Link& link) {
+  boost::json::object out;
+  out["id"] = link.id;
+  out["node"] = link.node;
+  if (link.path) out["path"] = *link.path;
+  out["kind"] = link.is_folder ? "folder" : "file";
+  out["access"] = name_of(link.access);
+  out["has_code"] = link.has_code;
+  out["created"] = iso_date(link.created);
+  out["creator"] = link.creator;
+  if (link.expires) out["expires"] = iso_date(*link.expires);
+  out["expired"] = link.expired;
+  if (link.max_downloads) out["max_downloads"] = *link.max_downloads;
+  out["downloads"] = link.downloads;
+  if (link.max_files) out["max_files"] = *link.max_files;
+  if (link.max_bytes) out["max_bytes"] = *link.max_bytes;
+  if (link.access == Access::upload) {
+    out["uploaded_files"] = link.uploaded_files;
+    out["uploaded_bytes"] = link.uploaded_bytes;
+  }
+  if (link.has_code) out["wrong_codes"] = link.wrong_codes;
+  return out;
+}
+
+task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLink& wanted) const {
+  const objects::Layer& layer = service_.layer;
+  const WallMicros now = layer.clock().wall();
+  CO_CHECK(check_options(wanted, now));
+  CO_TRY(const objects::Entry node, co_await layer.trees.find(call, wanted.node));
+  CO_CHECK(check_sharing(service_, call));
+  Record record = new_record(call, wanted, node, now);
+  CO_TRY(*record.mutable_creator(), creator_of(service_.directory, call));
+  if (wanted.access == Access::upload && !is_folder(node)) co_return bad_link("An upload link must be to a folder.");
+  if (!may_share(layer, call, node, record.right())) {
+    co_return Failure(s3::kAccessDenied, fmt::format("The caller may not {} here, and so cannot let others do it.",
+                                                     wanted.access == Access::upload ? "write" : "read"));
+  }
+  const std::string own = index_prefix(record.bucket(), record.creator().id());
+  const auto existing = co_await service_.store.list(call.context, own, std::string(), kLinksPerCreatorMax);
+  if (!existing) co_return objects::failure(call, existing.error());
+  if (existing->size() >= kLinksPerCreatorMax) co_return Failure(kTooManyLinks);
+  if (wanted.code) {
+    CO_TRY(*record.mutable_verifier(), co_await service_.codes.make_verifier(call, *wanted.code));
+  }
+  // An implied folder, and with it the link, would end when its last file is taken out.
+  if (wanted.access == Access::upload) CO_CHECK(co_await files::make_explicit(layer, call, node.path()));
+
+  const std::string token = new_token(layer.rng());
+  record.set_id(id_of_token(token).value_or(""));
+  record.set_session_key(random_bytes(layer.rng(), kSessionKeyBytes));
+  const auto stored = co_await service_.store.insert(call.context, record);
+  if (!stored) co_return objects::failure(call, stored.error());
+  CreatedLink out;
+  out.link = describe_link(record, now);
+  out.link.path = node.path();
+  out.url = fmt::format("{}{}{}", service_.settings.url.empty() ? wanted.origin : service_.settings.url, kLinkPrefix, token);
+  co_return out;
+}
+
+task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::PageQuery& query) const {
+  if (!objects::is_own(call, call.bucket.record)) co_return Failure(s3::kAccessDenied);
+  const objects::Role role = service_.layer.disks.role(call);
+  const std::uint64_t bucket = call.bucket.record.id();
+  const std::string disk_prefix = index_prefix(bucket);
+  const std::string prefix = role == objects::ROLE_MANAGER ? disk_prefix : index_prefix(bucket, call.identity->id);
+  CO_TRY(const std::string after, index_position(disk_prefix, query.token));
+  const std::size_t limit = std::clamp<std::size_t>(query.limit, 1, kLinksPerPageMax);
+  auto entries = co_await service_.store.list(call.context, prefix, after, limit + 1);
+  if (!entries) co_return objects::failure(call, entries.error());
+  if (entries->empty() && role == objects::ROLE_NONE && after.empty()) co_return Failure(s3::kAccessDenied);
+  LinkPage out;
+  if (entries->size() > limit) {
+    entries->pop_back();
+    out.next = entries->back().name.substr(disk_prefix.size());
+    std::ranges::replace(out.next, '/', '.');
+  }
+  for (const IndexEntry& entry : *entries) {
+    const auto record = co_await service_.store.read(call.context, entry.id);
+    if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
+    if (!record || !may_manage(call, role, *record)) continue;
+    Link link = describe_link(*record, service_.layer.clock().wall());
+    CO_TRY(link.path, co_await current_path(service_.layer, call, record->node()));
+    out.links.push_back(std::move(link));
+  }
+  co_return out;
+}
+
+task<Outcome<>> Links::revoke(const objects::Call& call, const std::string& id) const {
+  const std::string normal = to_lower(trim(id));
+  if (!is_link_id(normal)) co_return bad_link("The id of a link is 32 hexadecimal digits, as the listing of links shows it.");
+  const auto record = co_await service_.store.read(call.context, normal);
+  if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
+  if (!record || !may_manage(call, service_.layer.disks.role(call), *record)) co_return Failure(kNoSuchLink);
+  const IndexEntry entry(*record);
+  const auto erased = co_await service_.store.erase(call.context, entry);
+  if (!erased) co_return objects::failure(call, erased.error());
+  co_return Outcome<>();
+}
+
+}  // namespace gabion::gateway::links

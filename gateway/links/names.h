@@ -1,0 +1,26 @@
+// File names as they leave the server or enter it from a visitor, and the media types that may be shown. Pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace gabion::gateway::links {
+
+// A name that is one ordinary file on Linux, macOS and Windows. Separators, control characters, characters that reorder text or
+// that Windows forbids, and a final dot or space become '_'; a device name such as "NUL" gets one in front. `name` is UTF-8 of
+// at most 255 bytes, and so is the result.
+std::string portable_name(std::string_view name);
+
+// "report (TAG).pdf" for "report.pdf", shortened to 255 bytes if necessary. `tag` has at most 32 bytes.
+std::string tagged_name(std::string_view name, std::string_view tag);
+
+// With U+FFFD for control characters and those that reorder text, which could disguise an extension.
+std::string readable_name(std::string_view name);
+
+// The value of Content-Disposition.
+std::string content_disposition(std::string_view name, bool is_inline);
+
+// The type with which a browser may show a file of this name; empty if it may not. None of these types can run a script.
+std::string_view preview_type(std::string_view name);
+
+}  // namespace gabion::gateway::links

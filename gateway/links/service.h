@@ -1,0 +1,36 @@
+// Service is what share links work with. Thread-safe; everything that it refers to must outlive it.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "gateway/objects/layer.h"
+
+namespace gabion::gateway::iam {
+class Directory;
+}
+
+namespace gabion::gateway::links {
+
+class Codes;
+class Store;
+class ZipBudget;
+
+struct Settings {
+  Settings() = default;
+
+  bool enabled = true;                  // disk.links
+  std::string url;                      // disk.url without a final slash; empty: that of the request
+  std::function<bool()> level_reached;  // whether the cluster may store links
+};
+
+struct Service {
+  const objects::Layer& layer;
+  const iam::Directory& directory;
+  Store& store;
+  Codes& codes;
+  ZipBudget& zips;
+  const Settings settings;
+};
+
+}  // namespace gabion::gateway::links

@@ -1,0 +1,137 @@
+#include "gateway/links/store.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/async.h"
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/links/tokens.h"
+#include "gateway/usage/books.h"
+
+namespace gabion::gateway::links {
+namespace {
+
+constexpr int kCommitAttempts = 40;  // against other gateways
+constexpr std::uint64_t kBackoffMillisMax = 50;
+
+std::string link_page(std::string_view id) { return std::string("link/").append(id); }
+
+}  // namespace
+
+std::string index_prefix() { return "disk/"; }
+
+std::string index_prefix(std::uint64_t bucket) { return fmt::format("{}{:016x}/", index_prefix(), bucket); }
+
+std::string index_prefix(std::uint64_t bucket, std::string_view creator) {
+  return fmt::format("{}{}/", index_prefix(bucket), hex_encode(as_bytes(sha256(as_bytes(creator)).substr(0, 8))));
+}
+
+IndexEntry::IndexEntry(const Record& link)
+    : name(fmt::format("{}{:016x}/{}", index_prefix(link.bucket(), link.creator().id()), link.created_us(), link.id())),
+      id(link.id()),
+      created(link.created_us()) {}
+
+std::optional<IndexEntry> IndexEntry::parse(std::string_view name) {
+  const auto fields = split(name, '/');
+  if (fields.size() != 5 || !name.starts_with(index_prefix()) || !is_link_id(fields[4])) return std::nullopt;
+  const auto is_number = [](std::string_view field) { return field.size() == 16 && hex_decode(field).has_value(); };
+  const auto time = hex_decode(fields[3]);
+  if (!time || !std::all_of(fields.begin() + 1, fields.begin() + 4, is_number)) return std::nullopt;
+  IndexEntry out;
+  out.name = name;
+  out.id = fields[4];
+  out.created = load_be64(time->data());
+  return out;
+}
+
+struct Store::Waiter {
+  Edit edit;
+  Event woken;
+  std::optional<Result<void>> result;  // absent when it is woken: it is its turn to commit
+};
+
+task<Result<void>> Store::insert(Context ctx, Record link) {
+  const IndexEntry entry(link);
+  CO_CHECK(co_await books_.write(ctx, entry.name, std::string(), 0));
+  CO_CHECK(co_await books_.write(ctx, link_page(entry.id), link.SerializeAsString(), 0));
+  co_return Result<void>();
+}
+
+task<Result<Record>> Store::read(Context ctx, std::string id) {
+  CO_TRY(const std::string page, co_await books_.read(ctx, link_page(id)));
+  Record link;
+  if (!link.ParseFromString(page) || link.id() != id) co_return Error(Errc::corrupt, "cannot parse the share link " + id);
+  co_return link;
+}
+
+task<Result<void>> Store::update(Context ctx, std::string id, Edit edit) {
+  const auto self = std::make_shared<Waiter>();
+  self->edit = std::move(edit);
+  bool is_first = false;
+  {
+    const std::lock_guard lock(mutex_);
+    is_first = !queues_.contains(id);
+    queues_[id].push_back(self);
+  }
+  if (!is_first) co_await self->woken.wait();
+  if (self->result) co_return *self->result;
+  Waiters batch;
+  {
+    const std::lock_guard lock(mutex_);
+    batch.swap(queues_[id]);
+  }
+  auto result = co_await commit_edits(ctx, id, batch);
+  for (const auto& waiter : batch) {
+    waiter->result = result;
+    waiter->woken.set();
+  }
+  const std::lock_guard lock(mutex_);
+  const auto queue = queues_.find(id);
+  if (queue->second.empty())
+    queues_.erase(queue);
+  else
+    queue->second.front()->woken.set();
+  co_return result;
+}
+
+// The sequence is read before the content: if the write succeeds, the page has not changed since.
+task<Result<void>> Store::commit_edits(Context ctx, const std::string& id, const Waiters& batch) {
+  for (int attempt = 1; attempt <= kCommitAttempts; ++attempt) {
+    CO_TRY(const std::uint64_t sequence, co_await books_.sequence_of(ctx, link_page(id)));
+    CO_TRY(Record link, co_await read(ctx, id));
+    const std::string before = link.SerializeAsString();
+    for (const auto& waiter : batch) waiter->edit(link);
+    std::string after = link.SerializeAsString();
+    if (after == before) co_return Result<void>();
+    const auto written = co_await books_.write(ctx, link_page(id), std::move(after), sequence);
+    if (written) co_return Result<void>();
+    if (written.error().code != Errc::conflict) co_return written.error();
+    co_await clock_.sleep(std::chrono::milliseconds(1 + rng_.below(kBackoffMillisMax)));
+  }
+  co_return Error(Errc::exhausted, "other gateways keep changing the share link " + id);
+}
+
+// In two commits, because the pages may be in different groups.
+task<Result<void>> Store::erase(Context ctx, IndexEntry entry) {
+  std::vector<std::string> record(1, link_page(entry.id)), index(1, entry.name);
+  CO_CHECK(co_await books_.erase(ctx, std::move(record)));
+  co_return co_await books_.erase(ctx, std::move(index));
+}
+
+task<Result<std::vector<IndexEntry>>> Store::list(Context ctx, std::string prefix, std::string after, std::size_t limit) {
+  CO_TRY(const auto names, co_await books_.list(ctx, std::max(prefix, after), prefix + '~', limit));
+  std::vector<IndexEntry> out;
+  for (const std::string& name : names) {
+    auto entry = IndexEntry::parse(name);
+    if (!entry) co_return Error(Errc::corrupt, "cannot parse the index of share links at " + name);
+    out.push_back(*std::move(entry));
+  }
+  co_return out;
+}
+
+}  // namespace gabion::gateway::links

@@ -1,0 +1,77 @@
+// Store keeps share links as pages of a hidden bucket:
+//
+//   link/ID                            the Record
+//   disk/BUCKET/CREATOR/CREATED/ID     empty; the index for listing. Each of the three fields is 16 hexadecimal digits
+//
+// The index page is written first and erased last, so every link has one. Thread-safe. All that it is given must outlive it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/clock.h"
+#include "common/context.h"
+#include "common/result.h"
+#include "common/rng.h"
+#include "gateway/links/link.pb.h"
+
+namespace gabion::gateway::usage {
+class Books;
+}
+
+namespace gabion::gateway::links {
+
+inline constexpr std::string_view kLinksBucket = "$links";
+
+struct IndexEntry {
+  IndexEntry() = default;
+  explicit IndexEntry(const Record& link);
+  // From the name of its page.
+  static std::optional<IndexEntry> parse(std::string_view name);
+
+  std::string name;
+  std::string id;
+  WallMicros created = 0;
+};
+
+// What the names of index pages begin with: of all links, of a disk's, and of those of one creator on it.
+std::string index_prefix();
+std::string index_prefix(std::uint64_t bucket);
+std::string index_prefix(std::uint64_t bucket, std::string_view creator);
+
+class Store {
+ public:
+  // May be called more than once, and on another thread while its caller waits.
+  using Edit = std::function<void(Record& link)>;
+
+  Store(usage::Books& books, Clock& clock, Rng& rng) : books_(books), clock_(clock), rng_(rng) {}
+
+  task<Result<void>> insert(Context ctx, Record link);
+  task<Result<Record>> read(Context ctx, std::string id);  // not_found
+  // Atomic across gateways. Concurrent edits of one link at this gateway share a commit. not_found.
+  task<Result<void>> update(Context ctx, std::string id, Edit edit);
+  task<Result<void>> erase(Context ctx, IndexEntry entry);
+  // The entries whose names begin with `prefix` and are greater than `after`, in order.
+  task<Result<std::vector<IndexEntry>>> list(Context ctx, std::string prefix, std::string after, std::size_t limit);
+
+ private:
+  struct Waiter;
+  using Waiters = std::vector<std::shared_ptr<Waiter>>;
+
+  task<Result<void>> commit_edits(Context ctx, const std::string& id, const Waiters& batch);
+
+  usage::Books& books_;
+  Clock& clock_;
+  Rng& rng_;
+  std::mutex mutex_;
+  std::map<std::string, Waiters> queues_;  // of the links that have a commit in progress; guarded by mutex_
+};
+
+}  // namespace gabion::gateway::links

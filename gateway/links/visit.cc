@@ -1,0 +1,178 @@
+#include "gateway/links/visit.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "gateway/http/parsed_body.h"
+#include "gateway/links/allowance.h"
+#include "gateway/links/codes.h"
+#include "gateway/links/creator.h"
+#include "gateway/links/pages.h"
+#include "gateway/links/routes.h"
+#include "gateway/links/store.h"
+#include "gateway/links/tokens.h"
+
+namespace gabion::gateway::links {
+namespace {
+
+constexpr std::string_view kPagePolicy =
+    "default-src 'none'; style-src 'unsafe-inline'; img-src 'self' data:; media-src 'self'; form-action 'self'; "
+    "base-uri 'none'; frame-ancestors 'none'";
+
+constexpr const s3::ErrorCode* kCodesForVisitors[] = {&kNotPermitted, &kBadVisit, &kUploadLimitReached, &kTooManyGuesses};
+
+Failure for_visitor(const Failure& error) {
+  if (error.code == &s3::kAccessDenied || error.code == &s3::kNoSuchKey) return kNoSuchFile;
+  return std::ranges::count(kCodesForVisitors, error.code) != 0 ? error : Failure(*error.code);
+}
+
+}  // namespace
+
+objects::Transport Visit::transport() const {
+  objects::Transport out = HttpCall::transport();
+  if (out.referer && out.referer->find(kLinkPrefix) != std::string::npos) out.referer = nullptr;
+  return out;
+}
+
+objects::Summary Visit::summary() const {
+  objects::Summary out;
+  out.api = "link";
+  if (route) {
+    out.operation = route->operation;
+    out.kind = route->kind;
+  }
+  out.bucket = disk_name_;
+  out.key = subject;
+  out.detail = id;
+  out.path = kLinkPrefix;
+  return out;
+}
+
+objects::AccessDetails Visit::access_details() const {
+  objects::AccessDetails out;
+  out.operation = fmt::format("LINK.{}.{}", head.method, subject.empty() ? "BUCKET" : "OBJECT");
+  out.request = fmt::format("{} {}{}/{} HTTP/1.1", head.method, kLinkPrefix, id, route ? route->name : "");
+  out.authentication = "QueryString";
+  return out;
+}
+
+// A policy that forbids presigned URLs forbids links too.
+policy::Values Visit::find_fact(std::string_view key) const {
+  return key == "s3:authtype" ? objects::fact_value("REST-QUERY-STRING") : policy::Values();
+}
+
+task<void> Visit::write_error(const Failure& error) {
+  Failure shown = for_visitor(error);
+  if (stored_files != 0)
+    shown.message += fmt::format(" {} uploaded before that.", count_of(stored_files, "file was", "files were"));
+  for (const auto& [name, value] : error.details) {
+    if (name == "Retry-After" || name == "Allow" || name == "Content-Range") exchange.set_header(name, value);
+  }
+  const int status = shown.code->status;
+  if ((route && route->name.empty()) || head.get("accept").find("text/html") != std::string_view::npos) {
+    const bool asks_code = shown.code == &kCodeNeeded || shown.code == &kWrongCode || shown.code == &kTooManyGuesses;
+    const bool has_link = shown.code != &kNoSuchLink && !link.id().empty();
+    std::string page = asks_code ? code_page(base(), shown.code == &kCodeNeeded ? "" : shown.message)
+                                 : error_page(has_link ? base() : "", shown.message);
+    co_await respond_page(std::move(page), status);
+    co_return;
+  }
+  boost::json::object described, body;
+  described["code"] = shown.code->name;
+  described["message"] = shown.message;
+  body["error"] = std::move(described);
+  co_await respond_json(std::move(body), status);
+}
+
+task<Outcome<>> Visit::authorize() {
+  const objects::Layer& layer = service.layer;
+  CO_CHECK(co_await layer.catch_up(context));
+  disk_name_ = objects::name_in_tenant(link.disk());
+  iam::IdentityPtr creator = identity_of(service.directory, link.creator());
+  if (!creator) co_return Failure(kNoSuchLink);
+  identity = std::move(creator);
+  access_key = link.creator().access_key();
+  const objects::BucketRef disk(link.creator().tenant(), disk_name_);
+  scope = disk;
+  CO_CHECK(co_await layer.disks.open(*this, disk));
+  if (bucket.record.id() != link.bucket() || bucket.block.ignore_public_acls || bucket.block.restrict_public_buckets) {
+    co_return Failure(kNoSuchLink);
+  }
+  const objects::NodeRef ref = objects::NodeRef::by_id(link.node());
+  CO_TRY(top, co_await layer.trees.find(*this, ref));
+  if (!may_share(layer, *this, top, link.right())) co_return Failure(kNoSuchLink);
+  co_return Outcome<>();
+}
+
+task<Outcome<>> Visit::admit() {
+  const bool is_first = link.id().empty();
+  if (id.empty() || !service.settings.enabled || !service.settings.level_reached()) co_return Failure(kNoSuchLink);
+  auto stored = co_await service.store.read(context, id);
+  if (!stored) co_return stored.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, stored.error());
+  link = *std::move(stored);
+  if (is_first && link.has_expires_us() && link.expires_us() <= service.layer.clock().wall()) co_return Failure(kNoSuchLink);
+  auto allowed = co_await authorize();
+  if (!allowed && allowed.error().code->status < 500) co_return Failure(kNoSuchLink);
+  co_return allowed;
+}
+
+task<Outcome<>> Visit::change_link(std::function<Outcome<>(Record& stored)> edit) {
+  Outcome<> edited;
+  const Store::Edit apply = [&](Record& stored) { edited = edit(stored); };
+  const auto updated = co_await service.store.update(context, id, apply);
+  if (updated) co_return edited;
+  co_return updated.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, updated.error());
+}
+
+void Visit::find_session() {
+  const std::string* const header = head.find("x-gabion-link-session");
+  const std::string_view presented = header ? *header : session_cookie(head.get("cookie"));
+  if (session_end(link.session_key(), presented).value_or(0) > service.layer.clock().wall()) session = presented;
+}
+
+WallMicros Visit::begin_session() {
+  const WallMicros end = service.layer.clock().wall() + kSessionLifetime;
+  session = new_session(link.session_key(), end, service.layer.rng());
+  exchange.set_header("Set-Cookie", fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Lax{}", kSessionCookie, session,
+                                                base(), kSessionLifetime / 1'000'000, head.encrypted ? "; Secure" : ""));
+  return end;
+}
+
+std::string Visit::parameter(std::string_view name) const {
+  const s3::QueryParameter* const found = target.find(name);
+  return found ? found->value : std::string();
+}
+
+std::string Visit::base() const { return std::string(kLinkPrefix) + token; }
+
+task<Outcome<std::string>> Visit::read_small_body() {
+  auto body = co_await http::read_parsed_body(exchange, http::kUncountedBodyBytes);
+  if (body) co_return *std::move(body);
+  co_return body.error().code == Errc::too_large ? Failure(kBadVisit, "The body is longer than 4096 bytes.")
+                                                 : s3::to_s3(body.error());
+}
+
+task<Outcome<>> Visit::respond_json(boost::json::value body, int status) {
+  exchange.set_header("Content-Type", "application/json");
+  exchange.set_header("Content-Security-Policy", "sandbox");
+  co_await exchange.respond(status, boost::json::serialize(body));
+  co_return Outcome<>();
+}
+
+task<Outcome<>> Visit::respond_page(std::string html, int status) {
+  exchange.set_header("Content-Type", "text/html; charset=utf-8");
+  exchange.set_header("Content-Security-Policy", kPagePolicy);
+  co_await exchange.respond(status, std::move(html));
+  co_return Outcome<>();
+}
+
+task<Outcome<>> Visit::redirect(std::string location) {
+  exchange.set_header("Location", location);
+  co_await exchange.respond(303, std::string());
+  co_return Outcome<>();
+}
+
+}  // namespace gabion::gateway::links

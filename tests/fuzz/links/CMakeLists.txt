@@ -1,0 +1,1 @@
+gabion_fuzz(fuzz_links SOURCES fuzz_links.cc LINK gateway_links)

@@ -1,0 +1,1 @@
+gabion_test(links_test unit SOURCES links_test.cc LINK gateway_links metadata)
