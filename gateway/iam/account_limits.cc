@@ -38,7 +38,8 @@ task<Result<void>> check_bucket_name(metadata::Metadata& metadata, Context ctx, 
     co_return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", name));
   }
   if (name.size() <= kBucketNameMax && name == to_lower(name)) co_return Result<void>();
-  co_return co_await check_level(metadata, ctx, metadata::kLevelSwift, "a bucket name with upper-case letters or more than 63 bytes");
+  co_return co_await check_level(metadata, ctx, metadata::kLevelSwift,
+                                 "a bucket name with upper-case letters or more than 63 bytes");
 }
 
 Result<void> edit_bucket(TenantData& data, const std::string& name, const Accounts::LimitsEdit& edit) {

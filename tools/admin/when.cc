@@ -42,7 +42,8 @@ Result<std::string> future_time_of(const std::string& text, WallMicros now) {
   constexpr WallMicros kCentury = 36'500 * 86'400'000'000ULL;
   if (auto time = absolute_time(text)) return *std::move(time);
   if (const auto span = span_of(text, kCentury)) return iso_date(now + *span);
-  return Error(Errc::invalid, fmt::format("'{}' is not a time; use 2027-01-31T12:00:00Z, 2027-01-31, or 2h for in two hours", text));
+  return Error(Errc::invalid,
+               fmt::format("'{}' is not a time; use 2027-01-31T12:00:00Z, 2027-01-31, or 2h for in two hours", text));
 }
 
 }  // namespace gabion::admin
