@@ -35,34 +35,20 @@ class DriveCalls {
   // Runs `function`, which gives a Result, on `executor`, and resumes on the caller's own. unavailable: it was given up.
   template <class Function>
   auto run(Executor executor, Function function) -> task<std::invoke_result_t<Function&>> {
-    using Outcome = std::invoke_result_t<Function&>;
-    struct Running : Call {
-      std::optional<Outcome> outcome;
-    };
-    const auto call = std::make_shared<Running>();
-    if (!enter(call)) co_return error();
-    asio::post(executor, [this, call, f = std::move(function)]() mutable {
-      begin(*call);
-      Outcome outcome = f();
-      if (!end(*call)) return;
-      call->outcome.emplace(std::move(outcome));
-      call->done.set();
-    });
-    co_await call->done.wait();
-    if (!call->outcome) co_return error();
-    co_return std::move(*call->outcome);
+    return run_from(nullptr, std::move(executor), std::move(function));
   }
 
   // The same for a thread that may block.
   template <class Function>
   auto wait(Executor executor, Function function) -> std::invoke_result_t<Function&> {
     std::optional<std::invoke_result_t<Function&>> outcome;
-    asio::io_context here(1);
-    asio::co_spawn(here, run(std::move(executor), std::move(function)), [&outcome](std::exception_ptr exception, auto value) {
+    const auto here = std::make_shared<asio::io_context>(1);
+    auto finish = [&outcome](std::exception_ptr exception, auto value) {
       if (exception) escaped_exception("a call to a drive", exception);
       outcome.emplace(std::move(value));
-    });
-    here.run();
+    };
+    asio::co_spawn(*here, run_from(here, std::move(executor), std::move(function)), finish);
+    here->run();
     return std::move(*outcome);
   }
 
@@ -81,6 +67,30 @@ class DriveCalls {
   Error error() const;  // why
 
  private:
+  // The call keeps `home` alive: the thread that sets `done` still uses the caller's io_context after the caller has woken up.
+  template <class Function>
+  auto run_from(std::shared_ptr<asio::io_context> home, Executor executor, Function function)
+      -> task<std::invoke_result_t<Function&>> {
+    using Outcome = std::invoke_result_t<Function&>;
+    struct Running : Call {
+      std::shared_ptr<asio::io_context> home;
+      std::optional<Outcome> outcome;
+    };
+    const auto call = std::make_shared<Running>();
+    call->home = std::move(home);
+    if (!enter(call)) co_return error();
+    asio::post(executor, [this, call, f = std::move(function)]() mutable {
+      begin(*call);
+      Outcome outcome = f();
+      if (!end(*call)) return;
+      call->outcome.emplace(std::move(outcome));
+      call->done.set();
+    });
+    co_await call->done.wait();
+    if (!call->outcome) co_return error();
+    co_return std::move(*call->outcome);
+  }
+
   Clock& clock_;
   mutable std::mutex mutex_;
   std::vector<std::shared_ptr<Call>> calls_;  // under way

@@ -35,8 +35,8 @@ task<std::pair<std::thread::id, std::thread::id>> hop(Executor pool) {
 }
 
 TEST_CASE("offload runs elsewhere and resumes at home") {
+  asio::io_context io(1);  // outlives the pool, whose thread posts to it
   asio::thread_pool pool(1);
-  asio::io_context io(1);
   std::optional<std::pair<std::thread::id, std::thread::id>> ids;
   asio::co_spawn(io, hop(pool.get_executor()),
                  [&](std::exception_ptr, std::pair<std::thread::id, std::thread::id> got) { ids = got; });
