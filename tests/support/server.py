@@ -69,7 +69,7 @@ def binary():
 def clean_environment(home):
     """What a program started by a test sees: no settings of the person who runs the tests, no proxies."""
     return {"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": str(home), "LANG": "C.UTF-8",
-            "TMPDIR": os.environ.get("TMPDIR", "/tmp")}
+            "TMPDIR": os.environ.get("TMPDIR", "/tmp"), "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", "")}
 
 
 class Server:
