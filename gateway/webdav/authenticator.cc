@@ -1,0 +1,63 @@
+#include "gateway/webdav/authenticator.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "common/address_range.h"
+#include "common/crypto/digest.h"
+#include "gateway/http/endpoint.h"
+
+namespace gabion::gateway::webdav {
+namespace {
+
+bool is_loopback(std::string_view peer) {
+  constexpr std::string_view kRanges[] = {"127.0.0.0/8", "::1"};
+  const auto endpoint = http::Endpoint::parse(peer);
+  return endpoint && std::ranges::any_of(kRanges, [&](std::string_view text) {
+           const auto range = parse_address_range(text);
+           return range && range->contains(endpoint->ip);
+         });
+}
+
+// A proxy on this machine makes every client look local.
+bool protects_secrets(const http::RequestHead& head) { return head.encrypted || (is_loopback(head.peer) && !is_forwarded(head)); }
+
+// A browser adds remembered credentials to whatever a page sends. Pages of this origin are not trusted either, because S3 serves
+// those of any bucket here. That leaves opening a file in a window, where the sandbox gives it an origin of its own.
+bool comes_from_web_page(const http::RequestHead& head) {
+  if (head.find("origin") != nullptr) return true;
+  const std::string_view site = head.get("sec-fetch-site");
+  return !site.empty() && site != "none" && head.get("sec-fetch-dest") != "document";
+}
+
+}  // namespace
+
+task<Outcome<>> Authenticator::identify(Request& request) {
+  const http::RequestHead& head = request.head;
+  if (!protects_secrets(head)) co_return Failure(kNeedsTls);
+  if (comes_from_web_page(head)) co_return Failure(kFromWebPage);
+  const auto sent = parse_basic(head.get("authorization"));
+  if (!sent) co_return Failure(kNoCredentials);
+  CO_CHECK(co_await layer_.catch_up(request.context));
+  auto credential = layer_.credentials().find(sent->user, {});
+  // An unknown name stays out of the audit log, as it may be a secret that was typed into the wrong field.
+  if (credential) request.claimed_key = sent->user;
+  if (throttle_.is_blocked(head.peer, sent->user)) {
+    request.exchange.set_header("Retry-After", std::to_string(std::chrono::seconds(swift::SignInThrottle::kPause).count()));
+    co_return Failure(kThrottled);
+  }
+  if (!credential || !equal_in_constant_time(credential->secret_key, sent->password)) {
+    throttle_.note_failure(head.peer, sent->user, sent->password);
+    co_return Failure(kWrongCredentials);
+  }
+  if (credential->last_use) credential->last_use->note(layer_.clock().wall(), iam::Service::s3);
+  request.identity = std::move(credential->identity);
+  request.access_key = std::move(credential->access_key);
+  request.set_tenant(request.identity->tenant);
+  request.received = layer_.clock().now();
+  co_return Outcome<>();
+}
+
+}  // namespace gabion::gateway::webdav

@@ -1,0 +1,39 @@
+// What a WebDAV URL names. Plain values; pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "gateway/http/exchange.h"
+#include "gateway/webdav/errors.h"
+
+namespace gabion::gateway::webdav {
+
+inline constexpr std::string_view kMountPath = "/_dav";
+
+// Clients add and omit the final slash of a folder freely, so it does not distinguish locations.
+struct Location {
+  Location() = default;
+  bool operator==(const Location&) const = default;
+
+  std::string disk;  // empty: the list of disks
+  std::string path;  // without a final slash; empty: the root of the disk
+};
+
+// Whether a percent-encoded path is kMountPath or below it.
+bool is_mounted(std::string_view path);
+// From an absolute path or URL, whose host and query do not count. kForeignDestination unless it is_mounted().
+Outcome<Location> parse_location(std::string_view url);
+// From the Destination header. kForeignDestination also for another host.
+Outcome<Location> parse_destination(const http::RequestHead& head);
+// Percent-encoded, and so safe in XML and headers.
+std::string href_of(std::string_view disk, std::string_view path, bool is_folder);
+
+// These take paths as in Location.
+std::string_view parent_of(std::string_view path);
+bool is_below(std::string_view path, std::string_view folder);
+
+// Whether a proxy, trusted or not, has passed the request on.
+bool is_forwarded(const http::RequestHead& head);
+
+}  // namespace gabion::gateway::webdav

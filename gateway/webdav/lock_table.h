@@ -1,0 +1,49 @@
+// LockTable is the locks of one disk at one moment. Paths are as in Location. A plain value; the pointers that it returns are
+// valid until it changes.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/clock.h"
+#include "gateway/webdav/webdav.pb.h"
+
+namespace gabion::gateway::webdav {
+
+inline constexpr std::size_t kLocksPerDiskMax = 1000;
+
+class LockTable {
+ public:
+  using Found = std::vector<const Lock*>;
+
+  // Leaves out what has expired. Absent if the page is damaged.
+  static std::optional<LockTable> decode(std::string_view page, WallMicros now);
+  std::string encode() const;
+
+  std::size_t size() const { return locks_.size(); }
+  // Locks of the path itself, and deep ones of the folders above it.
+  Found covering(std::string_view path) const;
+  // The one of them that has this token, or nullptr.
+  const Lock* find(std::string_view path, std::string_view token) const;
+  // Locks whose roots are inside the folder.
+  Found below(std::string_view path) const;
+  // A lock that `wanted` cannot exist beside, or nullptr.
+  const Lock* conflict_with(const Lock& wanted) const;
+
+  // Replaces a lock with the same token.
+  void add(Lock lock);
+  void remove(std::string_view token);
+  // Removes the locks below a path, and with `itself` those of the path too.
+  void remove_tree(std::string_view path, bool itself);
+
+ private:
+  std::vector<Lock> locks_;  // by root
+};
+
+// The DAV:activelock element.
+std::string active_lock(const Lock& lock, std::string_view disk, WallMicros now);
+
+}  // namespace gabion::gateway::webdav

@@ -1,0 +1,132 @@
+// LOCK and UNLOCK.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/files/files.h"
+#include "gateway/webdav/bodies.h"
+#include "gateway/webdav/conditions.h"
+
+namespace gabion::gateway::webdav {
+namespace {
+
+// A UUID of version 4. Some clients look for this scheme.
+std::string new_lock_token(Rng& rng) {
+  const std::uint64_t high = rng.next(), low = rng.next();
+  return fmt::format("opaquelocktoken:{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}", high >> 32, high >> 16 & 0xffff, high & 0xfff,
+                     (low >> 48 & 0x3fff) | 0x8000, low & 0xffff'ffff'ffff);
+}
+
+WallMicros wanted_expiry(const Service& service, const Request& request) {
+  return service.layer.clock().wall() + parse_timeout(request.head.get("timeout")) * 1'000'000;
+}
+
+task<Outcome<>> respond_with_lock(const Service& service, Request& request, int status, const Lock& lock) {
+  const std::string active = active_lock(lock, request.location.disk, service.layer.clock().wall());
+  return request.respond_xml(status,
+                             fmt::format("<D:prop xmlns:D=\"DAV:\"><D:lockdiscovery>{}</D:lockdiscovery></D:prop>\n", active));
+}
+
+task<Outcome<>> refresh_lock(const Service& service, Request& request) {
+  if (request.if_lists.empty()) co_return bad_request("LOCK needs a body, or an If header with the lock to refresh.");
+  Lock lock;
+  const Locks::Edit refresh = [&](LockTable& table) -> Outcome<> {
+    const LockTable::Found found = table.covering(request.location.path);
+    const auto held = std::ranges::find_if(found, [&](const Lock* each) { return holds(request, *each); });
+    if (held == found.end()) return Failure(s3::kPreconditionFailed, "The If header names no lock that the caller has here.");
+    lock = **held;
+    lock.set_expires_us(wanted_expiry(service, request));
+    table.add(lock);
+    return {};
+  };
+  CO_CHECK(co_await service.locks.change(request, refresh));
+  co_return co_await respond_with_lock(service, request, 200, lock);
+}
+
+task<Outcome<ByteView>> no_bytes() { co_return ByteView(); }
+
+// Locking a free name creates an empty file. Returns false if another client has just created one.
+task<Outcome<bool>> create_locked_file(const Service& service, const Request& request, const Lock& lock, std::string parent) {
+  files::NewFile file;
+  file.path = lock.root();
+  file.length = 0;
+  file.options.conditions.emplace().set_if_none_match_any(true);
+  file.options.conditions->set_if_parent(std::move(parent));
+  const auto stored = co_await files::store_file(service.layer, request, &no_bytes, std::move(file));
+  if (stored || stored.error().code == &s3::kPreconditionFailed || stored.error().code == &objects::kNameTaken) {
+    co_return stored.has_value();
+  }
+  const Locks::Edit undo = [&](LockTable& table) {
+    table.remove(lock.token());
+    return Outcome<>();
+  };
+  co_await service.locks.change(request, undo);
+  co_return stored.error();
+}
+
+Outcome<Lock> wanted_lock(const Service& service, const Request& request, const Resource& target, std::string_view body) {
+  TRY(LockWish wish, parse_lockinfo(body));
+  TRY(const Depth depth, parse_depth(request.head.get("depth")));
+  if (depth == Depth::one) return bad_request("A lock has Depth: 0 or infinity.");
+  Lock lock;
+  lock.set_token(new_lock_token(service.layer.rng()));
+  lock.set_root(target.at.path);
+  lock.set_is_folder(target.is_folder());
+  lock.set_deep(depth == Depth::infinity);
+  lock.set_shared(wish.shared);
+  lock.set_creator(request.identity->id);
+  lock.set_owner(std::move(wish.owner));
+  lock.set_expires_us(wanted_expiry(service, request));
+  return lock;
+}
+
+}  // namespace
+
+task<Outcome<>> lock_resource(const Service& service, Request& request) {
+  CO_TRY(const std::string body, co_await request.read_xml());
+  CO_TRY(const Resource target, co_await look_up(service, request, request.location));
+  CO_CHECK(co_await authorize(service, request, "s3:PutObject", target.key()));
+  CO_CHECK(co_await check_conditions(service, request, target));
+  if (is_blank(body)) co_return co_await refresh_lock(service, request);
+  CO_TRY(const Lock lock, wanted_lock(service, request, target, body));
+  CO_TRY(std::string parent, co_await find_parent(service, target));
+  if (!target.entry) CO_CHECK(check_locks(request, target, Effect::create));
+  const Locks::Edit add = [&](LockTable& table) -> Outcome<> {
+    if (const Lock* other = table.conflict_with(lock)) {
+      return Failure(kLockConflict).with("href", href_of(target.at.disk, other->root(), other->is_folder()));
+    }
+    if (table.size() >= kLocksPerDiskMax) return Failure(kTooManyLocks);
+    table.add(lock);
+    return {};
+  };
+  CO_CHECK(co_await service.locks.change(request, add));
+  bool created = false;
+  if (!target.entry) {
+    CO_TRY(created, co_await create_locked_file(service, request, lock, std::move(parent)));
+  }
+  request.exchange.set_header("Lock-Token", fmt::format("<{}>", lock.token()));
+  co_return co_await respond_with_lock(service, request, created ? 201 : 200, lock);
+}
+
+task<Outcome<>> unlock_resource(const Service& service, Request& request) {
+  std::string_view token = request.head.get("lock-token");
+  // Some versions of Office leave the brackets out.
+  if (token.starts_with('<') && token.ends_with('>')) token = token.substr(1, token.size() - 2);
+  if (token.empty()) co_return bad_request("UNLOCK needs a Lock-Token header.");
+  // The file may have been deleted through another protocol; the lookup only keeps out callers that may not see it.
+  CO_CHECK(co_await find_entry(service, request, request.location.path));
+  const Locks::Edit release = [&](LockTable& table) -> Outcome<> {
+    const Lock* lock = table.find(request.location.path, token);
+    if (lock == nullptr) return Failure(kNoSuchLock);
+    if (lock->creator() != request.identity->id && service.layer.disks.role(request) != objects::ROLE_MANAGER) {
+      return Failure(s3::kAccessDenied, "Only the creator of a lock and the managers of the disk can remove it.");
+    }
+    table.remove(token);
+    return {};
+  };
+  CO_CHECK(co_await service.locks.change(request, release));
+  co_return co_await request.respond_empty(204);
+}
+
+}  // namespace gabion::gateway::webdav

@@ -1,0 +1,161 @@
+// PROPFIND and PROPPATCH.
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "gateway/files/files.h"
+#include "gateway/webdav/conditions.h"
+#include "gateway/webdav/properties.h"
+
+namespace gabion::gateway::webdav {
+namespace {
+
+constexpr std::size_t kListedPerPage = 500;
+constexpr std::size_t kUnsentBytesMax = 128 * KiB;
+constexpr int kPatchAttempts = 4;  // while other clients replace the file
+
+// The response to a PROPFIND. A short one has a length, and a long one is sent in chunks while it is written.
+class Multistatus {
+ public:
+  Multistatus(Request& request, PropertyQuery query) : request_(request), query_(std::move(query)) {}
+
+  task<Outcome<>> add(Description subject) {
+    append_description(unsent_, subject, query_);
+    if (unsent_.size() >= kUnsentBytesMax) CO_CHECK(co_await flush());
+    co_return Outcome<>();
+  }
+
+  task<Outcome<>> finish() {
+    unsent_ += kMultistatusEnd;
+    if (!request_.exchange.responded()) co_return co_await request_.respond_xml(207, std::move(unsent_));
+    CO_CHECK(co_await flush());
+    co_await request_.exchange.end_chunked();
+    co_return Outcome<>();
+  }
+
+ private:
+  task<Outcome<>> flush() {
+    http::Exchange& exchange = request_.exchange;
+    Result<void> sent;
+    if (!exchange.responded()) {
+      unsent_.insert(0, kXmlDeclaration);
+      exchange.set_header("Content-Type", kXmlType);
+      sent = co_await exchange.begin_chunked(207);
+    }
+    if (sent) sent = co_await exchange.write(Bytes::copy_of(std::string_view(unsent_)));
+    unsent_.clear();
+    co_return sent ? Outcome<>() : Outcome<>(s3::to_s3(sent.error()));
+  }
+
+  Request& request_;
+  const PropertyQuery query_;
+  std::string unsent_{kMultistatusStart};
+};
+
+Description plain_folder(std::string href, std::string_view name, WallMicros modified) {
+  Description out;
+  out.href = std::move(href);
+  out.name = name;
+  out.modified = modified;
+  return out;
+}
+
+// `entry` is the resource's own or that of a child, and must outlive the result.
+Description describe(const Resource& resource, const objects::Entry& entry, WallMicros now) {
+  const std::string& disk = resource.at.disk;
+  std::string_view path = entry.path();
+  if (path.ends_with('/')) path.remove_suffix(1);
+  const bool is_folder = path.empty() || entry.state().is_folder();
+  Description out;
+  out.href = href_of(disk, path, is_folder);
+  out.name = path.empty() ? disk : entry.state().name();
+  if (!is_folder) out.file = &entry.version();
+  out.stored = stored_properties(entry.version());
+  out.modified = path.empty() ? resource.call.bucket.record.created_us() : modification_time(entry.version(), out.stored);
+  out.lockable = true;
+  for (const Lock* lock : resource.locks.covering(path)) out.active_locks += active_lock(*lock, disk, now);
+  return out;
+}
+
+task<Outcome<>> list_above_disks(const Service& service, Request& request, Depth depth, Multistatus& response) {
+  if (depth == Depth::infinity) co_return Failure(kInfiniteDepth);
+  CO_TRY(const auto disks, co_await service.layer.disks.sign_in(request));
+  const WallMicros now = service.layer.clock().wall();
+  const bool is_top = request.is_server_root();
+  if (is_top) CO_CHECK(co_await response.add(plain_folder("/", "", now)));
+  if (!is_top || depth == Depth::one)
+    CO_CHECK(co_await response.add(plain_folder(href_of("", "", true), kMountPath.substr(1), now)));
+  if (is_top || depth == Depth::zero) co_return Outcome<>();
+  for (const objects::VisibleDisk& disk : disks) {
+    Description root = plain_folder(href_of(disk.name, "", true), disk.name, disk.record.created_us());
+    root.lockable = true;
+    CO_CHECK(co_await response.add(std::move(root)));
+  }
+  co_return Outcome<>();
+}
+
+task<Outcome<>> list_in_disk(const Service& service, Request& request, Depth depth, Multistatus& response) {
+  CO_TRY(const Resource resource, co_await look_up(service, request, request.location));
+  if (!resource.entry) co_return Failure(kNotFound);
+  if (resource.is_folder() && depth == Depth::infinity) co_return Failure(kInfiniteDepth);
+  CO_CHECK(co_await check_conditions(service, request, resource));
+  const WallMicros now = service.layer.clock().wall();
+  CO_CHECK(co_await response.add(describe(resource, *resource.entry, now)));
+  if (!resource.is_folder() || depth == Depth::zero) co_return Outcome<>();
+  const auto folder = objects::NodeRef::by_path(resource.key());
+  objects::PageQuery query("", kListedPerPage);
+  do {
+    CO_TRY(objects::EntryPage page, co_await service.layer.trees.children(request, folder, query));
+    for (const objects::Entry& child : page.entries) CO_CHECK(co_await response.add(describe(resource, child, now)));
+    query.token = std::move(page.next);
+  } while (!query.token.empty());
+  co_return Outcome<>();
+}
+
+// Returns the DAV:response element.
+task<Outcome<std::string>> patch_once(const Service& service, const Request& request,
+                                      const std::vector<PropertyUpdate>& updates) {
+  CO_TRY(Resource resource, co_await look_up(service, request, request.location));
+  if (!resource.entry) co_return Failure(kNotFound);
+  CO_CHECK(co_await authorize(service, request, "s3:PutObject", resource.key()));
+  CO_CHECK(co_await check_conditions(service, request, resource));
+  CO_CHECK(check_locks(request, resource, Effect::change));
+  StoredProperties properties = stored_properties(resource.entry->version());
+  Patched patched = patch_properties(resource.at.path.empty() ? nullptr : &properties, updates, resource.href());
+  if (!patched.applied) co_return std::move(patched.response);
+  const std::string key = resource.key();
+  if (resource.entry->version().delete_marker()) {
+    CO_CHECK(co_await files::make_explicit(service.layer, request, key));
+    CO_TRY(resource.entry, co_await find_entry(service, request, key));
+    if (!resource.entry) co_return Failure(kNotFound);
+  }
+  CO_CHECK(co_await save_properties(service, request, key, resource.entry->version(), properties));
+  co_return std::move(patched.response);
+}
+
+}  // namespace
+
+task<Outcome<>> propfind(const Service& service, Request& request) {
+  CO_TRY(const Depth depth, parse_depth(request.head.get("depth")));
+  CO_TRY(const std::string body, co_await request.read_xml());
+  CO_TRY(PropertyQuery query, parse_propfind(body));
+  Multistatus response(request, std::move(query));
+  const auto list = request.location.disk.empty() ? &list_above_disks : &list_in_disk;
+  CO_CHECK(co_await list(service, request, depth, response));
+  co_return co_await response.finish();
+}
+
+task<Outcome<>> proppatch(const Service& service, Request& request) {
+  CO_TRY(const std::string body, co_await request.read_xml());
+  CO_TRY(const auto updates, parse_proppatch(body));
+  for (int attempt = 1;; ++attempt) {
+    const auto response = co_await patch_once(service, request, updates);
+    if (response)
+      co_return co_await request.respond_xml(207, fmt::format("{}{}{}", kMultistatusStart, *response, kMultistatusEnd));
+    const s3::ErrorCode* code = response.error().code;
+    const bool is_replaced = code == &objects::kChangedMeanwhile || code == &objects::kStaleRevision;
+    if (!is_replaced || attempt == kPatchAttempts) co_return response.error();
+  }
+}
+
+}  // namespace gabion::gateway::webdav

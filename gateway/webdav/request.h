@@ -1,0 +1,44 @@
+// Request is one WebDAV request: what it names and how it is answered. It lives on the request's task.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/objects/envelope.h"
+#include "gateway/webdav/headers.h"
+#include "gateway/webdav/location.h"
+
+namespace gabion::gateway::webdav {
+
+inline constexpr std::string_view kXmlType = "application/xml; charset=utf-8";
+inline constexpr std::string_view kTextType = "text/plain; charset=utf-8";
+
+struct Method;
+
+class Request final : public objects::HttpCall {
+ public:
+  explicit Request(http::Exchange& connection) : HttpCall(connection) {}
+
+  objects::Summary summary() const override;
+  objects::AccessDetails access_details() const override;
+  policy::Values find_fact(std::string_view key) const override;
+  task<void> write_error(const Failure& error) override;
+
+  // "/", which Windows asks about before it mounts anything below. `location` is empty then.
+  bool is_server_root() const { return head.path() == "/"; }
+  // The next bytes of the body; empty at its end.
+  task<Outcome<ByteView>> read_piece();
+  // The whole body, of at most kXmlBodyBytesMax.
+  task<Outcome<std::string>> read_xml();
+  task<Outcome<>> respond_empty(int status);
+  task<Outcome<>> respond_xml(int status, std::string root);
+
+  const Method* method = nullptr;  // nullptr: it is not supported
+  Location location;
+  std::vector<IfList> if_lists;
+  std::string destination;  // of COPY and MOVE, for the audit log
+  std::string claimed_key;  // of a failed sign-in, likewise
+};
+
+}  // namespace gabion::gateway::webdav

@@ -1,0 +1,150 @@
+// COPY and MOVE. A move between disks is a copy and a deletion.
+#include <utility>
+
+#include "gateway/files/files.h"
+#include "gateway/objects/inner_call.h"
+#include "gateway/objects/versions.h"
+#include "gateway/webdav/conditions.h"
+#include "gateway/webdav/properties.h"
+
+namespace gabion::gateway::webdav {
+namespace {
+
+class Transfer {
+ public:
+  Transfer(const Service& service, Request& request, const Resource& source, const objects::Entry& entry)
+      : service_(service), request_(request), source_(source), entry_(entry), moves_(request.head.method == "MOVE") {}
+
+  // Returns whether something was replaced.
+  task<Outcome<bool>> run(Location to) {
+    CO_TRY(overwrites_, parse_overwrite(request_.head.get("overwrite")));
+    CO_TRY(depth_, parse_depth(request_.head.get("depth")));
+    CO_CHECK(check_shape(to));
+    if (moves_) CO_CHECK(co_await authorize(service_, request_, "s3:DeleteObject", source_.key()));
+    const bool is_within = to.disk == source_.at.disk;
+    CO_TRY(const bool replaced, co_await (is_within ? place(request_, std::move(to)) : place_in_other_disk(std::move(to))));
+    if (moves_ && !is_within) {
+      files::DeleteOptions how;
+      how.recursive = true;
+      if (source_.is_file()) how.if_revision = entry_.state().revision();
+      CO_CHECK(co_await files::remove(service_.layer, request_, entry_, how));
+    }
+    if (moves_) co_await drop_locks(service_, source_, true);
+    co_return replaced;
+  }
+
+ private:
+  Outcome<> check_shape(const Location& to) const {
+    const Location& from = source_.at;
+    if (source_.is_folder() && (depth_ == Depth::one || (moves_ && depth_ == Depth::zero))) {
+      return bad_request("A folder is moved with Depth: infinity, and copied with that or Depth: 0.");
+    }
+    if (to.path.empty() || (moves_ && from.path.empty())) return Failure(kForbidden, "WebDAV cannot move or replace a disk.");
+    if (to == from) return Failure(kForbidden, "The source and the destination are the same.");
+    if (to.disk != from.disk) return {};
+    if (source_.is_folder() && is_below(to.path, from.path)) return Failure(objects::kMoveIntoItself);
+    if (overwrites_ && is_below(from.path, to.path)) return Failure(kForbidden, "The destination contains the source.");
+    return {};
+  }
+
+  task<Outcome<bool>> place_in_other_disk(Location to) {
+    const objects::Step step("COPY", "COPY", to.disk, to.path);
+    objects::InnerCall call(service_.layer, request_, step);
+    const Outcome<> opened = co_await open_disk(service_, call, to.disk);
+    Outcome<bool> replaced = false;
+    if (opened) {
+      replaced = co_await place(call, std::move(to));
+    } else {
+      replaced = opened.error().code == &objects::kNoSuchDisk ? Failure(kNoParent) : opened.error();
+    }
+    const Outcome<> result = replaced ? Outcome<>() : Outcome<>(replaced.error());
+    co_await call.finish(result);
+    co_return replaced;
+  }
+
+  task<Outcome<bool>> place(const objects::Call& call, Location to) {
+    CO_TRY(const Resource target, co_await look_up(service_, call, std::move(to)));
+    const std::string key = target.key_for(source_.is_folder());
+    CO_CHECK(objects::check_path(key));
+    metadata::Preconditions conditions;
+    CO_TRY(*conditions.mutable_if_parent(), co_await find_parent(service_, target));
+    CO_CHECK(co_await check_conditions(service_, request_, source_, &target));
+    if (moves_) CO_CHECK(check_locks(request_, source_, Effect::remove));
+    CO_CHECK(check_locks(request_, target, target.entry ? Effect::replace : Effect::create));
+    if (target.entry && !overwrites_) co_return exists();
+    // A file replaces a file in one step, and the old content stays in its history.
+    if (target.entry && (source_.is_folder() || target.is_folder())) CO_CHECK(co_await clear(target, *target.entry, key));
+    conditions.set_if_none_match_any(!overwrites_);
+    if (const auto revision = checked_revision(request_, target); revision && source_.is_file()) {
+      conditions.set_if_sequence(*revision);
+    }
+    const bool renames = moves_ && target.at.disk == source_.at.disk;
+    const auto placed = co_await (renames ? rename(key, conditions) : copy(call, key, conditions));
+    if (!placed) co_return !overwrites_ && placed.error().code == &objects::kNameTaken ? exists() : placed.error();
+    co_return target.entry.has_value();
+  }
+
+  static Failure exists() { return {s3::kPreconditionFailed, "The destination exists, and Overwrite is F."}; }
+
+  // Moves the destination to the trash, if the caller may also put the source there.
+  task<Outcome<>> clear(const Resource& target, const objects::Entry& replaced, const std::string& key) const {
+    CO_CHECK(co_await authorize(service_, target.call, "s3:PutObject", key));
+    if (!source_.at.path.empty()) CO_CHECK(co_await authorize(service_, request_, "s3:GetObject", source_.key()));
+    files::DeleteOptions how;
+    how.recursive = true;
+    CO_CHECK(co_await files::remove(service_.layer, target.call, replaced, how));
+    co_await drop_locks(service_, target, false);
+    co_return Outcome<>();
+  }
+
+  task<Outcome<metadata::Version>> rename(const std::string& key, const metadata::Preconditions& conditions) const {
+    objects::Move wanted;
+    wanted.from = source_.key();
+    wanted.to = key;
+    wanted.source.set_if_node(entry_.state().node());
+    if (const auto revision = checked_revision(request_, source_)) wanted.source.set_if_sequence(*revision);
+    wanted.target = conditions;
+    co_return co_await files::move(service_.layer, request_, wanted);
+  }
+
+  task<Outcome<metadata::Version>> copy(const objects::Call& call, const std::string& key,
+                                        const metadata::Preconditions& conditions) const {
+    const objects::Layer& layer = service_.layer;
+    const objects::BucketRef from = files::disk_of(request_);
+    if (source_.is_file()) {
+      objects::WriteOptions write;
+      write.conditions = conditions;
+      std::optional<std::string> version;
+      if (checked_revision(request_, source_)) version = objects::version_text(call.version_ids, entry_.version().version_id());
+      co_return co_await files::copy_file(layer, call, from, entry_, std::move(version), key, std::move(write));
+    }
+    if (depth_ == Depth::infinity) co_return co_await files::copy_folder(layer, call, from, entry_, key, conditions.if_parent());
+    CO_TRY(metadata::Version folder, co_await files::make_folder(layer, call, key, {}, conditions.if_parent()));
+    const StoredProperties properties = stored_properties(entry_.version());
+    if (properties.ByteSizeLong() != 0) CO_CHECK(co_await save_properties(service_, call, key, folder, properties));
+    co_return folder;
+  }
+
+  const Service& service_;
+  Request& request_;
+  const Resource& source_;
+  const objects::Entry& entry_;  // of the source
+  const bool moves_;
+  bool overwrites_ = true;
+  Depth depth_ = Depth::infinity;
+};
+
+}  // namespace
+
+task<Outcome<>> copy_or_move(const Service& service, Request& request) {
+  CO_TRY(const Location to, parse_destination(request.head));
+  request.destination = to.disk + "/" + to.path;
+  CO_TRY(const Resource source, co_await look_up(service, request, request.location));
+  if (!source.entry) co_return Failure(kNotFound);
+  Transfer transfer(service, request, source, *source.entry);
+  CO_TRY(const bool replaced, co_await transfer.run(to));
+  if (!replaced) request.exchange.set_header("Location", href_of(to.disk, to.path, source.is_folder()));
+  co_return co_await request.respond_empty(replaced ? 204 : 201);
+}
+
+}  // namespace gabion::gateway::webdav

@@ -1,0 +1,127 @@
+// PUT, MKCOL and DELETE.
+#include <fmt/format.h>
+
+#include <chrono>
+#include <utility>
+
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/files/files.h"
+#include "gateway/objects/versions.h"
+#include "gateway/webdav/conditions.h"
+#include "gateway/webdav/properties.h"
+
+namespace gabion::gateway::webdav {
+namespace {
+
+// An upload that takes longer looks at the locks again before it commits.
+constexpr auto kLocksFreshFor = std::chrono::seconds(1);
+
+// macOS sends chunks, and their total in a header of its own. Some proxies then pass on an empty body.
+Outcome<std::optional<std::uint64_t>> upload_length(const http::RequestHead& head) {
+  const auto framed = head.chunked ? std::nullopt : std::optional(head.content_length.value_or(0));
+  const std::string* text = head.find("x-expected-entity-length");
+  if (text == nullptr) return framed;
+  const auto expected = parse_u64(*text);
+  if (!expected || (framed && framed != expected)) return bad_request("X-Expected-Entity-Length is not the length of the body.");
+  return expected;
+}
+
+Outcome<files::NewFile> describe_upload(const Request& request) {
+  const http::RequestHead& head = request.head;
+  if (head.find("content-range")) return bad_request("PUT replaces a whole file, so Content-Range is not allowed.");
+  if (const std::string_view coding = head.get("content-encoding");
+      !coding.empty() && !equals_ignoring_case(coding, "identity")) {
+    return Failure(kUnsupportedBody, "Content-Encoding is not supported.");
+  }
+  files::NewFile file;
+  file.path = request.location.path;
+  TRY(file.length, upload_length(head));
+  // Many clients send this type for every file, and then the name tells more.
+  const std::string_view type = head.get("content-type");
+  if (!equals_ignoring_case(type, "application/octet-stream")) file.options.attributes.set_content_type(std::string(type));
+  if (const std::string* text = head.find("x-oc-mtime")) {
+    const auto nanos = parse_unix_time(*text);
+    if (!nanos) return bad_request("X-OC-Mtime must be a number of seconds since 1970.");
+    file.options.attributes.mutable_entry()->set_mtime_ns(*nanos);
+  }
+  return file;
+}
+
+Outcome<objects::ByteSource> verified(objects::ByteSource source, const http::RequestHead& head) {
+  const std::string* text = head.find("content-md5");
+  if (text == nullptr) return source;
+  objects::PlainBodyOptions promise;
+  promise.md5 = base64_decode(*text);
+  if (!promise.md5 || promise.md5->size() != 16) return Failure(s3::kInvalidDigest);
+  const std::shared_ptr<objects::Body> body = objects::plain_body(std::move(source), promise);
+  return objects::ByteSource([body] { return body->next(); });
+}
+
+Effect effect_of_put(const Resource& target) { return target.entry ? Effect::change : Effect::create; }
+
+task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Resource& target, TimePoint locks_read) {
+  CO_TRY(const ByteView piece, co_await request.read_piece());
+  if (piece.empty() && service.layer.clock().now() - locks_read > kLocksFreshFor) {
+    CO_TRY(target.locks, co_await service.locks.read(request));
+    CO_CHECK(check_locks(request, target, effect_of_put(target)));
+  }
+  co_return piece;
+}
+
+}  // namespace
+
+task<Outcome<>> put(const Service& service, Request& request) {
+  CO_TRY(files::NewFile file, describe_upload(request));
+  CO_TRY(Resource target, co_await look_up(service, request, request.location));
+  if (target.is_folder() || request.head.path().ends_with('/')) co_return not_allowed(request, "PUT cannot write a folder.");
+  metadata::Preconditions& conditions = file.options.conditions.emplace();
+  CO_TRY(*conditions.mutable_if_parent(), co_await find_parent(service, target));
+  CO_CHECK(co_await check_conditions(service, request, target));
+  CO_CHECK(check_locks(request, target, effect_of_put(target)));
+  if (const auto revision = checked_revision(request, target)) conditions.set_if_sequence(*revision);
+  if (target.entry) {
+    set_stored_properties(file.options.attributes, without_modification_time(stored_properties(target.entry->version())));
+  } else if (request.head.find("if-none-match")) {
+    conditions.set_if_none_match_any(true);
+  }
+  const TimePoint now = service.layer.clock().now();
+  CO_TRY(objects::ByteSource source, verified([&] { return read_upload(service, request, target, now); }, request.head));
+  CO_TRY(const auto version, co_await files::store_file(service.layer, request, std::move(source), std::move(file)));
+  request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(version)));
+  if (request.head.find("x-oc-mtime")) request.exchange.set_header("X-OC-Mtime", "accepted");
+  co_return co_await request.respond_empty(target.entry ? 204 : 201);
+}
+
+task<Outcome<>> make_collection(const Service& service, Request& request) {
+  constexpr std::string_view kExists = "A file or folder of this name exists.";
+  CO_TRY(const ByteView body, co_await request.read_piece());
+  if (!body.empty()) co_return Failure(kUnsupportedBody, "MKCOL takes no body.");
+  CO_TRY(const Resource target, co_await look_up(service, request, request.location));
+  if (target.entry) co_return not_allowed(request, kExists);
+  CO_TRY(std::string parent, co_await find_parent(service, target));
+  CO_CHECK(co_await check_conditions(service, request, target));
+  CO_CHECK(check_locks(request, target, Effect::create));
+  const std::string key = target.key_for(true);
+  const auto made = co_await files::make_folder(service.layer, request, key, {}, std::move(parent));
+  if (!made) co_return made.error().code == &objects::kNameTaken ? not_allowed(request, kExists) : made.error();
+  co_return co_await request.respond_empty(201);
+}
+
+task<Outcome<>> delete_resource(const Service& service, Request& request) {
+  CO_TRY(const Depth depth, parse_depth(request.head.get("depth")));
+  CO_TRY(const Resource target, co_await look_up(service, request, request.location));
+  if (!target.entry) co_return Failure(kNotFound);
+  if (target.at.path.empty()) co_return Failure(kForbidden, "WebDAV cannot delete a disk.");
+  if (target.is_folder() && depth != Depth::infinity) co_return bad_request("DELETE of a folder needs Depth: infinity.");
+  CO_CHECK(co_await check_conditions(service, request, target));
+  CO_CHECK(check_locks(request, target, Effect::remove));
+  files::DeleteOptions how;
+  how.recursive = true;
+  how.if_revision = checked_revision(request, target);
+  CO_CHECK(co_await files::remove(service.layer, request, *target.entry, how));
+  co_await drop_locks(service, target, true);
+  co_return co_await request.respond_empty(204);
+}
+
+}  // namespace gabion::gateway::webdav
