@@ -3,8 +3,8 @@ gabion_protobuf(serve_records SOURCES config/serve.proto IMPORTS metadata/record
 
 gabion_component(serve FOLDERS . cluster config keys tls tls/acme
   LINK common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http
-    gateway_data gateway_iam_api gateway_reports gateway_s3 gateway_swift gateway_upkeep maintenance serve_admin serve_records
-    Boost::json tomlplusplus::tomlplusplus)
+    gateway_data gateway_disk gateway_iam_api gateway_links gateway_reports gateway_s3 gateway_swift gateway_upkeep gateway_webdav
+    maintenance serve_admin serve_records Boost::json tomlplusplus::tomlplusplus)
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
 gabion_component(serve_admin FOLDERS admin

@@ -15,12 +15,16 @@
 #include "common/text.h"
 #include "gateway/audit/refusals.h"
 #include "gateway/console/console.h"
+#include "gateway/disk/disk_handler.h"
 #include "gateway/http/server.h"
 #include "gateway/iam_api/query_api.h"
 #include "gateway/iam_api/second_factor.h"
+#include "gateway/objects/change_watcher.h"
 #include "gateway/s3/s3_handler.h"
 #include "gateway/s3/web/website_pages.h"
+#include "metadata/level.h"
 #include "server/admin/admin_handler.h"
+#include "server/admin/disk_call.h"
 #include "server/body_memory.h"
 #include "server/config/addresses.h"
 #include "server/config/descriptors.h"
@@ -28,8 +32,10 @@
 #include "server/config/http_options.h"
 #include "server/guarded_key.h"
 #include "server/liveness.h"
+#include "server/node_links.h"
 #include "server/node_reports.h"
 #include "server/node_swift.h"
+#include "server/node_webdav.h"
 #include "server/process_metrics.h"
 #include "server/service_manager.h"
 #include "server/storage.h"
@@ -58,6 +64,8 @@ class Front {
  private:
   Result<void> start_s3(gateway::http::ServerOptions options);
   Result<void> add_swift();
+  void add_disks();
+  std::function<bool(std::string_view host)> names_bucket() const;
   Result<void> start_redirect(const Certificates& certificates);
   const char* failure() const;  // why /health/live fails, or nullptr
   // As http_options(), with the memory budget and a record of what never reaches a handler.
@@ -83,11 +91,15 @@ class Front {
   const gateway::iam::api::Backend backend_;
   gateway::console::Console console_;
   std::unique_ptr<NodeReports> reports_;
+  gateway::objects::ChangeWatcher watcher_;
   std::unique_ptr<gateway::objects::Layer> layer_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::optional<gateway::s3::Replays> replays_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
   std::unique_ptr<NodeSwift> swift_;
+  std::optional<NodeLinks> links_;
+  std::optional<gateway::disk::DiskHandler> disk_api_;
+  std::optional<NodeWebDav> webdav_;
   std::optional<gateway::http::Router> router_;  // of the S3 port
   AdminHandler admin_;
   std::unique_ptr<RedirectHandler> redirect_;
@@ -100,13 +112,15 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       body_memory_(storage.memory(), clock, std::chrono::seconds(config.memory_wait_seconds)), threads_(threads),
       sessions_(storage.secrets().master_key, storage.tenancy().directory(), rng), web_(clock), providers_(web_, clock),
       backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng},
-      console_(backend_, storage.metadata(), storage.audit()),
+      console_(backend_, storage.metadata(), storage.audit()), watcher_(storage.metadata(), clock),
       admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_,
              [this] { return failure(); }) {
   if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
   s3_options_.version_ids = storage.version_ids();
   s3_options_.object_ownership = *gateway::objects::parse_ownership(config.object_ownership);
+  s3_options_.home_disks = config.disk_homes == "on";
+  s3_options_.disk_history_days = static_cast<std::uint32_t>(config.disk_history_days);
   s3_options_.create_again = config.create_again == "yes";
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
@@ -127,11 +141,15 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   companions.second_factor = [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
     return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial), std::move(code));
   };
+  companions.watcher = &watcher_;
   companions.access_log = &reports_->access_log();
   if (config.usage_durable == "yes") companions.settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
   companions.md5_lanes = [] { return t_md5_lanes; };
   layer_ = std::make_unique<gateway::objects::Layer>(s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng,
                                                      std::move(companions));
+  links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, names_bucket()}, registry);
+  storage.administer_disks(*layer_, links_->links());
+  console_.on_sign_in(home_disk_hook(*layer_));
   const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
   s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
   gateway::s3::AuthConfig auth;
@@ -190,23 +208,45 @@ Result<void> Front::start(const Certificates& certificates) {
   return {};
 }
 
-Result<void> Front::add_swift() {
-  const auto names_bucket = [this](std::string_view host) {
+std::function<bool(std::string_view host)> Front::names_bucket() const {
+  return [this](std::string_view host) {
     return gateway::s3::bucket_of_host(host, s3_options_.domains) ||
            gateway::s3::website_bucket(host, s3_options_.website_domains);
   };
+}
+
+void Front::add_disks() {
+  links_->add_routes(*router_);
+  if (config_.disk_api == "on") {
+    gateway::disk::DiskHandler::Options options;
+    options.auth.region = s3_options_.region;
+    options.auth.max_skew = s3_options_.max_skew;
+    options.names_bucket = names_bucket();
+    options.level_reached = [this] { return storage_.level() >= metadata::kLevelDisks; };
+    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), std::move(options)));
+    disk_api_->register_in(registry_);
+  }
+  if (config_.disk_webdav == "on") {
+    webdav_.emplace(NodeWebDav::Needs{config_, storage_, *layer_, clock_, rng_, names_bucket()}, registry_).add_routes(*router_);
+  }
+}
+
+Result<void> Front::add_swift() {
   const auto ready = [this] { return serving_ && storage_.ready(); };
-  TRY(swift_, NodeSwift::open({config_, storage_, *layer_, clock_, names_bucket, ready}, registry_));
+  TRY(swift_, NodeSwift::open({config_, storage_, *layer_, clock_, names_bucket(), ready}, registry_));
   swift_->add_routes(*router_);
   return {};
 }
 
 Result<void> Front::start_s3(gateway::http::ServerOptions options) {
   router_.emplace(*iam_);
+  add_disks();
   if (config_.swift_api == "on") TRY_OK(add_swift());
   s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *router_, options, http_metrics_);
   TRY(port_, s3_server_->start());
   reports_->start();
+  watcher_.start(threads_.executors().front());
+  links_->start(threads_.executors().front());
   return {};
 }
 
@@ -223,7 +263,9 @@ Result<void> Front::start_redirect(const Certificates& certificates) {
 void Front::stop(Duration grace) {
   serving_ = false;
   const Executor executor = threads_.executors().front();
+  block_on(executor, watcher_.stop());
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
+  block_on(executor, links_->stop());
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
   block_on(executor, body_memory_.close());

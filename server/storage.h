@@ -63,6 +63,9 @@ class Storage {
   Tenancy& tenancy() { return *tenancy_; }
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
   gateway::http::Handler& administration() { return administration_->http(); }
+  void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
+    administration_->serve_disks(layer, links);
+  }
   erasure::Profile profile() const { return layout_->profile(); }
   std::size_t drives_up() const { return layout_->placement().view()->up_count(); }
   std::size_t drives_total() const { return layout_->placement().view()->ring->drives().size(); }

@@ -14,7 +14,7 @@ add_dependencies(script_tests gabion)
 set(slow_scripts compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
   compat.keystone)
 set(central_cluster_scripts fault.cluster_faults fault.cluster_linear fault.cluster_elasticity fault.cluster_rolling_restart
-  integration.cluster_ranges integration.cluster_from_one)
+  integration.cluster_ranges integration.cluster_from_one fault.disk_model)
 
 # Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
 set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim

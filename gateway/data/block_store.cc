@@ -73,7 +73,8 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write_deduplicated(Context ctx
   if (size_hint && *size_hint <= kCopiesMax) {
     co_return co_await write(ctx, std::move(tenant), size_hint, std::move(storage_class));
   }
-  tenant = tenant.substr(0, tenant.find('#'));  // not the bucket's key but the one above it: other buckets will share the pieces
+  // Not the bucket's key but the one above it: other buckets will share the pieces.
+  if (!scope.within_bucket) tenant = tenant.substr(0, tenant.find('#'));
   CO_TRY(const SecretKey secret, co_await core_.deps.keys.fingerprint_secret(ctx, tenant));
   std::unique_ptr<Writer> writer = std::make_unique<DeduplicatingWriter>(core_, ctx, size_hint, std::move(tenant), secret,
                                                                          std::move(storage_class), std::move(scope));

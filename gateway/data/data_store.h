@@ -65,6 +65,7 @@ struct DeduplicationScope {
   std::string domain;  // the tenant
   metadata::BucketId bucket = 0;
   std::string key;
+  bool within_bucket = false;  // pieces and fingerprints are under the bucket's key, so no other bucket finds them
 };
 
 class DataStore {

@@ -46,6 +46,7 @@ class Request final : public objects::HttpCall {
   objects::Summary summary() const override;
   objects::AccessDetails access_details() const override;
   policy::Values find_fact(std::string_view key) const override;
+  std::optional<WallMicros> signed_at() const override;
 
   s3::RequestTarget target;
   s3::Authentication authentication;
@@ -72,6 +73,11 @@ class Fields {
  private:
   const json::object& object_;
 };
+
+// A path without the slash that people put in front of it.
+std::string typed_path(std::string_view path);
+// InvalidArgument, which has the `name` of the parameter or member.
+Outcome<std::string> read_node_id(std::string_view name, std::string_view text);
 
 inline Failure invalid(std::string message) { return {s3::kInvalidArgument, std::move(message)}; }
 

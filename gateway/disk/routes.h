@@ -9,6 +9,9 @@
 namespace gabion::gateway::iam::api {
 struct Backend;
 }
+namespace gabion::gateway::files {
+class RewindBudget;
+}
 namespace gabion::gateway::links {
 class Links;
 }
@@ -20,6 +23,7 @@ struct Service {
   const objects::Layer& layer;
   const iam::api::Backend& accounts;
   links::Links& links;
+  files::RewindBudget& rewinds;
 };
 
 struct Route {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -30,6 +31,10 @@ struct NewFile {
   objects::WriteOptions options;        // without a content type, the name's extension decides
 };
 
+// Computes the SHA-256 checksum, and fails at its end with BadDigest unless that is `digest`.
+std::unique_ptr<objects::Body> digesting_body(const Layer& layer, objects::ByteSource source, std::optional<std::uint64_t> length,
+                                              std::optional<std::string> digest);
+
 // Stores a file and computes its digest.
 task<Outcome<metadata::Version>> store_file(const Layer& layer, const Call& call, objects::ByteSource source, NewFile file);
 
@@ -38,11 +43,11 @@ task<Outcome<metadata::Version>> store_file(const Layer& layer, const Call& call
 task<Outcome<metadata::Version>> make_folder(const Layer& layer, const Call& call, const std::string& path, std::string node = {},
                                              std::optional<std::string> if_parent = {});
 
-// Makes a folder that only its children imply an object of its own, which stays when it is emptied and can have attributes.
+// Makes a folder that only its children imply an object of its own, which can have attributes.
 // Does nothing for the root.
 task<Outcome<>> make_explicit(const Layer& layer, const Call& call, const std::string& folder);
 
-// Trees::move(); the folder that the node leaves stays, also if it is empty then.
+// Trees::move(), with `keeps_folder`.
 task<Outcome<metadata::Version>> move(const Layer& layer, const Call& call, const objects::Move& wanted);
 
 struct DeleteOptions {
@@ -55,15 +60,22 @@ struct DeleteOptions {
 // Moves a file or folder to the trash, as one item. A folder goes in batches, children first, and stops at the first failure.
 task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry, const DeleteOptions& options);
 
+inline constexpr s3::ErrorCode kSourceChanged{"SourceChanged", 409, "The source of the copy has changed meanwhile."};
+
+// A new file with the content of another, by reference, and with nothing else of it.
+task<Outcome<metadata::Version>> copy_content(const Layer& layer, const Call& call, const objects::BucketRef& from,
+                                              const Entry& file, const std::string& to, objects::WriteOptions options);
+
 // Copies a file by reference from the disk `from`, which may be that of the call. `version`: an S3 version id; absent for the
 // current one. The copy keeps the source's attributes and modification time, except for what `options` has in its `entry`.
-task<Outcome<metadata::Version>> copy_file(const Layer& layer, const Call& call, const objects::BucketRef& from, const Entry& file,
-                                           std::optional<std::string> version, const std::string& to,
+task<Outcome<metadata::Version>> copy_file(const Layer& layer, const Call& call, const objects::BucketRef& from,
+                                           const Entry& file, std::optional<std::string> version, const std::string& to,
                                            objects::WriteOptions options);
 
 // Copies a folder with everything below it to a path that is free, and stops at the first failure. Returns the new folder.
 task<Outcome<metadata::Version>> copy_folder(const Layer& layer, const Call& call, const objects::BucketRef& from,
-                                             const Entry& folder, const std::string& to, std::optional<std::string> if_parent = {});
+                                             const Entry& folder, const std::string& to,
+                                             std::optional<std::string> if_parent = {});
 
 // Visits everything below a folder, each folder before its children, with memory for one page a level. `relative` is the path
 // below `folder`. Stops at the first failure.

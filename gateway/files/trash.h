@@ -9,13 +9,16 @@
 
 namespace gabion::gateway::files {
 
+// The id of the deletion that has put the entry into the trash; empty if S3 or Swift did.
+const std::string& deletion_of(const Entry& entry);
+
 // Brings back the deleted file at `path`, or the folder with everything that was deleted with it. `deletion` names that deletion,
 // so that an interrupted restore can be finished; absent: the one that deleted `path`. Returns the restored file or folder.
 // kNameTaken if something else has its name now.
 task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion);
 
 // Erases the deleted files at and below `path` for good, with their history. An empty path is the whole trash. Returns the number
-// of versions that were erased.
+// of files and earlier versions that were erased.
 task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path);
 
 }  // namespace gabion::gateway::files

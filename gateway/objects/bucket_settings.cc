@@ -130,6 +130,9 @@ task<Outcome<>> Buckets::set_acl(const Call& call, const Acl& acl) const {
 
 task<Outcome<>> Buckets::set_ownership(const Call& call, Ownership ownership) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketOwnershipControls"));
+  if (is_disk(call.bucket.record) && ownership != Ownership::bucket_owner_enforced) {
+    co_return Failure(kNotOnDisks, "A disk has members instead of ACLs.");
+  }
   if (call.bucket.acl) CO_CHECK(check_bucket_acl(ownership, *call.bucket.acl, call.bucket.record.owner()));
   // What holds without a document needs none.
   std::string content(ownership == Ownership::bucket_owner_enforced ? std::string_view() : name_of(ownership));
@@ -139,6 +142,9 @@ task<Outcome<>> Buckets::set_ownership(const Call& call, Ownership ownership) co
 task<Outcome<>> Buckets::set_versioning(const Call& call, const VersioningChange& change) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketVersioning"));
   const metadata::Bucket& bucket = call.bucket.record;
+  if (is_disk(bucket) && change.versioning != metadata::VERSIONING_ENABLED) {
+    co_return Failure(kNotOnDisks, "A disk always keeps versions.");
+  }
   const bool mfa_delete = change.mfa_delete.value_or(bucket.mfa_delete());
   if (mfa_delete && document_revision(bucket, metadata::DOCUMENT_LIFECYCLE) != 0) {
     co_return Failure(kVersioningLocked, "Mfa Authentication is not supported on a bucket with lifecycle configuration.");
@@ -153,6 +159,7 @@ task<Outcome<>> Buckets::set_versioning(const Call& call, const VersioningChange
 task<Outcome<>> Buckets::set_default_retention(const Call& call, const DefaultRetention& retention) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketObjectLockConfiguration"));
   const metadata::Bucket& bucket = call.bucket.record;
+  if (is_disk(bucket)) co_return Failure(kNotOnDisks, "A disk cannot have object lock.");
   // Object lock can be added to a bucket that keeps versions already, and is never removed.
   if (!bucket.object_lock()) {
     if (bucket.versioning() != metadata::VERSIONING_ENABLED) co_return Failure(kNeedsVersioning);

@@ -42,6 +42,10 @@ metadata::DeleteObject delete_command(const Backend& backend, const Call& call, 
     out.set_bypass_governance(bypasses_governance(backend, call, options.bypass_governance, removal.object.key));
   }
   if (removal.conditions) *out.mutable_conditions() = *removal.conditions;
+  out.set_deletion(removal.deletion);
+  out.set_if_empty(!removal.deletion.empty());
+  out.set_keeps_folder(!removal.deletion.empty());
+  out.set_purges(removal.purges);
   if (removal.if_size) out.set_if_size(*removal.if_size);
   if (removal.if_modified) out.set_if_modified_us(*removal.if_modified);
   return out;

@@ -136,6 +136,10 @@ task<Outcome<metadata::Version>> plan_object(const Backend& backend, const Call&
 
 task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& upload, const CompleteOptions& options) const {
   CO_CHECK(co_await require_write(backend_, call, upload.key));
+  if (!options.target.empty()) {
+    CO_CHECK(check_path(options.target));
+    CO_CHECK(co_await require_write(backend_, call, options.target));
+  }
   CO_CHECK(co_await make_room(call, upload.key, 0, 1));
   const std::vector<PartToComplete>& wanted = options.parts;
   if (wanted.empty()) co_return Failure(s3::kInvalidRequest, "An upload needs at least one part.");
@@ -149,6 +153,7 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend_, call, *complete.mutable_version()));
   complete.set_bucket(bucket.id());
   complete.set_key(upload.key);
+  complete.set_target(options.target);
   complete.set_versioning(bucket.versioning());
   complete.set_upload_id(upload.id);
   for (const PartToComplete& part : wanted) {

@@ -122,6 +122,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   version.set_modified_us(result.version().modified_us());
   version.set_version_id(result.version().version_id());
   version.set_sequence(result.version().sequence());
+  if (result.version().has_entry()) *version.mutable_entry() = result.version().entry();
   note_copy(call, std::move(from.record), source, range.length);
   co_return std::optional(std::move(version));
 }

@@ -11,6 +11,7 @@
 #include "common/task.h"
 #include "gateway/objects/call.h"
 #include "gateway/objects/members.pb.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::gateway::objects {
 
@@ -45,6 +46,15 @@ class Disks {
   task<Outcome<std::vector<VisibleDisk>>> list(Call& call) const;
   // The same, after giving a user a home disk if it has none and may have one.
   task<Outcome<std::vector<VisibleDisk>>> sign_in(Call& call) const;
+
+  // A live file with this size and raw SHA-256 checksum that the caller may list and read: in Call::bucket, or else in one of the
+  // caller's first kDisksSearchedMax disks. What the caller may not read is never told from what does not exist.
+  struct FoundFile {
+    std::string disk;
+    metadata::TreeEntry entry;
+  };
+  static constexpr std::size_t kDisksSearchedMax = 100;
+  task<Outcome<std::optional<FoundFile>>> find_digest(const Call& call, const std::string& digest, std::uint64_t size) const;
 
   // In the caller's tenant; needs s3:CreateBucket. A user becomes its manager. Admits the call and sets Call::bucket's record.
   task<Outcome<>> create(Call& call, const NewDisk& disk) const;

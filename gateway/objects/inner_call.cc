@@ -18,6 +18,15 @@ std::string random_request_id(Rng& rng) {
 
 }  // namespace
 
+Standby::Standby(const Call& call) : call_(call), permit_(std::exchange(call.state.permit, nullptr)) {
+  if (permit_) permit_->rest();
+}
+
+Standby::~Standby() {
+  call_.state.permit = permit_;
+  if (permit_) permit_->go_on();
+}
+
 InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
     : Call(outer.context),
       backend_(*layer.backend_),
@@ -102,6 +111,7 @@ Summary InnerCall::summary() const {
   out.kind = step_.method == "DELETE" ? usage::RequestKind::erase : reads ? usage::RequestKind::read : usage::RequestKind::write;
   out.bucket = step_.bucket;
   out.key = step_.key;
+  out.detail = detail_;
   return out;
 }
 

@@ -21,6 +21,19 @@ struct Step {
   std::string bucket, key;
 };
 
+// While it lives, the call has no admission slot: it waits for a long time, or runs several InnerCalls at once.
+class Standby {
+ public:
+  explicit Standby(const Call& call);
+  Standby(const Standby&) = delete;
+  Standby& operator=(const Standby&) = delete;
+  ~Standby();
+
+ private:
+  const Call& call_;
+  limits::Permit* const permit_;
+};
+
 class InnerCall : public Call {
  public:
   // With the caller, transport and facts of `outer`, whose admission slot is free while this call lives.
@@ -28,6 +41,10 @@ class InnerCall : public Call {
   InnerCall(const Layer& layer, Context ctx, ServiceCaller caller, Step step);
   InnerCall(const Backend& backend, Context ctx, ServiceCaller caller, Step step);
   ~InnerCall() override;
+
+  // For the records, where the step learns only by its work what it is about.
+  void set_key(std::string key) { step_.key = std::move(key); }
+  void set_detail(std::string detail) { detail_ = std::move(detail); }
 
   // Records the call, once. For a service, fails if a strict audit log cannot record a success.
   task<Outcome<>> finish(Outcome<> result);
@@ -42,7 +59,8 @@ class InnerCall : public Call {
  private:
   const Backend& backend_;
   const Call* const outer_;  // nullptr for a service
-  const Step step_;
+  Step step_;
+  std::string detail_;
   const std::string request_id_;  // of a service
   const WallMicros began_;
   limits::Permit permit_;

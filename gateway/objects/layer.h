@@ -28,6 +28,7 @@ class Limiter;
 namespace gabion::gateway::objects {
 
 class AccessLog;
+class ChangeWatcher;
 
 struct Options {
   Options() = default;
@@ -53,6 +54,7 @@ struct Companions {
   AccessLog* access_log = nullptr;
   std::function<task<void>()> settle_usage = nullptr;  // waits until the meter's counts are durable, or cannot be made so
   std::function<s3::Md5Lanes*()> md5_lanes = nullptr;  // of the calling thread; may return nullptr
+  ChangeWatcher* watcher = nullptr;                    // without it, a long poll returns at once
 };
 
 class Layer {

@@ -130,8 +130,10 @@ struct Removal {
   std::optional<metadata::Preconditions> conditions;
   std::optional<std::uint64_t> if_size;
   std::optional<WallMicros> if_modified;
-  std::string deletion;   // on a disk: what is deleted with the same 16 bytes is one item of the trash
-  bool if_empty = false;  // on a disk: kFolderNotEmpty for a folder with children
+  // On a disk: what is deleted with the same 16 bytes is one item of the trash. With them, a folder must be empty, and the folder
+  // that loses its last child stays.
+  std::string deletion;
+  bool purges = false;  // of a version on a disk: kChangedMeanwhile unless its file is deleted, and stays so
 };
 
 struct RemoveOptions {

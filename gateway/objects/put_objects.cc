@@ -1,6 +1,7 @@
 // Objects::put() and Objects::append().
 #include "common/crypto/digest.h"
 #include "gateway/objects/checksums.h"
+#include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -118,6 +119,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   metadata::PutObject& put = *command.mutable_put_object();
   metadata::Version& version = *put.mutable_version();
   CO_CHECK(fill_new_version(backend_, call, key, options.attributes, options, version));
+  if (is_disk(bucket) && key.ends_with('/')) CO_CHECK(prepare_folder(backend_, call, key, body, put));
   CO_CHECK(authorize_tags(backend_, call, key, version.tags()));
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   keep_encryption(to.encryption, version);

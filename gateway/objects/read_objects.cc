@@ -61,6 +61,8 @@ Outcome<> require_listing(const Backend& backend, const Call& call, std::string_
   return require_of_bucket(backend, call, action);
 }
 
+Failure not_in_reverse() { return {s3::kNotImplemented, "A disk cannot be listed in reverse."}; }
+
 // Without ACLs everything belongs to the bucket's owner, regardless of the writer.
 template <class Entries>
 void hide_writers(const Call& call, Entries& entries) {
@@ -136,6 +138,7 @@ task<Outcome<metadata::ObjectPage>> Objects::list(const Call& call, metadata::Li
   CO_CHECK(require_listing(backend_, call, "s3:ListBucket", request.prefix, request.delimiter));
   if (request.limit == 0) co_return metadata::ObjectPage();
   request.bucket = call.bucket.record.id();
+  if (request.reverse && is_disk(call.bucket.record)) co_return not_in_reverse();
   const TimePoint until = backend_.clock.now() + backend_.options.list_patience;
   auto page = co_await backend_.metadata.list_objects(call.context, request);
   while (page && page->broken_off) {
@@ -153,6 +156,7 @@ task<Outcome<metadata::VersionPage>> Objects::list_versions(const Call& call, me
   CO_CHECK(require_listing(backend_, call, "s3:ListBucketVersions", request.prefix, request.delimiter));
   if (request.limit == 0) co_return metadata::VersionPage();
   request.bucket = call.bucket.record.id();
+  if (request.reverse && is_disk(call.bucket.record)) co_return not_in_reverse();
   // A caller could make up an id that is not encrypted, and find the numbers behind the others by where the page begins. So
   // unless there is such a version, the key is listed from its newest.
   const VersionId marker = request.version_marker;

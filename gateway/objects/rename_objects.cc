@@ -1,6 +1,7 @@
 // Objects::rename(). One command gives an object its new name, and no bytes move. Only if another group of the metadata has the
 // old name are there two: a copy that shares the bytes, and then a deletion.
 #include "common/crypto/digest.h"
+#include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
@@ -99,6 +100,7 @@ task<Outcome<metadata::Version>> Objects::rename(const Call& call, const std::st
   }
   CO_CHECK(check_key(from));
   if (from == to) co_return Failure(s3::kInvalidRequest, "The object has this name already.");
+  if (is_disk(bucket)) co_return co_await rename_on_disk(backend_, call, from, to, options);
   const VersionId current;
   CO_TRY(const KeyActions undecided, co_await admit_to_key(backend_, call, call.bucket, {"s3:GetObject"}, from, current));
   CO_CHECK(co_await admit_to_key(backend_, call, call.bucket, {"s3:DeleteObject"}, from, current));

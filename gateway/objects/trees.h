@@ -29,6 +29,9 @@ Outcome<> check_path(std::string_view path);
 // "a/b/" for "a/b/c" and "a/b/c/"; empty for what is in the root.
 std::string_view folder_of(std::string_view path);
 
+// In nanoseconds: the time that a client reported, or else that of the write.
+std::int64_t mtime_of(const metadata::Version& version);
+
 // A sequence as callers see it. A file's revision is also the S3 version id of its current version.
 std::string revision_text(const OpaqueIds& ids, std::uint64_t sequence);
 std::optional<std::uint64_t> parse_revision(const OpaqueIds& ids, std::string_view text);
@@ -80,6 +83,7 @@ struct Move {
   std::string from, to;            // both end with a slash, or neither
   metadata::Preconditions source;  // if_node and if_sequence pin what was looked up
   metadata::Preconditions target;  // a file replaces a file unless these forbid it
+  bool keeps_folder = false;       // the folder that it leaves stays, even if only its children implied it
 };
 
 class Trees {
@@ -102,8 +106,6 @@ class Trees {
   task<Outcome<EntryPage>> search(const Call& call, const std::string& text, const PageQuery& query) const;
   // What can be restored. A folder stands for everything that was deleted with it.
   task<Outcome<EntryPage>> trash(const Call& call, const PageQuery& query) const;
-  // Some live files with this raw SHA-256 checksum.
-  task<Outcome<std::vector<Entry>>> find_digest(const Call& call, const std::string& digest) const;
   // The version that has the content of an earlier state; absent if it has expired.
   task<Outcome<std::optional<Entry>>> find_content(const Call& call, const metadata::NodeState& state) const;
   // kCursorExpired or kForeignCursor. Waits up to `wait` for a change, without its admission slot.
@@ -115,8 +117,8 @@ class Trees {
 
   // Atomic, whatever is below a folder. Returns the new current version.
   task<Outcome<metadata::Version>> move(const Call& call, const Move& move) const;
-  // Brings deleted files back by removing their delete markers, in one commit and with a result for each. Each entry has `marker`;
-  // at most 1,000. The caller needs the rights to read the versions and write the paths, but not to erase history.
+  // Brings deleted files back by removing their delete markers, in one commit and with a result for each. Each entry has
+  // `marker`; at most 1,000. The caller needs the rights to read the versions and write the paths, but not to erase history.
   task<Outcome<std::vector<Outcome<>>>> undelete(const Call& call, const std::vector<Entry>& files) const;
   // The version that an earlier call of this caller with the same Call::token has committed; absent if none has.
   task<Outcome<std::optional<metadata::Version>>> find_result(const Call& call) const;

@@ -200,6 +200,19 @@ Match Pattern::match(std::string_view text, const Facts& facts) const {
   return match_text(*resolved, text) ? Match::yes : Match::no;
 }
 
+Match Pattern::match_below(std::string_view prefix, Extent extent, const Facts& facts) const {
+  const auto pattern = resolve(facts);
+  if (!pattern) return Match::unknown;
+  if (extent == Extent::all) return pattern->ends_with(kMany) && match_text(*pattern, prefix) ? Match::yes : Match::no;
+  std::size_t at = 0;
+  for (const char c : *pattern) {
+    if (c == kMany || at == prefix.size()) return Match::yes;
+    at = match_forward({&c, 1}, prefix, at);
+    if (at == kNone) return Match::no;
+  }
+  return at == prefix.size() ? Match::yes : Match::no;
+}
+
 Match Pattern::match_arn(std::string_view text, const Facts& facts) const {
   if (variables_.empty()) return match_parts(text_, text) ? Match::yes : Match::no;
   const auto resolved = resolve(facts);

@@ -33,6 +33,9 @@ class Pattern {
   static Result<Pattern> compile(std::string_view text, Syntax syntax);
 
   Match match(std::string_view text, const Facts& facts) const;
+  // Whether it matches all texts that begin with `prefix`, or at least one.
+  enum class Extent { all, any };
+  Match match_below(std::string_view prefix, Extent extent, const Facts& facts) const;
   // Each of the six parts of an ARN for itself, so that a wildcard does not reach over a colon. A '*' at the end of a shorter
   // pattern stands for all parts that are missing.
   Match match_arn(std::string_view text, const Facts& facts) const;

@@ -57,10 +57,11 @@ Answer Principal::match(const Caller& caller) const {
   return when(name == caller.service, Answer::allow);
 }
 
-bool PatternList::match(std::string_view text, const Facts& facts, bool denies) const {
+bool PatternList::match(std::string_view text, const Facts& facts, bool denies, bool whole_prefix) const {
+  const auto extent = denies != inverted ? Pattern::Extent::any : Pattern::Extent::all;
   bool unknown = false;
   for (const Pattern& pattern : patterns) {
-    const Match one = pattern.match(text, facts);
+    const Match one = whole_prefix ? pattern.match_below(text, extent, facts) : pattern.match(text, facts);
     if (one == Match::yes) return !inverted;
     if (one == Match::unknown) unknown = true;
   }
@@ -82,7 +83,9 @@ Answer Statement::match_principals(const Caller& caller) const {
 bool Statement::is_about(std::string_view action) const { return actions.match(action, ListedFacts(), denies); }
 
 Answer Statement::evaluate(const Question& question) const {
-  if (!resources.patterns.empty() && !resources.match(question.resource, question.facts, denies)) return Answer::none;
+  if (!resources.patterns.empty() && !resources.match(question.resource, question.facts, denies, question.whole_prefix)) {
+    return Answer::none;
+  }
   const Answer named = match_principals(question.caller);
   if (named == Answer::none) return named;
   for (const Condition& condition : conditions) {

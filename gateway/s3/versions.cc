@@ -2,6 +2,7 @@
 
 #include "common/text.h"
 #include "gateway/s3/access.h"
+#include "gateway/s3/disk_headers.h"
 #include "gateway/s3/encryption.h"
 
 namespace gabion::gateway::s3 {
@@ -29,6 +30,7 @@ void set_version_headers(const Request& request, const metadata::Version& versio
   if (!keeps_versions(request.bucket.record)) return;
   request.exchange.set_header("x-amz-version-id", version_text(request.version_ids, version.version_id()));
   if (version.delete_marker()) request.exchange.set_header("x-amz-delete-marker", "true");
+  else set_node_headers(request, version);
 }
 
 task<S3Result<metadata::Object>> find_requested(const Service& service, const Request& request, std::string_view action) {

@@ -8,7 +8,7 @@
 
 namespace gabion::gateway::s3 {
 
-// The conditions, storage class, lock, ACL and encryption. The attributes are left empty.
+// The conditions, storage class, lock, ACL and encryption. Of the attributes, only a disk's entry is read.
 S3Result<> read_write_options(const Service& service, const Request& request, objects::WriteOptions& out);
 // The content headers, user metadata and tags.
 S3Result<> read_attributes(const Request& request, metadata::Version& attributes);

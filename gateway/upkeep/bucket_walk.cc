@@ -71,6 +71,7 @@ Subject BucketWalk::Listed::subject() const {
   out.delete_marker = version.delete_marker;
   out.storage_class = version.storage_class;
   out.alone = alone;
+  out.is_folder = on_disk && version.key.ends_with('/');
   out.newer_noncurrent = newer_noncurrent;
   return out;
 }
@@ -113,7 +114,7 @@ std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::Liste
     }
     const bool last_of_key = i + 1 == versions.size() || versions[i + 1].key != *key_;
     const bool alone = last_of_key && versions[i].current;
-    Listed listed{std::move(versions[i]), alone, noncurrent_};
+    Listed listed{std::move(versions[i]), alone, noncurrent_, metadata::is_disk(bucket_.id())};
     if (!listed.version.current && !listed.version.delete_marker) ++noncurrent_;
     if (is_due(listed.subject(), wanted)) due.push_back(std::move(listed));
   }

@@ -47,6 +47,7 @@ class BucketWalk {
     metadata::ListedVersion version;
     bool alone = false;
     std::size_t newer_noncurrent = 0;
+    bool on_disk = false;
     Subject subject() const;
     Subject subject(const metadata::Version& now) const;  // a view of both
   };

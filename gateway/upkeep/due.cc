@@ -51,6 +51,7 @@ Action action_by(const Rule& rule, const Subject& subject, WallMicros now, WallM
   const auto expiry = expiry_by(rule, subject.modified, day);
   const bool expired = expiry && now >= *expiry;
   if (!subject.delete_marker) return expired ? Action::expire : Action::none;
+  if (subject.is_folder && now < midnight_after(subject.modified, rule.noncurrent_days(), day)) return Action::none;
   return subject.alone && (expired || rule.expire_lone_marker()) ? Action::remove : Action::none;
 }
 

@@ -70,7 +70,13 @@ class Succession {
 Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const DeleteObject& command, const StoredVersion& found,
                                  const std::optional<Version>& next) {
   Tree tree(tx, step, command.bucket());
-  if (next && !next->delete_marker() && found.version.delete_marker()) {
+  const bool revives = next && !next->delete_marker() && found.version.delete_marker();
+  if (command.undeletes() && !revives) return Refusal(refuse(STALE));
+  if (command.purges()) {
+    TRY(const auto top, current_version(tx, command.bucket(), found.walk.key));
+    if (revives || !top || !top->delete_marker()) return Refusal(refuse(STALE));
+  }
+  if (revives) {
     TRY(auto refusal, tree.check_names(found.walk, command.key()));
     if (refusal) return refusal;
   }
@@ -85,7 +91,8 @@ Result<CommandResult> move_to_trash(Transaction& tx, const Step& step, const Del
   if (auto refusal = check_deletion(command, live)) return *std::move(refusal);
   if (live != nullptr && command.if_empty() && live->entry().live() != 0) return refuse(FOLDER_NOT_EMPTY);
   if (before.visible() == nullptr) return CommandResult();
-  TRY(Version marker, Tree(tx, step, command.bucket()).add_marker(before, command.key(), command.deletion()));
+  Tree tree(tx, step, command.bucket(), command.keeps_folder());
+  TRY(Version marker, tree.add_marker(before, command.key(), command.deletion()));
   TRY_OK(note_deletion(tx, command.bucket(), command.key()));
   return with_version(marker);
 }

@@ -2,6 +2,7 @@
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html
 #include "metadata/state/apply.h"
 #include "metadata/state/expiry.h"
+#include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -24,6 +25,9 @@ void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& comman
   Version& version = stored.version;
   const std::string& key = is_disk(command.bucket()) ? stored.walk.key : command.key();
   ChangeVersion::Attributes& attributes = *command.mutable_attributes();
+  if (attributes.has_mtime_ns() && is_disk(command.bucket())) {
+    Tree(tx, step, command.bucket()).set_mtime(command.key(), stored, attributes.mtime_ns());
+  }
   if (attributes.has_content_type()) version.set_content_type(attributes.content_type());
   version.mutable_headers()->Swap(attributes.mutable_headers());
   version.mutable_user_metadata()->Swap(attributes.mutable_user_metadata());

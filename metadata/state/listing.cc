@@ -105,7 +105,8 @@ Result<bool> decode_listed(std::string_view row, ListedObject& out, bool attribu
 Result<ObjectPage> list_objects(const State& state, const ListRequest& request) {
   if (needs_view(state, request.bucket)) {
     if (request.reverse) return not_in_reverse();
-    return through_view(state, request.bucket, TreeView::Rows::live, [&](const State& flat) { return list_objects(flat, request); });
+    return through_view(state, request.bucket, TreeView::Rows::live,
+                        [&](const State& flat) { return list_objects(flat, request); });
   }
   ObjectPage page;
   TRY(const Asked asked, asked_rows(state.range, request));

@@ -138,7 +138,8 @@ Result<VersionPage> list_versions_backward(const State& state, const Names& name
 Result<VersionPage> list_versions(const State& state, const ListVersionsRequest& request) {
   if (needs_view(state, request.bucket)) {
     if (request.reverse) return not_in_reverse();
-    return through_view(state, request.bucket, TreeView::Rows::all, [&](const State& flat) { return list_versions(flat, request); });
+    return through_view(state, request.bucket, TreeView::Rows::all,
+                        [&](const State& flat) { return list_versions(flat, request); });
   }
   VersionPage page;
   TRY(const Asked asked, asked_rows(state.range, request));

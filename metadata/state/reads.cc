@@ -114,7 +114,8 @@ Result<Manifest> manifest(const KvStore& store, ManifestId id, ReadMode mode) {
 Result<Object> object(const State& state, BucketId bucket, std::string_view key, Metadata::With with, ReadMode mode) {
   TRY_OK(check_owned(state.range, bucket, key));
   if (needs_view(state, bucket)) {
-    return through_view(state, bucket, TreeView::Rows::all, [&](const State& flat) { return object(flat, bucket, key, with, mode); });
+    return through_view(state, bucket, TreeView::Rows::all,
+                        [&](const State& flat) { return object(flat, bucket, key, with, mode); });
   }
   const std::string row = keys::object_row(bucket, key);
   std::uint64_t seen = 0;

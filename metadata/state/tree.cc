@@ -34,6 +34,9 @@ Refusal Tree::check_nodes(const tree::Walk& walk, const std::optional<Version>& 
   if (conditions.has_if_node() && !(is_live && current->entry().node() == conditions.if_node())) {
     return refuse(NODE_MISMATCH, "node");
   }
+  if (conditions.has_if_sequence() && conditions.if_sequence() != (is_live ? current->sequence() : 0)) {
+    return refuse(NODE_MISMATCH, "revision");
+  }
   if (!conditions.has_if_parent()) return std::nullopt;
   const bool has_parent = !walk.key.empty() && (walk.folders.empty() || tree::is_live(walk.folders.back().row));
   if (has_parent && walk.parent() == conditions.if_parent()) return std::nullopt;
@@ -139,7 +142,7 @@ void Tree::note_implied(const tree::Walk& walk, std::size_t depth, std::string_v
   write_entry(entry);
 }
 
-Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::size_t below) {
+Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::size_t below, bool restored) {
   const std::size_t existing = walk.folders.size();
   std::vector<bool> changed(existing);
   std::size_t depth = 0;
@@ -166,7 +169,7 @@ Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::
       entry.set_folder(tx_.totals().sequence);
       ++tx_.totals().objects;
     }
-    TRY(*entry.mutable_node(), free_node(entry.node()));
+    TRY(*entry.mutable_node(), free_node(restored ? entry.node() : std::string()));
     entry.set_implied(true);
     entry.clear_deletion();
     entry.clear_ended_us();
@@ -186,16 +189,31 @@ Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::
   return {};
 }
 
-void Tree::count_child(tree::Walk& walk, std::string_view path, int live, int stored, const std::string& deletion) {
+// The state of its node stays the same, so the feed has nothing to say.
+Result<void> Tree::make_explicit(tree::Walk::Folder& folder, const std::string& owner) {
+  Version& row = folder.row;
+  row.mutable_entry()->set_mtime_ns(tree::state_of(folder.key, {}, row).mtime_ns());
+  row.mutable_entry()->clear_implied();
+  row.clear_delete_marker();
+  row.set_version_id(keys::version_id(row.sequence()));
+  row.set_modified_us(std::max(step_.time_us, row.modified_us()));
+  row.set_etag(md5({}));
+  row.set_owner(owner);
+  TRY_OK(count_change(tx_, bucket_, folder.key, nullptr, &row));
+  return count_version(tx_, bucket_, row);
+}
+
+Result<void> Tree::count_child(tree::Walk& walk, std::string_view path, int live, int stored, const Version& child) {
   for (std::size_t depth = walk.folders.size(); depth-- > 0 && (live != 0 || stored != 0);) {
     tree::Walk::Folder& folder = walk.folders[depth];
     DiskEntry& entry = *folder.row.mutable_entry();
     entry.set_live(entry.live() + static_cast<std::uint64_t>(std::exchange(live, 0)));
     entry.set_stored(entry.stored() + static_cast<std::uint64_t>(std::exchange(stored, 0)));
+    if (entry.implied() && entry.live() == 0 && keeps_folder_) TRY_OK(make_explicit(folder, child.owner()));
     if (entry.implied() && entry.live() == 0) {
       tx_.erase(Table::other, keys::node(bucket_, entry.node()));
       entry.set_implied(false);
-      entry.set_deletion(deletion);
+      entry.set_deletion(child.entry().deletion());
       entry.set_ended_us(step_.time_us);
       ++tx_.totals().sequence;
       note_implied(walk, depth, path);
@@ -210,6 +228,7 @@ void Tree::count_child(tree::Walk& walk, std::string_view path, int live, int st
     --tx_.totals().objects;
     stored = -1;
   }
+  return {};
 }
 
 Result<void> Tree::set_current(tree::Walk& walk, const std::string& path, const Version* old, Version* now, JournalEntry entry) {
@@ -234,9 +253,7 @@ Result<void> Tree::set_current(tree::Walk& walk, const std::string& path, const 
   }
   write_entry(entry);
   const int stored = static_cast<int>(now != nullptr) - static_cast<int>(old != nullptr);
-  count_child(walk, path, static_cast<int>(is_live) - static_cast<int>(was_live), stored,
-              now != nullptr ? now->entry().deletion() : std::string());
-  return {};
+  return count_child(walk, path, static_cast<int>(is_live) - static_cast<int>(was_live), stored, now != nullptr ? *now : *old);
 }
 
 }  // namespace gabion::metadata::apply

@@ -17,14 +17,16 @@ using Refusal = std::optional<CommandResult>;
 
 class Tree {
  public:
-  Tree(Transaction& tx, const Step& step, BucketId bucket) : tx_(tx), step_(step), bucket_(bucket) {}
+  // See DeleteObject.keeps_folder.
+  Tree(Transaction& tx, const Step& step, BucketId bucket, bool keeps_folder = false)
+      : tx_(tx), step_(step), bucket_(bucket), keeps_folder_(keeps_folder) {}
 
   // A walk is valid until something changes through another one.
   static Result<tree::Walk> walk(Transaction& tx, BucketId bucket, std::string_view path);
 
   // --- Checks. `current` is the first row at the path, if there is one. ---
 
-  // Preconditions.if_node and .if_parent.
+  // Preconditions.if_node, .if_sequence and .if_parent.
   static Refusal check_nodes(const tree::Walk& walk, const std::optional<Version>& current, const Preconditions& conditions);
   // Whether something can become live at the path without a live file and a live folder sharing a name.
   Result<Refusal> check_names(const tree::Walk& walk, const std::string& path);
@@ -40,6 +42,8 @@ class Tree {
   Result<Version> add_marker(const Predecessors& before, const std::string& path, const std::string& deletion);
   // As delete_version() of flat buckets.
   Result<void> delete_version(tree::Walk walk, const std::string& path, const StoredVersion& stored, std::optional<Version> next);
+  // Changes a current version that the caller then writes.
+  void set_mtime(const std::string& path, StoredVersion& stored, std::int64_t mtime_ns);
   Result<CommandResult> move(const MoveNode& command);
 
  private:
@@ -58,9 +62,11 @@ class Tree {
   void note_implied(const tree::Walk& walk, std::size_t depth, std::string_view path);
 
   // Makes every folder of the path live. The caller then adds a live child. `below`: the length of paths below the path.
-  Result<void> open_folders(tree::Walk& walk, const std::string& path, std::size_t below);
+  // A deleted folder gets its id back only if it is `restored`: share links to it must not reach unrelated files.
+  Result<void> open_folders(tree::Walk& walk, const std::string& path, std::size_t below, bool restored = false);
   // The last folder of the walk has gained or lost a live or a stored child. Ends and removes the folders that this empties.
-  void count_child(tree::Walk& walk, std::string_view path, int live, int stored, const std::string& deletion);
+  Result<void> count_child(tree::Walk& walk, std::string_view path, int live, int stored, const Version& child);
+  Result<void> make_explicit(tree::Walk::Folder& folder, const std::string& owner);
   // Replaces the first row of the path, and writes `entry` with the change of the node. Either row may be nullptr.
   Result<void> set_current(tree::Walk& walk, const std::string& path, const Version* old, Version* now, JournalEntry entry);
 
@@ -76,11 +82,12 @@ class Tree {
   void index_content(const std::string& key, Version& version);
   Result<Version> move_file(const MoveNode& command, Moving& moving);
   Result<Version> move_folder(const MoveNode& command, Moving& moving);
-  Result<void> leave_source(const MoveNode& command, bool keeps_rows);
+  Result<void> leave_source(const MoveNode& command, const Version& moved, bool keeps_rows);
 
   Transaction& tx_;
   const Step& step_;
   const BucketId bucket_;
+  const bool keeps_folder_;
 };
 
 }  // namespace gabion::metadata::apply

@@ -32,7 +32,6 @@ Result<Refusal> Tree::plan_move(const MoveNode& command, Moving& moving) {
   TRY(auto source, current_at(moving.from.key));
   if (auto refusal = check_nodes(moving.from, source, command.source_conditions())) return refusal;
   if (!source || !tree::is_live(*source)) return Refusal(refuse(NO_SUCH_KEY));
-  if (auto refusal = check_write(command.source_conditions(), &*source)) return refusal;
   moving.source = *std::move(source);
   if (path.size() + moving.source.entry().longest() > tree::kPathMax) return Refusal(refuse(PATH_TOO_LONG));
 
@@ -52,7 +51,8 @@ Result<Refusal> Tree::plan_move(const MoveNode& command, Moving& moving) {
 
 Result<Tree::History> Tree::read_history(const std::string& key, const std::string& node) {
   History history;
-  TRY(const auto rows, tx_.scan(Table::objects, keys::version_row(bucket_, key, UINT64_MAX), keys::row_after_object(bucket_, key)));
+  TRY(const auto rows,
+      tx_.scan(Table::objects, keys::version_row(bucket_, key, UINT64_MAX), keys::row_after_object(bucket_, key)));
   for (std::size_t seen = 1; rows->valid() && (seen < kVersionsMovedMax || !history.staying); rows->next(), ++seen) {
     Version version;
     if (!version.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
@@ -78,10 +78,9 @@ void Tree::index_content(const std::string& key, Version& version) {
 }
 
 // The source's folders are read again, as the target may share them.
-Result<void> Tree::leave_source(const MoveNode& command, bool keeps_rows) {
+Result<void> Tree::leave_source(const MoveNode& command, const Version& moved, bool keeps_rows) {
   TRY(tree::Walk from, walk(tx_, bucket_, command.source()));
-  count_child(from, command.source(), -1, keeps_rows ? 0 : -1, {});
-  return {};
+  return count_child(from, command.source(), -1, keeps_rows ? 0 : -1, moved);
 }
 
 Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
@@ -137,7 +136,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
   JournalEntry arrived = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, moved);
   *arrived.mutable_before() = before;  // unless a file is replaced, which set_current() then describes
   TRY_OK(set_current(moving.to, command.key(), target, &moved, std::move(arrived)));
-  TRY_OK(leave_source(command, history.staying.has_value()));
+  TRY_OK(leave_source(command, moved, history.staying.has_value()));
   return moved;
 }
 
@@ -157,7 +156,7 @@ Result<Version> Tree::move_folder(const MoveNode& command, Moving& moving) {
   entry.set_internal(true);
   *entry.mutable_before() = tree::state_of(moving.from.key, moving.from.parent(), moving.source);
   TRY_OK(set_current(moving.to, command.key(), replaced, &moved, std::move(entry)));
-  TRY_OK(leave_source(command, false));
+  TRY_OK(leave_source(command, moved, false));
   return moved;
 }
 
@@ -173,7 +172,7 @@ Result<CommandResult> Tree::move(const MoveNode& command) {
 Result<CommandResult> move_node(Transaction& tx, const Step& step, const MoveNode& command) {
   TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
-  return Tree(tx, step, command.bucket()).move(command);
+  return Tree(tx, step, command.bucket(), command.keeps_folder()).move(command);
 }
 
 }  // namespace gabion::metadata::apply

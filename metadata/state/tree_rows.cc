@@ -19,9 +19,10 @@ std::uint64_t folder_in(std::string_view stored_key) {
 }
 
 bool is_valid_path(std::string_view path) {
-  return std::ranges::all_of(split(without_slash(path), '/'), [](std::string_view name) {
-    return !name.empty() && name != "." && name != ".." && name.size() <= kNameMax;
-  }) && !without_slash(path).empty();
+  return std::ranges::all_of(
+             split(without_slash(path), '/'),
+             [](std::string_view name) { return !name.empty() && name != "." && name != ".." && name.size() <= kNameMax; }) &&
+         !without_slash(path).empty();
 }
 
 std::string_view digest_of(const Version& version) {

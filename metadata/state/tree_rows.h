@@ -1,7 +1,7 @@
 // How a disk's rows are named and what they mean, for commands and reads alike. See docs/design/disks.md.
 //
-// A row of a disk is stored under its *stored key*: the number of its folder in 16 hexadecimal digits, and its name. The name of a
-// folder ends with a slash. A file has the rows of any versioned key. A folder has one row, in one of three forms:
+// A row of a disk is stored under its *stored key*: the number of its folder in 16 hexadecimal digits, and its name. The name of
+// a folder ends with a slash. A file has the rows of any versioned key. A folder has one row, in one of three forms:
 //   explicit   an empty object
 //   deleted    a delete marker with a version id: the empty object was deleted
 //   hidden     a delete marker without one, which no listing shows

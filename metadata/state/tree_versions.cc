@@ -13,7 +13,8 @@ Result<void> Tree::add_version(const Predecessors& before, const std::string& pa
   tree::Walk walk = before.walk;
   const Version* old = before.current ? &*before.current : nullptr;
   TRY_OK(open_folders(walk, path, 0));
-  if (new_folder && old != nullptr && !tree::is_live(*old) && old->entry().stored() != 0) {
+  const bool is_other = old != nullptr && old->entry().node() != version.entry().node();
+  if (new_folder && is_other && !tree::is_live(*old) && old->entry().stored() != 0) {
     TRY(const std::string aside, name_aside(walk, path, *old));
     if (!aside.empty()) rename_aside(walk, *std::exchange(old, nullptr), aside);
   }
@@ -28,11 +29,15 @@ Result<void> Tree::add_version(const Predecessors& before, const std::string& pa
   DiskEntry& entry = *version.mutable_entry();
   const bool was_live = old != nullptr && tree::is_live(*old);
   if (old != nullptr && tree::is_folder(path)) entry = old->entry();
+  if (!was_live && sent.node() != entry.node()) {
+    entry.clear_mtime_ns();
+    entry.clear_mode();
+  }
   if (was_live) {
     entry.set_node(old->entry().node());
     entry.set_mode(old->entry().mode());
   } else {
-    TRY(*entry.mutable_node(), free_node(sent.node().empty() ? entry.node() : sent.node()));
+    TRY(*entry.mutable_node(), free_node(sent.node()));
   }
   if (sent.has_mtime_ns()) entry.set_mtime_ns(sent.mtime_ns());
   if (sent.mode() != 0) entry.set_mode(sent.mode());
@@ -109,7 +114,7 @@ Result<void> Tree::delete_version(tree::Walk walk, const std::string& path, cons
     if (tree::is_live(*next) && tree::is_live(gone)) {
       entry.set_node(gone.entry().node());
     } else if (tree::is_live(*next)) {
-      TRY_OK(open_folders(walk, path, 0));
+      TRY_OK(open_folders(walk, path, 0, true));
       TRY(*entry.mutable_node(), free_node(entry.node()));
     }
   }
@@ -125,6 +130,16 @@ Result<void> Tree::delete_version(tree::Walk walk, const std::string& path, cons
   if (stored.current) return set_current(walk, path, &gone, next ? &*next : nullptr, std::move(entry));
   write_entry(entry);
   return {};
+}
+
+void Tree::set_mtime(const std::string& path, StoredVersion& stored, std::int64_t mtime_ns) {
+  ++tx_.totals().sequence;
+  JournalEntry entry = journal_entry(tx_, step_, path, JOURNAL_CHANGE, stored.version);
+  entry.set_internal(true);
+  *entry.mutable_before() = tree::state_of(stored.walk.key, stored.walk.parent(), stored.version);
+  stored.version.mutable_entry()->set_mtime_ns(mtime_ns);
+  *entry.mutable_node() = tree::state_of(stored.walk.key, stored.walk.parent(), stored.version);
+  write_entry(entry);
 }
 
 Result<std::string> Tree::name_aside(const tree::Walk& walk, const std::string& path, const Version& folder) {

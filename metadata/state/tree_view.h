@@ -1,6 +1,6 @@
-// TreeView presents a snapshot of a disk as the rows of a flat bucket, so that the reads by key run on it unchanged. A depth-first
-// walk is in the order of keys, because the names of folders end with a slash. Hidden rows of folders are left out. Read-only; its
-// iterators must not outlive it.
+// TreeView presents a snapshot of a disk as the rows of a flat bucket, so that the reads by key run on it unchanged. A
+// depth-first walk is in the order of keys, because the names of folders end with a slash. Hidden rows of folders are left out.
+// Read-only; its iterators must not outlive it.
 #pragma once
 
 #include <memory>

@@ -10,6 +10,7 @@
 #include "gateway/http/address.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/config/addresses.h"
+#include "server/config/disk_options.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
 #include "server/config/swift_options.h"
@@ -44,6 +45,16 @@ const std::array kOptions = {
     Option{"s3.website_domains", "--website-domain", "GABION_WEBSITE_DOMAINS",
            "domains that serve buckets as websites (bucket.DOMAIN); use TENANT:DOMAIN for a tenant's buckets",
            &Config::website_domains},
+    Option{"disk.api", "--disk-api", "GABION_DISK_API", "serve the disk API on the S3 port: on or off", &Config::disk_api},
+    Option{"disk.webdav", "--webdav", "GABION_WEBDAV", "serve disks over WebDAV on the S3 port: on or off", &Config::disk_webdav},
+    Option{"disk.links", "--share-links", "GABION_SHARE_LINKS", "allow public share links: on or off", &Config::disk_links},
+    Option{"disk.homes", "--home-disks", "GABION_HOME_DISKS", "give each user a home disk at the first sign-in: on or off",
+           &Config::disk_homes},
+    Option{"disk.url", "--disk-url", "GABION_DISK_URL", "base URL of share links; empty: the scheme and host of each request",
+           &Config::disk_url},
+    Option{"disk.history_days", "--disk-history-days", "GABION_DISK_HISTORY_DAYS",
+           "days for which a new disk keeps deleted and overwritten files",
+           Number{&Config::disk_history_days, Unit::number, 1, 36500}},
     Option{"swift.api", "--swift", "GABION_SWIFT", "serve the Swift API on the S3 port: on or off", &Config::swift_api},
     Option{"swift.url", "--swift-url", "GABION_SWIFT_URL",
            "base URL that sign-in gives to clients; empty: the scheme and host of each request", &Config::swift_url},
@@ -403,6 +414,7 @@ Result<void> check(const Config& config) {
   TRY_OK(check_tls(config));
   TRY_OK(check_proxies(config));
   TRY_OK(check_swift(config));
+  TRY_OK(check_disks(config));
   if (config.usage_durable != "yes" && config.usage_durable != "no") {
     return Error(Errc::invalid, "usage.durable must be yes or no");
   }

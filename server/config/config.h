@@ -97,6 +97,9 @@ struct Config {
   std::vector<std::string> trusted_proxies;  // addresses and CIDR ranges
   std::string proxy_headers = "auto";
   std::vector<std::string> proxy_protocol;  // names of ports
+  std::string disk_api = "on", disk_webdav = "on", disk_links = "on", disk_homes = "on";
+  std::string disk_url;  // empty: the scheme and host of each request
+  std::uint64_t disk_history_days = 30;
   std::string swift_api = "on";
   std::string swift_url;  // empty: the scheme and host of each request
   std::uint64_t swift_token_seconds = 86400;

@@ -5,15 +5,10 @@
 #include "common/net/dns.h"
 #include "common/text.h"
 #include "gateway/iam/names.h"
+#include "server/config/base_url.h"
 
 namespace gabion::serve {
 namespace {
-
-Result<gateway::http::Address> parse_base_url(std::string_view setting, const std::string& url) {
-  auto address = gateway::http::Address::parse(url);
-  if (address && url.find('?') == std::string::npos) return address;
-  return Error(Errc::invalid, fmt::format("{}: '{}' is not an http:// or https:// URL without a query", setting, url));
-}
 
 // Whether one domain is the other, or below it.
 bool domains_overlap(std::string_view first, std::string_view second) {

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "gateway/objects/container_acl.h"
+#include "gateway/objects/disks/roles.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/owners_answer.h"
@@ -51,6 +52,7 @@ struct Asked {
   std::string_view owner;                     // tenant of the bucket
   const KnownBucket* bucket = nullptr;        // nullptr: it is about no bucket that exists
   const metadata::Version* object = nullptr;  // where it decides
+  bool whole_prefix = false;                  // see policy::Question
 };
 
 // What policies of a tenant that does not share the owner's names call the resource, as a bucket of its own may have the same
@@ -93,7 +95,11 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
   policy::Rights rights;
   const Identity* who = call.identity.get();
   if (who) {
-    rights.root = who->kind == Identity::Kind::root;
+    const bool on_disk = asked.bucket && metadata::is_disk(asked.bucket->record.id());
+    // A device's policy cannot tell disks from other buckets.
+    if (who->device && asked.bucket && !on_disk) return policy::Decision::no_session_policy;
+    // Membership counts like an identity policy, so a Deny, a boundary and a session policy still limit it.
+    rights.root = who->kind == Identity::Kind::root || (on_disk && is_granted_by(member_role(*asked.bucket, *who), asked.action));
     rights.role = who->kind == Identity::Kind::role;
     rights.identity = who->policies;
     rights.boundary = who->boundary.get();
@@ -104,7 +110,7 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
   const std::string elsewhere = has_names ? std::string() : arn_elsewhere(asked);
   rights.resource = elsewhere;
   const CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region);
-  const policy::Question question{asked.action, asked.resource, caller, facts};
+  const policy::Question question{asked.action, asked.resource, caller, facts, asked.whole_prefix};
   OwnersAnswer owners;
   if (asked.bucket) owners = ask_owner(*asked.bucket, asked.object, question);
   else if (caller.account == asked.owner) owners.side = policy::Side::own_account;
@@ -189,6 +195,22 @@ Outcome<> authorize_tagged(const Backend& backend, const Call& call, const Known
   auto allowed = authorize(backend, call, bucket, action, key);
   forget_tags(call);
   return allowed;
+}
+
+Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                          std::string_view prefix) {
+  if (is_unrestricted(call, bucket)) return {};
+  Asked asked = about(bucket, action, {});
+  asked.resource.append("/").append(prefix);
+  asked.whole_prefix = true;
+  forget_tags(call);
+  auto decision = decide(backend, call, asked);
+  // The tags of everything below are not known.
+  if (call.state.asked_existing_tags) decision = policy::Decision::denied;
+  forget_tags(call);
+  if (decision == policy::Decision::allowed) return {};
+  asked.resource.append("*");
+  return denial(call, asked, decision);
 }
 
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,

@@ -30,6 +30,9 @@ Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket&
 // The same for an object that has these tags.
 Outcome<> authorize_tagged(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                            std::string_view key, const TagSet& tags);
+// The same for every key that begins with `prefix`.
+Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                          std::string_view prefix);
 // For what is about no bucket that exists: the list of all, or a new one. `bucket` is its name, or empty.
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
                               std::string_view bucket);

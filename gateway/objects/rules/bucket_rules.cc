@@ -31,6 +31,9 @@ Outcome<> check_bucket_acl(Ownership ownership, const Acl& acl, std::string_view
 Outcome<> authorize_container(const Backend& backend, const Call& call, const KnownBucket& bucket, const Container& before,
                               const Container& after) {
   if (privileged_part(before) != privileged_part(after)) TRY_OK(authorize(backend, call, bucket, "s3:PutBucketAcl", {}));
+  if (metadata::is_disk(bucket.record.id()) && !(after.read_acl().empty() && after.write_acl().empty())) {
+    return Failure(kNotOnDisks, "A disk has members instead of ACLs.");
+  }
   const bool opens = becomes_public(before.read_acl(), after.read_acl()) || becomes_public(before.write_acl(), after.write_acl());
   if (!opens || !bucket.block.block_public_acls) return {};
   return Failure(s3::kAccessDenied, "The ACL is public, which the public access block of the bucket does not allow.");

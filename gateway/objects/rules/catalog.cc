@@ -1,6 +1,8 @@
 #include "gateway/objects/rules/catalog.h"
 
 #include "common/log.h"
+#include "gateway/objects/disks/roles.h"
+#include "gateway/objects/disks/rules.h"
 #include "gateway/objects/versions.h"
 #include "gateway/policy/policy.h"
 
@@ -35,6 +37,7 @@ task<Result<std::shared_ptr<const BucketAccess>>> read_access(const Backend& bac
   CO_TRY(const auto ownership, co_await documents.find(ctx, record, metadata::DOCUMENT_OWNERSHIP, &decode_ownership));
   if (ownership) bucket.ownership = *ownership;
   CO_TRY(bucket.container, co_await documents.find(ctx, record, metadata::DOCUMENT_SWIFT, &decode_container));
+  CO_TRY(bucket.members, co_await documents.find(ctx, record, metadata::DOCUMENT_MEMBERS, &decode_members));
   if (bucket.ownership != Ownership::bucket_owner_enforced) {
     CO_TRY(bucket.acl, co_await documents.find(ctx, record, metadata::DOCUMENT_ACL, &decode_acl));
   }
@@ -156,6 +159,7 @@ void set_origin(const Call& call, metadata::Cause cause, metadata::Command& comm
 
 task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call& call, metadata::Command command,
                                               Subject subject, data::Writer* writer) {
+  if (!call.token.empty()) add_token(call, command);
   auto result = co_await backend.metadata.commit(call.context, std::move(command));
   if (writer && data::may_have_committed(result)) writer->release();
   if (!result) co_return failure(call, result.error());
@@ -165,6 +169,7 @@ task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call
 
 task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const Call& call, metadata::Command command,
                                                   data::Writer* writer) {
+  if (!call.token.empty()) add_token(call, command);
   auto result = co_await backend.metadata.commit(call.context, std::move(command));
   if (writer && data::may_have_committed(result)) writer->release();
   co_return answered(call, std::move(result));
@@ -193,7 +198,7 @@ Failure refusal(const Call& call, const metadata::CommandResult& result, Subject
     case metadata::SOURCE_GONE:
     case metadata::MOVED: return Failure(s3::kServiceUnavailable);
     case metadata::STALE: return Failure(call.state.compares_link ? s3::kPreconditionFailed : kChangedMeanwhile);
-    default: return Failure(s3::kInternalError);
+    default: return disk_refusal(result);
   }
 }
 

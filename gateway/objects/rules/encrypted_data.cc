@@ -68,8 +68,9 @@ std::optional<data::DeduplicationScope> deduplication_scope(const Backend& backe
   const iam::Identity* const who = call.identity.get();
   if (encryption.customer || who == nullptr || who->tenant != bucket.owner()) return std::nullopt;
   if (!to.may_deduplicate || encryption.part * size > kDeduplicatedMax) return std::nullopt;
-  if (!backend.credentials.deduplicates(bucket.owner(), parse_bucket_name(bucket.name(), {}).bucket)) return std::nullopt;
   data::DeduplicationScope scope;
+  scope.within_bucket = !backend.credentials.deduplicates(bucket.owner(), parse_bucket_name(bucket.name(), {}).bucket);
+  if (scope.within_bucket && !metadata::is_disk(bucket.id())) return std::nullopt;
   scope.domain = bucket.owner();
   scope.bucket = bucket.id();
   scope.key = to.key;

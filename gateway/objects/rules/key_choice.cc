@@ -59,6 +59,9 @@ Outcome<Encryption> with_customer_key(const Backend& backend, std::string_view o
 task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& call, const EncryptionChoice& choice) {
   using Method = EncryptionChoice::Method;
   const metadata::Bucket& bucket = call.bucket.record;
+  if (choice.customer && metadata::is_disk(bucket.id())) {
+    co_return Failure(kNotOnDisks, "Files of a disk cannot be encrypted with a customer-provided key.");
+  }
   ObjectEncryption stored;
   if (choice.method == Method::named_key) {
     stored.set_named_key(true);

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/versions.h"
 
@@ -118,6 +119,7 @@ Outcome<std::string> choose_storage_class(const Backend& backend, const Call& ca
 
 Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string_view key, const metadata::Version& attributes,
                            const WriteOptions& options, metadata::Version& out) {
+  if (metadata::is_disk(call.bucket.record.id())) TRY_OK(fill_disk_entry(key, attributes, options, out));
   if (!attributes.content_type().empty()) out.set_content_type(attributes.content_type());
   *out.mutable_headers() = attributes.headers();
   *out.mutable_user_metadata() = attributes.user_metadata();
@@ -149,6 +151,8 @@ task<Outcome<>> retain_by_default(const Backend& backend, const Call& call, meta
 task<Outcome<>> check_conditions_early(const Backend& backend, const Call& call, const std::string& key,
                                        const metadata::Preconditions& conditions) {
   CO_TRY(const auto current, co_await current_version(backend, call, key));
+  const bool is_stale = conditions.has_if_sequence() && conditions.if_sequence() != (current ? current->sequence() : 0);
+  if (is_stale && metadata::is_disk(call.bucket.record.id())) co_return Failure(kStaleRevision);
   const bool must_match = conditions.if_match_any() || !conditions.if_match().empty();
   if (must_match && !current) co_return no_such_key(key);
   if (!current) co_return Outcome<>();

@@ -52,7 +52,7 @@ void for_each_event(const Call& call, const Summary& summary, const Completion& 
 
 bool changes_something(const Call& call) {
   const std::string_view method = call.transport().method;
-  return method != "GET" && method != "HEAD" && method != "OPTIONS";
+  return method != "GET" && method != "HEAD" && method != "OPTIONS" && method != "PROPFIND";
 }
 
 std::vector<audit::Event> audit_events(const Call& call, const Summary& summary, const Completion& completion) {

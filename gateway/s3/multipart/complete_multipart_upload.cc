@@ -5,6 +5,7 @@
 #include "gateway/s3/access.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/disk_headers.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
@@ -88,6 +89,7 @@ task<S3Result<>> complete_multipart_upload(const Service& service, Request& requ
   objects::CompleteOptions options;
   CO_TRY(options.parts, co_await read_request(request));
   options.conditions = write_conditions(request);
+  CO_CHECK(read_disk_completion(request, options));
   if (request.has_header("x-amz-server-side-encryption-customer-key")) {
     CO_TRY(options.customer_key, read_customer_key(service, request, KeyOf::target));
   }

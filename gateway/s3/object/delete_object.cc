@@ -2,6 +2,7 @@
 #include "common/text.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/disk_headers.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/versions.h"
@@ -17,6 +18,7 @@ S3Error invalid_header(std::string_view name, std::string_view value) {
 
 S3Result<> read_conditions(const Request& request, objects::Removal& removal) {
   removal.conditions = write_conditions(request);
+  TRY_OK(read_disk_conditions(request, removal.conditions));
   if (const std::string* text = request.find_header("x-amz-if-match-size")) {
     const auto size = parse_u64(*text);
     if (!size) return invalid_header("x-amz-if-match-size", *text);

@@ -2,6 +2,7 @@
 #include "common/text.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/disk_headers.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
@@ -76,6 +77,7 @@ S3Result<Selection> select_bytes(const Request& request, const metadata::Object&
 
 void set_head(Request& request, const metadata::Version& version, const Selection& selection) {
   set_object_headers(request, version);
+  set_file_headers(request, version);
   set_encryption_headers(request, *selection.encryption);
   if (equals_ignoring_case(request.header("x-amz-checksum-mode"), "ENABLED")) {
     set_checksum_headers(request, selection.checksum, selection.checksum_parts);

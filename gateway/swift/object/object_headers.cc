@@ -6,7 +6,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/swift/content_types.h"
+#include "gateway/http/content_types.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/user_metadata.h"
 
@@ -100,7 +100,7 @@ Outcome<> read_object_headers(const Service& service, const Request& request, me
   TRY(const MetadataChanges changes, read_metadata(head, MetadataOf::object));
   TRY_OK(merge_metadata(*attributes.mutable_user_metadata(), changes));
   if (const std::string* detect = head.find("x-detect-content-type"); detect && is_true(*detect)) {
-    attributes.set_content_type(std::string(guess_content_type(request.target.object)));
+    attributes.set_content_type(std::string(http::guess_content_type(request.target.object)));
   } else if (const std::string_view type = head.get("content-type"); !type.empty()) {
     if (!is_valid_utf8(type)) return bad_request("Invalid Content-Type");
     attributes.set_content_type(std::string(type));
@@ -147,7 +147,7 @@ bool is_link(const metadata::Version& version, metadata::LinkKind kind) { return
 
 WallMicros object_modified(const metadata::Version& version) { return std::max(version.modified_us(), version.posted_us()); }
 
-std::string_view shown_content_type(std::string_view stored) { return stored.empty() ? kUnknownContentType : stored; }
+std::string_view shown_content_type(std::string_view stored) { return stored.empty() ? http::kUnknownContentType : stored; }
 
 std::string quoted_etag(std::string_view etag) { return fmt::format("\"{}\"", etag); }
 

@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "common/encoding.h"
+#include "gateway/http/content_types.h"
 #include "gateway/http/parsed_body.h"
-#include "gateway/swift/content_types.h"
 #include "gateway/swift/limits.h"
 #include "gateway/swift/object/archive.h"
 #include "gateway/swift/object/large_objects.h"
@@ -81,7 +81,7 @@ task<Outcome<>> put_object(const Service& service, Request& request) {
   const bool is_manifest = request.target.get("multipart-manifest") == "put";
   if (!is_manifest && request.head.find("x-symlink-target")) co_return co_await put_symlink(service, request, options);
   if (options.attributes.content_type().empty()) {
-    options.attributes.set_content_type(std::string(guess_content_type(request.target.object)));
+    options.attributes.set_content_type(std::string(http::guess_content_type(request.target.object)));
   }
   if (is_manifest) co_return co_await put_manifest(service, request, options);
   if (request.head.find("x-static-large-object")) {

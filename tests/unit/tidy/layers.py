@@ -7,14 +7,15 @@ import sys
 BASE = ["common", "common/crypto", "common/disk"]
 NET = BASE + ["common/net", "common/pki"]
 RPC = NET + ["common/rpc"]
-METADATA = ["metadata/level.h", "metadata/metadata.h", "metadata/records.pb.h"]
+METADATA = ["metadata/level.h", "metadata/metadata.h", "metadata/records.pb.h", "metadata/tree.pb.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
-OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/rules", "gateway/objects/serving"]
+OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/disks", "gateway/objects/rules", "gateway/objects/serving"]
 OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam",
                                                "gateway/http/relayed_exchange.h", "gateway/limits", "gateway/policy",
-                                               "gateway/data/data_store.h", "gateway/audit/trail.h"]
+                                               "gateway/data/data_store.h", "gateway/audit/trail.h",
+                                              "gateway/upkeep/lifecycle.pb.h"]
 # A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.
 DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "gateway/aws", "gateway/iam", "gateway/policy"]
 S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", "gateway/upkeep/lifecycle.pb.h",
@@ -62,6 +63,10 @@ LAYERS = {
     **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h"]
        for folder in SWIFT_FRONT},
     **{folder: DIALECT + SWIFT_CORE + SWIFT_FRONT for folder in SWIFT_CORE},
+    "gateway/files": DIALECT,
+    "gateway/links": DIALECT + ["gateway/files", "gateway/usage/books.h", "gateway/s3/range.h", "metadata/metadata.h"],
+    "gateway/disk": DIALECT + ["gateway/files", "gateway/iam_api", "gateway/links"],
+    "gateway/webdav": DIALECT + ["gateway/files", "gateway/swift/auth/throttle.h", "gateway/swift/object/ranges.h"],
     "tools": BASE + ["server/node.h", "server/config", "tools/admin", "tools/bench"],
     "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h"],
     "tools/bench": NET + ["client/s3"],
@@ -75,9 +80,10 @@ LIBRARIES = {
     "boost/asio/ssl": ["common/third", "common/net", "client/s3", "tools/bench"],
     "boost/asio/ip": ["common/net", "client/s3", "server", "tools"],
     "rocksdb/": ["chunkserver", "common/rocks", "metadata/store", "server"],
-    "pugixml": ["gateway/aws", "gateway/s3"],
+    "pugixml": ["gateway/aws", "gateway/s3", "gateway/webdav/xml.cc"],
     "CLI/": ["server/config", "tools"],
     "toml++": ["server/config", "tools"],
+    "utf8proc": ["metadata/state/name_matcher.cc"],
     "isa-l": ["common", "erasure"],
     "raft.h": ["metadata/raft/library_impl.h"],
     "metadata/raft/library_impl.h": ["metadata/raft/library"],

@@ -1,11 +1,11 @@
-#include "gateway/swift/content_types.h"
+#include "gateway/http/content_types.h"
 
 #include <algorithm>
 #include <string>
 
 #include "common/text.h"
 
-namespace gabion::gateway::swift {
+namespace gabion::gateway::http {
 namespace {
 
 struct KnownExtension {
@@ -101,4 +101,4 @@ std::string_view guess_content_type(std::string_view name) {
   return known == std::end(kKnownExtensions) ? kUnknownContentType : known->type;
 }
 
-}  // namespace gabion::gateway::swift
+}  // namespace gabion::gateway::http

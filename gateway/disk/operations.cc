@@ -1,0 +1,192 @@
+// POST /operations. Each operation is a call of its own, and they run together so that they share commits.
+#include "gateway/disk/operation.h"
+#include "gateway/disk/rendering.h"
+#include "gateway/disk/routes.h"
+#include "gateway/files/steps.h"
+#include "gateway/files/trash.h"
+#include "gateway/objects/versions.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+using metadata::Version;
+using objects::Entry;
+using Kind = Operation::Kind;
+
+constexpr int kPlacingAttempts = 4;  // while the folders above a node are being moved
+
+task<Outcome<ByteView>> give(ByteView bytes) { co_return bytes; }
+
+objects::Step step_of(Kind kind) {
+  switch (kind) {
+    case Kind::mkdir: return {"CreateFolder", "PUT", {}};
+    case Kind::put: return {"PutObject", "PUT", {}};
+    case Kind::move: return {"MoveNode", "PUT", {}};
+    case Kind::remove: return {"DeleteNode", "DELETE", {}};
+    case Kind::restore: return {"RestoreNode", "PUT", {}};
+    case Kind::revert: return {"RevertFile", "PUT", {}};
+    case Kind::copy: break;
+  }
+  return {"CopyNode", "PUT", {}};
+}
+
+struct Performance {
+  const objects::Layer& layer;
+  objects::InnerCall& call;
+  const Operation& op;
+
+  task<Outcome<Version>> run() const {
+    call.token = op.token;
+    for (int attempt = 1;; ++attempt) {
+      auto result = co_await once();
+      if (result) co_return result;
+      CO_TRY(auto earlier, co_await layer.trees.find_result(call));
+      if (earlier) co_return *std::move(earlier);
+      const bool has_moved = result.error().code == &objects::kNodeMoved || result.error().code == &objects::kParentMoved;
+      if (!has_moved || attempt == kPlacingAttempts || op.kind == Kind::copy) co_return result;
+    }
+  }
+
+  task<Outcome<Version>> once() const {
+    switch (op.kind) {
+      case Kind::mkdir: return make_folder();
+      case Kind::put: return put();
+      case Kind::move: return move();
+      case Kind::remove: return remove();
+      case Kind::restore: return restore();
+      case Kind::revert: return revert();
+      case Kind::copy: break;
+    }
+    return copy();
+  }
+
+  task<Outcome<std::string>> target() const {
+    CO_TRY(std::string path, co_await resolve(layer, call, op.place));
+    call.set_key(path);
+    co_return path;
+  }
+
+  task<Outcome<Entry>> subject() const {
+    const auto ref = objects::NodeRef::by_id(op.node);
+    CO_TRY(Entry entry, co_await layer.trees.find(call, ref));
+    call.set_key(entry.path());
+    if (op.if_revision && *op.if_revision != entry.state().revision()) co_return Failure(objects::kStaleRevision);
+    co_return entry;
+  }
+
+  task<Outcome<Version>> make_folder() const {
+    CO_TRY(const std::string path, co_await target());
+    co_return co_await files::make_folder(layer, call, path, op.node, op.place.parent);
+  }
+
+  task<Outcome<Version>> put() const {
+    if (op.place.name.ends_with('/')) co_return Failure(objects::kInvalidName, "The name of a file cannot end with '/'.");
+    files::NewFile file;
+    CO_TRY(file.path, co_await target());
+    file.length = op.data.size();
+    file.options = op.write;
+    objects::ByteSource source = [rest = as_bytes(op.data)]() mutable { return give(std::exchange(rest, ByteView())); };
+    co_return co_await files::store_file(layer, call, std::move(source), std::move(file));
+  }
+
+  task<Outcome<Version>> move() const {
+    CO_TRY(const Entry entry, co_await subject());
+    objects::Move wanted;
+    wanted.from = entry.path();
+    CO_TRY(wanted.to, co_await target());
+    if (entry.state().is_folder()) wanted.to.push_back('/');
+    if (wanted.from == wanted.to) co_return entry.version();
+    call.set_detail(wanted.from);
+    wanted.source.set_if_node(op.node);
+    if (op.if_revision) wanted.source.set_if_sequence(*op.if_revision);
+    wanted.target = op.replaced;
+    co_return co_await files::move(layer, call, wanted);
+  }
+
+  task<Outcome<Version>> remove() const {
+    CO_TRY(const Entry entry, co_await subject());
+    files::DeleteOptions options;
+    options.if_revision = op.if_revision;
+    options.recursive = op.recursive;
+    CO_CHECK(co_await files::remove(layer, call, entry, options));
+    co_return Version();
+  }
+
+  task<Outcome<Version>> restore() const {
+    call.set_key(op.place.name);
+    CO_TRY(const Entry entry, co_await files::restore(layer, call, op.place.name, op.deletion));
+    co_return entry.version();
+  }
+
+  task<Outcome<Version>> revert() const {
+    CO_TRY(const Entry entry, co_await subject());
+    if (entry.state().is_folder()) co_return invalid("Only a file has a history.");
+    const objects::ObjectRef earlier(entry.path(), objects::revision_text(call.version_ids, op.revision));
+    objects::ReadOptions reading;
+    reading.with_content = false;
+    CO_TRY(const metadata::Object found, co_await layer.objects.inspect(call, "s3:GetObject", earlier, reading));
+    Entry original = entry;
+    *original.mutable_version() = found.version;
+    const metadata::DiskEntry& of = found.version.entry();
+    original.mutable_state()->set_content(of.content());
+    original.mutable_state()->set_size(found.version.size());
+    original.mutable_state()->set_mode(of.mode());
+    original.mutable_state()->set_mtime_ns(objects::mtime_of(found.version));
+    objects::WriteOptions options;
+    options.conditions.emplace().set_if_node(op.node);
+    if (op.if_revision) options.conditions->set_if_sequence(*op.if_revision);
+    const objects::BucketRef disk = files::disk_of(call);
+    co_return co_await files::copy_file(layer, call, disk, original, earlier.version, entry.path(), std::move(options));
+  }
+
+  task<Outcome<Version>> copy() const {
+    const objects::BucketRef from = op.disk.empty() ? files::disk_of(call) : objects::BucketRef::parse(op.disk);
+    const auto ref = objects::NodeRef::by_id(op.node);
+    const auto look_up = [&](const objects::Call& reader) { return layer.trees.find(reader, ref); };
+    CO_TRY(const Entry entry, co_await files::run_step(layer, call, from, objects::Step("GetNode", "GET", {}), look_up));
+    CO_TRY(const std::string path, co_await target());
+    call.set_detail(from.name + "/" + entry.path());
+    if (entry.state().is_folder()) co_return co_await files::copy_folder(layer, call, from, entry, path, op.place.parent);
+    objects::WriteOptions options;
+    options.conditions.emplace().set_if_none_match_any(true);
+    if (op.place.parent) options.conditions->set_if_parent(*op.place.parent);
+    co_return co_await files::copy_file(layer, call, from, entry, std::nullopt, path, std::move(options));
+  }
+};
+
+json::object result_json(const OpaqueIds& ids, Kind kind, const Outcome<Version>& result) {
+  if (result) return kind == Kind::remove ? json::object() : written_json(ids, *result);
+  json::object error = error_json(result.error());
+  error["status"] = result.error().code->status;
+  json::object out;
+  out["error"] = std::move(error);
+  return out;
+}
+
+task<Outcome<std::vector<Operation>>> read_operations(Request& request) {
+  CO_TRY(const json::object body, co_await request.read_json(kBatchBytesMax));
+  co_return parse_operations(request.version_ids, body);
+}
+
+}  // namespace
+
+task<Outcome<>> run_operations(const Service& service, Request& request) {
+  CO_TRY(const std::vector<Operation> operations, co_await read_operations(request));
+  request.allow_early_response();
+  const objects::BucketRef disk = files::disk_of(request);
+  json::array results(operations.size());
+  const auto run_one = [&](std::size_t i) -> task<void> {
+    const auto work = [&](objects::InnerCall& call) -> task<Outcome<Version>> {
+      const Performance performance{service.layer, call, operations[i]};
+      co_return co_await performance.run();
+    };
+    const auto result = co_await files::run_step(service.layer, request, disk, step_of(operations[i].kind), work);
+    results[i] = result_json(request.version_ids, operations[i].kind, result);
+  };
+  co_await files::run_together(request, operations.size(), run_one);
+  json::object body;
+  body["results"] = std::move(results);
+  co_return co_await request.respond(std::move(body));
+}
+
+}  // namespace gabion::gateway::disk

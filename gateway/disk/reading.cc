@@ -1,0 +1,102 @@
+// The routes that read files, folders and the change feed.
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/disk/rendering.h"
+#include "gateway/disk/routes.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+constexpr std::uint64_t kWaitSecondsMax = 50;  // below the idle timeouts of common proxies
+
+json::object entries_json(const Request& request, const objects::EntryPage& page) {
+  json::array entries;
+  entries.reserve(page.entries.size());
+  for (const objects::Entry& entry : page.entries) entries.push_back(entry_json(request.version_ids, entry));
+  json::object body;
+  body["entries"] = std::move(entries);
+  set_next(page, body);
+  return body;
+}
+
+}  // namespace
+
+task<Outcome<>> get_node(const Service& service, Request& request) {
+  CO_TRY(const auto ref, request.node_ref());
+  CO_TRY(const objects::Entry entry, co_await service.layer.trees.find(request, ref));
+  request.subject = entry.path();
+  co_return co_await request.respond(entry_json(request.version_ids, entry));
+}
+
+task<Outcome<>> list_children(const Service& service, Request& request) {
+  CO_TRY(const auto ref, request.node_ref());
+  CO_TRY(const auto query, request.page_query());
+  CO_TRY(const objects::EntryPage page, co_await service.layer.trees.children(request, ref, query));
+  request.subject = page.subject.path();
+  if (!page.subject.state().is_folder()) co_return invalid("This is a file, not a folder.");
+  json::object body = entries_json(request, page);
+  body["folder"] = entry_json(request.version_ids, page.subject);
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> list_nodes(const Service& service, Request& request) {
+  CO_TRY(const auto query, request.page_query());
+  CO_TRY(const objects::EntryPage page, co_await service.layer.trees.nodes(request, query));
+  json::array nodes;
+  for (const objects::Entry& entry : page.entries) nodes.push_back(node_json(request.version_ids, entry.state()));
+  json::object body;
+  body["nodes"] = std::move(nodes);
+  body["cursor"] = page.cursor;
+  set_next(page, body);
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> list_changes(const Service& service, Request& request) {
+  const objects::Trees& trees = service.layer.trees;
+  CO_TRY(std::string cursor, request.required("cursor"));
+  CO_TRY(const auto query, request.page_query());
+  CO_TRY(const auto wait, request.number("wait", 0, kWaitSecondsMax));
+  if (cursor == "now") {
+    CO_TRY(cursor, co_await trees.cursor_at(request, std::nullopt));
+  }
+  const Duration patience = std::chrono::seconds(wait.value_or(0));
+  CO_TRY(const objects::ChangePage page, co_await trees.changes(request, cursor, query.limit, patience));
+  json::array changes;
+  for (const metadata::JournalEntry& entry : page.changes) changes.push_back(node_json(request.version_ids, entry.node()));
+  json::object body;
+  body["changes"] = std::move(changes);
+  body["cursor"] = page.cursor;
+  body["more"] = page.more;
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> search_names(const Service& service, Request& request) {
+  CO_TRY(const std::string typed, request.required("q"));
+  const std::string text(trim(typed));
+  if (text.empty() || text.size() > objects::kNameBytesMax || !is_valid_utf8(text)) {
+    co_return invalid("The parameter 'q' must be 1 to 255 bytes of UTF-8.");
+  }
+  CO_TRY(const auto query, request.page_query());
+  CO_TRY(const objects::EntryPage page, co_await service.layer.trees.search(request, text, query));
+  co_return co_await request.respond(entries_json(request, page));
+}
+
+task<Outcome<>> list_history(const Service& service, Request& request) {
+  CO_TRY(const auto ref, request.node_ref());
+  CO_TRY(const auto query, request.page_query());
+  CO_TRY(const objects::EntryPage page, co_await service.layer.trees.history(request, ref, query));
+  request.subject = page.subject.path();
+  if (page.subject.state().is_folder()) co_return invalid("Only a file has a history.");
+  json::array versions;
+  for (const objects::Entry& entry : page.entries) {
+    json::object version = entry_json(request.version_ids, entry);
+    version["current"] = entry.state().revision() == page.subject.state().revision();
+    versions.push_back(std::move(version));
+  }
+  json::object body;
+  body["versions"] = std::move(versions);
+  set_next(page, body);
+  co_return co_await request.respond(std::move(body));
+}
+
+}  // namespace gabion::gateway::disk

@@ -1,0 +1,106 @@
+// The routes of the trash, and rewinding.
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/disk/rendering.h"
+#include "gateway/disk/routes.h"
+#include "gateway/disk/timestamps.h"
+#include "gateway/files/rewind.h"
+#include "gateway/files/trash.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+std::string_view action_name(files::RewindPlan::Action action) {
+  switch (action) {
+    case files::RewindPlan::Action::restore: return "restore";
+    case files::RewindPlan::Action::revert: return "revert";
+    case files::RewindPlan::Action::move: return "move";
+    case files::RewindPlan::Action::remove: break;
+  }
+  return "delete";
+}
+
+json::object report_json(const files::RewindReport& report, bool preview) {
+  json::array changes, failures;
+  for (const files::RewindReport::Change& change : report.changes) {
+    json::object shown;
+    shown["action"] = action_name(change.action);
+    shown["kind"] = change.is_folder ? "folder" : "file";
+    shown["path"] = change.path;
+    if (!change.from.empty()) shown["from"] = change.from;
+    changes.push_back(std::move(shown));
+  }
+  for (const auto& [path, failure] : report.failures) {
+    json::object shown = error_json(failure);
+    shown["path"] = path;
+    failures.push_back(std::move(shown));
+  }
+  json::object body;
+  body["preview"] = preview;
+  body["total"] = report.total;
+  body["changes"] = std::move(changes);
+  body["failed"] = report.failed;
+  body["failures"] = std::move(failures);
+  body["undo"] = report.undo;
+  return body;
+}
+
+task<Outcome<std::string>> read_moment(const Service& service, const Request& request, const Fields& fields) {
+  CO_TRY(const auto time, fields.text("time"));
+  CO_TRY(auto cursor, fields.text("cursor"));
+  if (time.has_value() == cursor.has_value()) co_return invalid("Give either 'time' or 'cursor'.");
+  if (cursor) co_return *std::move(cursor);
+  const auto moment = parse_timestamp(*time);
+  if (!moment) co_return invalid("'time' must be an RFC 3339 time with its zone, such as 2026-03-01T14:30:00Z.");
+  co_return co_await service.layer.trees.cursor_at(request, moment);
+}
+
+}  // namespace
+
+task<Outcome<>> list_trash(const Service& service, Request& request) {
+  CO_TRY(const auto query, request.page_query());
+  CO_TRY(const objects::EntryPage page, co_await service.layer.trees.trash(request, query));
+  json::array entries;
+  for (const objects::Entry& entry : page.entries) {
+    json::object shown = entry_json(request.version_ids, entry);
+    shown["deleted_at"] = iso_date(entry.has_marker() ? entry.marker().modified_us() : entry.version().entry().ended_us());
+    shown["deletion"] = hex_encode(as_bytes(files::deletion_of(entry)));
+    entries.push_back(std::move(shown));
+  }
+  json::object body;
+  body["entries"] = std::move(entries);
+  set_next(page, body);
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> purge_trash(const Service& service, Request& request) {
+  const std::string* const path = request.parameter("path");
+  const std::string* const all = request.parameter("all");
+  if (path) request.subject = typed_path(*path);
+  if (all ? path != nullptr || *all != "true" : request.subject.empty()) {
+    co_return invalid("Give either the 'path' of an item of the trash, or 'all=true'.");
+  }
+  request.allow_early_response();
+  CO_TRY(const std::uint64_t erased, co_await files::purge(service.layer, request, request.subject));
+  json::object body;
+  body["erased"] = erased;
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> rewind_disk(const Service& service, Request& request) {
+  CO_TRY(const json::object body, co_await request.read_json());
+  const Fields fields(body);
+  const Outcome<> known = fields.allow_only({"node", "path", "time", "cursor", "preview"});
+  CO_CHECK(known);
+  files::RewindOptions options;
+  CO_TRY(options.folder, fields.node_ref());
+  CO_TRY(options.preview, fields.flag("preview"));
+  CO_TRY(options.cursor, co_await read_moment(service, request, fields));
+  request.subject = options.folder.path;
+  request.detail = options.preview ? "preview" : "";
+  request.allow_early_response();
+  CO_TRY(const files::RewindReport report, co_await files::rewind(service.layer, request, service.rewinds, options));
+  co_return co_await request.respond(report_json(report, options.preview));
+}
+
+}  // namespace gabion::gateway::disk

@@ -1,0 +1,148 @@
+#include "gateway/files/trash.h"
+
+#include "gateway/files/steps.h"
+#include "gateway/objects/versions.h"
+
+namespace gabion::gateway::files {
+namespace {
+
+// Restores what one deletion has removed from a folder. It goes on after a file that cannot be restored.
+struct Restoration {
+  const Layer& layer;
+  const Call& call;
+  std::string deletion;
+  Outcome<> result = {};  // the first failure
+
+  task<Outcome<>> folder(const Entry& entry) {
+    // A folder that was only implied comes back with its first file.
+    if (entry.state().deleted() && !entry.version().version_id().empty()) CO_CHECK(co_await revive(entry));
+    co_return co_await for_each_page(layer, call, entry, true, [this](const std::vector<Entry>& page) { return children(page); });
+  }
+
+  task<Outcome<>> revive(const Entry& entry) const {
+    objects::WriteOptions options;
+    options.attributes.mutable_entry()->set_node(entry.state().node());
+    const auto work = [&](const Call& step) -> task<Outcome<metadata::Version>> {
+      auto made = co_await put_folder(layer, step, entry.path(), options);
+      if (made || made.error().code != &objects::kNodeIdTaken) co_return made;
+      options.attributes.clear_entry();
+      co_return co_await put_folder(layer, step, entry.path(), options);
+    };
+    CO_CHECK(co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFolder", "PUT", {}, entry.path()), work));
+    co_return Outcome<>();
+  }
+
+  task<Outcome<>> children(const std::vector<Entry>& entries) {
+    std::vector<Entry> deleted;
+    for (const Entry& entry : entries) {
+      const bool is_ours = entry.state().deleted() && deletion_of(entry) == deletion;
+      if (entry.state().is_folder() && (is_ours || !entry.state().deleted())) CO_CHECK(co_await folder(entry));
+      if (!entry.state().is_folder() && is_ours) deleted.push_back(entry);
+    }
+    co_return co_await undelete(deleted);
+  }
+
+  task<Outcome<>> undelete(const std::vector<Entry>& files) {
+    if (files.empty()) co_return Outcome<>();
+    const auto work = [&](const Call& step) { return layer.trees.undelete(step, files); };
+    CO_TRY(const auto each, co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFiles", "PUT", {}), work));
+    for (std::size_t i = 0; i < each.size() && result; ++i) {
+      if (!each[i]) result = about(files[i].path(), each[i].error());
+    }
+    co_return Outcome<>();
+  }
+};
+
+// Erases the versions of deleted keys as a listing yields them. A marker goes after the versions that it hides.
+struct Purge {
+  const Layer& layer;
+  const Call& call;
+  std::vector<objects::Removal> due = {};
+  std::optional<objects::Removal> marker = {};  // of the key that is being listed
+  std::uint64_t erased = 0;
+
+  void add(const metadata::ListedVersion& version) {
+    if (version.current) end_key();
+    if (version.current ? !version.delete_marker : !marker || marker->object.key != version.key) return;
+    objects::Removal& removal = version.current ? marker.emplace() : due.emplace_back();
+    removal.object = objects::ObjectRef(version.key, objects::version_text(call.version_ids, version.version_id));
+    removal.purges = true;
+  }
+
+  void end_key() {
+    if (marker) due.push_back(*std::exchange(marker, std::nullopt));
+  }
+
+  task<Outcome<>> flush() {
+    const std::vector<objects::Removal> batch = std::exchange(due, {});
+    if (batch.empty()) co_return Outcome<>();
+    const objects::RemoveOptions options;
+    const auto work = [&](const Call& step) { return layer.objects.remove(step, batch, options); };
+    CO_TRY(const auto each, co_await run_step(layer, call, disk_of(call), objects::Step("DeleteObjects", "DELETE", {}), work));
+    for (std::size_t i = 0; i < each.size(); ++i) {
+      // A file that was restored meanwhile stays.
+      if (!each[i] && each[i].error().code != &objects::kChangedMeanwhile) co_return about(batch[i].object.key, each[i].error());
+      if (each[i] && *each[i] && !(*each[i])->delete_marker()) ++erased;
+    }
+    co_return Outcome<>();
+  }
+};
+
+}  // namespace
+
+const std::string& deletion_of(const Entry& entry) {
+  return (entry.has_marker() ? entry.marker() : entry.version()).entry().deletion();
+}
+
+task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion) {
+  const auto ref = objects::NodeRef::by_path(path);
+  const objects::PageQuery first({}, 1);
+  CO_TRY(const objects::EntryPage page, co_await layer.trees.children_with_deleted(call, ref, first));
+  const Entry& top = page.subject;
+  const bool is_folder = top.state().is_folder();
+  const bool is_gone =
+      top.state().deleted() && ((!is_folder && !top.has_marker()) || (deletion && *deletion != deletion_of(top)));
+  if (is_gone || top.path().empty()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
+  if (!top.state().deleted() && !(is_folder && deletion)) {
+    co_return Failure(objects::kNameTaken, "A file or folder exists at this path; earlier files of its name are in its history.");
+  }
+  Restoration restoration{layer, call, deletion.value_or(deletion_of(top))};
+  if (is_folder) {
+    CO_CHECK(co_await restoration.folder(top));
+  } else {
+    const std::vector<Entry> one(1, top);
+    CO_CHECK(co_await restoration.undelete(one));
+  }
+  CO_CHECK(restoration.result);
+  const auto restored = objects::NodeRef::by_path(top.path());
+  co_return co_await layer.trees.find(call, restored);
+}
+
+task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path) {
+  constexpr std::size_t kVersionsPerPage = 500;
+  if (!layer.objects.allows(call, "s3:DeleteObjectVersion", path.empty() ? "x" : path)) {
+    co_return Failure(s3::kAccessDenied, "Only a manager of the disk can erase what is in its trash.");
+  }
+  const auto ref = objects::NodeRef::by_path(path);
+  const objects::PageQuery first({}, 1);
+  CO_TRY(const objects::EntryPage top, co_await layer.trees.children_with_deleted(call, ref, first));
+  const bool is_folder = top.subject.state().is_folder();
+  metadata::ListVersionsRequest request;
+  request.prefix = top.subject.path();
+  if (!is_folder) request.before = request.prefix + '\x01';
+  request.limit = kVersionsPerPage;
+  Purge purging{layer, call};
+  for (bool more = true; more;) {
+    CO_CHECK(co_await keep_client_waiting(call));
+    CO_TRY(metadata::VersionPage page, co_await layer.objects.list_versions(call, request));
+    for (const metadata::ListedVersion& version : page.versions) purging.add(version);
+    more = page.truncated;
+    if (!more) purging.end_key();
+    CO_CHECK(co_await purging.flush());
+    request.key_marker = std::move(page.next_key_marker);
+    request.version_marker = std::move(page.next_version_marker);
+  }
+  co_return purging.erased;
+}
+
+}  // namespace gabion::gateway::files

@@ -1,0 +1,142 @@
+// Moving and undeleting the nodes of a disk.
+#include "gateway/objects/disks/rules.h"
+#include "gateway/objects/rules/access.h"
+#include "gateway/objects/rules/catalog.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+constexpr int kMoveAttempts = 8;  // while other callers change either name
+
+task<Outcome<>> authorize_node(const Backend& backend, const Call& call, std::string_view action, const std::string& path) {
+  if (path.ends_with('/')) co_return authorize_below(backend, call, call.bucket, action, path);
+  const KeyActions actions{action};
+  const VersionId current;
+  CO_CHECK(co_await admit_to_key(backend, call, call.bucket, actions, path, current));
+  co_return Outcome<>();
+}
+
+task<Outcome<>> authorize_move(const Backend& backend, const Call& call, const Move& move) {
+  CO_CHECK(check_path(move.from));
+  CO_CHECK(check_path(move.to));
+  const bool is_folder = move.from.ends_with('/');
+  if (is_folder != move.to.ends_with('/')) co_return Failure(kInvalidName, "Both paths of a move end with '/', or neither does.");
+  CO_CHECK(co_await authorize_node(backend, call, "s3:GetObject", move.from));
+  CO_CHECK(co_await authorize_node(backend, call, "s3:DeleteObject", move.from));
+  CO_CHECK(co_await authorize_node(backend, call, "s3:PutObject", move.to));
+  // The history moves too, so the caller must not gain the right to read or erase it.
+  const std::string arrived = is_folder ? move.to + "x" : move.to;
+  for (const std::string_view action : {"s3:GetObjectVersion", "s3:DeleteObjectVersion"}) {
+    if (authorize(backend, call, call.bucket, action, arrived))
+      CO_CHECK(co_await authorize_node(backend, call, action, move.from));
+  }
+  if (move.from == move.to) co_return Failure(kNameTaken, "The file or folder has this name already.");
+  if (is_folder && move.to.starts_with(move.from)) co_return Failure(kMoveIntoItself);
+  co_return Outcome<>();
+}
+
+task<Outcome<metadata::Version>> commit_move(const Backend& backend, const Call& call, const Move& move, std::string token) {
+  metadata::Command command;
+  command.set_token(std::move(token));
+  set_origin(call, metadata::CAUSE_COPY, command);
+  metadata::MoveNode& node = *command.mutable_move_node();
+  node.set_bucket(call.bucket.record.id());
+  node.set_source(move.from);
+  node.set_key(move.to);
+  *node.mutable_source_conditions() = move.source;
+  *node.mutable_conditions() = move.target;
+  node.set_keeps_folder(move.keeps_folder);
+  const Subject subject{move.from};
+  CO_TRY(auto result, co_await commit(backend, call, std::move(command), subject));
+  co_return std::move(*result.mutable_version());
+}
+
+// Makes the move conditional on what the dialect has checked.
+task<Outcome<>> pin_rename(const Backend& backend, const Call& call, const RenameOptions& options, Move& move) {
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_FIND);
+  request.set_path(move.from);
+  const auto found = co_await backend.metadata.tree(call.context, std::move(request));
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  if (!found || found->subject().path() != move.from) {
+    CO_CHECK(authorize_absence(backend, call, call.bucket, move.from));
+    co_return no_such_key(move.from);
+  }
+  if (options.check_source) CO_CHECK(options.check_source(found->subject().version()));
+  move.source.set_if_sequence(found->subject().state().revision());
+  move.target = options.conditions.value_or(metadata::Preconditions());
+  if (!options.check_replaced || move.to.ends_with('/')) co_return Outcome<>();
+  CO_TRY(const auto replaced, co_await current_version(backend, call, move.to));
+  move.target.set_if_sequence(replaced ? replaced->sequence() : 0);
+  co_return options.check_replaced(replaced ? &*replaced : nullptr);
+}
+
+task<Outcome<metadata::Version>> rename_once(const Backend& backend, const Call& call, const RenameOptions& options, Move move,
+                                             const std::string& token) {
+  CO_CHECK(co_await pin_rename(backend, call, options, move));
+  co_return co_await commit_move(backend, call, move, token.empty() ? std::string() : stored_token(call, token));
+}
+
+}  // namespace
+
+task<Outcome<metadata::Version>> rename_on_disk(const Backend& backend, const Call& call, const std::string& from,
+                                                const std::string& to, const RenameOptions& options) {
+  Move move;
+  move.from = from;
+  move.to = to;
+  CO_CHECK(co_await authorize_move(backend, call, move));
+  const std::string token = options.token.empty() ? std::string() : options.token + '\0' + to + options.parameters;
+  for (int attempt = 1;; ++attempt) {
+    auto renamed = co_await rename_once(backend, call, options, move, token);
+    if (renamed) co_return renamed;
+    CO_TRY(auto earlier, co_await find_token(backend, call, token));
+    if (earlier) co_return *std::move(earlier);
+    if (renamed.error().code != &kStaleRevision) co_return renamed;
+    if (attempt == kMoveAttempts) co_return Failure(kChangedMeanwhile);
+  }
+}
+
+task<Outcome<metadata::Version>> Trees::move(const Call& call, const Move& move) const {
+  CO_CHECK(co_await authorize_move(backend_, call, move));
+  auto moved = co_await commit_move(backend_, call, move, std::string());
+  if (!moved && moved.error().code == &s3::kPreconditionFailed && move.target.if_none_match_any()) co_return Failure(kNameTaken);
+  co_return moved;
+}
+
+task<Outcome<std::vector<Outcome<>>>> Trees::undelete(const Call& call, const std::vector<Entry>& files) const {
+  std::vector<Outcome<>> out(files.size());
+  std::vector<std::size_t> sent;
+  metadata::Command command;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    for (const std::string_view action : {"s3:GetObjectVersion", "s3:PutObject"}) {
+      if (out[i]) out[i] = authorize_tagged(backend_, call, call.bucket, action, files[i].path(), files[i].version().tags());
+    }
+    if (!out[i]) continue;
+    metadata::DeleteObject& removal = *command.mutable_delete_objects()->add_objects();
+    removal.set_bucket(call.bucket.record.id());
+    removal.set_key(files[i].path());
+    removal.set_version_id(files[i].marker().version_id());
+    removal.mutable_conditions()->set_if_sequence(files[i].marker().sequence());
+    removal.set_undeletes(true);
+    sent.push_back(i);
+  }
+  if (!sent.empty()) {
+    set_origin(call, metadata::CAUSE_PLAIN, command);
+    CO_TRY(const auto result, co_await commit(backend_, call, std::move(command)));
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+      const metadata::CommandResult& each = result.each(static_cast<int>(i));
+      if (each.outcome() == metadata::APPLIED) continue;
+      out[sent[i]] = each.outcome() == metadata::STALE ? Failure(kNodeMoved, "The file is no longer in the trash at this path.")
+                                                       : refusal(call, each);
+    }
+  }
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    call.state.items.push_back({files[i].path(), out[i] ? std::string_view() : out[i].error().code->name});
+  }
+  co_return out;
+}
+
+task<Outcome<std::optional<metadata::Version>>> Trees::find_result(const Call& call) const {
+  return find_token(backend_, call, call.token);
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,71 @@
+// The change feed of a disk. A cursor is an encrypted sequence and a tag that binds it to the cluster and the bucket, so it
+// reveals nothing of other tenants' activity, and a restored cluster or a recreated disk refuses it.
+#include <algorithm>
+
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "gateway/objects/change_watcher.h"
+#include "gateway/objects/disks/rules.h"
+#include "gateway/objects/inner_call.h"
+#include "gateway/objects/rules/catalog.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& cursor, std::size_t limit) {
+  const auto after = parse_revision(call.version_ids, std::string_view(cursor).substr(0, cursor.find('.')));
+  if (!after) co_return Failure(kForeignCursor);
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_CHANGES);
+  request.mutable_after()->set_number(*after);
+  request.set_limit(static_cast<std::uint32_t>(std::min(limit, kEntriesPerPageMax)));
+  CO_TRY(auto page, answered(call, co_await backend.metadata.tree(call.context, std::move(request))));
+  // A cursor beyond the head is from a history that the cluster no longer has.
+  if (!equal_in_constant_time(cursor, cursor_text(call, page, *after)) || *after > page.head()) co_return Failure(kForeignCursor);
+  if (*after < page.trimmed()) co_return Failure(kCursorExpired);
+  ChangePage out;
+  out.cursor = cursor_text(call, page, page.next().number());
+  out.more = page.next().number() < page.head();
+  out.changes.reserve(static_cast<std::size_t>(page.changes_size()));
+  for (metadata::JournalEntry& entry : *page.mutable_changes()) out.changes.push_back(std::move(entry));
+  co_return out;
+}
+
+}  // namespace
+
+std::string cursor_text(const Call& call, const metadata::TreePage& page, std::uint64_t sequence) {
+  constexpr std::size_t kTagBytes = 12;
+  const std::string position = revision_text(call.version_ids, sequence);
+  const std::string tag = hmac_sha256(revision_text(call.version_ids, call.bucket.record.id()), page.cluster() + position);
+  return position + "." + hex_encode(as_bytes(tag.substr(0, kTagBytes)));
+}
+
+task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait) const {
+  CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
+  ChangeWatcher* const watcher = backend_.companions.watcher;
+  if (watcher == nullptr || wait == Duration::zero()) co_return co_await read_changes(backend_, call, cursor, limit);
+  const TimePoint until = backend_.clock.now() + wait;
+  ChangeWatcher::Watch watch = watcher->watch(call.bucket.record.id());
+  CO_TRY(ChangePage page, co_await read_changes(backend_, call, cursor, limit));
+  const Standby standby(call);
+  while (page.changes.empty() && !page.more) {
+    const bool may_have_changed = co_await watch.wait(until);
+    if (!may_have_changed) break;
+    const std::string reached = std::move(page.cursor);
+    CO_TRY(page, co_await read_changes(backend_, call, reached, limit));
+  }
+  co_return page;
+}
+
+task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<WallMicros> moment) const {
+  CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_MOMENT);
+  request.set_time_us(moment.value_or(UINT64_MAX));
+  const auto page = co_await backend_.metadata.tree(call.context, std::move(request));
+  if (!page && page.error().code == Errc::not_found) {
+    co_return Failure(kCursorExpired, "The changes since this moment are no longer kept.");
+  }
+  if (!page) co_return failure(call, page.error());
+  co_return cursor_text(call, *page, page->next().number());
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,142 @@
+// The operations of Trees that read files and folders. A node id says nothing about rights, so what a read finds is authorized
+// by the path that it had in the same snapshot.
+#include <algorithm>
+
+#include "common/encoding.h"
+#include "gateway/objects/disks/rules.h"
+#include "gateway/objects/rules/access.h"
+#include "gateway/objects/rules/catalog.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+constexpr std::string_view kList = "s3:ListBucket";
+constexpr std::string_view kListVersions = "s3:ListBucketVersions";
+constexpr Duration kScanPatience = std::chrono::seconds(2);  // for a page to fill
+
+Outcome<> set_page(const Call& call, const PageQuery& query, metadata::TreeRequest& request) {
+  request.set_limit(static_cast<std::uint32_t>(std::min(query.limit, kEntriesPerPageMax)));
+  if (query.token.empty()) return {};
+  const std::size_t dot = query.token.find('.');
+  const auto number = parse_revision(call.version_ids, std::string_view(query.token).substr(0, dot));
+  const auto text = dot == std::string::npos ? std::nullopt : hex_decode(std::string_view(query.token).substr(dot + 1));
+  if (!number || !text) return Failure(s3::kInvalidArgument, "The page token is not one that this server gave out.");
+  request.mutable_after()->set_number(*number);
+  request.mutable_after()->set_text(*text);
+  return {};
+}
+
+void add_page(const Call& call, metadata::TreePage& page, EntryPage& out) {
+  out.subject.Swap(page.mutable_subject());
+  out.entries.reserve(out.entries.size() + static_cast<std::size_t>(page.entries_size()));
+  for (Entry& entry : *page.mutable_entries()) out.entries.push_back(std::move(entry));
+  out.next.clear();
+  if (!page.has_next()) return;
+  out.next = revision_text(call.version_ids, page.next().number()) + "." + hex_encode(as_bytes(page.next().text()));
+}
+
+bool may_list(const Backend& backend, const Call& call, std::string_view action, const std::string& path) {
+  const StatedFact prefix(call, "s3:prefix", path);
+  const StatedFact delimiter(call, "s3:delimiter", "/");
+  return require_of_bucket(backend, call, action).has_value();
+}
+
+// A refusal names no path, and is the same whether or not the node exists.
+task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& call, const NodeRef& ref,
+                                            metadata::TreeRequest request, std::string_view action) {
+  const bool only_finds = request.read() == metadata::TREE_FIND;
+  if (ref.node) request.set_node(*ref.node);
+  request.set_path(ref.path);
+  auto page = co_await backend.metadata.tree(call.context, std::move(request));
+  if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
+  if (!page) {
+    const bool may_know =
+        ref.node ? require_whole_disk(backend, call, action).has_value() : may_list(backend, call, action, ref.path);
+    co_return may_know ? Failure(s3::kNoSuchKey, "The file or folder does not exist.") : Failure(s3::kAccessDenied);
+  }
+  const Entry& found = page->subject();
+  const bool is_allowed = may_list(backend, call, action, found.path()) ||
+                          (only_finds && !found.path().empty() &&
+                           authorize_tagged(backend, call, call.bucket, "s3:GetObject", found.path(), found.version().tags()));
+  if (!is_allowed) co_return Failure(s3::kAccessDenied);
+  co_return *std::move(page);
+}
+
+task<Outcome<EntryPage>> page_of_node(const Backend& backend, const Call& call, const NodeRef& ref, const PageQuery& query,
+                                      metadata::TreeRead read, std::string_view action) {
+  metadata::TreeRequest request = tree_request(call.bucket.record, read);
+  CO_CHECK(set_page(call, query, request));
+  CO_TRY(auto page, co_await read_node(backend, call, ref, std::move(request), action));
+  EntryPage out;
+  add_page(call, page, out);
+  co_return out;
+}
+
+// The metadata looks at a bounded number of rows for each read.
+task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, metadata::TreeRequest request,
+                                   const PageQuery& query, std::string_view action) {
+  CO_CHECK(require_whole_disk(backend, call, action));
+  CO_CHECK(set_page(call, query, request));
+  const TimePoint until = backend.clock.now() + kScanPatience;
+  EntryPage out;
+  for (;;) {
+    CO_TRY(auto page, answered(call, co_await backend.metadata.tree(call.context, request)));
+    const auto found = static_cast<std::uint32_t>(page.entries_size());
+    add_page(call, page, out);
+    if (!page.has_next() || found >= request.limit() || backend.clock.now() >= until) co_return out;
+    request.set_limit(request.limit() - found);
+    *request.mutable_after() = page.next();
+  }
+}
+
+}  // namespace
+
+task<Outcome<Entry>> Trees::find(const Call& call, const NodeRef& ref) const {
+  CO_TRY(auto page, co_await read_node(backend_, call, ref, tree_request(call.bucket.record, metadata::TREE_FIND), kList));
+  co_return std::move(*page.mutable_subject());
+}
+
+task<Outcome<EntryPage>> Trees::children(const Call& call, const NodeRef& folder, const PageQuery& query) const {
+  return page_of_node(backend_, call, folder, query, metadata::TREE_CHILDREN, kList);
+}
+
+task<Outcome<EntryPage>> Trees::children_with_deleted(const Call& call, const NodeRef& folder, const PageQuery& query) const {
+  return page_of_node(backend_, call, folder, query, metadata::TREE_DELETED, kListVersions);
+}
+
+task<Outcome<EntryPage>> Trees::history(const Call& call, const NodeRef& file, const PageQuery& query) const {
+  return page_of_node(backend_, call, file, query, metadata::TREE_HISTORY, kListVersions);
+}
+
+task<Outcome<EntryPage>> Trees::nodes(const Call& call, const PageQuery& query) const {
+  CO_CHECK(require_whole_disk(backend_, call, kList));
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_NODES);
+  CO_CHECK(set_page(call, query, request));
+  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+  EntryPage out;
+  add_page(call, page, out);
+  out.cursor = cursor_text(call, page, page.head());
+  co_return out;
+}
+
+task<Outcome<EntryPage>> Trees::search(const Call& call, const std::string& text, const PageQuery& query) const {
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_SEARCH);
+  request.set_text(text);
+  return scan_disk(backend_, call, std::move(request), query, kList);
+}
+
+task<Outcome<EntryPage>> Trees::trash(const Call& call, const PageQuery& query) const {
+  return scan_disk(backend_, call, tree_request(call.bucket.record, metadata::TREE_TRASH), query, kListVersions);
+}
+
+task<Outcome<std::optional<Entry>>> Trees::find_content(const Call& call, const metadata::NodeState& state) const {
+  CO_CHECK(require_whole_disk(backend_, call, kListVersions));
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_CONTENT);
+  *request.mutable_state() = state;
+  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+  std::optional<Entry> out;
+  if (page.entries_size() != 0) out = std::move(*page.mutable_entries(0));
+  co_return out;
+}
+
+}  // namespace gabion::gateway::objects

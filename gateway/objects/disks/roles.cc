@@ -1,0 +1,63 @@
+#include "gateway/objects/disks/roles.h"
+
+#include <algorithm>
+
+namespace gabion::gateway::objects {
+namespace {
+
+struct RoleAction {
+  std::string_view action;
+  Role least;
+};
+
+constexpr RoleAction kRoleActions[] = {
+    {"s3:GetObject", ROLE_READER},
+    {"s3:PutObject", ROLE_EDITOR},
+    {"s3:ListBucket", ROLE_READER},
+    {"s3:ListBucketVersions", ROLE_READER},
+    {"s3:GetBucketLocation", ROLE_READER},
+    {"s3:GetBucketVersioning", ROLE_READER},
+    {"s3:GetObjectVersion", ROLE_READER},
+    {"s3:GetObjectAttributes", ROLE_READER},
+    {"s3:GetObjectVersionAttributes", ROLE_READER},
+    {"s3:GetObjectTagging", ROLE_READER},
+    {"s3:GetObjectVersionTagging", ROLE_READER},
+    {"s3:DeleteObject", ROLE_EDITOR},
+    {"s3:PutObjectTagging", ROLE_EDITOR},
+    {"s3:DeleteObjectTagging", ROLE_EDITOR},
+    {"s3:AbortMultipartUpload", ROLE_EDITOR},
+    {"s3:ListMultipartUploadParts", ROLE_EDITOR},
+    {"s3:ListBucketMultipartUploads", ROLE_EDITOR},
+    {"s3:DeleteObjectVersion", ROLE_MANAGER},
+    {"s3:GetBucketAcl", ROLE_MANAGER},
+    {"s3:PutBucketAcl", ROLE_MANAGER},
+    {"s3:GetLifecycleConfiguration", ROLE_MANAGER},
+    {"s3:PutLifecycleConfiguration", ROLE_MANAGER},
+};
+
+}  // namespace
+
+std::shared_ptr<const Members> decode_members(std::string_view text) {
+  auto out = std::make_shared<Members>();
+  if (!out->ParseFromArray(text.data(), static_cast<int>(text.size()))) out->Clear();
+  return out;
+}
+
+Role member_role(const KnownBucket& disk, const iam::Identity& who) {
+  if (who.tenant != disk.record.owner() || who.id.empty()) return ROLE_NONE;
+  if (who.id == disk.record.home_of()) return ROLE_MANAGER;
+  Role role = ROLE_NONE;
+  if (!disk.members) return role;
+  for (const Member& member : disk.members->members()) {
+    const bool applies = member.id() == who.id || std::ranges::find(who.groups, member.id()) != who.groups.end();
+    if (applies && Role_IsValid(member.role())) role = std::max(role, member.role());
+  }
+  return role;
+}
+
+bool is_granted_by(Role role, std::string_view action) {
+  const auto* const found = std::ranges::find(kRoleActions, action, &RoleAction::action);
+  return found != std::end(kRoleActions) && role >= found->least;
+}
+
+}  // namespace gabion::gateway::objects

@@ -1,0 +1,118 @@
+// The operations of Disks on the members and the retention of one disk.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "gateway/objects/disks/retention.h"
+#include "gateway/objects/rules/access.h"
+#include "gateway/objects/rules/catalog.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+constexpr int kEditAttempts = 32;  // while other callers change the same document
+constexpr int kMembersMax = 1000;
+constexpr std::uint32_t kHistoryDaysMax = 36'500;
+constexpr std::uint32_t kAbandonedUploadDays = 30;
+constexpr std::string_view kHistoryRule = "disk-history";
+
+bool expires_all_history(const upkeep::Rule& rule) {
+  const upkeep::Filter& filter = rule.filter();
+  return rule.enabled() && rule.noncurrent_days() != 0 && filter.prefix().empty() && filter.tags().empty() &&
+         !filter.has_larger_than() && !filter.has_smaller_than();
+}
+
+// Returns its revision; 0 if the disk has none.
+template <class Content>
+task<Outcome<std::uint64_t>> read_setting(const Backend& backend, const Call& call, metadata::DocumentKind kind, Content& out) {
+  const auto found = co_await backend.metadata.document(call.context, call.bucket.record.id(), kind);
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  if (found && !out.ParseFromString(found->content()))
+    co_return failure(call, Error(Errc::corrupt, "a disk's setting is damaged"));
+  co_return found ? found->revision() : 0;
+}
+
+template <class Content>
+task<Outcome<>> edit_setting(const Backend& backend, const Call& call, metadata::DocumentKind kind,
+                             std::function<Outcome<>(Content&)> edit) {
+  for (int attempt = 1;; ++attempt) {
+    Content content;
+    CO_TRY(const std::uint64_t revision, co_await read_setting(backend, call, kind, content));
+    CO_CHECK(edit(content));
+    metadata::Command command;
+    metadata::SetDocument& document = *command.mutable_set_document();
+    document.set_bucket(call.bucket.record.id());
+    document.set_kind(kind);
+    document.set_content(content.SerializeAsString());
+    document.set_revision(revision);
+    const auto written = co_await commit(backend, call, std::move(command));
+    if (written) co_return Outcome<>();
+    if (written.error().code != &kChangedMeanwhile || attempt == kEditAttempts) co_return written.error();
+  }
+}
+
+}  // namespace
+
+Outcome<> check_history_days(std::uint32_t days) {
+  if (days >= 1 && days <= kHistoryDaysMax) return {};
+  return Failure(s3::kInvalidArgument, fmt::format("History is kept for 1 to {} days.", kHistoryDaysMax));
+}
+
+upkeep::Rules with_history_days(upkeep::Rules rules, std::uint32_t days) {
+  auto& all = *rules.mutable_rules();
+  if (std::ranges::none_of(all, expires_all_history)) {
+    const auto named = std::ranges::find(all, kHistoryRule, &upkeep::Rule::id);
+    upkeep::Rule& rule = named != all.end() ? *named : *all.Add();
+    rule.Clear();
+    rule.set_id(std::string(kHistoryRule));
+    rule.set_enabled(true);
+    rule.set_noncurrent_days(days);
+    rule.set_expire_lone_marker(true);
+    rule.set_abort_days(kAbandonedUploadDays);
+  }
+  for (upkeep::Rule& rule : all) {
+    if (expires_all_history(rule)) rule.set_noncurrent_days(days);
+  }
+  return rules;
+}
+
+task<Outcome<Members>> Disks::members(const Call& call) const {
+  CO_CHECK(require_of_bucket(backend_, call, "s3:GetBucketAcl"));
+  Members out;
+  CO_CHECK(co_await read_setting(backend_, call, metadata::DOCUMENT_MEMBERS, out));
+  co_return out;
+}
+
+task<Outcome<>> Disks::change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const {
+  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketAcl"));
+  const auto bounded = [&edit](Members& members) -> Outcome<> {
+    TRY_OK(edit(members));
+    if (members.members_size() <= kMembersMax) return {};
+    return Failure(s3::kInvalidRequest, fmt::format("A disk has at most {} members. Share it with a group.", kMembersMax));
+  };
+  co_return co_await edit_setting<Members>(backend_, call, metadata::DOCUMENT_MEMBERS, bounded);
+}
+
+task<Outcome<std::optional<std::uint32_t>>> Disks::history_days(const Call& call) const {
+  CO_CHECK(require_of_bucket(backend_, call, "s3:ListBucket"));
+  upkeep::Rules rules;
+  CO_CHECK(co_await read_setting(backend_, call, metadata::DOCUMENT_LIFECYCLE, rules));
+  std::optional<std::uint32_t> least;
+  for (const upkeep::Rule& rule : rules.rules()) {
+    if (expires_all_history(rule)) least = std::min(least.value_or(UINT32_MAX), rule.noncurrent_days());
+  }
+  co_return least;
+}
+
+task<Outcome<>> Disks::set_history_days(const Call& call, std::uint32_t days) const {
+  CO_CHECK(require_of_bucket(backend_, call, "s3:PutLifecycleConfiguration"));
+  CO_CHECK(check_history_days(days));
+  if (call.bucket.record.mfa_delete()) co_return Failure(s3::kInvalidRequest, "With MFA delete, history does not expire.");
+  const auto edit = [days](upkeep::Rules& rules) -> Outcome<> {
+    rules = with_history_days(std::move(rules), days);
+    return {};
+  };
+  co_return co_await edit_setting<upkeep::Rules>(backend_, call, metadata::DOCUMENT_LIFECYCLE, edit);
+}
+
+}  // namespace gabion::gateway::objects
