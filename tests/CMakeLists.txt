@@ -38,7 +38,11 @@ function(gabion_test_code name pch)
   if(pch STREQUAL "unit_pch")
     target_compile_options(${name} PRIVATE -O0)
   endif()
-  if(GABION_SANITIZE)
+  if(GABION_SANITIZE STREQUAL "thread")
+    # Atomic operations stay instrumented. The linker may take an inline function, such as the release of a shared_ptr, from a
+    # test for the whole program, and ThreadSanitizer reports races wherever it misses the synchronisation in it.
+    target_compile_options(${name} PRIVATE -O0 -fno-sanitize-thread-memory-access)
+  elseif(GABION_SANITIZE)
     target_compile_options(${name} PRIVATE -O0 -fno-sanitize=all -fno-sanitize=fuzzer-no-link)
   endif()
   if(GABION_PCH AND name STREQUAL pch)
