@@ -21,9 +21,7 @@ std::string etag_of(const std::optional<objects::Entry>& entry) {
   return entry && !entry->version().etag().empty() && !entry->state().is_folder() ? objects::etag_text(entry->version()) : "";
 }
 
-WallMicros last_modified(const metadata::Version& version) {
-  return modification_time(version, stored_properties(version)) / kSecondUs * kSecondUs;
-}
+WallMicros last_modified(const metadata::Version& version) { return modification_time(version) / kSecondUs * kSecondUs; }
 
 // Clients set modification times, also into the past, so the time of the write counts unless the date is the one that GET shows.
 bool changed_since(const metadata::Version& version, WallMicros date) {

@@ -41,7 +41,7 @@ Outcome<std::optional<objects::ByteRange>> wanted_range(Request& request, const 
 
 void set_validators(Request& request, const metadata::Version& version) {
   request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(version)));
-  request.exchange.set_header("Last-Modified", http_date(modification_time(version, stored_properties(version))));
+  request.exchange.set_header("Last-Modified", http_date(modification_time(version)));
 }
 
 task<Outcome<>> send_file(const Service& service, Request& request, objects::OpenObject& object) {

@@ -54,9 +54,7 @@ task<Outcome<bool>> create_locked_file(const Service& service, const Request& re
   file.options.conditions.emplace().set_if_none_match_any(true);
   file.options.conditions->set_if_parent(std::move(parent));
   const auto stored = co_await files::store_file(service.layer, request, &no_bytes, std::move(file));
-  if (stored || stored.error().code == &s3::kPreconditionFailed || stored.error().code == &objects::kNameTaken) {
-    co_return stored.has_value();
-  }
+  if (stored || stored.error().code == &objects::kNameTaken) co_return stored.has_value();
   const Locks::Edit undo = [&](LockTable& table) {
     table.remove(lock.token());
     return Outcome<>();

@@ -14,8 +14,6 @@
 namespace gabion::gateway::webdav {
 namespace {
 
-constexpr std::string_view kWindowsSpace = "urn:schemas-microsoft-com:";
-constexpr std::string_view kWindowsModified = "Win32LastModifiedTime";
 constexpr std::string_view kSupportedLocks =
     "<D:lockentry><D:lockscope><D:exclusive/></D:lockscope><D:locktype><D:write/></D:locktype></D:lockentry>"
     "<D:lockentry><D:lockscope><D:shared/></D:lockscope><D:locktype><D:write/></D:locktype></D:lockentry>";
@@ -54,6 +52,10 @@ std::string live_element(std::string_view name, std::string_view value) {
   return value.empty() ? fmt::format("<D:{}/>", name) : fmt::format("<D:{0}>{1}</D:{0}>", name, value);
 }
 
+bool is_windows_time(const XmlName& name) {
+  return name.space == "urn:schemas-microsoft-com:" && name.local == "Win32LastModifiedTime";
+}
+
 auto is_named(const XmlName& name) {
   return [&name](const DeadProperty& each) { return each.space() == name.space && each.name() == name.local; };
 }
@@ -64,6 +66,8 @@ std::string property_element(const Description& subject, const XmlName& name) {
     const LiveValue value = live->value(subject);
     return value ? live_element(live->name, *value) : std::string();
   }
+  if (is_windows_time(name))
+    return fmt::format(R"(<Z:{0} xmlns:Z="{1}">{2}</Z:{0}>)", name.local, name.space, http_date(subject.modified));
   const auto dead = std::ranges::find_if(subject.stored.properties(), is_named(name));
   return dead == subject.stored.properties().end() ? std::string() : dead->markup();
 }
@@ -94,28 +98,24 @@ void append_propstat(std::string& out, std::string_view properties, std::string_
   out += "</D:propstat>";
 }
 
-void remove_property(StoredProperties& from, const XmlName& name) {
-  auto& properties = *from.mutable_properties();
-  properties.erase(std::remove_if(properties.begin(), properties.end(), is_named(name)), properties.end());
-}
-
-WallMicros micros_since_1970(std::int64_t nanos) { return static_cast<WallMicros>(std::max<std::int64_t>(nanos, 0)) / 1000; }
-
 // Returns the property's status.
-std::string_view apply_update(StoredProperties& to, const PropertyUpdate& update) {
+std::string_view apply_update(StoredProperties& to, const PropertyUpdate& update, std::optional<std::int64_t>& mtime_ns) {
   if (find_live(update.name) != nullptr) return kStatusProtected;
-  remove_property(to, update.name);
+  auto& properties = *to.mutable_properties();
+  properties.erase(std::remove_if(properties.begin(), properties.end(), is_named(update.name)), properties.end());
   if (update.markup.empty()) return kStatusOk;
   // Clients of ownCloud set the time this way. It is no property that can be read.
   if (update.name.is_dav("lastmodified")) {
-    const auto nanos = parse_unix_time(update.text);
-    if (nanos) to.set_modified_us(micros_since_1970(*nanos));
-    return nanos ? kStatusOk : kStatusBadValue;
+    mtime_ns = parse_unix_time(update.text);
+    return mtime_ns ? kStatusOk : kStatusBadValue;
   }
-  // Windows fails the whole copy if this is refused, so a time before 1970 is stored and has no other effect.
-  if (update.name.space == kWindowsSpace && update.name.local == kWindowsModified) {
-    if (const auto time = parse_http_date(trim(update.text))) to.set_modified_us(*time);
+  // Windows sends this after each upload, and a refusal would fail the copy. So a time that cannot be kept has no effect.
+  if (is_windows_time(update.name)) {
+    const auto time = parse_http_date(trim(update.text));
+    if (time && *time < INT64_MAX / 1000) mtime_ns = static_cast<std::int64_t>(*time) * 1000;
+    return kStatusOk;
   }
+
   DeadProperty& added = *to.add_properties();
   added.set_space(update.name.space);
   added.set_name(update.name.local);
@@ -142,15 +142,9 @@ void set_stored_properties(metadata::Version& version, const StoredProperties& p
   header.set_value(properties.SerializeAsString());
 }
 
-StoredProperties without_modification_time(StoredProperties properties) {
-  properties.clear_modified_us();
-  remove_property(properties, {std::string(kWindowsSpace), std::string(kWindowsModified)});
-  return properties;
-}
-
-WallMicros modification_time(const metadata::Version& version, const StoredProperties& properties) {
-  if (properties.has_modified_us()) return properties.modified_us();
-  return version.entry().has_mtime_ns() ? micros_since_1970(version.entry().mtime_ns()) : version.modified_us();
+WallMicros modification_time(const metadata::Version& version) {
+  if (!version.entry().has_mtime_ns()) return version.modified_us();
+  return static_cast<WallMicros>(std::max<std::int64_t>(version.entry().mtime_ns(), 0)) / 1000;
 }
 
 std::string_view content_type_of(const metadata::Version& version) {
@@ -173,18 +167,18 @@ void append_description(std::string& out, const Description& subject, const Prop
 }
 
 Patched patch_properties(StoredProperties* properties, const std::vector<PropertyUpdate>& updates, std::string_view href) {
+  Patched out;
   StoredProperties changed = properties ? *properties : StoredProperties();
   std::map<XmlName, std::string_view> statuses;
   for (const PropertyUpdate& update : updates) {
     std::string_view& status = statuses.try_emplace(update.name, kStatusOk).first->second;
-    if (status == kStatusOk) status = properties ? apply_update(changed, update) : kStatusProtected;
+    if (status == kStatusOk) status = properties ? apply_update(changed, update, out.mtime_ns) : kStatusProtected;
   }
   if (changed.ByteSizeLong() > kPropertiesBytesMax) {
     for (const PropertyUpdate& update : updates) {
       if (!update.markup.empty() && statuses[update.name] == kStatusOk) statuses[update.name] = kStatusFull;
     }
   }
-  Patched out;
   out.applied = properties && std::ranges::all_of(statuses, [](const auto& each) { return each.second == kStatusOk; });
   std::map<std::string_view, std::string> names;  // by status
   for (const auto& [name, status] : statuses) {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,10 +23,8 @@ inline constexpr std::string_view kMultistatusEnd = "</D:multistatus>\n";
 
 StoredProperties stored_properties(const metadata::Version& version);
 void set_stored_properties(metadata::Version& version, const StoredProperties& properties);
-// What a file keeps when PUT replaces its content.
-StoredProperties without_modification_time(StoredProperties properties);
 // As a client reported it, or else the time of the write.
-WallMicros modification_time(const metadata::Version& version, const StoredProperties& properties);
+WallMicros modification_time(const metadata::Version& version);
 std::string_view content_type_of(const metadata::Version& version);
 
 // A file or folder as PROPFIND shows it.
@@ -43,12 +43,15 @@ struct Description {
 // Appends a DAV:response element.
 void append_description(std::string& out, const Description& subject, const PropertyQuery& query);
 
-// Applies all updates or none, and returns the DAV:response element. `properties` is nullptr where none can be stored.
 struct Patched {
   Patched() = default;
+
   bool applied = false;
-  std::string response;
+  std::optional<std::int64_t> mtime_ns;  // if an update sets it
+  std::string response;                  // the DAV:response element
 };
+
+// Applies all updates or none. `properties` is nullptr where none can be stored.
 Patched patch_properties(StoredProperties* properties, const std::vector<PropertyUpdate>& updates, std::string_view href);
 
 }  // namespace gabion::gateway::webdav

@@ -71,7 +71,7 @@ Description describe(const Resource& resource, const objects::Entry& entry, Wall
   out.name = path.empty() ? disk : entry.state().name();
   if (!is_folder) out.file = &entry.version();
   out.stored = stored_properties(entry.version());
-  out.modified = path.empty() ? resource.call.bucket.record.created_us() : modification_time(entry.version(), out.stored);
+  out.modified = path.empty() ? resource.call.bucket.record.created_us() : modification_time(entry.version());
   out.lockable = true;
   for (const Lock* lock : resource.locks.covering(path)) out.active_locks += active_lock(*lock, disk, now);
   return out;
@@ -129,7 +129,7 @@ task<Outcome<std::string>> patch_once(const Service& service, const Request& req
     CO_TRY(resource.entry, co_await find_entry(service, request, key));
     if (!resource.entry) co_return Failure(kNotFound);
   }
-  CO_CHECK(co_await save_properties(service, request, key, resource.entry->version(), properties));
+  CO_CHECK(co_await save_properties(service, request, key, resource.entry->version(), properties, patched.mtime_ns));
   co_return std::move(patched.response);
 }
 

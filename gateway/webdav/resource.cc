@@ -48,7 +48,7 @@ task<Outcome<>> authorize(const Service& service, const objects::Call& call, std
 }
 
 task<Outcome<>> save_properties(const Service& service, const objects::Call& call, std::string key, metadata::Version version,
-                                const StoredProperties& properties) {
+                                const StoredProperties& properties, std::optional<std::int64_t> mtime_ns) {
   set_stored_properties(version, properties);
   objects::Change change;
   change.seen = &version;
@@ -56,6 +56,7 @@ task<Outcome<>> save_properties(const Service& service, const objects::Call& cal
   *attributes.mutable_headers() = version.headers();
   *attributes.mutable_user_metadata() = version.user_metadata();
   attributes.set_delete_at_us(version.delete_at_us());
+  if (mtime_ns) attributes.set_mtime_ns(*mtime_ns);
   const objects::ObjectRef object(std::move(key));
   co_return co_await service.layer.objects.update(call, object, change);
 }

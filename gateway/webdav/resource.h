@@ -1,6 +1,7 @@
 // Resource is what a location held when it was looked up. It belongs to one task. References must outlive the tasks.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -37,7 +38,7 @@ task<Outcome<std::string>> find_parent(const Service& service, const Resource& r
 task<Outcome<>> authorize(const Service& service, const objects::Call& call, std::string_view action, std::string key);
 // Replaces the dead properties of a file or explicit folder. Fails if `version` is no longer the current one.
 task<Outcome<>> save_properties(const Service& service, const objects::Call& call, std::string key, metadata::Version version,
-                                const StoredProperties& properties);
+                                const StoredProperties& properties, std::optional<std::int64_t> mtime_ns = {});
 // After a deletion or move: ends the locks below the resource, and with `itself` its own. They expire if this fails.
 task<void> drop_locks(const Service& service, const Resource& resource, bool itself);
 

@@ -81,14 +81,17 @@ task<Outcome<>> put(const Service& service, Request& request) {
   CO_CHECK(check_locks(request, target, effect_of_put(target)));
   if (const auto revision = checked_revision(request, target)) conditions.set_if_sequence(*revision);
   if (target.entry) {
-    set_stored_properties(file.options.attributes, without_modification_time(stored_properties(target.entry->version())));
+    set_stored_properties(file.options.attributes, stored_properties(target.entry->version()));
   } else if (request.head.find("if-none-match")) {
     conditions.set_if_none_match_any(true);
   }
   const TimePoint now = service.layer.clock().now();
   CO_TRY(objects::ByteSource source, verified([&] { return read_upload(service, request, target, now); }, request.head));
-  CO_TRY(const auto version, co_await files::store_file(service.layer, request, std::move(source), std::move(file)));
-  request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(version)));
+  const bool must_be_new = conditions.if_none_match_any();
+  const auto version = co_await files::store_file(service.layer, request, std::move(source), std::move(file));
+  if (!version && must_be_new && version.error().code == &objects::kNameTaken) co_return Failure(s3::kPreconditionFailed);
+  CO_CHECK(version);
+  request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(*version)));
   if (request.head.find("x-oc-mtime")) request.exchange.set_header("X-OC-Mtime", "accepted");
   co_return co_await request.respond_empty(target.entry ? 204 : 201);
 }

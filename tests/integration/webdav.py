@@ -37,7 +37,8 @@ def setting(properties):
 
 
 def lockinfo(scope="exclusive", owner="me"):
-    return f'<lockinfo xmlns="DAV:"><lockscope><{scope}/></lockscope><locktype><write/></locktype><owner>{owner}</owner></lockinfo>'.encode()
+    content = f"<lockscope><{scope}/></lockscope><locktype><write/></locktype><owner>{owner}</owner>"
+    return f'<lockinfo xmlns="DAV:">{content}</lockinfo>'.encode()
 
 
 def statuses(response):
@@ -147,7 +148,7 @@ def transport(world, disk, dav):
         for method in ("OPTIONS", "DELETE"):
             check("access-control-allow-origin" not in dav.expect(403, method, "a", origin=origin).headers, "CORS is allowed")
     check("PROPFIND" in dav.expect(405, "POST", "a").headers["allow"], "a 405 without Allow")
-    check_equal(dav.send("GET", "a", host="photos.s3.test", authorization=None).error_code(), "NoSuchBucket", "a bucket's host")
+    check_equal(dav.send("GET", "a", host="photos.s3.test", authorization=None).error_code(), "AccessDenied", "a bucket's host")
     check_equal(sorted(disk.walk()), ["a", "b"], "the files")
 
 
@@ -199,7 +200,7 @@ def windows(world, disk, dav):
     check_equal(set(statuses(dav.expect(207, "PROPPATCH", "a.txt", times, If=held)).values()), {200}, "setting the time")
     check_equal(dav.properties("a.txt").findtext("{DAV:}getlastmodified"), DATE, "the time in a listing")
     check_equal(dav.expect(200, "HEAD", "a.txt").headers["last-modified"], DATE, "the time in a header")
-    check_equal(len(disk.history("a.txt")), 2, "the versions of a copied file")
+    check_equal((disk.entry("a.txt")["mtime_ns"], len(disk.history("a.txt"))), (784111777 * 10**9, 2), "the time and versions")
     # Office saves under another name and moves that over the locked file.
     node = disk.entry("a.txt")["id"]
     dav.expect(201, "PUT", "a.tmp", b"saved")
