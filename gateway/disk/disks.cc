@@ -45,8 +45,7 @@ task<Outcome<>> create_disk(const Service& service, Request& request) {
   objects::NewDisk wanted;
   wanted.name = trim(name);
   CO_TRY(wanted.history_days, history_days_in(fields));
-  if (!objects::is_valid_bucket_name(wanted.name)) co_return Failure(s3::kInvalidBucketName, std::string(kDiskNameRule));
-  request.disk = wanted.name;
+  if (objects::is_valid_bucket_name(wanted.name)) request.disk = wanted.name;
   CO_CHECK(co_await service.layer.disks.create(request, wanted));
   json::object created = visible_disk_json(wanted.name, objects::ROLE_MANAGER, false);
   co_return co_await request.respond(std::move(created), 201);

@@ -53,7 +53,6 @@ Outcome<> set_member_role(objects::Members& all, const std::string& id, objects:
     members.erase(found);
     return {};
   }
-  if (found == members.end() && members.size() >= static_cast<int>(kMembersMax)) return Failure(kTooManyMembers);
   objects::Member& member = found == members.end() ? *members.Add() : *found;
   member.set_id(id);
   member.set_role(role);

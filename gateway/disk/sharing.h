@@ -3,7 +3,6 @@
 #pragma once
 
 #include <boost/json/array.hpp>
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,13 +12,9 @@
 
 namespace gabion::gateway::disk {
 
-inline constexpr std::size_t kMembersMax = 1000;
 inline constexpr std::uint32_t kHistoryDaysMin = 1, kHistoryDaysMax = 36'500;
-inline constexpr std::string_view kDiskNameRule =
-    "The name of a disk must be a valid bucket name: 3 to 63 lower-case letters, digits, hyphens and dots.";
 
 inline constexpr s3::ErrorCode kNoSuchMember{"NoSuchMember", 404, "The user or group is not a member of the disk."};
-inline constexpr s3::ErrorCode kTooManyMembers{"TooManyMembers", 409, "A disk can have at most 1000 members. Use groups."};
 
 std::string_view role_name(objects::Role role);
 // Ignores case and surrounding spaces. InvalidArgument.

@@ -138,15 +138,7 @@ task<Result<object>> create_tenant_disk(DisksRequest& request) {
   CO_TRY(const std::string name, text_in(request.body, "name"));
   wanted.name = trim(name);
   CO_TRY(wanted.history_days, read_history_days(request.body));
-  if (!objects::is_valid_bucket_name(wanted.name)) co_return Error(Errc::invalid, std::string(gateway::disk::kDiskNameRule));
-  const auto created = co_await request.layer.disks.create(request.call, wanted);
-  if (!created) {
-    const auto* const code = created.error().code;
-    if (code == &gateway::s3::kBucketAlreadyOwnedByYou || code == &gateway::s3::kBucketAlreadyExists) {
-      co_return Error(Errc::already_exists, fmt::format("there is a disk or bucket named '{}'", wanted.name));
-    }
-    co_return disk_error(created.error());
-  }
+  CO_CHECK(for_admin(co_await request.layer.disks.create(request.call, wanted)));
   co_return disk_json(wanted.name, *request.tenant, wanted.history_days.value_or(request.layer.options().disk_history_days));
 }
 
@@ -191,6 +183,11 @@ task<Result<object>> remove_disk_member(DisksRequest& request) { return change_d
 
 // --- Trash ---
 
+Error trash_error(const objects::Failure& failure, const std::string& path) {
+  if (failure.code != &gateway::s3::kNoSuchKey) return disk_error(failure);
+  return {Errc::not_found, fmt::format("'{}' is not in the trash", path)};
+}
+
 task<Result<object>> list_disk_trash(DisksRequest& request) {
   const objects::PageQuery query = request.page();
   CO_TRY(const objects::EntryPage page, for_admin(co_await request.layer.trees.trash(request.call, query)));
@@ -200,11 +197,11 @@ task<Result<object>> list_disk_trash(DisksRequest& request) {
 task<Result<object>> restore_from_trash(DisksRequest& request) {
   CO_TRY(const std::string path, read_disk_path(request.body));
   if (path.empty()) co_return Error(Errc::invalid, "\"path\" must name a file or folder");
-  const auto entry = co_await gateway::files::restore(request.layer, request.call, path, std::nullopt);
-  if (!entry && entry.error().code == &gateway::s3::kNoSuchKey) {
-    co_return Error(Errc::not_found, fmt::format("'{}' is not in the trash", path));
-  }
-  if (!entry) co_return disk_error(entry.error());
+  CO_TRY(const std::string hex, text_in(request.body, "deletion"));
+  const std::optional<std::string> deletion = hex.empty() ? std::nullopt : hex_decode(trim(hex));
+  if (!hex.empty() && !deletion) co_return Error(Errc::invalid, "\"deletion\" must be the hexadecimal id of a deletion");
+  const auto entry = co_await gateway::files::restore(request.layer, request.call, path, deletion);
+  if (!entry) co_return trash_error(entry.error(), path);
   object out = document("Restored");
   out["path"] = entry->path();
   co_return out;
@@ -215,9 +212,10 @@ task<Result<object>> empty_disk_trash(DisksRequest& request) {
   const auto* const all = request.body.if_contains("all");
   const bool is_all = all != nullptr && all->is_bool() && all->get_bool();
   if (path.empty() != is_all) co_return Error(Errc::invalid, R"(specify the "path" of a file or folder, or "all": true)");
-  CO_TRY(const std::uint64_t erased, for_admin(co_await gateway::files::purge(request.layer, request.call, path)));
+  const auto erased = co_await gateway::files::purge(request.layer, request.call, path);
+  if (!erased) co_return trash_error(erased.error(), path);
   object out = document("Erased");
-  out["versions"] = erased;
+  out["versions"] = *erased;
   co_return out;
 }
 

@@ -4,8 +4,10 @@
 
 #include <limits>
 
+#include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/disk/sharing.h"
+#include "gateway/files/trash.h"
 #include "server/admin/json_texts.h"
 
 namespace gabion::serve {
@@ -29,6 +31,9 @@ boost::json::object trash_item_json(const gateway::objects::Entry& entry) {
   out["type"] = entry.state().is_folder() ? "folder" : "file";
   if (!entry.state().is_folder()) out["bytes"] = entry.state().size();
   out["deleted"] = iso_date((entry.has_marker() ? entry.marker() : entry.version()).modified_us());
+  if (const std::string& deletion = gateway::files::deletion_of(entry); !deletion.empty()) {
+    out["deletion"] = hex_encode(as_bytes(deletion));
+  }
   return out;
 }
 

@@ -71,9 +71,9 @@ void DiskNouns::share() {
 void DiskNouns::trash() {
   CLI::App* parent = noun(*disk_, "trash", "Restore or erase deleted files");
   of_disk(parent, "ls", "List the deleted files and folders that can be restored", trash_list);
-  of_disk(parent, "restore", "Restore a file, or a folder with everything that was deleted with it", trash_restore)
-      ->add_option("PATH", given_->path, "path as `trash ls` shows it")
-      ->required();
+  CLI::App* restore = of_disk(parent, "restore", "Restore a file, or a folder with all that was deleted with it", trash_restore);
+  restore->add_option("PATH", given_->path, "path as `trash ls` shows it")->required();
+  restore->add_option("--deletion", given_->id, "finish an interrupted restore of a folder: the ID that `--json trash ls` shows");
   CLI::App* empty = of_disk(parent, "empty", "Permanently erase deleted files and their history", trash_empty);
   empty->add_option("PATH", given_->path, "only this file or folder; default: the whole trash");
   empty->add_option("--confirm", given_->confirm, "repeat the disk name to confirm without a terminal");

@@ -27,7 +27,7 @@ struct DiskWish {
   std::string disk;
   std::optional<std::int64_t> history_days;
   std::optional<std::string> path;
-  std::string id;       // of a link or device
+  std::string id;       // of a link, device or deletion
   std::string user;     // whose devices; empty: everyone's
   std::string confirm;  // the disk's name once more; empty: it is asked for
   MemberWish member;

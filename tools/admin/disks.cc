@@ -147,6 +147,7 @@ int trash_list(Session& session, const DiskWish& wish) {
 int trash_restore(Session& session, const DiskWish& wish) {
   boost::json::object body;
   body["path"] = *wish.path;
+  if (!wish.id.empty()) body["deletion"] = wish.id;
   return show_disk_answer(session, session.client.post(disk_path(wish, "trash/restore"), body),
                           [](const DiskItem& restored) { return "restored\t" + escaped_text(text_of(restored, "path")) + "\n"; });
 }

@@ -5,6 +5,7 @@
 
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/passwords.h"
+#include "metadata/level.h"
 #include "tests/support/memory_metadata.h"
 #include "tests/support/sim.h"
 
@@ -73,6 +74,13 @@ class IamWorld {
     const iam::Holder holder{iam::Holder::Kind::user, name};
     REQUIRE(run(here.accounts.attach_policy(Context(), root(), holder, kAdministrator)).has_value());
     return run(here.accounts.create_key(Context(), root(), name, "", "")).value();
+  }
+  void finish_upgrade() {
+    metadata::Command raise, announce;
+    raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
+    announce.mutable_set_cluster_state()->mutable_state()->set_level(metadata::kNewestLevel);
+    metadata.apply(raise);
+    REQUIRE(metadata.apply(announce).outcome() == metadata::APPLIED);
   }
   iam::Actor as(const std::string& key) { return iam::Actor(who(here, key)); }
 

@@ -1,18 +1,10 @@
 // What the accounts keep for the Swift API.
-#include "metadata/level.h"
 #include "tests/unit/iam/iam_world.h"
 
 namespace gabion::test {
 namespace {
 
 struct SwiftAccountWorld : IamWorld {
-  void finish_upgrade() {
-    metadata::Command raise, announce;
-    raise.mutable_raise_level()->set_level(metadata::kLevelSwift);
-    announce.mutable_set_cluster_state()->mutable_state()->set_level(metadata::kLevelSwift);
-    metadata.apply(raise);
-    REQUIRE(metadata.apply(announce).outcome() == metadata::APPLIED);
-  }
   Result<void> append(Gateway& gateway, const std::string& text) {
     return run(gateway.accounts.change_swift(Context(), "default", [text](std::string& content) {
       content += text;
