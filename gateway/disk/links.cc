@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 
 #include "common/text.h"
 #include "gateway/disk/routes.h"
+#include "gateway/disk/timestamps.h"
 #include "gateway/links/service.h"
 #include "gateway/links/zip_download.h"
 
@@ -20,17 +20,6 @@ namespace {
 Outcome<std::optional<std::uint64_t>> link_limit(const Fields& fields, std::string_view name) {
   TRY(const auto value, fields.integer(name, 1, INT64_MAX));
   return value ? std::optional(static_cast<std::uint64_t>(*value)) : std::nullopt;
-}
-
-// RFC 3339, in any time zone.
-std::optional<WallMicros> parse_expiry(std::string_view text) {
-  constexpr std::size_t kOffsetBytes = sizeof "+08:00" - 1;
-  const std::size_t sign = text.find_last_of("+-");
-  if (sign == std::string_view::npos || sign + kOffsetBytes != text.size()) return parse_iso_date(text);
-  const auto local = parse_iso_date(fmt::format("{}Z", text.substr(0, sign)));
-  const auto offset = parse_iso_date(fmt::format("1970-01-01T{}:00Z", text.substr(sign + 1)));
-  if (!local || !offset) return std::nullopt;
-  return text[sign] == '-' ? *local + *offset : *local - std::min(*local, *offset);
 }
 
 Outcome<links::NewLink> parse_new_link(const json::object& body) {
@@ -50,7 +39,7 @@ Outcome<links::NewLink> parse_new_link(const json::object& body) {
   out.never_expires = expires != nullptr && expires->is_null();
   if (expires != nullptr && !out.never_expires) {
     TRY(const std::string text, fields.required_text("expires"));
-    out.expires = parse_expiry(trim(text));
+    out.expires = parse_timestamp(trim(text));
     if (!out.expires) return invalid(R"("expires" must be a time such as "2030-01-31T12:00:00Z", or null for never.)");
   }
   return out;
@@ -98,7 +87,7 @@ task<Outcome<>> download_zip(const Service& service, Request& request) {
   CO_TRY(objects::Entry folder, co_await service.layer.trees.find(request, ref));
   request.subject = folder.path();
   links::ZipDownload zip(service.layer, service.links.service().zips, request, links::ZipDownload::Unreadable::fail);
-  CO_CHECK(co_await zip.prepare(std::move(folder)));
+  CO_CHECK(co_await zip.prepare(std::move(folder), std::string()));
   links::set_private_headers(request.exchange);
   co_return co_await zip.send(nullptr);
 }

@@ -65,7 +65,7 @@ Outcome<std::string_view> wanted_preview(const Visit& visit, std::string_view na
 }
 
 Sender::Recheck recheck_of(Visit& visit) {
-  return [&visit] { return visit.admit(); };
+  return [&visit] { return visit.recheck(); };
 }
 
 }  // namespace
@@ -117,7 +117,7 @@ task<Outcome<>> get_zip(Visit& visit) {
   const std::string no_key;
   CO_CHECK(check_download(visit, no_key));
   ZipDownload zip(layer, visit.service.zips, visit, ZipDownload::Unreadable::leave_out);
-  CO_CHECK(co_await zip.prepare(std::move(folder)));
+  CO_CHECK(co_await zip.prepare(std::move(folder), visit.link.node()));
   CO_CHECK(co_await charge_download(visit, no_key));
   co_return co_await zip.send(recheck_of(visit));
 }

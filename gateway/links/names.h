@@ -20,7 +20,7 @@ std::string readable_name(std::string_view name);
 // The value of Content-Disposition.
 std::string content_disposition(std::string_view name, bool is_inline);
 
-// The type with which a browser may show a file of this name; empty if it may not. None of these types can run a script.
+// The type with which a browser may show a file of this name; empty if it may not. The list has neither HTML nor XML.
 std::string_view preview_type(std::string_view name);
 
 }  // namespace gabion::gateway::links

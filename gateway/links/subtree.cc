@@ -49,7 +49,7 @@ task<Outcome<Entry>> find_below(const objects::Layer& layer, const objects::Call
 task<Outcome<Entry>> find_node_below(const objects::Layer& layer, const objects::Call& call, std::string top, std::string node) {
   const NodeRef ref = NodeRef::by_id(std::move(node));
   CO_TRY(Entry entry, co_await layer.trees.find(call, ref));
-  CO_CHECK(co_await check_ancestry(layer, call, top, entry));
+  if (entry.state().node() != top) CO_CHECK(co_await check_ancestry(layer, call, top, entry));
   co_return entry;
 }
 

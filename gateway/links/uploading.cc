@@ -40,7 +40,7 @@ class ChargedUpload {
     CO_CHECK(check_upload(visit_.link, size_));
     if (length_ ? size_ != *length_ : !piece.empty()) co_return piece;
     // The link may have ended during a long upload.
-    CO_CHECK(co_await visit_.admit());
+    CO_CHECK(co_await visit_.recheck());
     const auto count = [this](Record& stored) { return count_upload(stored, size_); };
     CO_CHECK(co_await visit_.change_link(count));
     is_charged_ = true;

@@ -87,7 +87,7 @@ task<void> Visit::write_error(const Failure& error) {
   co_await respond_json(std::move(body), status);
 }
 
-task<Outcome<>> Visit::authorize() {
+task<Outcome<>> Visit::act_as_creator() {
   const objects::Layer& layer = service.layer;
   CO_CHECK(co_await layer.catch_up(context));
   disk_name_ = objects::name_in_tenant(link.disk());
@@ -107,16 +107,35 @@ task<Outcome<>> Visit::authorize() {
   co_return Outcome<>();
 }
 
-task<Outcome<>> Visit::admit() {
-  const bool is_first = link.id().empty();
+task<Outcome<>> Visit::authorize() {
+  auto allowed = co_await act_as_creator();
+  if (!allowed && allowed.error().code->status < 500) co_return Failure(kNoSuchLink);
+  co_return allowed;
+}
+
+task<Outcome<>> Visit::read_link() {
   if (id.empty() || !service.settings.enabled || !service.settings.level_reached()) co_return Failure(kNoSuchLink);
   auto stored = co_await service.store.read(context, id);
   if (!stored) co_return stored.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, stored.error());
   link = *std::move(stored);
-  if (is_first && link.has_expires_us() && link.expires_us() <= service.layer.clock().wall()) co_return Failure(kNoSuchLink);
-  auto allowed = co_await authorize();
-  if (!allowed && allowed.error().code->status < 500) co_return Failure(kNoSuchLink);
-  co_return allowed;
+  co_return Outcome<>();
+}
+
+task<Outcome<>> Visit::admit() {
+  CO_CHECK(co_await read_link());
+  if (link.has_expires_us() && link.expires_us() <= service.layer.clock().wall()) co_return Failure(kNoSuchLink);
+  co_return co_await authorize();
+}
+
+// As another call, because the operation in progress refers to this one's identity and bucket.
+task<Outcome<>> Visit::recheck() {
+  CO_CHECK(co_await read_link());
+  Visit probe(service, exchange);
+  probe.context = context;
+  probe.link = link;
+  CO_CHECK(co_await probe.authorize());
+  top = std::move(probe.top);
+  co_return Outcome<>();
 }
 
 task<Outcome<>> Visit::change_link(std::function<Outcome<>(Record& stored)> edit) {

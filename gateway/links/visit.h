@@ -33,8 +33,9 @@ class Visit final : public objects::HttpCall {
   task<void> write_error(const Failure& error) override;
 
   // Reads the link into `link` and its file or folder into `top`, as the link's creator. kNoSuchLink whatever has ended it.
-  // May be repeated. Only the first call checks the expiry, so a transfer that has begun can finish.
   task<Outcome<>> admit();
+  // The same during an operation of the object layer. It ignores the expiry, so a transfer that has begun can finish.
+  task<Outcome<>> recheck();
   // Applies `edit` to the stored link atomically. It may run more than once, and must change nothing if it fails.
   task<Outcome<>> change_link(std::function<Outcome<>(Record& stored)> edit);
 
@@ -65,6 +66,8 @@ class Visit final : public objects::HttpCall {
   std::size_t stored_files = 0;  // of an upload
 
  private:
+  task<Outcome<>> read_link();
+  task<Outcome<>> act_as_creator();
   task<Outcome<>> authorize();
 
   std::string disk_name_;

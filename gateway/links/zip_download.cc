@@ -87,7 +87,8 @@ task<Outcome<>> ZipDownload::add_children(const Item& folder) {
   co_return Outcome<>();
 }
 
-task<Outcome<>> ZipDownload::prepare(objects::Entry folder) {
+task<Outcome<>> ZipDownload::prepare(objects::Entry folder, std::string top) {
+  top_ = std::move(top);
   if (!is_folder(folder)) co_return Failure(s3::kInvalidArgument, "Only a folder can be downloaded as a zip.");
   CO_CHECK(add(folder, portable_name(name_of(call_, folder))));
   // The loop appends to `items_`, which keeps references valid, but not iterators.
@@ -106,14 +107,13 @@ task<Outcome<std::optional<objects::OpenObject>>> ZipDownload::open(Item& file) 
     if (opened) co_return std::optional(*std::move(opened));
     if (opened.error().code != &kMovedMeanwhile) co_return opened.error();
     const auto found = co_await find_node_below(layer_, call_, items_.front().node, file.node);
+    // If the whole folder is gone or out of reach, the archive must not look complete.
+    CO_CHECK(co_await find_node_below(layer_, call_, top_, items_.front().node));
     if (found) {
       file.path = found->path();
       file.revision = found->state().revision();
       file.entry.mtime_ns = found->state().mtime_ns();
     } else if (found.error().code == &s3::kNoSuchKey) {
-      // If the whole folder is gone, the archive must not look complete.
-      const objects::NodeRef top = objects::NodeRef::by_id(items_.front().node);
-      CO_CHECK(co_await layer_.trees.find(call_, top));
       co_return std::optional<objects::OpenObject>();
     } else if (found.error().code != &kMovedMeanwhile) {
       co_return found.error();

@@ -46,8 +46,9 @@ class ZipDownload {
   ZipDownload& operator=(const ZipDownload&) = delete;
   ~ZipDownload() { budget_.give_back(taken_); }
 
-  // Sends nothing. kZipTooLarge; SlowDown if the budget is used up; kMovedMeanwhile.
-  task<objects::Outcome<>> prepare(objects::Entry folder);
+  // Sends nothing. `top` is the id of a folder that `folder` must not leave; empty for the root. kZipTooLarge; SlowDown if the
+  // budget is used up; kMovedMeanwhile.
+  task<objects::Outcome<>> prepare(objects::Entry folder, std::string top);
   // After a failure the response stays incomplete, without the archive's directory.
   task<objects::Outcome<>> send(Sender::Recheck recheck);
 
@@ -68,6 +69,7 @@ class ZipDownload {
   ZipBudget& budget_;
   objects::HttpCall& call_;
   const Unreadable unreadable_;
+  std::string top_;
   std::deque<Item> items_;  // the folder itself is the first; each folder precedes its children
   std::size_t name_bytes_ = 0, memory_ = 0, taken_ = 0;
   ZipWriter writer_;
