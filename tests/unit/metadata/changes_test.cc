@@ -24,7 +24,8 @@ void write_entry(RecentChanges& recent, BucketId bucket, std::uint64_t index) {
 
 }  // namespace
 
-TEMPLATE_TEST_CASE("a group tells which buckets have changed since a position", "", SUBJECTS) {
+TEMPLATE_TEST_CASE("a group tells which buckets have changed since a position", "", SimSubject, RealSubject, RemoteSubject,
+                   ClusterSubject) {
   TestType subject;
   const auto since = [&](ChangePosition position) {
     return subject.run(subject.metadata().changed_buckets(Context(), kRootGroup, position)).value();
@@ -45,7 +46,8 @@ TEMPLATE_TEST_CASE("a group tells which buckets have changed since a position", 
   CHECK_FALSE(since(second.position + 1000).known);
 }
 
-TEMPLATE_TEST_CASE("the directory is read in pages, and by its changes", "", SUBJECTS) {
+TEMPLATE_TEST_CASE("the directory is read in pages, and by its changes", "", SimSubject, RealSubject, RemoteSubject,
+                   ClusterSubject) {
   TestType subject;
   for (const char* name : {"a", "a-1", "b"}) make_bucket(subject, name);
   const BucketPage page = subject.run(subject.metadata().bucket_page(Context(), "", 1)).value();
@@ -94,6 +96,14 @@ TEMPLATE_TEST_CASE("the tree of a disk is read through every implementation", ""
   CHECK(subject.run(subject.metadata().tree(Context(), request)).value().subject().state().is_folder());
   request.set_path("missing");
   CHECK(subject.run(subject.metadata().tree(Context(), request)).error().code == Errc::not_found);
+}
+
+TEST_CASE("after a restart a group does not claim to know earlier changes") {
+  ColdSubject subject;
+  const std::uint64_t before = subject.run(subject.metadata().changed_buckets(Context(), kRootGroup, {})).value().position;
+  subject.commit(put(make_bucket(subject), "k", "v"));
+  CHECK_FALSE(subject.run(subject.metadata().changed_buckets(Context(), kRootGroup, before)).value().known);
+  CHECK_FALSE(subject.run(subject.metadata().directory_changes(Context(), before)).value().known);
 }
 
 TEST_CASE("changes from before the state was opened, or beyond the capacity, are unknown") {
