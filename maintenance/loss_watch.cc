@@ -85,6 +85,8 @@ task<Result<void>> LossWatch::review(Context ctx) {
 }
 
 task<Result<void>> LossWatch::review_entry(Context ctx, Entry entry, Reread reread) {
+  CO_TRY(const bool moved, co_await objects_.follow_move(ctx, entry));
+  if (moved) co_return Result<void>();
   LostObject& lost = entry.value;
   const bool due = reread == Reread::all || lost.damage() == DAMAGE_UNAVAILABLE ||
                    (reread == Reread::also_corrupt && lost.damage() == DAMAGE_CORRUPT);
@@ -101,7 +103,11 @@ task<Result<void>> LossWatch::review_entry(Context ctx, Entry entry, Reread rere
   const ObjectName name{lost.bucket_id(), lost.key(), lost.version_id()};
   const MayContinue running = [this] { return is_running(); };
   CO_TRY(const ObjectVerdict verdict, co_await check_object(core_, ctx, name, running));
-  if (verdict.state != ObjectVerdict::State::damaged) co_return co_await objects_.records().erase(ctx, entry.key, entry.revision);
+  if (verdict.state != ObjectVerdict::State::damaged) {
+    CO_TRY(const bool moved_meanwhile, co_await objects_.follow_move(ctx, entry));
+    if (moved_meanwhile) co_return Result<void>();
+    co_return co_await objects_.records().erase(ctx, entry.key, entry.revision);
+  }
   if (verdict.sequence == lost.sequence() && verdict.damage == lost.damage()) co_return Result<void>();
   lost.set_sequence(verdict.sequence);
   lost.set_size(verdict.size);

@@ -8,6 +8,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/log.h"
+#include "metadata/tree.pb.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -162,7 +163,50 @@ task<Result<void>> ObjectScrubber::add_lost(Context ctx, Running& running, Objec
   } else if (listed.front().value.sequence() == lost.sequence() && listed.front().value.damage() == lost.damage()) {
     co_return Result<void>();
   }
+  if (metadata::is_disk(name.bucket)) CO_CHECK(co_await locate_on_disk(ctx, lost));
   co_return co_await records_.write(ctx, key, lost.SerializeAsString());
+}
+
+task<Result<void>> ObjectScrubber::locate_on_disk(Context ctx, LostObject& lost) {
+  metadata::TreeRequest request;
+  request.set_bucket(lost.bucket_id());
+  request.set_read(metadata::TREE_HISTORY);
+  request.set_path(lost.key());
+  request.mutable_after()->set_number(lost.sequence() + 1);
+  const auto page = co_await core_.deps.metadata.tree(ctx, request);
+  if (!page && page.error().code != Errc::not_found && !is_damaged_row(page.error())) co_return page.error();
+  if (!page) co_return Result<void>();
+  const bool is_current = page->subject().state().revision() == lost.sequence();
+  const metadata::NodeState& state = (is_current || page->entries().empty() ? page->subject() : page->entries(0)).state();
+  if (state.revision() != lost.sequence()) co_return Result<void>();
+  lost.set_folder(state.folder());
+  lost.set_name(state.name());
+  lost.set_content(state.content());
+  co_return Result<void>();
+}
+
+task<Result<bool>> ObjectScrubber::follow_move(Context ctx, const HealthRecords::Stored<LostObject>& listed) {
+  LostObject lost = listed.value;
+  if (lost.content() == 0) co_return false;
+  metadata::TreeRequest request;
+  request.set_bucket(lost.bucket_id());
+  request.set_read(metadata::TREE_CONTENT);
+  request.mutable_state()->set_folder(lost.folder());
+  request.mutable_state()->set_name(lost.name());
+  request.mutable_state()->set_content(lost.content());
+  const auto page = co_await core_.deps.metadata.tree(ctx, std::move(request));
+  if (!page && page.error().code != Errc::not_found) co_return page.error();
+  if (!page || page->entries().empty()) co_return false;
+  const metadata::TreeEntry& found = page->entries(0);
+  if (found.path() == lost.key() && found.version().version_id() == lost.version_id()) co_return false;
+  lost.set_key(found.path());
+  lost.set_version_id(found.version().version_id());
+  lost.set_version_text(version_ids_.text(lost.version_id()));
+  lost.set_sequence(found.version().sequence());
+  const ObjectName name{lost.bucket_id(), lost.key(), lost.version_id()};
+  CO_CHECK(co_await records_.write(ctx, lost_record_key(name), lost.SerializeAsString()));
+  CO_CHECK(co_await records_.erase(ctx, listed.key, listed.revision));
+  co_return true;
 }
 
 task<Result<void>> ObjectScrubber::note_overflow(Context ctx, bool deep) {

@@ -35,6 +35,8 @@ class ObjectScrubber {
   task<Result<void>> scan(Context ctx, Scan what, ScrubReport& report);
   // Records that more objects are lost than the list shows.
   task<Result<void>> note_overflow(Context ctx, bool deep);
+  // If the listed version of a disk has another path or id by now, lists it under those and returns true.
+  task<Result<bool>> follow_move(Context ctx, const HealthRecords::Stored<LostObject>& listed);
   HealthRecords& records() { return records_; }
 
  private:
@@ -49,6 +51,7 @@ class ObjectScrubber {
   task<Result<void>> work_on_queue(Context ctx, Running& running);
   task<Result<void>> examine(Context ctx, Running& running, ObjectName name);
   task<Result<bool>> uses_manifests(Context ctx, const Running& running, ObjectName name);
+  task<Result<void>> locate_on_disk(Context ctx, LostObject& lost);
   task<Result<void>> add_lost(Context ctx, Running& running, ObjectName name, ObjectVerdict verdict);
 
   Core& core_;

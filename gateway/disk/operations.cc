@@ -37,6 +37,11 @@ struct Performance {
 
   task<Outcome<Version>> run() const {
     call.token = op.token;
+    // Only the last step of these has the token, and the others must not be repeated.
+    if (op.recursive || op.kind == Kind::restore || op.kind == Kind::copy) {
+      CO_TRY(auto earlier, co_await layer.trees.find_result(call));
+      if (earlier) co_return *std::move(earlier);
+    }
     for (int attempt = 1;; ++attempt) {
       auto result = co_await once();
       if (result) co_return result;

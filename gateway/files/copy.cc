@@ -145,7 +145,8 @@ task<Outcome<metadata::Version>> copy_folder(const Layer& layer, const Call& cal
     const FolderCopy copy{layer, reader, from, into};
     co_return co_await copy.folder(folder, path, if_parent);
   };
-  co_return co_await run_step(layer, call, from, objects::Step("ListFolder", "GET", {}, folder.path()), work);
+  CO_TRY(auto made, co_await run_step(layer, call, from, objects::Step("ListFolder", "GET", {}, folder.path()), work));
+  co_return co_await seal_with_token(layer, call, path, std::move(made));
 }
 
 }  // namespace gabion::gateway::files

@@ -1,6 +1,7 @@
 // Creating, moving, deleting and walking folders.
 #include "gateway/files/files.h"
 
+#include "common/crypto/digest.h"
 #include "gateway/files/steps.h"
 
 namespace gabion::gateway::files {
@@ -71,6 +72,16 @@ task<Outcome<metadata::Version>> put_folder(const Layer& layer, const Call& call
   co_return std::move(stored->version);
 }
 
+task<Outcome<metadata::Version>> seal_with_token(const Layer& layer, const Call& call, const std::string& path,
+                                                 metadata::Version folder) {
+  if (call.token.empty()) co_return folder;
+  objects::WriteOptions options;
+  options.conditions.emplace().set_if_node(folder.entry().node());
+  options.attributes = std::move(folder);
+  options.attributes.clear_tags();
+  co_return co_await put_folder(layer, call, path, options);
+}
+
 task<Outcome<metadata::Version>> make_folder(const Layer& layer, const Call& call, const std::string& path, std::string node,
                                              std::optional<std::string> if_parent) {
   objects::WriteOptions options;
@@ -102,7 +113,9 @@ task<Outcome<metadata::Version>> move(const Layer& layer, const Call& call, cons
 
 task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry, const DeleteOptions& options) {
   if (entry.path().empty()) co_return Failure(s3::kInvalidRequest, "The root of a disk cannot be deleted.");
-  objects::Removal removal = removal_of(entry, random_id(layer));
+  // The same for a repeated request, so that what both delete is one item of the trash.
+  const std::string deletion = sha256(as_bytes(objects::revision_text(call.version_ids, entry.state().revision())));
+  objects::Removal removal = removal_of(entry, deletion.substr(0, objects::kNodeIdBytes));
   if (options.if_revision) removal.conditions->set_if_sequence(*options.if_revision);
   if (options.recursive && entry.version().entry().live() != 0) {
     CO_CHECK(co_await layer.objects.authorize(call, "s3:DeleteObject", removal.object));

@@ -167,12 +167,21 @@ class Rewind {
     constexpr std::size_t kChangesPerRead = 2000;
     for (bool more = true; more;) {
       CO_TRY(objects::ChangePage page, co_await layer_.trees.changes(call_, report_.undo, kChangesPerRead));
+      if (plan_.size() == 0 && !page.changes.empty()) CO_CHECK(co_await check_history(page.changes.front().time_us()));
       for (const metadata::JournalEntry& entry : page.changes) plan_.add_change(entry);
       report_.undo = std::move(page.cursor);
       more = page.more;
       CO_CHECK(co_await grow());
     }
     co_return Outcome<>();
+  }
+
+  // The feed is kept for longer than the versions that its changes have superseded.
+  task<Outcome<>> check_history(WallMicros first_change) const {
+    constexpr WallMicros kMicrosPerDay = 86'400'000'000;
+    CO_TRY(const auto days, co_await layer_.disks.history_days(call_));
+    if (!days || first_change + *days * kMicrosPerDay >= layer_.clock().wall()) co_return Outcome<>();
+    co_return Failure(objects::kCursorExpired, fmt::format("The disk keeps its history for only {} days.", *days));
   }
 
   task<Outcome<>> grow() {

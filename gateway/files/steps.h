@@ -94,6 +94,10 @@ inline Failure name_taken_or(const Failure& failure, const objects::WriteOptions
 // Writes a folder's row. Its node id, conditions and attributes are in `options`.
 task<Outcome<metadata::Version>> put_folder(const Layer& layer, const Call& call, const std::string& path,
                                             const objects::WriteOptions& options);
+// Ends an operation of several steps on a folder: writes the folder once more under Call::token, if there is one, so that a
+// repeated request finds a result. Returns the folder's version.
+task<Outcome<metadata::Version>> seal_with_token(const Layer& layer, const Call& call, const std::string& path,
+                                                 metadata::Version folder);
 // 16 random bytes.
 std::string random_id(const Layer& layer);
 

@@ -14,8 +14,7 @@ struct Restoration {
   Outcome<> result = {};  // the first failure
 
   task<Outcome<>> folder(const Entry& entry) {
-    // A folder that was only implied comes back with its first file.
-    if (entry.state().deleted() && !entry.version().version_id().empty()) CO_CHECK(co_await revive(entry));
+    if (entry.state().deleted()) CO_CHECK(co_await revive(entry));
     co_return co_await for_each_page(layer, call, entry, true, [this](const std::vector<Entry>& page) { return children(page); });
   }
 
@@ -39,12 +38,15 @@ struct Restoration {
       if (entry.state().is_folder() && (is_ours || !entry.state().deleted())) CO_CHECK(co_await folder(entry));
       if (!entry.state().is_folder() && is_ours) deleted.push_back(entry);
     }
-    co_return co_await undelete(deleted);
+    co_return co_await undelete(deleted, std::string());
   }
 
-  task<Outcome<>> undelete(const std::vector<Entry>& files) {
+  task<Outcome<>> undelete(const std::vector<Entry>& files, std::string token) {
     if (files.empty()) co_return Outcome<>();
-    const auto work = [&](const Call& step) { return layer.trees.undelete(step, files); };
+    const auto work = [&](Call& step) {
+      step.token = token;
+      return layer.trees.undelete(step, files);
+    };
     CO_TRY(const auto each, co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFiles", "PUT", {}), work));
     for (std::size_t i = 0; i < each.size() && result; ++i) {
       if (!each[i]) result = about(files[i].path(), each[i].error());
@@ -111,10 +113,13 @@ task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::st
     CO_CHECK(co_await restoration.folder(top));
   } else {
     const std::vector<Entry> one(1, top);
-    CO_CHECK(co_await restoration.undelete(one));
+    CO_CHECK(co_await restoration.undelete(one, call.token));
   }
   CO_CHECK(restoration.result);
   const auto restored = objects::NodeRef::by_path(top.path());
+  CO_TRY(Entry entry, co_await layer.trees.find(call, restored));
+  if (!is_folder || call.token.empty()) co_return entry;
+  CO_CHECK(co_await seal_with_token(layer, call, entry.path(), entry.version()));
   co_return co_await layer.trees.find(call, restored);
 }
 
@@ -126,6 +131,7 @@ task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const s
   const auto ref = objects::NodeRef::by_path(path);
   const objects::PageQuery first({}, 1);
   CO_TRY(const objects::EntryPage top, co_await layer.trees.children_with_deleted(call, ref, first));
+  if (!path.empty() && !top.subject.state().deleted()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
   const bool is_folder = top.subject.state().is_folder();
   metadata::ListVersionsRequest request;
   request.prefix = top.subject.path();

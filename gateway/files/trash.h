@@ -17,8 +17,8 @@ const std::string& deletion_of(const Entry& entry);
 // kNameTaken if something else has its name now.
 task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion);
 
-// Erases the deleted files at and below `path` for good, with their history. An empty path is the whole trash. Returns the number
-// of files and earlier versions that were erased.
+// Erases the deleted file or folder at `path` for good, with its history and whatever was deleted from the folder earlier. An
+// empty path is the whole trash. Returns the number of files and earlier versions that were erased.
 task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path);
 
 }  // namespace gabion::gateway::files

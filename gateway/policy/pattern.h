@@ -34,7 +34,6 @@ class Pattern {
 
   Match match(std::string_view text, const Facts& facts) const;
   // Whether it matches all texts that begin with `prefix`, or at least one.
-  enum class Extent { all, any };
   Match match_below(std::string_view prefix, Extent extent, const Facts& facts) const;
   // Each of the six parts of an ARN for itself, so that a wildcard does not reach over a colon. A '*' at the end of a shorter
   // pattern stands for all parts that are missing.

@@ -57,11 +57,11 @@ Answer Principal::match(const Caller& caller) const {
   return when(name == caller.service, Answer::allow);
 }
 
-bool PatternList::match(std::string_view text, const Facts& facts, bool denies, bool whole_prefix) const {
-  const auto extent = denies != inverted ? Pattern::Extent::any : Pattern::Extent::all;
+bool PatternList::match(std::string_view text, const Facts& facts, bool denies, Extent extent) const {
+  const Extent needed = (extent == Extent::all) == (denies == inverted) ? Extent::all : Extent::any;
   bool unknown = false;
   for (const Pattern& pattern : patterns) {
-    const Match one = whole_prefix ? pattern.match_below(text, extent, facts) : pattern.match(text, facts);
+    const Match one = extent == Extent::exactly ? pattern.match(text, facts) : pattern.match_below(text, needed, facts);
     if (one == Match::yes) return !inverted;
     if (one == Match::unknown) unknown = true;
   }
@@ -83,7 +83,7 @@ Answer Statement::match_principals(const Caller& caller) const {
 bool Statement::is_about(std::string_view action) const { return actions.match(action, ListedFacts(), denies); }
 
 Answer Statement::evaluate(const Question& question) const {
-  if (!resources.patterns.empty() && !resources.match(question.resource, question.facts, denies, question.whole_prefix)) {
+  if (!resources.patterns.empty() && !resources.match(question.resource, question.facts, denies, question.extent)) {
     return Answer::none;
   }
   const Answer named = match_principals(question.caller);

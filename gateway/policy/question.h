@@ -45,13 +45,19 @@ struct Caller {
   std::string_view service;             // "s3.amazonaws.com", when a service asks on its own behalf
 };
 
+// What a question is about, of the resources that begin with its text.
+enum class Extent {
+  exactly,  // that one
+  all,      // an Allow counts if it covers all of them, a Deny if it could match any
+  any,      // the other way round
+};
+
 struct Question {
   std::string_view action;    // "s3:GetObject", in any case
   std::string_view resource;  // ARN. Not looked at by trust policies
   const Caller& caller;       // not looked at by identity policies
   const Facts& facts;
-  // About every resource that begins with `resource`: an Allow counts if it covers all of them, a Deny if it could match any.
-  bool whole_prefix = false;
+  Extent extent = Extent::exactly;
 };
 
 }  // namespace gabion::gateway::policy

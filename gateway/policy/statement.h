@@ -32,8 +32,8 @@ struct PatternList {
   std::vector<Pattern> patterns;
   std::vector<std::string> written;
   bool inverted = false;
-  // `denies`: see Condition::holds(). `whole_prefix`: see Question.
-  bool match(std::string_view text, const Facts& facts, bool denies, bool whole_prefix = false) const;
+  // `denies`: see Condition::holds().
+  bool match(std::string_view text, const Facts& facts, bool denies, Extent extent = Extent::exactly) const;
 };
 
 struct Statement {

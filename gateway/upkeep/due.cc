@@ -16,10 +16,11 @@ bool has_tag(const Subject& subject, const Tag& wanted) {
   });
 }
 
-// Only a static link records the size of its content. A dynamic one matches no size filter.
+// Only a static link records the size of its content. A dynamic one matches no size filter, nor does a static one to it,
+// which records 0.
 bool has_wanted_size(const Filter& filter, const Subject& subject) {
   if (!filter.has_larger_than() && !filter.has_smaller_than()) return true;
-  if (subject.link != nullptr && subject.link->etag().empty()) return false;
+  if (subject.link != nullptr && (subject.link->etag().empty() || subject.link->size() == 0)) return false;
   const std::uint64_t size = subject.link != nullptr ? subject.link->size() : subject.size;
   return (!filter.has_larger_than() || size > filter.larger_than()) &&
          (!filter.has_smaller_than() || size < filter.smaller_than());

@@ -117,6 +117,10 @@ Result<CommandResult> remove_for_good(Transaction& tx, const Step& step, const D
     TRY_OK(delete_version(tx, step, command.bucket(), command.key(), *found, next));
   }
   if (found->current && (!next || next->delete_marker())) TRY_OK(note_deletion(tx, command.bucket(), command.key()));
+  if (command.undeletes() && is_disk(command.bucket())) {
+    TRY(auto revived, current_version(tx, command.bucket(), found->walk.key));
+    return with_version(*revived);
+  }
   return with_version(found->version);
 }
 

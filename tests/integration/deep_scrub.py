@@ -7,6 +7,7 @@ import hashlib
 import json
 
 import boto3
+from disk_api import DiskApi
 from botocore.config import Config
 from health import codes, settled
 from outcome import check, check_equal, run_test, say, wait_until
@@ -119,6 +120,8 @@ def unreadable_objects_are_listed(directory):
         check(acme.request("PUT", "/history", query=[("versioning", "")], body=enable).ok, "versioning")
         version = wait_until(lambda: acme.put("history", "old", stream(2, 200 * KIB)).headers.get("x-amz-version-id"), 20, "a version")
         check(acme.delete("history", "old").ok, "delete")
+        DiskApi(acme).create("team")
+        on_disk = acme.put("team", "a/file", stream(3, 200 * KIB)).headers["x-amz-version-id"]
         server.stop()
         for drive in server.drives[3:]:
             drive.rename(drive.with_suffix(".away"))
@@ -129,16 +132,21 @@ def unreadable_objects_are_listed(directory):
 
         findings = scrub(admin, code=JOB_FAILED)
         check_equal(sorted(findings["unreadDrives"]), ["n1/drive4", "n1/drive5", "n1/drive6"], "the unread drives")
-        check_equal((findings["unreadShards"], findings["lostObjects"]), (9, 3), "unread shards and lost objects")
+        check_equal((findings["unreadShards"], findings["lostObjects"]), (12, 4), "unread shards and lost objects")
         old = ("acme", "history", "old", version, "unavailable")
         expected = [old] + [("acme", "photos", key, "null", "unavailable") for key in ("deleted", "replaced")]
-        check_equal(lost(admin), expected, "the list")
+        check_equal(lost(admin), expected + [("acme", "team", "a/file", on_disk, "unavailable")], "the list")
         check("\t".join(old) in admin.run("repair", "lost"), "the piped list")
         status = ask(admin, "cluster", "status")
         check(status["health"] == "error" and {"OBJECTS_LOST", "DATA_UNAVAILABLE"} <= codes(status), f"problems: {codes(status)}")
 
         check(acme.delete("photos", "deleted").ok and acme.put("photos", "replaced", b"small").ok, "delete and replace")
-        wait_until(lambda: lost(admin) == [old], PATIENCE, "deleted and replaced objects leave the list", step=0.3)
+        team = DiskApi(acme).disk("team")
+        team.move("a/file", "a/renamed")
+        team.move("a/", "b/")
+        moved = ("acme", "team", "b/renamed", team.entry("b/renamed")["revision"], "unavailable")
+        wait_until(lambda: lost(admin) == [old, moved], PATIENCE, "deleted and replaced objects leave the list, and a moved one stays",
+                   step=0.3)
         server.stop()
         for drive in server.drives[3:]:
             drive.rmdir()

@@ -16,6 +16,17 @@ task<Outcome<>> authorize_node(const Backend& backend, const Call& call, std::st
   co_return Outcome<>();
 }
 
+// A deleted folder at the path would be renamed aside.
+task<Outcome<>> authorize_replacing(const Backend& backend, const Call& call, const std::string& folder) {
+  const Outcome<> allowed = authorize_setting_aside(backend, call, folder);
+  if (allowed) co_return allowed;
+  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_HISTORY);
+  request.set_path(folder);
+  const auto found = co_await backend.metadata.tree(call.context, std::move(request));
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  co_return found ? allowed : Outcome<>();
+}
+
 task<Outcome<>> authorize_move(const Backend& backend, const Call& call, const Move& move) {
   CO_CHECK(check_path(move.from));
   CO_CHECK(check_path(move.to));
@@ -24,12 +35,8 @@ task<Outcome<>> authorize_move(const Backend& backend, const Call& call, const M
   CO_CHECK(co_await authorize_node(backend, call, "s3:GetObject", move.from));
   CO_CHECK(co_await authorize_node(backend, call, "s3:DeleteObject", move.from));
   CO_CHECK(co_await authorize_node(backend, call, "s3:PutObject", move.to));
-  // The history moves too, so the caller must not gain the right to read or erase it.
-  const std::string arrived = is_folder ? move.to + "x" : move.to;
-  for (const std::string_view action : {"s3:GetObjectVersion", "s3:DeleteObjectVersion"}) {
-    if (authorize(backend, call, call.bucket, action, arrived))
-      CO_CHECK(co_await authorize_node(backend, call, action, move.from));
-  }
+  CO_CHECK(authorize_history_move(backend, call, move.from, move.to));
+  if (is_folder) CO_CHECK(co_await authorize_replacing(backend, call, move.to));
   if (move.from == move.to) co_return Failure(kNameTaken, "The file or folder has this name already.");
   if (is_folder && move.to.starts_with(move.from)) co_return Failure(kMoveIntoItself);
   co_return Outcome<>();
@@ -74,6 +81,19 @@ task<Outcome<metadata::Version>> rename_once(const Backend& backend, const Call&
                                              const std::string& token) {
   CO_CHECK(co_await pin_rename(backend, call, options, move));
   co_return co_await commit_move(backend, call, move, token.empty() ? std::string() : stored_token(call, token));
+}
+
+// A single deletion is sent as such, so that Call::token applies to it.
+task<Outcome<std::vector<metadata::CommandResult>>> commit_deletions(const Backend& backend, const Call& call,
+                                                                     metadata::Command command) {
+  if (command.delete_objects().objects_size() != 1) {
+    CO_TRY(const auto result, co_await commit(backend, call, std::move(command)));
+    co_return std::vector<metadata::CommandResult>(result.each().begin(), result.each().end());
+  }
+  metadata::DeleteObject only = command.delete_objects().objects(0);
+  *command.mutable_delete_object() = std::move(only);
+  CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command)));
+  co_return std::vector<metadata::CommandResult>(1, result);
 }
 
 }  // namespace
@@ -121,9 +141,9 @@ task<Outcome<std::vector<Outcome<>>>> Trees::undelete(const Call& call, const st
   }
   if (!sent.empty()) {
     set_origin(call, metadata::CAUSE_PLAIN, command);
-    CO_TRY(const auto result, co_await commit(backend_, call, std::move(command)));
+    CO_TRY(const auto results, co_await commit_deletions(backend_, call, std::move(command)));
     for (std::size_t i = 0; i < sent.size(); ++i) {
-      const metadata::CommandResult& each = result.each(static_cast<int>(i));
+      const metadata::CommandResult& each = results[i];
       if (each.outcome() == metadata::APPLIED) continue;
       out[sent[i]] = each.outcome() == metadata::STALE ? Failure(kNodeMoved, "The file is no longer in the trash at this path.")
                                                        : refusal(call, each);

@@ -28,13 +28,14 @@ struct TenantDisks {
   bool has_home = false;  // also one that the caller may not list
 };
 
-task<Outcome<TenantDisks>> find_disks(const Backend& backend, const Call& call, std::size_t most) {
+// At most `most` disks, from at most `pages` pages of the tenant's buckets.
+task<Outcome<TenantDisks>> find_disks(const Backend& backend, const Call& call, std::size_t most, std::size_t pages) {
   const iam::Identity& who = *call.identity;
   const iam::TenantTraits traits = backend.credentials.traits(who.tenant);
   TenantDisks out;
   metadata::OwnedBucketsRequest request;
   request.owner = who.tenant;
-  for (bool more = true; more && out.visible.size() < most;) {
+  for (bool more = true; more && out.visible.size() < most && pages != 0; --pages) {
     CO_TRY(auto page, answered(call, co_await backend.metadata.owned_buckets(call.context, request)));
     more = page.size() == request.limit;
     if (more) request.after = page.back().name();
@@ -53,7 +54,7 @@ task<Outcome<TenantDisks>> find_disks(const Backend& backend, const Call& call, 
 task<Outcome<TenantDisks>> admit_and_find(const Backend& backend, Call& call) {
   if (!call.identity) co_return Failure(s3::kAccessDenied);
   CO_CHECK(co_await begin_within_limits(backend, call));
-  co_return co_await find_disks(backend, call, SIZE_MAX);
+  co_return co_await find_disks(backend, call, SIZE_MAX, SIZE_MAX);
 }
 
 std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call, const TenantDisks& disks) {
@@ -171,7 +172,8 @@ task<Outcome<std::optional<Disks::FoundFile>>> Disks::find_digest(const Call& ca
     if (entry) out = FoundFile{std::string(name_in_tenant(call.bucket.record.name())), *std::move(entry)};
   }
   if (out || !is_own(call, call.bucket.record)) co_return out;
-  CO_TRY(const TenantDisks disks, co_await find_disks(backend_, call, kDisksSearchedMax));
+  constexpr std::size_t kPagesSearchedMax = 2;  // a miss, the usual answer, must stay cheap among very many home disks
+  CO_TRY(const TenantDisks disks, co_await find_disks(backend_, call, kDisksSearchedMax, kPagesSearchedMax));
   for (const KnownBucket& disk : disks.visible) {
     if (out || disk.record.id() == call.bucket.record.id()) continue;
     CO_TRY(auto entry, co_await find_readable(backend_, call, disk, digest, size));

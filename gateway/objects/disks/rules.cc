@@ -26,11 +26,23 @@ Outcome<> fill_disk_entry(std::string_view path, const metadata::Version& attrib
 Outcome<> prepare_folder(const Backend& backend, const Call& call, const std::string& path, const Body& body,
                          metadata::PutObject& put) {
   if (body.length().value_or(0) != 0) return Failure(kInvalidName, "A name that ends with '/' is a folder, and has no content.");
-  // History that is renamed aside leaves the reach of the policies about its path.
-  put.set_new_folder(!put.version().entry().node().empty() &&
-                     authorize_below(backend, call, call.bucket, "s3:GetObjectVersion", path) &&
-                     authorize_below(backend, call, call.bucket, "s3:DeleteObject", path));
+  put.set_new_folder(!put.version().entry().node().empty() && authorize_setting_aside(backend, call, path));
   return {};
+}
+
+Outcome<> authorize_history_move(const Backend& backend, const Call& call, const std::string& from, const std::string& to) {
+  for (const std::string_view action : {"s3:GetObjectVersion", "s3:DeleteObjectVersion"}) {
+    if (!from.ends_with('/')) {
+      if (authorize(backend, call, call.bucket, action, to)) TRY_OK(authorize(backend, call, call.bucket, action, from));
+    } else if (may_be_allowed_below(backend, call, action, to)) {
+      TRY_OK(authorize_below(backend, call, call.bucket, action, from));
+    }
+  }
+  return {};
+}
+
+Outcome<> authorize_setting_aside(const Backend& backend, const Call& call, const std::string& folder) {
+  return authorize_history_move(backend, call, folder, std::string(folder_of(folder)));
 }
 
 std::string stored_token(const Call& call, std::string_view token) {

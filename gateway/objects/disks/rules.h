@@ -16,6 +16,12 @@ Outcome<> fill_disk_entry(std::string_view path, const metadata::Version& attrib
 Outcome<> prepare_folder(const Backend& backend, const Call& call, const std::string& path, const Body& body,
                          metadata::PutObject& put);
 
+// Whether the caller may let what is at and below `from` get a path at or below `to`, without gaining the right to read or to
+// erase its history.
+Outcome<> authorize_history_move(const Backend& backend, const Call& call, const std::string& from, const std::string& to);
+// The same for a deleted folder that is renamed aside, to a name that is not known yet.
+Outcome<> authorize_setting_aside(const Backend& backend, const Call& call, const std::string& folder);
+
 // What the metadata knows a caller's token by.
 std::string stored_token(const Call& call, std::string_view token);
 // Gives Call::token to a command that adds, moves or deletes one node.

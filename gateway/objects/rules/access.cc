@@ -52,7 +52,7 @@ struct Asked {
   std::string_view owner;                     // tenant of the bucket
   const KnownBucket* bucket = nullptr;        // nullptr: it is about no bucket that exists
   const metadata::Version* object = nullptr;  // where it decides
-  bool whole_prefix = false;                  // see policy::Question
+  policy::Extent extent = policy::Extent::exactly;
 };
 
 // What policies of a tenant that does not share the owner's names call the resource, as a bucket of its own may have the same
@@ -110,7 +110,7 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
   const std::string elsewhere = has_names ? std::string() : arn_elsewhere(asked);
   rights.resource = elsewhere;
   const CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region);
-  const policy::Question question{asked.action, asked.resource, caller, facts, asked.whole_prefix};
+  const policy::Question question{asked.action, asked.resource, caller, facts, asked.extent};
   OwnersAnswer owners;
   if (asked.bucket) owners = ask_owner(*asked.bucket, asked.object, question);
   else if (caller.account == asked.owner) owners.side = policy::Side::own_account;
@@ -202,7 +202,7 @@ Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownB
   if (is_unrestricted(call, bucket)) return {};
   Asked asked = about(bucket, action, {});
   asked.resource.append("/").append(prefix);
-  asked.whole_prefix = true;
+  asked.extent = policy::Extent::all;
   forget_tags(call);
   auto decision = decide(backend, call, asked);
   // The tags of everything below are not known.
@@ -211,6 +211,16 @@ Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownB
   if (decision == policy::Decision::allowed) return {};
   asked.resource.append("*");
   return denial(call, asked, decision);
+}
+
+bool may_be_allowed_below(const Backend& backend, const Call& call, std::string_view action, std::string_view prefix) {
+  Asked asked = about(call.bucket, action, {});
+  asked.resource.append("/").append(prefix);
+  asked.extent = policy::Extent::any;
+  forget_tags(call);
+  const bool may_be = decide(backend, call, asked) == policy::Decision::allowed || call.state.asked_existing_tags;
+  forget_tags(call);
+  return may_be;
 }
 
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,

@@ -33,6 +33,8 @@ Outcome<> authorize_tagged(const Backend& backend, const Call& call, const Known
 // The same for every key that begins with `prefix`.
 Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                           std::string_view prefix);
+// Whether the caller could be allowed the action on some key of Call::bucket that begins with `prefix`.
+bool may_be_allowed_below(const Backend& backend, const Call& call, std::string_view action, std::string_view prefix);
 // For what is about no bucket that exists: the list of all, or a new one. `bucket` is its name, or empty.
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
                               std::string_view bucket);

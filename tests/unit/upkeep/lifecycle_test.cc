@@ -212,12 +212,13 @@ TEST_CASE("a size filter judges a link by its content, and leaves it alone if th
     metadata::ObjectLink& link = *command.mutable_put_object()->mutable_version()->mutable_link();
     link.set_kind(kind);
     link.set_size(size);
-    if (kind == metadata::LINK_STATIC) link.set_etag(std::string(32, 'e'));
+    if (kind == metadata::LINK_STATIC || key == "pinned") link.set_etag(std::string(32, 'e'));
     if (kind != metadata::LINK_STATIC) link.set_target("segments/a");
     world.apply(command);
   };
   put_link("dynamic", metadata::LINK_DYNAMIC, 0);
   put_link("large", metadata::LINK_STATIC, 5000);
+  put_link("pinned", metadata::LINK_SYMLINK, 0);  // a static symlink to a dynamic large object
   put_link("small", metadata::LINK_STATIC, 5);
   put_link("symlink", metadata::LINK_SYMLINK, 0);
   Rule rule = expiration_after(1);
@@ -225,7 +226,7 @@ TEST_CASE("a size filter judges a link by its content, and leaves it alone if th
   world.set_rules(bucket, {rule});
   world.start(1);
   world.pass(hours(48));
-  CHECK(world.keys(bucket) == "dynamic large symlink ");
+  CHECK(world.keys(bucket) == "dynamic large pinned symlink ");
 }
 
 TEST_CASE("tags are looked at before an object goes") {
