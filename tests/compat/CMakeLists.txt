@@ -30,7 +30,9 @@ gabion_compat(cluster cluster_gateways.py)
 foreach(client swift openstack rclone restic)
   gabion_compat(swift-${client} swift_clients.py ${client})
 endforeach()
+gabion_compat(disk-clients disk_clients.py)
 gabion_compat(keystone real_keystone.py)
+gabion_compat(webdav webdav_clients.py)
 
 # What these clients notice of faults.
 gabion_script_test(fault.cluster_clients fault ${CMAKE_CURRENT_SOURCE_DIR}/cluster_clients.py)
