@@ -38,7 +38,7 @@ void check_complete(std::string body) {
   for (const PartToComplete& part : *parsed) GABION_CHECK(part.number >= 1 && part.number <= 10000, "part numbers are");
 }
 
-struct EveryTenant final : FixedCredentials {
+struct EveryTenant final : gateway::iam::FixedCredentials {
   std::optional<Credential> find(std::string_view, std::string_view) const override { return std::nullopt; }
   bool has_tenant(std::string_view name) const override { return name == "gabion" || name == "other"; }
 };
