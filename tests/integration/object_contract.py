@@ -5,6 +5,7 @@ import base64
 import hashlib
 import json
 
+from disk_api import DiskApi
 from outcome import check, check_equal, run_test, say, wait_until
 from protocols import PROTOCOLS
 from server import Server
@@ -25,11 +26,13 @@ class Case:
 
     def __init__(self, server, protocol, name):
         self.server, self.protocol, self.admin = server, protocol, Admin(server)
-        self.tenant = f"{protocol.name}-{name}".replace("_", "-")
+        self.tenant = f"{protocol.name}{'-disk' if protocol.on_disk else ''}-{name}".replace("_", "-")
         root = self.admin.key("tenant", "create", self.tenant)
         self.s3 = client(server, root)
         self.api = protocol(server, self.tenant, root)
-        succeeds(self.s3.create_bucket(BUCKET))
+        self.disk = DiskApi(self.s3).create(BUCKET) if protocol.on_disk else None
+        if not self.disk:
+            succeeds(self.s3.create_bucket(BUCKET))
         succeeds(self.s3.put(BUCKET, "old", CONTENT))
 
     def configure(self, resource, body, bucket=BUCKET):
@@ -38,6 +41,13 @@ class Case:
     def set_policy(self, effect, action, resource="*", **more):
         statement = {"Effect": effect, "Principal": "*", "Action": action, "Resource": f"arn:aws:s3:::{BUCKET}/{resource}", **more}
         self.configure("policy", json.dumps({"Version": "2012-10-17", "Statement": [statement]}).encode())
+
+    def check_public(self, key):
+        response = self.api.anonymous_get(BUCKET, key)
+        if self.protocol.serves_public:
+            check_equal(succeeds(response).body, CONTENT, "a public object")
+        else:
+            fails(response, self.api.denied, "a request without credentials")
 
     def check_absent(self, key):
         check_equal(self.s3.head(BUCKET, key).status, 404, f"the refused object {key}")
@@ -54,7 +64,7 @@ def fails(response, statuses, what):
 
 def suspended_tenant(case):
     case.set_policy("Allow", "s3:GetObject")
-    check_equal(succeeds(case.api.anonymous_get(BUCKET, "old")).body, CONTENT, "a public object")
+    case.check_public("old")
     succeeds(case.api.get(BUCKET, "old"))
     case.admin.run("tenant", "suspend", case.tenant)
     fails(case.api.get(BUCKET, "old"), case.api.denied, "a read")
@@ -72,6 +82,9 @@ def quota(case):
     fails(case.api.copy(BUCKET, "over", "old"), case.api.over_quota, "a copy")
     case.check_absent("over")
     succeeds(case.api.delete(BUCKET, "fits"))
+    if case.disk:
+        fails(case.api.put(BUCKET, "over", CONTENT), case.api.over_quota, "a write before the trash is emptied")
+        case.disk.must("DELETE", "trash", all="true")
     succeeds(case.api.put(BUCKET, "over", CONTENT))
 
 
@@ -81,6 +94,9 @@ def rate(case):
 
 
 def default_retention(case):
+    if case.disk:
+        fails(case.s3.request("PUT", f"/{BUCKET}", [("object-lock", "")], content_md5(LOCK), LOCK), {409}, "locking a disk")
+        return
     succeeds(case.s3.request("PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"}))
     case.configure("object-lock", LOCK, "locked")
     succeeds(case.api.put("locked", "written", CONTENT))
@@ -100,6 +116,10 @@ def customer_key(case):
         prefix + "key": base64.b64encode(key).decode(),
         prefix + "key-md5": base64.b64encode(hashlib.md5(key).digest()).decode(),
     }
+    if case.disk:
+        fails(case.s3.put(BUCKET, "secret", CONTENT, headers), {409}, "a customer key on a disk")
+        case.check_absent("secret")
+        return
     succeeds(case.s3.put(BUCKET, "secret", CONTENT, headers))
     fails(case.api.get(BUCKET, "secret"), {400}, "a read without the key")
     fails(case.api.copy(BUCKET, "copied", "secret"), {400}, "a copy without the key")
@@ -141,7 +161,7 @@ def user_policy(case):
 
 def public_access_block(case):
     case.set_policy("Allow", "s3:GetObject")
-    succeeds(case.api.anonymous_get(BUCKET, "old"))
+    case.check_public("old")
     case.configure("publicAccessBlock", BLOCK)
     fails(case.api.anonymous_get(BUCKET, "old"), case.api.denied, "a public read")
 
@@ -155,11 +175,12 @@ def audit_record(case):
         found = [record for record in map(json.loads, lines) if record.get("key") == "audited"]
         return found if len(found) >= 2 else None
 
-    written, read = wait_until(records, 30, "both requests are in the audit log", step=0.2)
+    written, read = wait_until(records, 30, "both requests are in the audit log", step=0.2)[:2]
     for record in (written, read):
         expected = (case.protocol.name, BUCKET, f"arn:aws:iam::{case.tenant}:root")
         check_equal((record["type"], record["bucket"], record["principal"]), expected, "the record")
-    check_equal((written["bytesIn"], read["bytesOut"]), (len(CONTENT), len(CONTENT)), "its sizes")
+    if not case.protocol.is_json:  # the bytes of a batch are in its own record
+        check_equal((written["bytesIn"], read["bytesOut"]), (len(CONTENT), len(CONTENT)), "its sizes")
 
 
 def meter(case):
@@ -167,10 +188,16 @@ def meter(case):
     succeeds(case.api.get(BUCKET, "metered"))
     # With the creation of the bucket and of `old`.
     expected = {"writes": 3, "reads": 1, "bytesIn": 2 * len(CONTENT), "bytesOut": len(CONTENT)}
+    slack = {}  # how much more each may be
+    if case.protocol.is_json:
+        expected.update(writes=4, reads=2)
+        slack = {"bytesIn": len(CONTENT) // 2, "bytesOut": 1000}
+    elif case.disk:
+        slack = {"bytesIn": 100, "bytesOut": 100}  # the JSON of its creation
 
     def counted():
         items = json.loads(case.admin.run("--json", "usage", case.tenant, "--bucket", BUCKET))["items"]
-        return items and {name: items[0][name] for name in expected} == expected
+        return items and all(0 <= items[0][name] - expected[name] <= slack.get(name, 0) for name in expected)
 
     wait_until(counted, 60, f"the meter has {expected}", step=0.3)
 
@@ -194,7 +221,7 @@ def body(directory):
     with Server(directory / "server", drives=1) as server:
         for protocol in PROTOCOLS:
             for case in CASES:
-                say(f"{protocol.name}: {case.__name__}")
+                say(f"{protocol.__name__}: {case.__name__}")
                 case(Case(server, protocol, case.__name__))
 
 

@@ -1,4 +1,4 @@
-"""A small client of the disk API on top of s3.S3. Like that client, it is one connection, belongs to one thread and never retries.
+"""A small client of the disk API on top of s3.S3. It is one connection, belongs to one thread and never retries.
 
 `call` and `request` return the response, whatever its status. The other methods fail the test unless they succeed, and return
 the parsed JSON. Keyword arguments are query parameters; those that are None are left out.
