@@ -56,6 +56,7 @@ gabion_fault(cluster_changes_linear)
 gabion_fault(cluster_mixed)
 gabion_fault(cluster_ranges)
 gabion_fault(cluster_ranges_linear)
+gabion_fault(disk_model)
 
 # What earlier releases wrote and offered.
 gabion_script_test(fault.recorded_drives fault ${PROJECT_SOURCE_DIR}/tests/upgrade/recorded_drives.py)
