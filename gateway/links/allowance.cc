@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/text.h"
 #include "gateway/links/tokens.h"
 
 namespace gabion::gateway::links {
@@ -38,22 +37,16 @@ objects::Outcome<> count_download(Record& link, const std::string& key, WallMicr
   return {};
 }
 
-objects::Outcome<> check_upload(const Record& link, std::uint64_t bytes) {
-  if (files_left(link) == 0) return objects::Failure(kUploadLimitReached);
-  if (bytes <= bytes_left(link)) return {};
-  return objects::Failure(kUploadLimitReached,
-                          "The file is too large: the link accepts " + format_size(bytes_left(link)) + " more.");
-}
-
-objects::Outcome<> count_upload(Record& link, std::uint64_t bytes) {
-  TRY_OK(check_upload(link, bytes));
-  link.set_uploaded_files(link.uploaded_files() + 1);
+objects::Outcome<> count_upload(Record& link, std::uint64_t files, std::uint64_t bytes) {
+  if (files > files_left(link)) return objects::Failure(kUploadLimitReached);
+  if (bytes > bytes_left(link)) return objects::Failure(kUploadLimitReached, "The file is larger than the link still accepts.");
+  link.set_uploaded_files(link.uploaded_files() + files);
   link.set_uploaded_bytes(link.uploaded_bytes() + bytes);
   return {};
 }
 
-void uncount_upload(Record& link, std::uint64_t bytes) {
-  link.set_uploaded_files(remainder_of(link.uploaded_files(), 1));
+void uncount_upload(Record& link, std::uint64_t files, std::uint64_t bytes) {
+  link.set_uploaded_files(remainder_of(link.uploaded_files(), files));
   link.set_uploaded_bytes(remainder_of(link.uploaded_bytes(), bytes));
 }
 

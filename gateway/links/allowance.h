@@ -25,9 +25,7 @@ std::uint64_t bytes_left(const Record& link);
 bool is_counted(const Record& link, const std::string& key, WallMicros now);
 objects::Outcome<> count_download(Record& link, const std::string& key, WallMicros now);
 
-// Whether the link takes one more file of this size.
-objects::Outcome<> check_upload(const Record& link, std::uint64_t bytes);
-objects::Outcome<> count_upload(Record& link, std::uint64_t bytes);
-void uncount_upload(Record& link, std::uint64_t bytes);
+objects::Outcome<> count_upload(Record& link, std::uint64_t files, std::uint64_t bytes);
+void uncount_upload(Record& link, std::uint64_t files, std::uint64_t bytes);
 
 }  // namespace gabion::gateway::links

@@ -11,6 +11,7 @@
 #include "gateway/links/pages.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/subtree.h"
+#include "gateway/links/tokens.h"
 
 namespace gabion::gateway::links {
 namespace {
@@ -39,13 +40,14 @@ task<Outcome<SharedPage>> read_shared_page(Visit& visit, const objects::Entry& f
   const std::string limit_text = visit.parameter("limit");
   const std::uint64_t limit = limit_text.empty() ? kSharedItemsPerPageMax : parse_u64(limit_text).value_or(0);
   if (limit == 0 || limit > kSharedItemsPerPageMax) co_return Failure(kBadVisit, "The limit must be a number from 1 to 1000.");
-  const objects::PageQuery query(visit.parameter("page"), limit);
-  auto page = co_await list_in_place(layer, visit, folder.state().node(), folder.state().parent(), folder.path(), query);
-  if (!page)
-    co_return page.error().code == &s3::kInvalidArgument ? Failure(kBadVisit, "The page token is not valid.") : page.error();
+  const auto token = open_page_token(visit.link.session_key(), visit.parameter("page"));
+  if (!token) co_return Failure(kBadVisit, "The page token is not valid.");
+  const objects::PageQuery query(*token, limit);
+  const metadata::NodeState& state = folder.state();
+  CO_TRY(const objects::EntryPage page, co_await list_in_place(layer, visit, state.node(), state.parent(), folder.path(), query));
   SharedPage out;
-  out.next = std::move(page->next);
-  for (const objects::Entry& child : page->entries) {
+  out.next = seal_page_token(visit.link.session_key(), page.next, layer.rng());
+  for (const objects::Entry& child : page.entries) {
     if (is_folder(child) || layer.objects.allows(visit, "s3:GetObject", child.path(), &child.version())) {
       out.items.push_back(shared_item(visit, child));
     }

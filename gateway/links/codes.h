@@ -1,7 +1,8 @@
 // Codes hashes and checks the access codes of links, and limits guessing in three ways:
 //
 // * A link allows kFreeGuesses wrong codes. Each further one doubles a delay, from a second up to kGuessDelayMax. This state is
-//   in the link's record, so it holds across gateways and restarts. An hour without a wrong code forgives one.
+//   in the link's record, so it holds across gateways and restarts. A right code, or an hour without a wrong one, forgives one.
+//   So that one guesser cannot shut others out, addresses without a recent wrong code are exempt kExemptGuesses times an hour.
 // * An address is refused for five minutes after five wrong codes in a row for one link, at this gateway: see iam::Passwords.
 // * An address has kGuessesPerAddress wrong codes for all links in each kAddressWindow, at this gateway.
 //
@@ -27,7 +28,7 @@ namespace gabion::gateway::links {
 
 class Store;
 
-inline constexpr std::uint32_t kFreeGuesses = 10;
+inline constexpr std::uint32_t kFreeGuesses = 10, kExemptGuesses = 60;
 inline constexpr WallMicros kGuessDelayMax = 600'000'000;
 inline constexpr unsigned kGuessesPerAddress = 30;
 inline constexpr Duration kAddressWindow = std::chrono::minutes(10);
@@ -41,11 +42,14 @@ inline constexpr s3::ErrorCode kTooManyGuesses{"TooManyAttempts", 429,
 // Without surrounding white space, and with ASCII letters in lower case.
 std::string normalize_code(std::string_view code);
 
-// For how long the link accepts no further attempt.
-WallMicros guess_wait(const Guesses& guesses, WallMicros now);
+// What stands for a client: its IPv4 address or its IPv6 /64. `peer` is as in RequestHead.
+std::string client_network(std::string_view peer);
+
+// For how long the link accepts no further attempt. `is_clean`: the address has sent no wrong code lately.
+WallMicros guess_wait(const Guesses& guesses, WallMicros now, bool is_clean = false);
 void count_guess(Guesses& guesses, WallMicros now);
 
-// Counts attempts by address; an IPv6 client is its /64. `peer` is as in RequestHead. Thread-safe.
+// Counts attempts by client_network(). Thread-safe.
 class AddressLimit {
  public:
   static constexpr std::size_t kAddressesMax = 65'536;  // further ones in a window are limited only by their links
@@ -55,6 +59,7 @@ class AddressLimit {
   // Counts an attempt and returns zero, or returns how long the address must wait.
   Duration take(std::string_view peer);
   void give_back(std::string_view peer);
+  bool is_clean(std::string_view peer);
 
  private:
   Clock& clock_;
@@ -74,7 +79,7 @@ class Codes {
   task<objects::Outcome<>> check(const objects::Call& call, const Record& link, std::string code);
 
  private:
-  task<objects::Outcome<>> check_counted(const objects::Call& call, const Record& link, std::string code);
+  task<objects::Outcome<>> check_counted(const objects::Call& call, const Record& link, std::string code, bool is_clean);
 
   iam::Passwords& passwords_;
   Store& store_;

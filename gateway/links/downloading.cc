@@ -8,6 +8,7 @@
 
 #include "common/crypto/digest.h"
 #include "gateway/links/allowance.h"
+#include "gateway/links/codes.h"
 #include "gateway/links/names.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/sender.h"
@@ -21,9 +22,10 @@ namespace {
 
 constexpr std::size_t kDownloadKeyBytes = 16;
 
-// The same for all requests of one session for the same bytes, also if the file is renamed.
+// The same for all requests of one session for the same bytes, also if the file is renamed. The client's address is part of it,
+// so that a session that is passed on does not lift the limit.
 std::string download_key(const Visit& visit, const objects::Entry& file) {
-  std::string message = visit.session + file.state().node();
+  std::string message = visit.session + client_network(visit.head.peer) + file.state().node();
   append_be64(message, file.state().content());
   return sha256(as_bytes(message)).substr(0, kDownloadKeyBytes);
 }
@@ -97,7 +99,8 @@ task<Outcome<>> get_content(Visit& visit) {
 
   http::Exchange& exchange = visit.exchange;
   set_content_headers(exchange, state.name(), preview);
-  exchange.set_header("Accept-Ranges", "bytes");
+  // A PDF viewer would fetch ranges as a script does, for which the session's cookie does not count.
+  if (preview != "application/pdf") exchange.set_header("Accept-Ranges", "bytes");
   exchange.set_header("ETag", etag);
   if (part) exchange.set_header("Content-Range", s3::content_range(range, size));
   if (!co_await exchange.begin(part ? 206 : 200, range.length)) co_return Failure(kClientGone);

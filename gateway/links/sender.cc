@@ -21,8 +21,10 @@ void set_content_headers(http::Exchange& exchange, std::string_view name, std::s
 
 task<objects::Outcome<>> Sender::write(Bytes piece) {
   if (recheck_ && clock_.now() - checked_ >= kRecheckInterval) {
-    CO_CHECK(co_await recheck_());
+    auto allowed = co_await recheck_();
     checked_ = clock_.now();
+    if (allowed) confirmed_ = checked_;
+    if (!allowed && (allowed.error().code->status < 500 || checked_ - confirmed_ > kRecheckPatience)) co_return allowed;
   }
   const auto written = co_await exchange_.write(std::move(piece));
   if (!written) co_return objects::Failure(kClientGone);

@@ -10,6 +10,8 @@
 namespace gabion::gateway::links {
 
 inline constexpr Duration kRecheckInterval = std::chrono::seconds(2);
+// For how long a transfer goes on while its check fails by a fault of the server, such as an election.
+inline constexpr Duration kRecheckPatience = std::chrono::seconds(30);
 
 // Only for the logs: a response has begun by then.
 inline constexpr s3::ErrorCode kClientGone{"ClientDisconnected", 499, "The client closed the connection."};
@@ -25,7 +27,7 @@ class Sender {
 
   // `recheck` may be empty. `exchange` and `clock` must outlive the sender.
   Sender(http::Exchange& exchange, Clock& clock, Recheck recheck)
-      : exchange_(exchange), clock_(clock), recheck_(std::move(recheck)), checked_(clock.now()) {}
+      : exchange_(exchange), clock_(clock), recheck_(std::move(recheck)), checked_(clock.now()), confirmed_(checked_) {}
 
   // After a failure the caller leaves the body incomplete, which closes the connection.
   task<objects::Outcome<>> write(Bytes piece);
@@ -34,7 +36,7 @@ class Sender {
   http::Exchange& exchange_;
   Clock& clock_;
   const Recheck recheck_;
-  TimePoint checked_;
+  TimePoint checked_, confirmed_;
 };
 
 }  // namespace gabion::gateway::links

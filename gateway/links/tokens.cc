@@ -1,7 +1,9 @@
 #include "gateway/links/tokens.h"
 
 #include <span>
+#include <utility>
 
+#include "common/crypto/aead.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -19,6 +21,10 @@ constexpr std::size_t kSessionNonceBytes = 12, kSessionClaimBytes = 8 + kSession
 std::string sign_session(std::string_view key, std::string_view claims) {
   return hex_encode(as_bytes(std::string(claims) + hmac_sha256(key, claims).substr(0, kSessionMacBytes)));
 }
+
+constexpr std::string_view kPageTokenPurpose = "page token";
+
+SecretKey page_token_key(std::string_view key) { return SecretKey::from_raw(hmac_sha256(key, kPageTokenPurpose)).value(); }
 
 }  // namespace
 
@@ -54,6 +60,16 @@ std::optional<WallMicros> session_end(std::string_view key, std::string_view ses
   const auto claims = hex_decode(session.substr(0, 2 * kSessionClaimBytes));
   if (!claims || !equal_in_constant_time(sign_session(key, *claims), session)) return std::nullopt;
   return load_be64(claims->data());
+}
+
+std::string seal_page_token(std::string_view key, std::string_view token, Rng& rng) {
+  return token.empty() ? std::string() : hex_encode(as_bytes(wrap(page_token_key(key), as_bytes(token), kPageTokenPurpose, rng)));
+}
+
+std::optional<std::string> open_page_token(std::string_view key, std::string_view sealed) {
+  if (sealed.empty()) return std::string();
+  auto token = unwrap(page_token_key(key), hex_decode(sealed).value_or(""), kPageTokenPurpose);
+  return token ? std::optional(*std::move(token)) : std::nullopt;
 }
 
 std::string_view session_cookie(std::string_view header) {

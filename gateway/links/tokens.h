@@ -28,6 +28,11 @@ std::string new_session(std::string_view key, WallMicros expires, Rng& rng);
 // When a session that was made with this key ends; absent for any other text.
 std::optional<WallMicros> session_end(std::string_view key, std::string_view session);
 
+// A listing's own page token spells the name of an entry that the visitor may not see, so visitors get it encrypted. An empty one
+// stays empty.
+std::string seal_page_token(std::string_view key, std::string_view token, Rng& rng);
+std::optional<std::string> open_page_token(std::string_view key, std::string_view sealed);
+
 // The value of kSessionCookie in a Cookie header; empty if it is not there.
 std::string_view session_cookie(std::string_view header);
 

@@ -17,6 +17,7 @@ namespace gabion::gateway::links {
 namespace {
 
 constexpr std::size_t kUploadTagBytes = 4;
+constexpr std::uint64_t kUnchargedBytesMax = 8 * MiB;
 constexpr std::size_t kFormOverheadMax = 64 * KiB;  // between two files
 
 // Some clients send the whole path that the file has on their side.
@@ -27,31 +28,31 @@ Outcome<std::string> upload_name(std::string_view sent) {
   return portable_name(name);
 }
 
-// Passes a file's bytes on while the link's caps allow them, and charges the file to the link just before it is committed.
+// Passes a file's bytes on, and charges them to the link, so that its caps also bound the uploads in progress. A known length is
+// charged at the start, and any other as it arrives.
 class ChargedUpload {
  public:
   ChargedUpload(Visit& visit, objects::ByteSource source, std::optional<std::uint64_t> length)
       : visit_(visit), source_(std::move(source)), length_(length) {}
 
+  task<Outcome<>> begin() { return charge(1, length_.value_or(0)); }
+
   task<Outcome<ByteView>> next() {
     CO_TRY(const ByteView piece, co_await source_());
     size_ += piece.size();
-    if (is_charged_) co_return piece;
-    CO_CHECK(check_upload(visit_.link, size_));
-    if (length_ ? size_ != *length_ : !piece.empty()) co_return piece;
+    const bool is_last = !is_complete_ && (length_ ? size_ == *length_ : piece.empty());
     // The link may have ended during a long upload.
-    CO_CHECK(co_await visit_.recheck());
-    const auto count = [this](Record& stored) { return count_upload(stored, size_); };
-    CO_CHECK(co_await visit_.change_link(count));
-    is_charged_ = true;
+    if (is_last) CO_CHECK(co_await visit_.recheck());
+    if (size_ > charged_ + (is_last ? 0 : kUnchargedBytesMax)) CO_CHECK(co_await charge(0, size_ - charged_));
+    is_complete_ = is_complete_ || is_last;
     co_return piece;
   }
 
-  // After a server error the file may exist, so its charge stays.
+  // After a server error a complete file may exist, so its charge stays.
   task<void> refund(const Failure& cause) {
-    if (!is_charged_ || cause.code->status >= 500) co_return;
+    if (is_complete_ && cause.code->status >= 500) co_return;
     const auto uncount = [this](Record& stored) {
-      uncount_upload(stored, size_);
+      uncount_upload(stored, 1, charged_);
       return Outcome<>();
     };
     (void)co_await visit_.change_link(uncount);
@@ -60,11 +61,18 @@ class ChargedUpload {
   std::uint64_t size() const { return size_; }
 
  private:
+  task<Outcome<>> charge(std::uint64_t files, std::uint64_t bytes) {
+    const auto count = [files, bytes](Record& stored) { return count_upload(stored, files, bytes); };
+    CO_CHECK(co_await visit_.change_link(count));
+    charged_ += bytes;
+    co_return Outcome<>();
+  }
+
   Visit& visit_;
   const objects::ByteSource source_;
   const std::optional<std::uint64_t> length_;
-  std::uint64_t size_ = 0;
-  bool is_charged_ = false;
+  std::uint64_t size_ = 0, charged_ = 0;
+  bool is_complete_ = false;
 };
 
 // The file is stored under a name with a random tag, and then gets the plain name if that is free. So it survives a clash that
@@ -72,7 +80,7 @@ class ChargedUpload {
 task<Outcome<std::uint64_t>> receive_file(Visit& visit, std::string name, objects::ByteSource source,
                                           std::optional<std::uint64_t> length) {
   const objects::Layer& layer = visit.service.layer;
-  CO_CHECK(check_upload(visit.link, length.value_or(0)));
+  if (visit.has_expired()) co_return Failure(kNoSuchLink);
   metadata::Preconditions is_new_here;
   is_new_here.set_if_none_match_any(true);
   is_new_here.set_if_parent(visit.link.node());
@@ -87,6 +95,7 @@ task<Outcome<std::uint64_t>> receive_file(Visit& visit, std::string name, object
   file.length = length;
   file.options.conditions = is_new_here;
   ChargedUpload upload(visit, std::move(source), length);
+  CO_CHECK(co_await upload.begin());
   objects::ByteSource charged = [&upload] { return upload.next(); };
   const auto stored = co_await files::store_file(layer, visit, std::move(charged), std::move(file));
   if (!stored) {

@@ -121,9 +121,11 @@ task<Outcome<>> Visit::read_link() {
   co_return Outcome<>();
 }
 
+bool Visit::has_expired() const { return link.has_expires_us() && link.expires_us() <= service.layer.clock().wall(); }
+
 task<Outcome<>> Visit::admit() {
   CO_CHECK(co_await read_link());
-  if (link.has_expires_us() && link.expires_us() <= service.layer.clock().wall()) co_return Failure(kNoSuchLink);
+  if (has_expired()) co_return Failure(kNoSuchLink);
   co_return co_await authorize();
 }
 
@@ -148,6 +150,9 @@ task<Outcome<>> Visit::change_link(std::function<Outcome<>(Record& stored)> edit
 
 void Visit::find_session() {
   const std::string* const header = head.find("x-gabion-link-session");
+  // A page in a bucket has the same origin. Its scripts must not read through the cookie of a visitor who has entered the code.
+  const bool is_script = head.get("sec-fetch-dest") == "empty" && head.get("sec-fetch-mode") != "navigate";
+  if (!header && is_script && !link.verifier().empty()) return;
   const std::string_view presented = header ? *header : session_cookie(head.get("cookie"));
   if (session_end(link.session_key(), presented).value_or(0) > service.layer.clock().wall()) session = presented;
 }
@@ -165,7 +170,11 @@ std::string Visit::parameter(std::string_view name) const {
   return found ? found->value : std::string();
 }
 
-std::string Visit::base() const { return std::string(kLinkPrefix) + token; }
+std::string Visit::base() const {
+  const std::string& url = service.settings.url;
+  const std::size_t path = url.empty() ? 0 : std::min(url.find('/', url.find("//") + 2), url.size());
+  return url.substr(path).append(kLinkPrefix).append(token);
+}
 
 task<Outcome<std::string>> Visit::read_small_body() {
   auto body = co_await http::read_parsed_body(exchange, http::kUncountedBodyBytes);
@@ -184,6 +193,7 @@ task<Outcome<>> Visit::respond_json(boost::json::value body, int status) {
 task<Outcome<>> Visit::respond_page(std::string html, int status) {
   exchange.set_header("Content-Type", "text/html; charset=utf-8");
   exchange.set_header("Content-Security-Policy", kPagePolicy);
+  exchange.set_header("Cross-Origin-Opener-Policy", "same-origin");
   co_await exchange.respond(status, std::move(html));
   co_return Outcome<>();
 }

@@ -36,6 +36,7 @@ class Visit final : public objects::HttpCall {
   task<Outcome<>> admit();
   // The same during an operation of the object layer. It ignores the expiry, so a transfer that has begun can finish.
   task<Outcome<>> recheck();
+  bool has_expired() const;
   // Applies `edit` to the stored link atomically. It may run more than once, and must change nothing if it fails.
   task<Outcome<>> change_link(std::function<Outcome<>(Record& stored)> edit);
 
@@ -46,7 +47,7 @@ class Visit final : public objects::HttpCall {
 
   // A query parameter, decoded; empty if it is absent.
   std::string parameter(std::string_view name) const;
-  // "/_s/TOKEN"
+  // "/_s/TOKEN", behind the path of disk.url.
   std::string base() const;
   // The body of a request that is no upload.
   task<Outcome<std::string>> read_small_body();

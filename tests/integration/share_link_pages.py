@@ -51,6 +51,16 @@ def body(directory):
         browser.wait_for("行程 <b>.docx")
         check_equal(browser.evaluate("document.cookie"), "", "scripts cannot read the session")
         browser.take_pictures("link-folder")
+        s3 = server.s3()
+        check(s3.create_bucket("site").ok and s3.put("site", "page", b"<p>A page", {"content-type": "text/html"}).ok, "a page")
+        public = {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::site/*"}}
+        check(s3.request("PUT", "/site", [("policy", "")], body=json.dumps(public).encode()).ok, "and made public")
+        browser.call("Page.navigate", url=f"{server.endpoint}/site/page")
+        browser.wait_for("A page")
+        browser.evaluate(f"fetch('{link['url']}/list').then(r => r.text()).then(text => document.body.innerText = text)")
+        browser.wait_for("CodeNeeded")  # a script of the same origin cannot use the session
+        browser.call("Page.navigate", url=link["url"])
+        browser.wait_for("notes.txt")
         follow(browser, "Download as zip")
         wait_until((directory / "Holiday.zip").exists, 30, "the browser has saved the zip")
         check_equal(zipfile.ZipFile(directory / "Holiday.zip").read("Holiday/notes.txt"), SCRIPT, "a file of the zip")

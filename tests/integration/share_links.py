@@ -231,6 +231,8 @@ def confinement(w):
                 response = who.get(route, path=path)
                 check(response.status in (400, 404) and b"top/" not in response.body and b"arn:" not in response.body,
                       f"{route} of {path!r}: {response}")
+    hidden = parsed(visitor.get("list", limit=1))
+    check(hidden["entries"] == [] and b"no.txt".hex() not in hidden["next"], f"a page token spells no hidden name: {hidden}")
     check_equal(visitor.names(node="root"), ["sub/"], "the listing")
     check_equal(zipfile.ZipFile(io.BytesIO(visitor.get("zip").body)).namelist(), ["shared/", "shared/sub/", "shared/sub/in.txt"],
                 "the zip has what the listing has")
@@ -285,6 +287,8 @@ def download_limit(w):
     check_equal(len(winners), 5, "the visitors who got the file")
     check_equal(sorted(map(failure, responses)), [(206, "")] * 10 + [(403, "DownloadLimitReached")] * 38, "their requests")
     check_equal(winners[0].get("content", {"Range": "bytes=100-"}).body, data[100:], "a download can be resumed after the limit")
+    elsewhere = Visitor(w.server, link, "127.0.0.2").get("content", winners[0].headers)
+    check_equal(failure(elsewhere), (403, "DownloadLimitReached"), "a session that was passed on")
     check_equal(w.listed(winners[0])["downloads"], 5, "the count")
     w.disk.put("count/file", b"another version")
     check_equal(failure(winners[0].get("content")), (403, "DownloadLimitReached"), "another version counts again")
@@ -310,13 +314,16 @@ def codes(w):
     first = Visitor(w.server, visitor.link, "127.0.0.2")
     check_equal([first.try_code("wrong").status for _ in range(5)] + [first.try_code(CODE).status], [403] * 5 + [429],
                 "one address is stopped before it delays the others")
-    with ThreadPoolExecutor(16) as pool:
-        crowd = [Visitor(w.server, visitor.link, f"127.0.0.{n}") for n in range(3, 19)]
-        responses = list(pool.map(lambda guesser: guesser.try_code("wrong"), crowd))
+    second, third = (Visitor(w.server, visitor.link, f"127.0.0.{n}") for n in (3, 4))
+    check_equal([guesser.try_code("wrong").status for guesser in (second, third) * 2], [403] * 4, "guesses from other addresses")
+    with ThreadPoolExecutor(12) as pool:
+        responses = list(pool.map(lambda guesser: guesser.try_code("wrong"), (second, third) * 6))
     checked = sum(response.status == 403 for response in responses)
-    check(5 <= checked <= 7, f"concurrent guesses from many addresses get the rest of the link's ten: {checked}")
-    check_equal(w.listed(visitor)["wrong_codes"], 5 + checked, "the creator sees the wrong codes")
+    check(1 <= checked <= 3, f"concurrent guesses get the last of the link's ten, and then wait: {checked}")
+    check_equal(w.listed(visitor)["wrong_codes"], 9 + checked, "the creator sees the wrong codes")
     check_equal(visitor.get("list").status, 200, "a session is not affected")
+    check_equal([Visitor(w.server, visitor.link, f"127.0.0.{n}").try_code(code).status for n, code in ((5, "wrong"), (6, CODE))],
+                [403, 200], "nor is a new visitor")
     return visitor
 
 
@@ -340,6 +347,11 @@ def uploads(w):
         check_equal(failure(visitor.upload(name, b"x")), (400, "InvalidArgument"), f"the name {name!r}")
     check_equal(failure(visitor.upload("big", bytes(1_000_000))), (403, "UploadLimitReached"), "a file over the cap")
     check_equal(visitor.request("POST", "", b"--cut\r\nbroken", FORM).status, 400, "a broken form")
+    begun = visitor.connect()
+    begun.request("PUT", visitor.target("upload", {"name": "slow"}), b"x", {"Content-Length": "900000"})
+    wait_until(lambda: parsed(visitor.get("info"))["bytes_left"] < 100_000, 10, "an upload in progress is charged")
+    begun.close()
+    wait_until(lambda: parsed(visitor.get("info"))["bytes_left"] > 900_000, 10, "an upload that broke off is refunded")
     data = random.Random(1).randbytes(600_000)
     partly = visitor.post_files({"empty": b"", "first.bin": data, "second.bin": data})
     check(partly.status == 403 and b"2 files were uploaded before" in partly.body, f"a form that exceeds the cap: {partly}")

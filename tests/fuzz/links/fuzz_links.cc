@@ -47,6 +47,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto id = id_of_token(text)) GABION_CHECK(is_link_id(*id), "a token has an id");
   GABION_CHECK(!session_end("key", text) && !session_end("key", session_cookie(text)), "a session cannot be made up");
+  GABION_CHECK(text.empty() || !open_page_token("key", text), "nor can a page token");
   if (const auto entry = IndexEntry::parse(text)) GABION_CHECK(text.ends_with(entry->id), "an index page names its link");
   GABION_CHECK(normalize_code(normalize_code(text)) == normalize_code(text), "a code has one normal form");
   if (size <= 255 && is_valid_utf8(text)) check_name(std::string(text));

@@ -159,6 +159,18 @@ TEST_CASE("a link allows few guesses a day, and forgives them") {
   CHECK(guess_wait(guesses, now + kDay) == 0);
 }
 
+TEST_CASE("addresses without a wrong code pass a link's delay a number of times each hour") {
+  Guesses guesses;
+  const WallMicros now = 1000 * kDay;
+  std::uint32_t passed = 0;
+  for (; guess_wait(guesses, now, true) == 0 && passed < 1000; ++passed) count_guess(guesses, now);
+  CHECK(passed == kFreeGuesses + kExemptGuesses);
+  const WallMicros later = now + kDay / 24;
+  count_guess(guesses, later);
+  CHECK(guess_wait(guesses, later) == kGuessDelayMax);
+  CHECK(guess_wait(guesses, later, true) == 0);
+}
+
 TEST_CASE("an address has a number of wrong codes in each window") {
   sim::SimWorld world(1);
   AddressLimit limit(world.clock());
