@@ -230,7 +230,7 @@ void Front::add_disks() {
     disk_api_->register_in(registry_);
   }
   if (config_.disk_webdav == "on") {
-    webdav_.emplace(NodeWebDav::Needs{config_, storage_, *layer_, clock_, rng_, names_bucket()}, registry_).add_routes(*router_);
+    webdav_.emplace(NodeWebDav::Needs{storage_, *layer_, clock_, rng_, names_bucket()}, registry_).add_routes(*router_);
   }
 }
 

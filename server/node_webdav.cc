@@ -32,11 +32,12 @@ struct NodeWebDav::Parts {
   explicit Parts(Needs needs)
       : pages(needs.storage),
         locks(pages, needs.clock, needs.rng),
-        handler({needs.layer, locks}, metrics, std::move(needs.names_bucket),
+        handler({needs.layer, locks, running}, metrics, std::move(needs.names_bucket),
                 [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; }) {}
 
   LockBooks pages;
   gateway::webdav::Locks locks;
+  gateway::webdav::Running running;
   gateway::webdav::WebDavMetrics metrics;
   gateway::webdav::WebDavHandler handler;
 };

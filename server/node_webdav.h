@@ -8,7 +8,6 @@
 #include "common/metrics.h"
 #include "gateway/http/router.h"
 #include "gateway/objects/layer.h"
-#include "server/config/config.h"
 
 namespace gabion::serve {
 
@@ -17,7 +16,6 @@ class Storage;
 class NodeWebDav {
  public:
   struct Needs {
-    const Config& config;
     Storage& storage;
     const gateway::objects::Layer& layer;
     Clock& clock;

@@ -52,6 +52,7 @@ task<Outcome<>> Authenticator::identify(Request& request) {
     throttle_.note_failure(head.peer, sent->user, sent->password);
     co_return Failure(kWrongCredentials);
   }
+  throttle_.note_success(head.peer, sent->user);
   if (credential->last_use) credential->last_use->note(layer_.clock().wall(), iam::Service::s3);
   request.identity = std::move(credential->identity);
   request.access_key = std::move(credential->access_key);

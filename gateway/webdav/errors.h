@@ -28,6 +28,7 @@ inline constexpr s3::ErrorCode kUnsupportedBody{"UnsupportedMediaType", 415, "Th
 inline constexpr s3::ErrorCode kForeignDestination{"ForeignDestination", 502,
                                                    "The Destination must be a URL of this server, below /_dav/."};
 inline constexpr s3::ErrorCode kTooManyLocks{"TooManyLocks", 507, "The disk has 1,000 locks already."};
+inline constexpr s3::ErrorCode kStillRunning{"StillRunning", 423, "The same request is still in progress. Try again later."};
 // These are sent as XML. Their names are those of the preconditions in RFC 4918, section 16, and their details are URLs.
 inline constexpr s3::ErrorCode kLocked{"lock-token-submitted", 423, "The file or folder is locked."};
 inline constexpr s3::ErrorCode kLockConflict{"no-conflicting-lock", 423, "Another lock is in the way."};

@@ -14,6 +14,7 @@
 namespace gabion::gateway::webdav {
 
 inline constexpr std::size_t kLocksPerDiskMax = 1000;
+inline constexpr std::size_t kLocksPerRootMax = 16;  // a listing repeats the deep locks of a folder for each child
 
 class LockTable {
  public:

@@ -95,6 +95,10 @@ task<Outcome<>> lock_resource(const Service& service, Request& request) {
       return Failure(kLockConflict).with("href", href_of(target.at.disk, other->root(), other->is_folder()));
     }
     if (table.size() >= kLocksPerDiskMax) return Failure(kTooManyLocks);
+    const auto is_beside = [&](const Lock* other) { return other->root() == lock.root(); };
+    if (std::cmp_greater_equal(std::ranges::count_if(table.covering(lock.root()), is_beside), kLocksPerRootMax)) {
+      return Failure(kTooManyLocks, fmt::format("The file or folder has {} locks already.", kLocksPerRootMax));
+    }
     table.add(lock);
     return {};
   };

@@ -8,12 +8,14 @@
 #include "gateway/objects/layer.h"
 #include "gateway/webdav/locks.h"
 #include "gateway/webdav/request.h"
+#include "gateway/webdav/running.h"
 
 namespace gabion::gateway::webdav {
 
 struct Service {
   const objects::Layer& layer;
   Locks& locks;
+  Running& running;
 };
 
 struct Method {

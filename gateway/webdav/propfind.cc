@@ -1,6 +1,7 @@
 // PROPFIND and PROPPATCH.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "gateway/files/files.h"
@@ -18,6 +19,11 @@ constexpr int kPatchAttempts = 4;  // while other clients replace the file
 class Multistatus {
  public:
   Multistatus(Request& request, PropertyQuery query) : request_(request), query_(std::move(query)) {}
+
+  bool shows_locks() const {
+    return query_.kind == PropertyQuery::Kind::all ||
+           std::ranges::any_of(query_.names, [](const XmlName& name) { return name.is_dav("lockdiscovery"); });
+  }
 
   task<Outcome<>> add(Description subject) {
     append_description(unsent_, subject, query_);
@@ -61,7 +67,7 @@ Description plain_folder(std::string href, std::string_view name, WallMicros mod
 }
 
 // `entry` is the resource's own or that of a child, and must outlive the result.
-Description describe(const Resource& resource, const objects::Entry& entry, WallMicros now) {
+Description describe(const Resource& resource, const objects::Entry& entry, bool with_locks, WallMicros now) {
   const std::string& disk = resource.at.disk;
   std::string_view path = entry.path();
   if (path.ends_with('/')) path.remove_suffix(1);
@@ -73,6 +79,7 @@ Description describe(const Resource& resource, const objects::Entry& entry, Wall
   out.stored = stored_properties(entry.version());
   out.modified = path.empty() ? resource.call.bucket.record.created_us() : modification_time(entry.version());
   out.lockable = true;
+  if (!with_locks) return out;
   for (const Lock* lock : resource.locks.covering(path)) out.active_locks += active_lock(*lock, disk, now);
   return out;
 }
@@ -100,13 +107,14 @@ task<Outcome<>> list_in_disk(const Service& service, Request& request, Depth dep
   if (resource.is_folder() && depth == Depth::infinity) co_return Failure(kInfiniteDepth);
   CO_CHECK(co_await check_conditions(service, request, resource));
   const WallMicros now = service.layer.clock().wall();
-  CO_CHECK(co_await response.add(describe(resource, *resource.entry, now)));
+  const bool with_locks = response.shows_locks();
+  CO_CHECK(co_await response.add(describe(resource, *resource.entry, with_locks, now)));
   if (!resource.is_folder() || depth == Depth::zero) co_return Outcome<>();
   const auto folder = objects::NodeRef::by_path(resource.key());
   objects::PageQuery query("", kListedPerPage);
   do {
     CO_TRY(objects::EntryPage page, co_await service.layer.trees.children(request, folder, query));
-    for (const objects::Entry& child : page.entries) CO_CHECK(co_await response.add(describe(resource, child, now)));
+    for (const objects::Entry& child : page.entries) CO_CHECK(co_await response.add(describe(resource, child, with_locks, now)));
     query.token = std::move(page.next);
   } while (!query.token.empty());
   co_return Outcome<>();

@@ -1,7 +1,12 @@
 // COPY and MOVE. A move between disks is a copy and a deletion.
+#include <fmt/format.h>
+
+#include <string>
 #include <utility>
 
+#include "common/crypto/digest.h"
 #include "gateway/files/files.h"
+#include "gateway/files/trash.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/versions.h"
 #include "gateway/webdav/conditions.h"
@@ -24,6 +29,7 @@ class Transfer {
     const bool is_within = to.disk == source_.at.disk;
     CO_TRY(const bool replaced, co_await (is_within ? place(request_, std::move(to)) : place_in_other_disk(std::move(to))));
     if (moves_ && !is_within) {
+      if (source_.is_folder()) CO_CHECK(co_await check_source_unchanged());
       files::DeleteOptions how;
       how.recursive = true;
       if (source_.is_file()) how.if_revision = entry_.state().revision();
@@ -72,22 +78,66 @@ class Transfer {
     if (moves_) CO_CHECK(check_locks(request_, source_, Effect::remove));
     CO_CHECK(check_locks(request_, target, target.entry ? Effect::replace : Effect::create));
     if (target.entry && !overwrites_) co_return exists();
+    const bool renames = moves_ && target.at.disk == source_.at.disk;
+    if (moves_ && !renames && source_.is_folder()) {
+      // After an interrupted move, the destination has files that the source no longer has.
+      if (target.entry) {
+        co_return Failure(s3::kPreconditionFailed,
+                          "A folder that is moved to another disk cannot replace anything. If an earlier "
+                          "move was interrupted, compare the two folders before deleting either.");
+      }
+      CO_TRY(copied_state_, co_await source_state());
+    }
+    // Another request has made this move since the source was looked up.
+    if (renames && target.entry && target.entry->state().node() == entry_.state().node()) co_return Failure(kNotFound);
     // A file replaces a file in one step, and the old content stays in its history.
-    if (target.entry && (source_.is_folder() || target.is_folder())) CO_CHECK(co_await clear(target, *target.entry, key));
+    const bool clears = target.entry && (source_.is_folder() || target.is_folder());
+    if (clears) CO_CHECK(co_await clear(target, *target.entry, key));
     conditions.set_if_none_match_any(!overwrites_);
     if (const auto revision = checked_revision(request_, target); revision && source_.is_file()) {
       conditions.set_if_sequence(*revision);
     }
-    const bool renames = moves_ && target.at.disk == source_.at.disk;
     const auto placed = co_await (renames ? rename(key, conditions) : copy(call, key, conditions));
+    if (!placed && clears) co_return co_await after_clearing(target, placed.error(), renames);
     if (!placed) co_return !overwrites_ && placed.error().code == &objects::kNameTaken ? exists() : placed.error();
     co_return target.entry.has_value();
   }
 
   static Failure exists() { return {s3::kPreconditionFailed, "The destination exists, and Overwrite is F."}; }
 
+  // A hash of the paths and revisions of everything below the source.
+  task<Outcome<std::string>> source_state() const {
+    std::string state;
+    const files::Visitor add = [&](const objects::Entry& entry, std::string relative) -> task<Outcome<>> {
+      state = sha256(as_bytes(fmt::format("{}{} {}", state, entry.state().revision(), relative)));
+      co_return Outcome<>();
+    };
+    CO_CHECK(co_await files::walk(service_.layer, request_, entry_, add));
+    co_return state;
+  }
+
+  task<Outcome<>> check_source_unchanged() const {
+    CO_TRY(const std::string state, co_await source_state());
+    if (state == copied_state_) co_return Outcome<>();
+    co_return Failure(files::kSourceChanged, "The folder was copied, but it changed meanwhile, so it was not deleted.");
+  }
+
+  // A failed rename has put nothing at the destination, so what was there can come back. A failed copy may have.
+  task<Failure> after_clearing(const Resource& target, Failure failure, bool renames) const {
+    if (renames) {
+      const std::string key = target.key();
+      const auto restored = co_await files::restore(service_.layer, target.call, key, std::nullopt);
+      if (restored) co_return failure;
+    }
+    failure.message += " The former destination is in the trash.";
+    co_return failure;
+  }
+
   // Moves the destination to the trash, if the caller may also put the source there.
   task<Outcome<>> clear(const Resource& target, const objects::Entry& replaced, const std::string& key) const {
+    if (depth_ == Depth::infinity && key.size() + entry_.version().entry().longest() > objects::kKeyBytesMax) {
+      co_return Failure(objects::kPathTooLong);
+    }
     CO_CHECK(co_await authorize(service_, target.call, "s3:PutObject", key));
     if (!source_.at.path.empty()) CO_CHECK(co_await authorize(service_, request_, "s3:GetObject", source_.key()));
     files::DeleteOptions how;
@@ -132,6 +182,7 @@ class Transfer {
   const bool moves_;
   bool overwrites_ = true;
   Depth depth_ = Depth::infinity;
+  std::string copied_state_;  // source_state() before a folder was copied for a move
 };
 
 }  // namespace
@@ -139,10 +190,12 @@ class Transfer {
 task<Outcome<>> copy_or_move(const Service& service, Request& request) {
   CO_TRY(const Location to, parse_destination(request.head));
   request.destination = to.disk + "/" + to.path;
+  CO_TRY(Running::Claim claim, service.running.claim(request));
   CO_TRY(const Resource source, co_await look_up(service, request, request.location));
   if (!source.entry) co_return Failure(kNotFound);
   Transfer transfer(service, request, source, *source.entry);
   CO_TRY(const bool replaced, co_await transfer.run(to));
+  claim.reset();
   if (!replaced) request.exchange.set_header("Location", href_of(to.disk, to.path, source.is_folder()));
   co_return co_await request.respond_empty(replaced ? 204 : 201);
 }

@@ -113,6 +113,7 @@ task<Outcome<>> make_collection(const Service& service, Request& request) {
 
 task<Outcome<>> delete_resource(const Service& service, Request& request) {
   CO_TRY(const Depth depth, parse_depth(request.head.get("depth")));
+  CO_TRY(Running::Claim claim, service.running.claim(request));
   CO_TRY(const Resource target, co_await look_up(service, request, request.location));
   if (!target.entry) co_return Failure(kNotFound);
   if (target.at.path.empty()) co_return Failure(kForbidden, "WebDAV cannot delete a disk.");
@@ -124,6 +125,7 @@ task<Outcome<>> delete_resource(const Service& service, Request& request) {
   how.if_revision = checked_revision(request, target);
   CO_CHECK(co_await files::remove(service.layer, request, *target.entry, how));
   co_await drop_locks(service, target, true);
+  claim.reset();
   co_return co_await request.respond_empty(204);
 }
 

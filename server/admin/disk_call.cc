@@ -1,15 +1,32 @@
 #include "server/admin/disk_call.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/log.h"
 
 namespace gabion::serve {
 namespace {
 
+task<gateway::objects::Outcome<>> create_and_record_home(const gateway::objects::Layer& layer, gateway::objects::Call& call) {
+  using gateway::objects::Outcome;
+  using gateway::objects::VisibleDisk;
+  CO_TRY(const auto before, co_await layer.disks.list(call));
+  if (std::ranges::any_of(before, &VisibleDisk::is_home)) co_return Outcome<>();
+  CO_TRY(const auto after, co_await layer.disks.sign_in(call));
+  const auto home = std::ranges::find_if(after, &VisibleDisk::is_home);
+  if (home == after.end()) co_return Outcome<>();
+  gateway::objects::InnerCall creation(layer, call, gateway::objects::Step("CreateDisk", "POST", home->name));
+  creation.bucket.record = home->record;
+  creation.set_detail("home disk, at a console sign-in");
+  co_return co_await creation.finish(Outcome<>());
+}
+
 task<void> create_home_disk(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr user) {
   DiskCall call(layer, ctx, user, gateway::objects::Step("ListDisks", "GET", ""));
-  const auto disks = co_await layer.disks.sign_in(*call);
-  if (disks || disks.error().code->status < 500) co_return;
-  LOG(warn, "disk", "cannot create a home disk", field("user", user->arn), field("error", disks.error().message));
+  const auto done = co_await create_and_record_home(layer, *call);
+  if (done || done.error().code->status < 500) co_return;
+  LOG(warn, "disk", "cannot create a home disk", field("user", user->arn), field("error", done.error().message));
 }
 
 }  // namespace

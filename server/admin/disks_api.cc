@@ -285,22 +285,24 @@ struct DisksRoute {
   std::string_view method;
   std::string_view path;  // after the prefix; '*' stands for one part
   task<Result<object>> (*run)(DisksRequest&);
+  std::string_view members = {};  // that its body may have
 };
 
 constexpr std::array kDisksRoutes = {
     DisksRoute{DisksRoute::About::disks, "GET", "tenants/*/disks", list_tenant_disks},
-    DisksRoute{DisksRoute::About::disks, "POST", "tenants/*/disks", create_tenant_disk},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/change", change_disk},
+    DisksRoute{DisksRoute::About::disks, "POST", "tenants/*/disks", create_tenant_disk, "name historyDays"},
+    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/change", change_disk, "historyDays"},
     DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/members", list_disk_members},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/members", set_disk_member},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/members/remove", remove_disk_member},
+    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/members", set_disk_member, "user group id role"},
+    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/members/remove", remove_disk_member, "user group id"},
     DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/trash", list_disk_trash},
     DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/trash/pages/*", list_disk_trash},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/trash/restore", restore_from_trash},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/trash/empty", empty_disk_trash},
+    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/trash/restore", restore_from_trash, "path deletion"},
+    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/trash/empty", empty_disk_trash, "path all"},
     DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/links", list_disk_links},
     DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/links/pages/*", list_disk_links},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/links", create_disk_link},
+    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/links", create_disk_link,
+               "path access accessCode expires maxDownloads maxFiles maxBytes"},
     DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/links/*/revoke", revoke_disk_link},
     DisksRoute{DisksRoute::About::devices, "GET", "tenants/*/devices", list_tenant_devices},
     DisksRoute{DisksRoute::About::devices, "GET", "tenants/*/devices/users/*", list_tenant_devices},
@@ -317,6 +319,7 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
 task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
                                      std::vector<std::string> names, object body) {
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
+  CO_CHECK(check_member_names(body, route.members));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
   if (route.about != DisksRoute::About::devices && tenant->data().tenant.suspended()) {
     co_return Error(Errc::conflict, fmt::format("tenant {0} is suspended: run `gabion admin tenant resume {0}`", names[0]));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <limits>
 
 #include "common/encoding.h"
@@ -69,6 +70,17 @@ boost::json::object device_json(const gateway::iam::AccessKey& key, const gatewa
   return out;
 }
 
+Result<void> check_member_names(const boost::json::object& body, std::string_view known) {
+  const auto names = gabion::split(known, ' ');
+  for (const auto& member : body) {
+    const std::string_view name = member.key();
+    if (!name.empty() && std::ranges::count(names, name) != 0) continue;
+    return Error(Errc::invalid,
+                 fmt::format("unknown member \"{}\"; this request takes: {}", name, known.empty() ? "none" : known));
+  }
+  return {};
+}
+
 Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body) {
   TRY(const auto days, bounded_number_in(body, "historyDays", gateway::disk::kHistoryDaysMin, gateway::disk::kHistoryDaysMax));
   return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
@@ -82,7 +94,8 @@ Result<std::string> read_disk_path(const boost::json::object& body) {
 
 Result<gateway::links::NewLink> read_new_link(const boost::json::object& body) {
   gateway::links::NewLink link;
-  if (!body.contains("path")) return Error(Errc::invalid, "\"path\" is missing");
+  TRY(const std::string given, text_in(body, "path"));
+  if (given.empty()) return Error(Errc::invalid, R"("path" is missing or empty; use "/" to share the whole disk)");
   TRY(std::string path, read_disk_path(body));
   link.node = gateway::objects::NodeRef::by_path(std::move(path));
   if (body.contains("access")) {

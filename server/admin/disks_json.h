@@ -4,6 +4,7 @@
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "common/result.h"
 #include "gateway/iam/accounts.pb.h"
@@ -16,6 +17,8 @@ boost::json::object share_link_json(const gateway::links::Link& link);
 // `used`: 0 if it never was.
 boost::json::object device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
 
+// `invalid` if the body has a member that is not among the space-separated names.
+Result<void> check_member_names(const boost::json::object& body, std::string_view known);
 // Absent if the body has no "historyDays".
 Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
 // "path" without leading slashes; empty for the root, or if there is none.

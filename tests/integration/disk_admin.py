@@ -7,7 +7,8 @@ import swift_api
 from disk_api import DiskApi, failure
 from disk_tenant import Tenant, succeeds
 from outcome import check, check_equal, run_test, say, wait_until
-from server import Server
+from s3 import S3
+from server import ROOT, Server
 from tenancy import Admin
 
 PASSWORD = "Battery-staple-9"
@@ -170,6 +171,20 @@ def links(tenant):
     check(CODE not in log and coded["url"].rstrip("/").rpartition("/")[2] not in log, "no code or token is logged")
 
 
+def unknown_members(tenant):
+    api = S3("127.0.0.1", tenant.server.admin_port, ROOT)
+    before = rows(tenant, "link", "ls", "public"), rows(tenant, "ls")
+    for route, fields, named in (
+        ("disks/public/links", {"path": "report.txt", "code": "1234"}, '"code"'),
+        ("disks/public/links", {"path": "report.txt", "max_downloads": 1}, '"max_downloads"'),
+        ("disks/public/links", {"path": ""}, '"/"'),
+        ("disks", {"name": "yearly", "history_days": 365}, '"history_days"'),
+    ):
+        response = api.request("POST", f"/admin/v1/tenants/{tenant.name}/{route}", body=json.dumps(fields).encode())
+        check(response.status == 400 and named in json.loads(response.body)["error"]["message"], f"{fields}: {response}")
+    check_equal((rows(tenant, "link", "ls", "public"), rows(tenant, "ls")), before, "refused requests create nothing")
+
+
 def devices(tenant):
     plain = tenant.user("dan").s3.credentials
     tenant.set_password("dan", PASSWORD)
@@ -233,7 +248,7 @@ def destruction(tenant):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         tenant = Tenant(server, "acme")
-        for case in (create_and_list, share, trash, long_trash, links, devices, only_operators, destruction):
+        for case in (create_and_list, share, trash, long_trash, links, unknown_members, devices, only_operators, destruction):
             say(case.__name__)
             case(tenant)
 

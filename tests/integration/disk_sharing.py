@@ -118,6 +118,18 @@ def homes(tenant):
     check("home-cyd" not in roles_of(tenant.api), "creates no home")
     check_equal(console_sign_in(tenant, "cyd", PASSWORD), 303, "a sign-in at the console")
     check("home-cyd" in roles_of(tenant.api), "creates the home")
+    check_equal(console_sign_in(tenant, "cyd", PASSWORD), 303, "another sign-in")
+    tenant.api.create("audited")
+
+    def creations():
+        records = [each for each in map(json.loads, Admin(tenant.server).run("audit", "export").splitlines())
+                   if each.get("operation") == "CreateDisk"]
+        return records if any(each.get("bucket") == "audited" for each in records) else None
+
+    records = wait_until(creations, 30, "the creation of a disk is audited", step=0.2)
+    creators = [each["principal"].rpartition("/")[2] for each in records if each.get("bucket") == "home-cyd"]
+    check_equal(creators, ["cyd"], "the audit records of the home")
+    succeeds(tenant.api.s3.request("DELETE", "/audited"))
 
 
 def recreated_user(tenant):

@@ -103,6 +103,9 @@ def signing_in(world, disk, dav):
     check_equal(dav.expect(200, "OPTIONS", "", authorization=basic(pasted).replace("Basic", "basic")).headers["dav"], "1, 2", "DAV")
     key = world.admin.key("key", "create", "--tenant", "acme", "eve")
     dav.expect(401, "OPTIONS", "", authorization=basic(Credentials(key.secret_key, key.access_key)))
+    in_turn = [Credentials(key.access_key, secret) for secret in ("stale", "staler", key.secret_key) * 4]
+    got = [dav.send("OPTIONS", "/_dav/", authorization=basic(each)).status for each in in_turn]
+    check_equal(got, [401, 401, 200] * 4, "two clients with stale secrets beside one with the right secret")
     guesses = ["outdated"] * 7 + ["a", "b", "c", "d", "e", key.secret_key]
     got = [dav.send("OPTIONS", "/_dav/", authorization=basic(Credentials(key.access_key, guess))).status for guess in guesses]
     check_equal(got, [401] * 11 + [429] * 2, "guessing a secret")
@@ -305,6 +308,38 @@ def transfers(world, disk, dav):
     check_equal((other.read("moved/two"), disk.children("top/sub")), (b"1", []), "a file that replaced one of another disk")
 
 
+def interrupted(world, disk, dav):
+    other = DiskApi.of(world.server, world.root).create("target")
+    disk.fill({"top/": None, "top/a": b"a", "top/stuck": b"s", "old/": None, "old/kept": b"k", "file": b"f", "deep/": None})
+    below = "/".join(["d" * 250] * 4)
+    disk.fill({f"deep/{below}": b"d", "n" * 100 + "/kept": b"k"})
+    deny = {"Effect": "Deny", "Action": "s3:DeleteObject", "Resource": f"arn:aws:s3:::{disk.name}/top/stuck"}
+    unread = {**deny, "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{disk.name}/deep/*d"}
+    policy = json.dumps({"Version": "2012-10-17", "Statement": [deny, unread]})
+    world.admin.run("policy", "put-inline", "stuck", policy, "--user", "ann", "--tenant", "acme")
+    for each in (disk, other):
+        each.share("editor", user="ann")
+    ann, before = world.mount(disk.name, "ann"), disk.contents()
+    for method in ("MOVE", "COPY"):
+        dav.transfer(409, method, "deep", "n" * 100)
+    for target in ("old", "file"):
+        ann.transfer(403, "MOVE", "top", target)
+    check_equal((disk.contents(), disk.trash()), (before, []), "the destinations of refused transfers")
+    check(b"is in the trash" in ann.transfer(403, "COPY", "deep", "old").body, "a failed copy does not tell what it has replaced")
+
+    ann.transfer(403, "MOVE", "top", "/_dav/target/top")
+    check_equal(disk.contents("top/"), {"top/stuck": b"s"}, "the source of an interrupted move")
+    dav.transfer(412, "MOVE", "top", "/_dav/target/top")
+    check_equal(other.contents("top/"), {"top/a": b"a", "top/stuck": b"s"}, "the destination after the move was repeated")
+
+    disk.fill({"top/b": b"b"})
+    ann.expect(403, "DELETE", "top")
+    dav.expect(204, "DELETE", "top")
+    dav.expect(404, "DELETE", "top")
+    disk.do("restore", path="top/")
+    check_equal(sorted(disk.contents("top/")), ["top/a", "top/b", "top/stuck"], "restoring what repeated requests have deleted")
+
+
 def properties(world, disk, dav):
     check(disk.s3.put(disk.name, "a", b"x", {"x-amz-meta-color": "red", "cache-control": "no-store"}).ok, "an S3 PUT")
     value = '<x:a xmlns:y="urn:y">1 &lt; 2&#13;<y:b y:c="&quot;"/><![CDATA[&]]>😀</x:a>'
@@ -340,6 +375,19 @@ def large_folder(world, disk, dav):
     check_equal(dav.expect(207, "PROPFIND", "many", depth="1").headers.get("transfer-encoding"), "chunked", "a long listing")
     check(b"propfind-finite-depth" in dav.expect(403, "PROPFIND", "many").body, "the refusal of an infinite depth")
     dav.expect(400, "PROPFIND", "many", depth="2")
+
+    def twice(method, path, **headers):
+        with ThreadPoolExecutor(2) as pool:
+            return sorted(pool.map(lambda _: world.mount(disk.name).send(method, path, **headers).status, range(2)))
+
+    # The move is repeated while it runs, and a file is saved all the while.
+    with ThreadPoolExecutor(1) as pool:
+        moves = pool.submit(twice, "MOVE", "many", destination="/_dav/elsewhere/many")
+        while not moves.done():
+            check(disk.s3.put(disk.name, files[0], b"saved").ok, "saving a file")
+    check_equal(moves.result(), [409, 423], "a slow move of a folder that changes, and its repetition")
+    check_equal((len(disk.children("many")), disk.read(files[0])), (len(files), b"saved"), "the folder that was kept")
+    check_equal(twice("DELETE", "many"), [204, 423], "a slow deletion and its repetition")
 
 
 def locks(world, disk, dav):
@@ -398,10 +446,11 @@ def locks(world, disk, dav):
 
 def limits(world, disk, dav):
     dav.expect(201, "PUT", "a")
-    tokens = [dav.lock("a", scope="shared") for _ in range(1000)]
-    dav.lock("b", 507)
-    dav.expect(404, "HEAD", "b")
-    dav.expect(204, "UNLOCK", "a", lock_token=tokens[500])
+    tokens = [dav.lock("a", scope="shared") for _ in range(16)]
+    dav.lock("a", 507, "shared")
+    query = b'<propfind xmlns="DAV:"><prop><lockdiscovery/></prop></propfind>'
+    check_equal(dav.expect(207, "PROPFIND", "a", query).body.count(b"<D:activelock>"), 16, "the locks of a file")
+    dav.expect(204, "UNLOCK", "a", lock_token=tokens[8])
     world.admin.run("quota", "set", "--tenant", "acme", "--bucket", disk.name, "--objects", "1")
     wait_until(lambda: dav.send("PUT", f"over{time.monotonic_ns()}", b"x").status == 507, 30, "the quota refuses a PUT", step=0.2)
     dav.lock("b", 507)
@@ -411,7 +460,8 @@ def limits(world, disk, dav):
 def body(directory):
     with Server(directory / "server", drives=1, arguments=["--domain", "s3.test", "--trusted-proxies", PROXY]) as server:
         world = World(server)
-        for case in (signing_in, transport, roles, windows, uploads, conditions, names, transfers, properties, large_folder, locks, limits):
+        for case in (signing_in, transport, roles, windows, uploads, conditions, names, transfers, interrupted, properties,
+                     large_folder, locks, limits):
             name = case.__name__.replace("_", "-")
             case(world, DiskApi.of(server, world.root).create(name), world.mount(name))
             say(name)

@@ -1,8 +1,10 @@
 """Drives written by an earlier release still open, and answer as that release did: before `upgrade finish`, after it, and after
 more writes and a restart. Arguments: archives; by default all that are recorded."""
 
+import contextlib
 import sys
 import time
+import urllib.parse
 from pathlib import Path
 
 from answers import differences, leaves, s3_answer
@@ -10,7 +12,7 @@ from drive_set import SECONDS, DriveSet, exclusive, unpack
 from load import PART
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
-from s3 import Credentials
+from s3 import S3, Credentials
 from server import ROOT
 from swift_api import Account, send
 
@@ -29,6 +31,32 @@ def check_recorded(drives, manifest, when):
     drives.admin("session", "assume-role", "arn:aws:iam::acme:role/auditor", "test", credentials=bob)
 
 
+def check_no_disks(drives, root):
+    """At level 0, which nodes of the previous release may share. They would take a disk for a flat bucket."""
+    drives.admin("user", "create", "--tenant", "acme", "visitor")
+    password = drives.admin("user", "passwd", "--tenant", "acme", "visitor")["password"]
+    form = urllib.parse.urlencode({"tenant": "acme", "user": "visitor", "password": password}).encode()
+    headers = {"host": "127.0.0.1", "content-type": "application/x-www-form-urlencoded", "content-length": str(len(form))}
+    console = S3("127.0.0.1", drives.servers[0].admin_port, ROOT)
+    check_equal(console.send("POST", "/console/sign-in", headers, form).status, 303, "a sign-in at the console")
+    # This release refuses the command when it applies it, so only the Raft log shows that it was proposed.
+    check(root.create_bucket("after-visitor").ok, "a bucket whose command follows in the log")
+    names, found = (b"home-visitor", b"after-visitor"), set()
+    for path in drives.files():
+        with contextlib.suppress(FileNotFoundError):
+            content = path.read_bytes()
+            found.update(name for name in names if name in content)
+    check_equal(found, {b"after-visitor"}, "the bucket names on the drives")
+    check(root.request("DELETE", "/after-visitor").ok, "deleting that bucket")
+    drives.admin("user", "delete", "--tenant", "acme", "visitor", "--yes")
+
+    for method, path in (("GET", "/_disk/v1/disks"), ("PROPFIND", "/_dav/")):
+        answer = root.request(method, path)
+        check(not answer.ok and b"gabion admin upgrade finish" in answer.body, f"{method} {path}: {answer}")
+    done = drives.run("disk", "create", "early")
+    check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin disk create: {done}")
+
+
 def finish_upgrade(drives, manifest):
     status = drives.admin("upgrade", "status")
     check_equal(status["level"], manifest.get("level", 0), "the feature level of drives that were only opened")
@@ -40,6 +68,7 @@ def finish_upgrade(drives, manifest):
     check(root.create_bucket("info").ok, "a bucket named like a path of Swift's")
     check_equal(send(server, "GET", "/info").error_code(), "AccessDenied", "S3's answer for that bucket")
     check(root.request("DELETE", "/info").ok, "deleting that bucket")
+    check_no_disks(drives, root)
     wait_until(lambda: drives.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
     drives.admin("upgrade", "finish", "--yes")
     check_equal(drives.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
