@@ -5,13 +5,19 @@
 namespace gabion::metadata {
 
 task<Result<Bucket>> DirectoryCache::bucket(Context ctx, Metadata& root, std::string name) {
-  if (find(name) != nullptr) {
+  const bool cached = find(name) != nullptr;
+  const bool busy = lookups_.fetch_add(1) >= direct_max_;
+  if (cached && busy) {
     const bool current = co_await check(ctx, root);
-    if (const Entry entry = current ? find(name) : nullptr) co_return *entry;
+    if (const Entry entry = current ? find(name) : nullptr) {
+      --lookups_;
+      co_return *entry;
+    }
   }
   const std::uint64_t began = generation();
   auto record = co_await root.bucket(ctx, std::move(name));
-  if (record) fill({std::make_shared<const Bucket>(*record)}, began, false);
+  --lookups_;
+  if (record && !cached) fill({std::make_shared<const Bucket>(*record)}, began, false);
   co_return record;
 }
 
@@ -35,13 +41,15 @@ task<Result<std::vector<Bucket>>> DirectoryCache::buckets(Context ctx, Metadata&
 
 task<bool> DirectoryCache::check(Context ctx, Metadata& root) {
   const TimePoint now = clock_->now();
+  // A call may wait for two checks, and must have time left to read by itself after them.
+  if (ctx.deadline < now + 3 * kCheckPatience) co_return false;
+  if (ctx.priority != Priority::interactive) co_return co_await ask(ctx, root);
   std::shared_ptr<Check> shared;
   std::shared_ptr<Event> ended;  // nullptr: this call runs the check
   bool queued = false;
   {
     const std::lock_guard lock(mutex_);
-    // A call may wait for two checks, and must have time left to read by itself after them.
-    if (now < paused_until_ || ctx.deadline < now + 3 * kCheckPatience) co_return false;
+    if (now < paused_until_) co_return false;
     if (next_ != nullptr) {
       ended = next_->waiters.emplace_back(std::make_shared<Event>());
     } else {
@@ -59,32 +67,45 @@ task<bool> DirectoryCache::check(Context ctx, Metadata& root) {
 }
 
 task<void> DirectoryCache::run(Context ctx, Metadata& root, std::shared_ptr<Check> check) {
-  const TimePoint now = clock_->now();
-  ChangePosition since;
-  bool paused = false;
   {
     const std::lock_guard lock(mutex_);
     next_.reset();
-    since = position_;
-    paused = now < paused_until_;
   }
-  ctx.deadline = now + kCheckPatience;
-  ctx.priority = Priority::interactive;
-  std::optional<Result<DirectoryChanges>> changes;
-  if (!paused) changes.emplace(co_await root.directory_changes(ctx, since));
-  check->passed = changes && changes->has_value();
+  check->passed = co_await ask(ctx, root);
   std::shared_ptr<Check> next;
   {
     const std::lock_guard lock(mutex_);
-    if (check->passed)
-      apply(std::move(**changes));
-    else if (!paused)
-      paused_until_ = clock_->now() + kPauseAfterFailure;
     next = next_;
     checking_ = next != nullptr;
   }
   if (next != nullptr) next->turn.set();
   for (const auto& waiter : check->waiters) waiter->set();
+}
+
+task<bool> DirectoryCache::ask(Context ctx, Metadata& root) {
+  const TimePoint now = clock_->now();
+  ChangePosition since;
+  std::uint64_t applied = 0;
+  {
+    const std::lock_guard lock(mutex_);
+    if (now < paused_until_) co_return false;
+    since = position_;
+    applied = checks_applied_;
+  }
+  ctx.deadline = now + kCheckPatience;
+  auto changes = co_await root.directory_changes(ctx, since);
+  const std::lock_guard lock(mutex_);
+  if (!changes) paused_until_ = clock_->now() + kPauseAfterFailure;
+  if (!changes) co_return false;
+  if (changes->known && changes->changed.empty() && changes->removed.empty()) {
+    // Nothing has changed since a position that the cache had reached, whatever was applied meanwhile.
+    if (applied == checks_applied_) position_ = changes->position;
+    co_return true;
+  }
+  if (applied != checks_applied_) co_return false;
+  ++checks_applied_;
+  apply(*std::move(changes));
+  co_return true;
 }
 
 void DirectoryCache::apply(DirectoryChanges changes) {

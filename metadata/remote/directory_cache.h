@@ -2,9 +2,11 @@
 // is returned only after a check with the leader that began after the call did. All calls that are waiting share one check, which
 // also brings the records that have changed. While checks fail, as they do with a leader of release 0.1.0, every call reads from
 // the leader itself.
+// Background calls share no check, because they may run on threads of low priority, which no request must wait for.
 // Thread-safe. The clock must outlive it. `root` is group 0, the same in every call.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -24,7 +26,8 @@ class DirectoryCache {
   static constexpr Duration kPauseAfterFailure = std::chrono::seconds(2);
   static constexpr std::size_t kRemovedMax = 10'000;
 
-  explicit DirectoryCache(Clock* clock) : clock_(clock) {}
+  // Up to `direct_max` concurrent lookups read from the leader, which is faster than waiting for the next check.
+  explicit DirectoryCache(Clock* clock, unsigned direct_max = 4) : clock_(clock), direct_max_(direct_max) {}
 
   task<Result<Bucket>> bucket(Context ctx, Metadata& root, std::string name);
   task<Result<std::vector<Bucket>>> buckets(Context ctx, Metadata& root);
@@ -41,6 +44,8 @@ class DirectoryCache {
   // True: the entries include every change that was acknowledged before the call.
   task<bool> check(Context ctx, Metadata& root);
   task<void> run(Context ctx, Metadata& root, std::shared_ptr<Check> check);
+  // One check, with the result of check(). It is discarded if another one was applied meanwhile, which may be newer.
+  task<bool> ask(Context ctx, Metadata& root);
   void apply(DirectoryChanges changes);  // with the mutex
   Entry find(const std::string& name) const;
   std::optional<std::vector<Entry>> find_all() const;
@@ -49,7 +54,9 @@ class DirectoryCache {
   void fill(const std::vector<Entry>& records, std::uint64_t generation, bool all);
 
   Clock* const clock_;
-  mutable std::mutex mutex_;  // guards the rest
+  const unsigned direct_max_;
+  std::atomic<unsigned> lookups_{0};  // in progress
+  mutable std::mutex mutex_;          // guards the rest
   // A check leaves an entry for every name that it reports, nullptr for a removed bucket. So fill(), which replaces nothing,
   // cannot bring back a record that changed while it was being read.
   std::map<std::string, Entry> entries_;
@@ -57,6 +64,7 @@ class DirectoryCache {
   std::size_t removed_ = 0;       // entries set to nullptr since then
   bool complete_ = false;         // every bucket has an entry
   ChangePosition position_;
+  std::uint64_t checks_applied_ = 0;
   TimePoint paused_until_ = TimePoint::min();
   bool checking_ = false;
   std::shared_ptr<Check> next_;  // has not begun, so calls may still join it

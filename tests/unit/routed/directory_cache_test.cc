@@ -3,63 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <climits>
+
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {
 namespace {
 
 using std::chrono::milliseconds;
-
-struct DirectoryWorld : RoutedWorld {
-  explicit DirectoryWorld(std::uint64_t seed = 1) : RoutedWorld(seed) {}
-  // Behind the gateway's back.
-  BucketId create(const std::string& name) { return groups.at(0).apply(create_bucket(name)).bucket().id(); }
-  void erase(const std::string& name) { REQUIRE(groups.at(0).apply(delete_bucket(name)).outcome() == APPLIED); }
-  BucketId id_of(const std::string& name) {
-    const auto bucket = world.run(gateway.metadata().bucket(Context(), name));
-    REQUIRE((bucket || bucket.error().code == Errc::not_found));
-    return bucket ? bucket->id() : 0;
-  }
-  std::string all_names() {
-    std::string names;
-    const auto all = world.run(gateway.metadata().buckets(Context())).value();
-    for (const Bucket& bucket : all) names += bucket.name() + " ";
-    return names;
-  }
-};
-
-// Deletes and creates "b" again and again. Ids ascend, so a read must not give a lower one than was current when it began.
-struct Churn {
-  task<void> write() {
-    for (int i = 0; i < 100; ++i) {
-      co_await pause(40);
-      w.erase("b");
-      latest = w.create("b");
-    }
-    done = true;
-  }
-  task<void> read(bool listing) {
-    while (!done) {
-      co_await pause(listing ? 30 : 5);
-      const BucketId before = latest;
-      BucketId seen = 0;
-      if (listing) {
-        const auto all = co_await w.gateway.metadata().buckets(Context());
-        if (all && all->size() == 1) seen = all->front().id();
-      } else {
-        const auto one = co_await w.gateway.metadata().bucket(Context(), "b");
-        if (one) seen = one->id();
-      }
-      stale += seen < before ? 1 : 0;
-    }
-  }
-  task<void> pause(std::uint64_t most) { return w.world.clock().sleep(milliseconds(1 + w.world.rng().below(most))); }
-
-  DirectoryWorld& w;
-  BucketId latest = 0;
-  bool done = false;
-  int stale = 0;
-};
 
 // A leader of release 0.1.0: it does not know the newer fields of a read.
 class OldLeader final : public rpc::Handler {
@@ -74,10 +25,77 @@ class OldLeader final : public rpc::Handler {
     }
     return groups_.handle(ctx, peer, method, std::move(header), std::move(payload));
   }
-  int old_after = 0;  // questions
+  int old_after = INT_MAX;  // questions
 
  private:
   MemoryGroups& groups_;
+};
+
+struct DirectoryWorld : RoutedWorld {
+  explicit DirectoryWorld(std::uint64_t seed = 1) : RoutedWorld(seed) { root.set_members({MemoryGroups::kNode}); }
+  ClusterMetadataOptions root_options() {
+    ClusterMetadataOptions options;
+    options.self = NodeId{1};
+    options.peers = &peers;
+    options.clock = &world.clock();
+    options.rng = &world.rng();
+    return options;
+  }
+  // Behind the gateway's back.
+  BucketId create(const std::string& name) { return groups.at(0).apply(create_bucket(name)).bucket().id(); }
+  void erase(const std::string& name) { REQUIRE(groups.at(0).apply(delete_bucket(name)).outcome() == APPLIED); }
+  BucketId id_of(const std::string& name) {
+    const auto bucket = world.run(cache.bucket(Context(), root, name));
+    REQUIRE((bucket || bucket.error().code == Errc::not_found));
+    return bucket ? bucket->id() : 0;
+  }
+  std::string all_names() {
+    std::string names;
+    const auto all = world.run(cache.buckets(Context(), root)).value();
+    for (const Bucket& bucket : all) names += bucket.name() + " ";
+    return names;
+  }
+
+  OldLeader leader{groups};
+  gabion::test::LoopbackPeers peers{NodeId{1}};
+  const gabion::test::LoopbackChannel& channel = peers.add(MemoryGroups::kNode, leader);
+  ClusterMetadata root{root_options()};
+  DirectoryCache cache{&world.clock(), 0};  // every lookup uses it
+};
+
+// Deletes and creates "b" again and again. Ids ascend, so a read must not give a lower one than was current when it began.
+struct Churn {
+  task<void> write() {
+    for (int i = 0; i < 100; ++i) {
+      co_await pause(40);
+      w.erase("b");
+      latest = w.create("b");
+    }
+    done = true;
+  }
+  task<void> read(bool listing) {
+    Context background;
+    background.priority = Priority::background;
+    while (!done) {
+      co_await pause(listing ? 30 : 5);
+      const BucketId before = latest;
+      BucketId seen = 0;
+      if (listing) {
+        const auto all = co_await w.cache.buckets(background, w.root);
+        if (all && all->size() == 1) seen = all->front().id();
+      } else {
+        const auto one = co_await w.cache.bucket(Context(), w.root, "b");
+        if (one) seen = one->id();
+      }
+      stale += seen < before ? 1 : 0;
+    }
+  }
+  task<void> pause(std::uint64_t most) { return w.world.clock().sleep(milliseconds(1 + w.world.rng().below(most))); }
+
+  DirectoryWorld& w;
+  BucketId latest = 0;
+  bool done = false;
+  int stale = 0;
 };
 
 }  // namespace
@@ -94,7 +112,7 @@ TEST_CASE("a cached bucket is never older than the call") {
   versioning.mutable_set_versioning()->set_bucket(second);
   versioning.mutable_set_versioning()->set_versioning(VERSIONING_ENABLED);
   REQUIRE(w.groups.at(0).apply(versioning).outcome() == APPLIED);
-  CHECK(w.world.run(w.gateway.metadata().bucket(Context(), "b")).value().versioning() == VERSIONING_ENABLED);
+  CHECK(w.world.run(w.cache.bucket(Context(), w.root, "b")).value().versioning() == VERSIONING_ENABLED);
   w.erase("b");
   w.groups.split(second + 100, "");  // after which group 0 does not know what has changed
   CHECK(w.id_of("b") == 0);
@@ -117,14 +135,36 @@ TEST_CASE("requests that wait at the same time share a check") {
   DirectoryWorld w;
   w.create("a");
   w.create("b");
-  CHECK(w.all_names() == "a b ");
+  CHECK(w.world.run(w.gateway.metadata().buckets(Context())).value().size() == 2);
   w.groups.slowest = milliseconds(10);
   const std::uint64_t before = w.groups.answered;
   std::vector<task<Result<Bucket>>> reads;
   for (int i = 0; i < 100; ++i) reads.push_back(w.gateway.metadata().bucket(Context(), i % 2 == 0 ? "a" : "b"));
   const auto results = w.world.run(gather(std::move(reads)));
   for (std::size_t i = 0; i < results.size(); ++i) CHECK(results[i].value().name() == (i % 2 == 0 ? "a" : "b"));
-  CHECK(w.groups.answered - before == 2);  // the first request's, and one for all that came after it had begun
+  CHECK(w.groups.answered - before == 6);  // four direct reads, the fifth's check, and one for all the others
+}
+
+TEST_CASE("a request does not wait for the check of a background call") {
+  DirectoryWorld w;
+  const BucketId id = w.create("b");
+  CHECK(w.all_names() == "b ");
+  bool first = true;
+  w.groups.after_read = [&](ReadRequest) -> task<void> {
+    if (std::exchange(first, false)) co_await w.world.clock().sleep(milliseconds(400));
+  };
+  const auto list = [&w]() -> task<void> {
+    Context background;
+    background.priority = Priority::background;
+    co_await w.cache.buckets(background, w.root);
+  };
+  Gate gate;
+  spawn(w.world.executor(), gate, "list", list());
+  const TimePoint began = w.world.clock().now();
+  CHECK(w.id_of("b") == id);
+  CHECK(w.world.clock().now() == began);
+  w.world.run(gate.close());
+  CHECK(w.world.clock().now() == began + milliseconds(400));
 }
 
 TEST_CASE("a change during the reading of the whole directory is not overwritten by that reading") {
@@ -133,10 +173,10 @@ TEST_CASE("a change during the reading of the whole directory is not overwritten
   w.create("b");
   w.groups.after_read = [&w](ReadRequest read) -> task<void> {
     if (!read.has_buckets()) co_return;
-    co_await w.gateway.metadata().bucket(Context(), "a");
+    co_await w.cache.bucket(Context(), w.root, "a");
     w.erase("b");
     w.create("c");
-    co_await w.gateway.metadata().bucket(Context(), "a");  // its check brings both changes
+    co_await w.cache.bucket(Context(), w.root, "a");  // its check brings both changes
   };
   CHECK(w.all_names() == "a b ");
   const std::uint64_t before = w.groups.answered;
@@ -148,32 +188,21 @@ TEST_CASE("the directory is read from a leader of the old release, also when it 
   DirectoryWorld w;
   constexpr std::size_t kBuckets = 5001;
   for (std::size_t i = 0; i < kBuckets; ++i) w.create(fmt::format("home-{:05}", i));
-  OldLeader leader(w.groups);
-  gabion::test::LoopbackPeers peers(NodeId{1});
-  const auto& channel = peers.add(MemoryGroups::kNode, leader);
-  ClusterMetadataOptions options;
-  options.self = NodeId{1};
-  options.peers = &peers;
-  options.clock = &w.world.clock();
-  options.rng = &w.world.rng();
-  ClusterMetadata root(options);
-  root.set_members({MemoryGroups::kNode});
   for (const int old_after : {2, 1, 0}) {
-    leader.old_after = old_after;
-    const std::uint64_t before = channel.calls;
-    const auto all = w.world.run(root.buckets(Context())).value();
+    w.leader.old_after = old_after;
+    const std::uint64_t before = w.channel.calls;
+    const auto all = w.world.run(w.root.buckets(Context())).value();
     REQUIRE(all.size() == kBuckets);
     CHECK(all.back().name() == "home-05000");
-    CHECK(channel.calls - before == (old_after == 0 ? 1 : 2));
+    CHECK(w.channel.calls - before == (old_after == 0 ? 1 : 2));
   }
 
-  DirectoryCache cache(&w.world.clock());
-  const std::uint64_t before = channel.calls;
-  for (int i = 0; i < 10; ++i) CHECK(w.world.run(cache.bucket(Context(), root, "home-00000")).has_value());
-  CHECK(channel.calls - before == 11);  // one check, which fails
+  const std::uint64_t before = w.channel.calls;
+  for (int i = 0; i < 10; ++i) CHECK(w.world.run(w.cache.bucket(Context(), w.root, "home-00000")).has_value());
+  CHECK(w.channel.calls - before == 11);  // one check, which fails
   w.erase("home-00000");
   w.world.run_for(2 * DirectoryCache::kPauseAfterFailure);
-  CHECK(w.world.run(cache.bucket(Context(), root, "home-00000")).error().code == Errc::not_found);
+  CHECK(w.world.run(w.cache.bucket(Context(), w.root, "home-00000")).error().code == Errc::not_found);
 }
 
 }  // namespace gabion::metadata::test
