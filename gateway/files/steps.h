@@ -69,7 +69,9 @@ task<Outcome<>> for_each_page(const Layer& layer, const Call& call, const Entry&
     auto reading = with_deleted ? layer.trees.children_with_deleted(call, ref, query) : layer.trees.children(call, ref, query);
     auto page = co_await std::move(reading);
     if (!page && page.error().code != &s3::kNoSuchKey) co_return page.error();
-    if (!page || page->subject.version().entry().folder() != folder.version().entry().folder()) {
+    // A deleted folder may get another id when it comes back, and its number may pass to a new folder.
+    if (!page || page->subject.version().entry().folder() != folder.version().entry().folder() ||
+        (!with_deleted && page->subject.state().node() != folder.state().node())) {
       co_return Failure(objects::kNodeMoved, "The folder '" + folder.path() + "' was moved or deleted meanwhile.");
     }
     CO_CHECK(co_await visit(page->entries));

@@ -99,7 +99,8 @@ TEST_CASE("what is wrong is refused with where it is and what to write instead")
   CHECK_THAT(problem("[usage]\ndurable = \"maybe\"\n"), ContainsSubstring("yes or no"));
   CHECK_THAT(problem("[disk]\nwebdav = \"maybe\"\n"), ContainsSubstring("disk.webdav must be on or off"));
   CHECK_THAT(problem("[disk]\nurl = \"https://example.com/files\"\n"), ContainsSubstring("cannot have a path"));
-  CHECK_THAT(problem("domains = [\"Example.com\"]\n[disk]\nurl = \"https://files.example.com\"\n"), ContainsSubstring("S3 buckets"));
+  CHECK_THAT(problem("domains = [\"Example.com\"]\n[disk]\nurl = \"https://files.example.com\"\n"),
+             ContainsSubstring("S3 buckets"));
   CHECK_THAT(problem("[audit]\nwebhook = \"siem.example\"\n"), ContainsSubstring("https://HOST:PORT"));
   CHECK_THAT(problem("[audit]\nsyslog = \"tls://siem.example\"\n"), ContainsSubstring("tls://HOST:PORT"));
   CHECK_THAT(problem("listen = \n"), ContainsSubstring(":1:"));
