@@ -41,6 +41,7 @@ class Store:
         self.objects = {}  # (tenant, bucket, key) to bytes, or None once deleted; everything but the bulk
         self.writes = 0
         self.swift_expiring = []  # keys of acme in MIXED; not empty once Swift has been used
+        self.disk = None  # an AgedDisk once disks have been used
         wide = min(WIDE_OBJECTS, objects * 4 // 5) // len(TENANTS)
         small = -(-objects // len(TENANTS)) - wide
         sets = [KeySet(tenant, f"{tenant}/wide/", WIDE_BYTES, WIDE_BYTES, wide, wide) for tenant in TENANTS]
@@ -127,6 +128,8 @@ class Store:
                 key = f"sized/{size}-{self.random.randrange(2)}"
                 succeed(client.delete, MIXED, key)
                 self.objects[tenant, MIXED, key] = None
+        if self.disk:
+            self.disk.churn()
 
 
 def retried(request, *arguments):

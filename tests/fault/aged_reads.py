@@ -135,8 +135,13 @@ def through_swift(reader):
                 check(answer.body == data if data else answer.status == 404, f"Swift's GET of {bucket}/{key}: {answer}")
 
 
+def through_disk(reader):
+    if reader.store.disk:
+        reader.store.disk.read(reader)
+
+
 # The first finds the most tables cold: a listing caches the rows of objects and leaves their manifests on the drive.
-PATTERNS = (list_then_get, hot_key, missing_keys, copies, all_sizes, through_swift)
+PATTERNS = (list_then_get, hot_key, missing_keys, copies, all_sizes, through_swift, through_disk)
 
 
 def report(problems, what, reads):

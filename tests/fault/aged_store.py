@@ -15,6 +15,7 @@ import threading
 import time
 from datetime import timedelta
 
+from aged_disk import AgedDisk
 from aged_model import BULK, MIXED, SIZES, TENANTS, Store, retried, succeed
 from aged_reads import read_like_clients
 from outcome import check, check_equal, run_test, say, wait_until
@@ -35,6 +36,11 @@ def restart(store, environment=(), signal="TERM"):
     cluster.kill(*cluster.nodes, signal=signal)
     cluster.start(*cluster.nodes, environment=list(environment))
     cluster.wait_up()
+
+
+def restart_later(store, seconds):
+    store.shift += seconds
+    restart(store, [f"{name}={value}" for name, value in shifted_environment(store.shift).items()])
 
 
 def kill(store):
@@ -86,6 +92,11 @@ def use_swift(store):
     store.objects["acme", MIXED, "swift/link"] = store.objects["acme", MIXED, target]
     put("expiring-by-swift", store.content("acme", MIXED, "expiring-by-swift", 40_000), {"X-Delete-After": str(50 * 86400)})
     store.swift_expiring.append("expiring-by-swift")
+
+
+def use_disk(store):
+    """From now on every round also changes and reads a disk."""
+    store.disk = AgedDisk(store)
 
 
 def split_in_half(store, keys):
@@ -152,8 +163,7 @@ def move_clock(store):
         return sum(drive["shards"] for drive in store.cluster.drives())
 
     before = shards()
-    store.shift += LATER
-    restart(store, [f"{name}={value}" for name, value in shifted_environment(store.shift).items()])
+    restart_later(store, LATER)
     client = store.client("acme")
     wait_until(lambda: not client.list(MIXED, "expiring"), store.patience, "the expired objects are deleted", step=0.2)
     store.objects.update({("acme", MIXED, key): None for key in expiring + store.swift_expiring})
@@ -165,6 +175,8 @@ def move_clock(store):
 
     wait_until(key_destroyed, store.patience, "the key that awaited deletion is destroyed", step=0.2)
     wait_until(lambda: shards() < before, store.patience, "garbage collection frees shards", step=0.2)
+    if store.disk:
+        store.disk.expire(lambda: restart_later(store, DAY))
 
 
 def lead_everything(store, node):
@@ -221,6 +233,7 @@ def deep_scrub(store):
     store.cluster.admin("scrub", "start", "--deep", "--wait", timeout=store.patience)
     findings = store.admin("scrub", "status")["job"]["findings"]
     stored = sum(keys.live for keys in store.bulk.values()) + sum(data is not None for data in store.objects.values())
+    stored += store.disk.stored_objects() if store.disk else 0
     check_equal(findings["verifiedObjects"], stored, f"objects that the deep scrub verified: {findings}")
     check_equal(store.admin("repair", "lost")["items"], [], "lost objects")
 
@@ -228,6 +241,7 @@ def deep_scrub(store):
 ROUNDS = (
     kill,
     use_swift,
+    use_disk,
     split_range,
     rotate_keys,
     delete_most,
