@@ -181,7 +181,7 @@ task<Answer> Console::enter(Visit& visit) {
     co_return Answer(is_theirs ? 403 : 503, sign_in_page(form.tenant, form.user, why), code_of(error));
   }
   if (auto found = sign_in_.find(*session)) visit.visitor = *std::move(found);
-  if (visit.visitor && signed_in_) co_await signed_in_(visit.exchange.context(), visit.visitor->identity);
+  if (visit.visitor && signed_in_) co_await signed_in_(visit.exchange, visit.visitor->identity);
   Answer out = go_to("/console");
   out.cookie = *session;
   co_return out;

@@ -41,7 +41,7 @@ class Console final : public http::Handler {
   task<void> handle(http::Exchange& exchange) override;
 
   // `hook` runs after each successful sign-in, before the response. Set it before the first request.
-  using SignInHook = std::function<task<void>(Context, iam::IdentityPtr)>;
+  using SignInHook = std::function<task<void>(http::Exchange&, iam::IdentityPtr)>;
   void on_sign_in(SignInHook hook) { signed_in_ = std::move(hook); }
 
  private:

@@ -22,8 +22,8 @@ task<gateway::objects::Outcome<>> create_and_record_home(const gateway::objects:
   co_return co_await creation.finish(Outcome<>());
 }
 
-task<void> create_home_disk(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr user) {
-  DiskCall call(layer, ctx, user, gateway::objects::Step("ListDisks", "GET", ""));
+task<void> create_home_disk(const gateway::objects::Layer& layer, gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) {
+  DiskCall call(layer, exchange.context(), user, gateway::objects::Step("ListDisks", "GET", ""), &exchange.head());
   const auto done = co_await create_and_record_home(layer, *call);
   if (done || done.error().code->status < 500) co_return;
   LOG(warn, "disk", "cannot create a home disk", field("user", user->arn), field("error", done.error().message));
@@ -31,14 +31,15 @@ task<void> create_home_disk(const gateway::objects::Layer& layer, Context ctx, g
 
 }  // namespace
 
-DiskCall::Origin::Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who) : Call(ctx) {
+DiskCall::Origin::Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who, const gateway::http::RequestHead* client) : Call(ctx), client_(client) {
   identity = std::move(who);
   version_ids = layer.options().version_ids;
 }
 
 gateway::objects::Transport DiskCall::Origin::transport() const {
   gateway::objects::Transport out;
-  out.encrypted = true;  // the call itself crosses no network
+  out.encrypted = client_ == nullptr || client_->encrypted;
+  if (client_ != nullptr) out.peer = client_->peer;
   return out;
 }
 
@@ -49,11 +50,11 @@ gateway::objects::Summary DiskCall::Origin::summary() const {
 }
 
 DiskCall::DiskCall(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr identity,
-                   gateway::objects::Step step)
-    : origin_(layer, ctx, std::move(identity)), call_(layer, origin_, std::move(step)) {}
+                   gateway::objects::Step step, const gateway::http::RequestHead* client)
+    : origin_(layer, ctx, std::move(identity), client), call_(layer, origin_, std::move(step)) {}
 
-std::function<task<void>(Context, gateway::iam::IdentityPtr)> home_disk_hook(const gateway::objects::Layer& layer) {
-  return [&layer](Context ctx, gateway::iam::IdentityPtr user) { return create_home_disk(layer, ctx, std::move(user)); };
+std::function<task<void>(gateway::http::Exchange&, gateway::iam::IdentityPtr)> home_disk_hook(const gateway::objects::Layer& layer) {
+  return [&layer](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) { return create_home_disk(layer, exchange, std::move(user)); };
 }
 
 }  // namespace gabion::serve

@@ -3,6 +3,7 @@
 
 #include <functional>
 
+#include "gateway/http/exchange.h"
 #include "gateway/objects/inner_call.h"
 
 namespace gabion::serve {
@@ -10,18 +11,24 @@ namespace gabion::serve {
 // One call, with the rate limits and quotas of `identity`. It belongs to one task; the layer outlives it.
 class DiskCall {
  public:
-  DiskCall(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr identity, gateway::objects::Step step);
+  // Policy conditions on the source address and on TLS apply to `client`, which outlives the call. An operator's call has none.
+  DiskCall(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr identity, gateway::objects::Step step,
+           const gateway::http::RequestHead* client = nullptr);
 
   gateway::objects::Call& operator*() { return call_; }
 
  private:
   class Origin final : public gateway::objects::Call {
    public:
-    Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who);
+    Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who,
+           const gateway::http::RequestHead* client);
 
     gateway::objects::Transport transport() const override;
     gateway::objects::Summary summary() const override;
     gateway::objects::AccessDetails access_details() const override { return {}; }
+
+   private:
+    const gateway::http::RequestHead* const client_;
   };
 
   const Origin origin_;
@@ -30,6 +37,6 @@ class DiskCall {
 
 // For Console::on_sign_in(): creates the user's home disk, with an audit record. A failure is logged and does not prevent the
 // sign-in.
-std::function<task<void>(Context, gateway::iam::IdentityPtr)> home_disk_hook(const gateway::objects::Layer& layer);
+std::function<task<void>(gateway::http::Exchange&, gateway::iam::IdentityPtr)> home_disk_hook(const gateway::objects::Layer& layer);
 
 }  // namespace gabion::serve

@@ -112,7 +112,8 @@ def homes(tenant):
     tenant.iam("UpdateUser", UserName="Ann", NewUserName="Anna")
     check_equal(roles_of(ann), {"home-ann": "manager"}, "a renamed user keeps the home")
 
-    tenant.user("cyd")
+    elsewhere = {"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}}
+    tenant.user("cyd", {"Effect": "Deny", "Action": "s3:*", "Resource": "*", "Condition": elsewhere})
     tenant.set_password("cyd", PASSWORD)
     check_equal(console_sign_in(tenant, "cyd", "wrong"), 403, "a failed sign-in at the console")
     check("home-cyd" not in roles_of(tenant.api), "creates no home")
