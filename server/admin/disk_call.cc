@@ -22,7 +22,8 @@ task<gateway::objects::Outcome<>> create_and_record_home(const gateway::objects:
   co_return co_await creation.finish(Outcome<>());
 }
 
-task<void> create_home_disk(const gateway::objects::Layer& layer, gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) {
+task<void> create_home_disk(const gateway::objects::Layer& layer, gateway::http::Exchange& exchange,
+                            gateway::iam::IdentityPtr user) {
   DiskCall call(layer, exchange.context(), user, gateway::objects::Step("ListDisks", "GET", ""), &exchange.head());
   const auto done = co_await create_and_record_home(layer, *call);
   if (done || done.error().code->status < 500) co_return;
@@ -31,7 +32,9 @@ task<void> create_home_disk(const gateway::objects::Layer& layer, gateway::http:
 
 }  // namespace
 
-DiskCall::Origin::Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who, const gateway::http::RequestHead* client) : Call(ctx), client_(client) {
+DiskCall::Origin::Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who,
+                         const gateway::http::RequestHead* client)
+    : Call(ctx), client_(client) {
   identity = std::move(who);
   version_ids = layer.options().version_ids;
 }
@@ -53,8 +56,11 @@ DiskCall::DiskCall(const gateway::objects::Layer& layer, Context ctx, gateway::i
                    gateway::objects::Step step, const gateway::http::RequestHead* client)
     : origin_(layer, ctx, std::move(identity), client), call_(layer, origin_, std::move(step)) {}
 
-std::function<task<void>(gateway::http::Exchange&, gateway::iam::IdentityPtr)> home_disk_hook(const gateway::objects::Layer& layer) {
-  return [&layer](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) { return create_home_disk(layer, exchange, std::move(user)); };
+std::function<task<void>(gateway::http::Exchange&, gateway::iam::IdentityPtr)> home_disk_hook(
+    const gateway::objects::Layer& layer) {
+  return [&layer](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) {
+    return create_home_disk(layer, exchange, std::move(user));
+  };
 }
 
 }  // namespace gabion::serve
