@@ -150,8 +150,9 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, names_bucket()}, registry);
   storage.administer_disks(*layer_, links_->links());
   // Nodes of the previous release would take the command for that of a flat bucket.
-  console_.on_sign_in([this, create = home_disk_hook(*layer_)](auto... arguments) -> task<void> {
-    if (storage_.level() >= metadata::kLevelDisks) co_await create(std::move(arguments)...);
+  const auto create = home_disk_hook(*layer_);
+  console_.on_sign_in([this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
+    if (storage_.level() >= metadata::kLevelDisks) co_await create(exchange, std::move(user));
   });
   const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
   s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
