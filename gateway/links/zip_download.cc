@@ -20,7 +20,7 @@ constexpr std::size_t kZipPendingMax = 64 * KiB;
 class SiblingNames {
  public:
   std::string choose(std::string_view wanted) {
-    const std::string portable = portable_name(wanted);
+    std::string portable = portable_name(wanted);
     std::size_t& uses = uses_[to_lower(portable)];
     if (++uses == 1) return portable;
     for (;; ++uses) {

@@ -14,7 +14,8 @@ std::string stored_key(std::uint64_t folder, std::string_view name) { return fmt
 
 std::uint64_t folder_in(std::string_view stored_key) {
   std::uint64_t number = 0;
-  std::from_chars(stored_key.data(), stored_key.data() + std::min(stored_key.size(), kFolderDigits), number, 16);
+  const std::string_view digits = stored_key.substr(0, kFolderDigits);
+  std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
   return number;
 }
 

@@ -139,6 +139,7 @@ TEST_CASE("requests that wait at the same time share a check") {
   w.groups.slowest = milliseconds(10);
   const std::uint64_t before = w.groups.answered;
   std::vector<task<Result<Bucket>>> reads;
+  reads.reserve(100);
   for (int i = 0; i < 100; ++i) reads.push_back(w.gateway.metadata().bucket(Context(), i % 2 == 0 ? "a" : "b"));
   const auto results = w.world.run(gather(std::move(reads)));
   for (std::size_t i = 0; i < results.size(); ++i) CHECK(results[i].value().name() == (i % 2 == 0 ? "a" : "b"));
