@@ -46,9 +46,9 @@ bool reseal_some(TenantData& data, Resealing resealing) {
   const auto users = data.users.all();
   for (const auto& [name, user] : users) {
     User changed = *user;
-    bool anew = resealing.reseal_keys(*changed.mutable_keys());
-    if (user->has_password()) anew |= resealing.reseal(*changed.mutable_password()->mutable_verifier(), user->id());
-    if (!anew) continue;
+    bool resealed = resealing.reseal_keys(*changed.mutable_keys());
+    if (user->has_password()) resealed |= resealing.reseal(*changed.mutable_password()->mutable_verifier(), user->id());
+    if (!resealed) continue;
     data.users.put(std::move(changed));
     if (fills_change(*user)) return false;
   }
