@@ -124,7 +124,7 @@ function(gabion_script_test name label script)
   endif()
 endfunction()
 
-foreach(folder unit sim fuzz integration compat fault bench)
+foreach(folder unit sim fuzz integration web compat fault bench)
   file(GLOB parts RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${folder}/*/CMakeLists.txt ${folder}/CMakeLists.txt)
   foreach(part ${parts})
     get_filename_component(dir ${part} DIRECTORY)

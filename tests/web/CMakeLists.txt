@@ -1,0 +1,5 @@
+# web: the web application in Chromium, against the real server. NAME.py sets up the server and runs NAME.mjs.
+function(gabion_web name)
+  gabion_script_test(web.${name} integration ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
+endfunction()
+

@@ -1,0 +1,86 @@
+// The areas of the application, and the menu that each role sees.
+import {
+  Activity,
+  Building2,
+  ChartColumn,
+  Cylinder,
+  Folder,
+  FolderSearch,
+  HardDrive,
+  HeartPulse,
+  KeyRound,
+  Link,
+  ListChecks,
+  Receipt,
+  ScrollText,
+  Server as ServerIcon,
+  ShieldCheck,
+  Trash2,
+  User,
+  Users,
+} from "lucide";
+import type { ComponentType } from "preact";
+import type { Server, Session } from "../api/session";
+import type { IconNode } from "../kit";
+import { t } from "./texts";
+
+export type AreaLoader = () => Promise<{ default: ComponentType }>;
+
+const loadFiles = () => import("../files/index");
+
+/** By the first segment of a route. Each is a chunk that loads when it is first shown. */
+export const AREAS = new Map<string, AreaLoader>([
+  ["files", loadFiles],
+  ["disks", loadFiles],
+  ["buckets", loadFiles],
+  ["trash", loadFiles],
+  ["links", () => import("../sharing/index")],
+  ["account", () => import("../account/index")],
+  ["tenant", () => import("../tenant/index")],
+  ["cluster", () => import("../cluster/index")],
+]);
+
+/** The item with the longest path that begins the route is marked as current. */
+export type Item = [path: string, label: string, icon: IconNode];
+
+export interface Section {
+  title: string;
+  items: Item[];
+}
+
+const section = (title: string, items: (Item | false)[]): Section => ({ title, items: items.filter((item) => item !== false) });
+
+export function sectionsFor(server: Server, session: Session): Section[] {
+  const gateway = server.s3_url !== "";
+  const disks = gateway && server.disks;
+  const buckets = gateway && (session.root || session.may.list_buckets);
+  const users = gateway && (session.root || session.may.list_users);
+  const usage = gateway && session.root;
+  const { operator } = session;
+  return [
+    section(t("files"), [
+      disks && ["files", t("myFiles"), Folder],
+      disks && ["disks", t("disks"), HardDrive],
+      buckets && ["buckets", t("bucketFiles"), FolderSearch],
+      disks && server.links && ["links", t("links"), Link],
+      disks && ["trash", t("trash"), Trash2],
+    ]),
+    section(t("tenant"), [
+      buckets && ["tenant/buckets", t("buckets"), Cylinder],
+      users && ["tenant/users", t("users"), User],
+      users && ["tenant/groups", t("groups"), Users],
+      users && ["tenant/roles", t("roles"), KeyRound],
+      users && ["tenant/policies", t("policies"), ShieldCheck],
+      usage && ["tenant/usage", t("usage"), ChartColumn],
+      usage && ["tenant/bill", t("bill"), Receipt],
+    ]),
+    section(t("cluster"), [
+      operator && ["cluster", t("health"), HeartPulse],
+      operator && ["cluster/nodes", t("nodes"), ServerIcon],
+      operator && ["cluster/traffic", t("traffic"), Activity],
+      operator && ["cluster/jobs", t("jobs"), ListChecks],
+      operator && ["cluster/tenants", t("tenants"), Building2],
+      operator && ["cluster/audit", t("audit"), ScrollText],
+    ]),
+  ].filter(({ items }) => items.length > 0);
+}

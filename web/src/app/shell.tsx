@@ -1,0 +1,93 @@
+import { LogOut, Menu as MenuIcon } from "lucide";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type Server, type Session, signOut } from "../api/session";
+import { Button, closeDialogs, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
+import { dockedPanel } from "../kit/dock";
+import { Area } from "./area";
+import { AREAS, type Section, sectionsFor } from "./navigation";
+import { t } from "./texts";
+
+function Navigation({ sections }: { sections: Section[] }) {
+  const here = `${route.value.path.join("/")}/`;
+  const current = sections
+    .flatMap(({ items }) => items.map(([path]) => path))
+    .filter((path) => here.startsWith(`${path}/`))
+    .sort((a, b) => b.length - a.length)[0];
+  return (
+    <nav aria-label={t("menu")}>
+      {sections.map(({ title, items }) => (
+        <div key={title} role="group" aria-label={title}>
+          {sections.length > 1 && <p>{title}</p>}
+          {items.map(([path, label, icon]) => (
+            <a key={path} href={`#/${path}`} aria-current={path === current ? "page" : undefined}>
+              <Icon of={icon} />
+              {label}
+            </a>
+          ))}
+        </div>
+      ))}
+    </nav>
+  );
+}
+
+/** The frame around every page of a signed-in user. */
+export function Shell({ server, session }: { server: Server; session: Session }) {
+  const [drawer, setDrawer] = useState(false);
+  const main = useRef<HTMLElement>(null);
+  const sections = sectionsFor(server, session);
+  const [area] = route.value.path;
+  const load = AREAS.get(area ?? "");
+  const Docked = dockedPanel.value;
+
+  useEffect(() => {
+    if (area === undefined) navigate(`#/${sections[0]?.items[0]?.[0] ?? "account"}`, true);
+  }, [area]);
+  useLayoutEffect(() => {
+    main.current?.scrollTo(0, 0);
+    return closeDialogs;
+  }, [route.value.path.join("/")]);
+
+  return (
+    <div class={`shell ${drawer ? "drawer" : ""}`}>
+      <header class="top-bar">
+        <Button kind="quiet" icon={MenuIcon} label={t("menu")} pressed={drawer} onClick={() => setDrawer(!drawer)} />
+        <Logo />
+      </header>
+      <aside
+        class="sidebar"
+        onClick={(event) => (event.target as Element).closest("a") && setDrawer(false)}
+        onKeyDown={(event) => event.key === "Escape" && setDrawer(false)}
+      >
+        <button type="button" class="skip button" onClick={() => main.current?.focus()}>
+          {t("skip")}
+        </button>
+        <div class="brand">
+          <Logo />
+          <Preferences />
+        </div>
+        <Navigation sections={sections} />
+        <footer>
+          <a href="#/account" aria-current={area === "account" ? "page" : undefined} title={t("account")}>
+            <span class="avatar" aria-hidden="true">
+              {[...session.user][0]}
+            </span>
+            <span class="grow">
+              <span class="unseen">{t("account")}</span>
+              <Name>{session.user}</Name>
+              <small>{session.tenant}</small>
+            </span>
+          </a>
+          <Button kind="quiet" icon={LogOut} label={t("signOut")} onClick={signOut} />
+        </footer>
+      </aside>
+      <div class="scrim" onClick={() => setDrawer(false)} />
+      <div class="content">
+        {server.insecure && <p class="insecure">{t("insecure")}</p>}
+        <main ref={main} tabIndex={-1}>
+          {load ? <Area key={area} load={load} /> : area && <NotFound />}
+        </main>
+        {Docked && <Docked />}
+      </div>
+    </div>
+  );
+}

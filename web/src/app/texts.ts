@@ -1,0 +1,40 @@
+import { defineTexts } from "../i18n";
+
+export const t = defineTexts({
+  menu: ["Main menu", "主菜单"],
+  skip: ["Skip to the content", "跳到正文"],
+  signOut: ["Sign out", "退出登录"],
+  account: ["My account", "我的账户"],
+  insecure: [
+    "This connection is not encrypted. Others on the network can read your password and files.",
+    "当前连接未加密，同一网络中的其他人可能看到你的密码和文件。",
+  ],
+  notLoaded: [
+    "This page did not load. The connection may be down, or the server was upgraded.",
+    "页面加载失败，可能是网络中断或服务器已升级。",
+  ],
+
+  files: ["Files", "文件"],
+  myFiles: ["My files", "我的文件"],
+  disks: ["Shared disks", "共享盘"],
+  bucketFiles: ["Bucket browser", "浏览存储桶"],
+  links: ["Links", "分享链接"],
+  trash: ["Trash", "回收站"],
+
+  tenant: ["Tenant", "租户"],
+  buckets: ["Buckets", "存储桶"],
+  users: ["Users", "用户"],
+  groups: ["Groups", "用户组"],
+  roles: ["Roles", "角色"],
+  policies: ["Policies", "策略"],
+  usage: ["Usage", "用量"],
+  bill: ["Bill", "账单"],
+
+  cluster: ["Cluster", "集群"],
+  health: ["Health", "健康状况"],
+  nodes: ["Nodes and drives", "节点与硬盘"],
+  traffic: ["Traffic", "流量"],
+  jobs: ["Jobs", "任务"],
+  tenants: ["Tenants", "租户管理"],
+  audit: ["Audit log", "审计日志"],
+});

@@ -1,0 +1,35 @@
+import { signal } from "@preact/signals";
+
+/** `#/tenant/users/alice?tab=keys` has the path ["tenant", "users", "alice"]. */
+export interface Route {
+  path: string[];
+  query: URLSearchParams;
+}
+
+function decode(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+
+function current(): Route {
+  const [, path = "", query] = /^#?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  return { path: path.split("/").filter(Boolean).map(decode), query: new URLSearchParams(query) };
+}
+
+export const route = signal(current());
+addEventListener("hashchange", () => (route.value = current()));
+
+/** The address of a page. Empty and undefined values are left out of the query. */
+export function href(path: string[], query: Record<string, string | undefined> = {}): string {
+  const search = new URLSearchParams(Object.entries(query).filter((pair): pair is [string, string] => !!pair[1])).toString();
+  return `#/${path.map(encodeURIComponent).join("/")}${search && `?${search}`}`;
+}
+
+/** With `replace`, the Back button skips the page that is left. */
+export function navigate(to: string, replace = false) {
+  if (replace) location.replace(to);
+  else location.assign(to);
+}
