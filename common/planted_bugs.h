@@ -55,6 +55,29 @@ enum class Bug {
   orphans_late_note,         // drive positions are recorded after the fence
   orphans_of_one_group,      // it reads the manifests of group 0 only
   orphans_deleted,           // it ignores the garbage collection queue
+
+  // Sync client
+  sync_upload_unconditionally,  // an upload does not name the revision that it replaces
+  sync_delete_unconditionally,  // nor does a deletion
+  sync_local_edit_wins,         // when both sides were edited, the local version replaces the remote one
+  sync_remote_edit_wins,        // or the remote version the local one
+  sync_delete_beats_edit,       // a file that one side deleted is deleted although the other side edited it
+  sync_forget_sent,             // a request is not recorded before it is sent
+  sync_forget_placing,          // a download is not recorded before it is moved into place
+  sync_trust_own_delete,        // the client's own deletion is applied to a file that has come back
+  sync_place_unflushed,         // a download is moved into place before its data is durable
+  sync_commit_unflushed,        // the state is committed before the changes of the folder are durable
+  sync_hash_fresh_files,        // a file is hashed while a write can still leave its times unchanged
+  sync_no_rebind,               // a file that was saved by renaming counts as a new file
+  sync_missing_at_once,         // a file counts as deleted before the folders that it may have moved to are read
+  sync_unreadable_is_empty,     // a folder that cannot be read counts as empty
+  sync_no_root_check,           // a folder that is not mounted counts as empty
+  sync_skipped_is_deleted,      // a file that becomes ignored, or a symbolic link, counts as deleted
+  sync_trust_restored_server,   // the merge base is kept although the server went back in time
+  sync_trust_copied_folder,     // or although the folder was replaced by an older copy
+  sync_plan_partial_listing,    // an incomplete listing counts as the server's state
+  sync_no_delete_guard,         // mass deletions need no approval
+  sync_no_swap,                 // names that block each other get no temporary name
 };
 
 #ifdef GABION_PLANTED_BUGS

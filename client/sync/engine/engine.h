@@ -1,0 +1,61 @@
+// Engine keeps one folder and one disk the same. It observes both sides, plans each changed item and carries out the plan, a
+// bounded amount in each step(). It has no threads and no I/O of its own, so that the simulation runs it unchanged.
+//
+// Not thread-safe. What it is constructed with must outlive it.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "client/sync/engine/status.h"
+#include "client/sync/feed.h"
+#include "client/sync/files.h"
+#include "client/sync/filter.h"
+#include "client/sync/jobs.h"
+#include "client/sync/store.h"
+
+namespace gabion::sync {
+
+struct Ports {
+  Store& store;
+  Files& files;
+  Feed& feed;
+  Jobs& jobs;
+  const Filter& filter;
+  const Clock& clock;
+};
+
+struct EngineOptions {
+  std::string device;               // for the names of conflict copies
+  std::uint64_t deletes_max = 100;  // in ten minutes without approval, or 5% of the items if that is more
+  std::size_t page_size = 1000;     // items that one step plans
+};
+
+class Engine {
+ public:
+  Engine(Ports ports, EngineOptions options);
+  ~Engine();
+
+  // Returns how long the caller may wait before the next step, unless a port has something new. An error is final: destroy the
+  // engine and its ports, and open them again.
+  Result<Duration> step();
+
+  // Reads the whole folder and the feed again, and retries what has failed. Call it after the filter has changed, and after a
+  // pause.
+  void refresh();
+
+  // Decide on the deletions that are held now: carry them out, or copy the files back from the side that still has them.
+  Result<> approve_deletes();
+  Result<> reject_deletes();
+
+  Phase phase() const;
+  // Takes time in proportion to the items that are not in sync.
+  Status status();
+  Explanation explain(const std::string& path);
+
+ private:
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace gabion::sync

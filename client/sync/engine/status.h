@@ -1,0 +1,49 @@
+// What the engine tells the user. Plain data.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/sync/store.h"
+
+namespace gabion::sync {
+
+enum class Phase {
+  scanning,  // reading the folder or the disk's listing
+  syncing,
+  idle,     // everything that can be done is done
+  stopped,  // by Status::obstacle; the engine keeps trying
+};
+
+struct Problem {
+  std::string path;
+  std::string reason;
+};
+
+// The first hundred of a list.
+struct Problems {
+  std::uint64_t count = 0;
+  std::vector<Problem> first;
+};
+
+struct Status {
+  Phase phase = Phase::scanning;
+  Error obstacle;  // the folder is not there, the server is away or the key is revoked
+  QueueSize remaining;
+  // Deletions that wait for approval. The reason of each is empty.
+  Problems held_on_server;
+  Problems held_locally;
+  Problems failures;    // could be synced, but are not
+  Problems unsyncable;  // can never be synced as they are, such as symbolic links
+  Problems conflicts;   // conflict copies; the reason of each is empty
+
+  bool agrees() const { return phase == Phase::idle && held_on_server.count + held_locally.count + failures.count == 0; }
+};
+
+struct Explanation {
+  std::string state;  // one or two sentences
+  std::string node;   // the id on the server, if the path is there
+  std::vector<Event> events;
+};
+
+}  // namespace gabion::sync

@@ -1,0 +1,42 @@
+// Feed is the state of a disk on the server: its listing and its change feed. Calls block and belong to the engine's thread.
+//
+// Errc::denied is a revoked key or a lost membership, Errc::not_found a disk that is gone, and Errc::unavailable a server that
+// cannot be reached. Every message is a sentence for the user.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/sync/node.h"
+#include "common/result.h"
+
+namespace gabion::sync {
+
+struct ListingPage {
+  std::vector<RemoteNode> nodes;  // in any order; without the root
+  std::string next;               // empty on the last page
+  std::string cursor;             // that of the first page is where the feed continues
+};
+
+struct FeedPage {
+  enum class Refusal { none, expired, foreign };
+  Refusal refusal = Refusal::none;
+  std::vector<RemoteNode> changes;
+  std::string cursor;
+  bool more = false;
+};
+
+class Feed {
+ public:
+  virtual ~Feed() = default;
+  // `page` is empty for the first.
+  virtual Result<ListingPage> list(const std::string& page) = 0;
+  // Includes every change that was acknowledged before the call, unless `more` is set. Does not wait for changes.
+  virtual Result<FeedPage> changes(const std::string& cursor) = 0;
+  // Whether changes(cursor) would return a change or fail. Does not block: the answer comes from a long poll in the background.
+  virtual bool has_news(const std::string& cursor) = 0;
+  // An id for a new node.
+  virtual std::string new_id() = 0;
+};
+
+}  // namespace gabion::sync

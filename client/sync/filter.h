@@ -1,0 +1,26 @@
+// Filter says which paths are left out of a sync: ignore rules and selective sync. For the engine's thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gabion::sync {
+
+enum class Verdict {
+  included,
+  ignored,   // stays as it is on both sides
+  clutter,   // likewise, but does not keep a deleted folder alive: lock files, thumbnails
+  excluded,  // stays on the server; an unchanged local copy is removed
+};
+
+class Filter {
+ public:
+  virtual ~Filter() = default;
+  // Of this path alone. The caller applies a folder's verdict to everything below it.
+  virtual Verdict judge(std::string_view path, bool is_folder) const = 0;
+  // The paths whose verdict is `excluded`.
+  virtual const std::vector<std::string>& exclusions() const = 0;
+};
+
+}  // namespace gabion::sync

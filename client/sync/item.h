@@ -1,0 +1,95 @@
+// An Item is one file or folder in the three trees of a sync: as it is on the server, as it is on this computer, and as it was
+// when both last agreed. Comparing each side with that merge base tells which of them changed. Plain data.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/node.h"
+#include "common/clock.h"
+
+namespace gabion::sync {
+
+inline constexpr Key kRoot = 1;
+// The parent of a local entry that has left its folder. It may yet be found in another one.
+inline constexpr Key kMissing = -1;
+
+struct Place {
+  Key parent = 0;  // 0 in a merge base: unknown, so that the server's place wins
+  std::string name;
+  bool operator==(const Place&) const = default;
+};
+
+struct Local {
+  Place place;
+  Key former_parent = 0;  // while the parent is kMissing
+  Skip skip = Skip::none;
+  Stamp stamp;
+  std::string digest;  // empty until the file is hashed
+  bool operator==(const Local&) const = default;
+};
+
+struct Remote {
+  Place place;
+  std::string revision;
+  std::string content;
+  std::string digest;
+  std::uint64_t size = 0;
+  Attributes attributes;
+  bool operator==(const Remote&) const = default;
+};
+
+struct Synced {
+  Place place;
+  std::string content;
+  std::string digest;
+  // These differ if the local file system rounds times or has no executable bit.
+  Attributes remote_attributes;
+  Attributes local_attributes;
+  bool operator==(const Synced&) const = default;
+};
+
+// An intent: a request that was recorded before it was sent. When the feed shows its effect, that becomes the merge base.
+struct Sent {
+  enum class Change : std::uint8_t { create, update, move, remove };
+  Change change = Change::create;
+  Place place;
+  std::string digest;
+  Attributes attributes;
+  WallMicros at = 0;
+  bool operator==(const Sent&) const = default;
+};
+
+// An intent: a download that was recorded before it was moved into the folder. If a scan finds the file, `base` is the merge
+// base.
+struct Placing {
+  Identity identity;
+  Synced base;
+  bool operator==(const Placing&) const = default;
+};
+
+// The list that an item is on. The values are stored.
+enum class Queue : std::uint8_t {
+  none,
+  changed,
+  gone_locally,
+  gone_remotely,
+  unsyncable,     // at rest, and shown to the user
+  conflict_copy,  // likewise
+};
+
+struct Item {
+  Key key = 0;
+  std::string id;  // of the node on the server; set from before it is created
+  Kind kind = Kind::file;
+  Queue queue = Queue::none;
+  std::optional<Remote> remote;
+  std::optional<Local> local;
+  std::optional<Synced> synced;
+  std::vector<Sent> sent;
+  std::optional<Placing> placing;
+  bool operator==(const Item&) const = default;
+};
+
+}  // namespace gabion::sync

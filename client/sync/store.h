@@ -1,0 +1,76 @@
+// Store keeps the items of one synced folder, its settings and its recent activity. For the engine's thread.
+//
+// Changes are visible at once and durable after commit(). After a failure, reads find nothing and commit() reports it, so the
+// caller must commit before it acts on what it has read.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "client/sync/item.h"
+#include "common/result.h"
+
+namespace gabion::sync {
+
+using ItemPtr = std::shared_ptr<const Item>;
+
+enum class Side { local, remote };
+
+struct QueueSize {
+  std::uint64_t items = 0;
+  std::uint64_t bytes = 0;  // that may have to be transferred
+};
+
+struct Event {
+  // The values are stored.
+  enum class What : std::uint8_t {
+    uploaded,
+    downloaded,
+    moved_remotely,
+    moved_locally,
+    deleted_remotely,
+    deleted_locally,
+    conflict
+  };
+  WallMicros at = 0;
+  What what = What::uploaded;
+  std::string path;
+  std::string former_path;  // of a move or a conflict copy
+};
+
+class Store {
+ public:
+  virtual ~Store() = default;
+
+  // These return null if there is none.
+  virtual ItemPtr get(Key key) = 0;
+  virtual ItemPtr with_id(const std::string& id) = 0;
+  virtual ItemPtr at(Side side, const Place& place) = 0;
+  virtual std::vector<ItemPtr> with_inode(std::uint64_t inode) = 0;
+  // In the order of their names' bytes, until `visit` returns false. `visit` may read but not write.
+  virtual void for_children(Side side, Key parent, const std::function<bool(const ItemPtr&)>& visit) = 0;
+  // The first `limit` items after a key, of one queue or of all items.
+  virtual std::vector<ItemPtr> queued(Queue queue, Key after, std::size_t limit) = 0;
+  virtual std::vector<ItemPtr> all(Key after, std::size_t limit) = 0;
+  virtual QueueSize size_of(Queue queue) = 0;
+  virtual std::uint64_t size() = 0;
+
+  virtual Key new_key() = 0;
+  virtual void put(ItemPtr item) = 0;
+  virtual void erase(Key key) = 0;
+
+  // Empty if it was never set.
+  virtual std::string setting(const std::string& name) = 0;
+  virtual void set(const std::string& name, const std::string& value) = 0;
+
+  virtual void record(const Event& event) = 0;
+  // The newest first; those of one path unless it is empty.
+  virtual std::vector<Event> events(const std::string& path, std::size_t limit) = 0;
+
+  // A failure is final: the object must not be used again. Errc::corrupt means that the database cannot be used either.
+  virtual Result<> commit() = 0;
+};
+
+}  // namespace gabion::sync
