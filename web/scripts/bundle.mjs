@@ -4,7 +4,7 @@
 //   assets/                 scripts, styles and images, with a hash of the content in each name
 //
 // Every file also has a gzipped copy, NAME.gz.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
@@ -89,7 +89,7 @@ const files = new Map([
 const packages = new Set(Object.keys(metafile.inputs).map((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0]));
 packages.delete(undefined);
 const notice = (folder) => {
-  const file = join(web, folder, folder.endsWith("/marked") ? "LICENSE.md" : "LICENSE");
+  const file = join(web, folder, readdirSync(join(web, folder)).find((name) => /^licen[sc]e/i.test(name)));
   return `${folder.replace(/.*node_modules\//, "")}\n\n${readFileSync(file, "utf8")}`;
 };
 files.set("licenses.txt", [...packages].sort().map(notice).join("\n\n"));

@@ -1,0 +1,136 @@
+// What a user can do with files and folders.
+import { Copy, Download, Eye, FolderInput, FolderOpen, History, Link, Pencil, Rewind as RewindIcon, Trash2, Users } from "lucide";
+import { server } from "../api/session";
+import { common, confirm, href, type MenuItems, navigate, openDialog } from "../kit";
+import { Destination } from "./destination";
+import { DiskStore } from "./disk_store";
+import { contentOf, download } from "./download";
+import { rethrow } from "./errors";
+import type { Action } from "./list";
+import { askForName } from "./name_dialog";
+import { describe, report } from "./report";
+import { Rewind } from "./rewind";
+import { type Item, parentPath, type Store } from "./store";
+import { t } from "./texts";
+import { Versions } from "./versions";
+
+export class Actions {
+  /** `changed` is called after anything that may have changed the store. */
+  constructor(
+    private readonly store: Store,
+    private readonly disks: DiskStore[],
+    private readonly changed: () => void,
+  ) {}
+
+  private get disk() {
+    return this.store instanceof DiskStore ? this.store : undefined;
+  }
+
+  async open(item: Item, all: Item[]) {
+    if (item.folder) return navigate(this.store.href(item));
+    const { Viewer } = await import("../preview/viewer");
+    const files = all.filter(({ folder }) => !folder);
+    void openDialog((close) => <Viewer {...{ item, files }} content={contentOf(this.store)} onClose={close} />);
+  }
+
+  makeFolder(parent: Item) {
+    const action = (name: string) => this.store.makeFolder(parent, name).finally(this.changed);
+    void askForName({ title: t("newFolder"), submit: common("create"), action });
+  }
+
+  private rename(item: Item) {
+    const parent = { ...item, id: item.parent, path: parentPath(item.path) };
+    const action = async (name: string) => {
+      const [failed] = await this.store.move(this.store, [{ item, name }], parent).finally(this.changed);
+      if (failed) rethrow(failed.error);
+    };
+    void askForName({ title: t("rename"), submit: t("rename"), item, action });
+  }
+
+  async moveInto(items: Item[], folder: Item) {
+    const transfers = items.map((item) => ({ item, name: item.name }));
+    report("moved", items, await this.store.move(this.store, transfers, folder).finally(this.changed));
+  }
+
+  private transfer(action: "move" | "copy", items: Item[]) {
+    const { store, disks } = this;
+    void openDialog((close) => <Destination {...{ action, items, disks }} from={store} onClose={close} />).then(this.changed);
+  }
+
+  private async remove(items: Item[]) {
+    const { disk } = this;
+    const removing = () => this.store.remove(items).finally(this.changed);
+    if (!disk) {
+      const action = async () => report("deleted", items, await removing());
+      const title = t("deleteTitle", { what: describe(items) });
+      return void confirm({ title, body: t("deleteBody"), submit: common("delete"), danger: true, action });
+    }
+    report("trashed", items, await removing(), async (removed) => {
+      const entries = removed.map((item) => ({ ...item, revision: "" }));
+      report("restored", entries, await disk.restore(entries).finally(this.changed));
+    });
+  }
+
+  private share(item: Item): Action | undefined {
+    const { disk } = this;
+    if (!disk || !server.value?.links) return undefined;
+    const run = async () => {
+      const { ShareDialog } = await import("../sharing/share_dialog");
+      void openDialog((close) => <ShareDialog {...{ disk, item }} onClose={close} />);
+    };
+    return { label: t("share"), icon: Link, prominent: true, run };
+  }
+
+  private rewind(folder: Item): Action | undefined {
+    const store = this.disk;
+    if (!store?.writable) return undefined;
+    const run = () => void openDialog((close) => <Rewind {...{ store, folder }} onClose={close} />);
+    return { label: t("rewind"), icon: RewindIcon, run };
+  }
+
+  /** `found` is whether the items are the results of a search. */
+  forItems(items: Item[], found: boolean): (Action | false | undefined)[] {
+    const { store } = this;
+    const { writable } = store;
+    const one = items.length === 1 ? items[0] : undefined;
+    const file = one?.folder ? undefined : one;
+    const versions = () => void openDialog((close) => <Versions store={store} file={file!} onClose={close} />).then(this.changed);
+    return [
+      one && { label: t("open"), icon: Eye, run: () => this.open(one, items) },
+      found &&
+        one && { label: t("showInFolder"), icon: FolderOpen, run: () => navigate(store.href({ path: parentPath(one.path) })) },
+      { label: t(file ? "download" : "downloadZip"), icon: Download, prominent: true, run: () => download(store, items) },
+      one && this.share(one),
+      writable && one && { label: t("rename"), icon: Pencil, key: "F2", separated: true, run: () => this.rename(one) },
+      writable && { label: t("move"), icon: FolderInput, prominent: true, run: () => this.transfer("move", items) },
+      { label: t("copy"), icon: Copy, run: () => this.transfer("copy", items) },
+      file ? { label: t("versions"), icon: History, run: versions } : one && this.rewind(one),
+      writable && {
+        label: common("delete"),
+        icon: Trash2,
+        key: "Delete",
+        prominent: true,
+        danger: true,
+        separated: true,
+        run: () => this.remove(items),
+      },
+    ];
+  }
+
+  /** For the folder that is open. */
+  forFolder(folder: Item): MenuItems {
+    const { disk, store } = this;
+    return [
+      { label: t("downloadZip"), icon: Download, run: () => download(store, [{ ...folder, name: folder.name || store.name }]) },
+      this.share(folder),
+      this.rewind(folder),
+      disk?.managed && { label: t("members"), icon: Users, separated: true, run: () => openMembers(disk) },
+      disk && { label: t("trash"), icon: Trash2, run: () => navigate(href(["trash"], { disk: disk.name })) },
+    ];
+  }
+}
+
+export async function openMembers(disk: DiskStore) {
+  const { Members } = await import("../sharing/members");
+  void openDialog((close) => <Members disk={disk} onClose={close} />);
+}

@@ -1,0 +1,241 @@
+import { disk as callDisk } from "../api/disk";
+import { ApiError, type JsonOptions, type Query } from "../api/http";
+import type * as Disk from "../generated/disk";
+import { href } from "../kit";
+import { sleep } from "../kit/concurrency";
+import { explained, rethrow } from "./errors";
+import type { Batch, Failed, Item, Store, Transfer, Version, Where } from "./store";
+import { t } from "./texts";
+
+// The first page is small, so that it appears at once.
+const FIRST_PAGE = 500;
+const LATER_PAGES = 5000;
+const OPERATIONS_MAX = 1000;
+const WAIT_SECONDS = 25;
+
+function itemOf(node: Disk.Node, path: string): Item {
+  return {
+    id: node.id,
+    parent: node.parent ?? "",
+    name: node.name,
+    path,
+    folder: node.kind === "folder",
+    size: node.size ?? 0,
+    modified: Math.round((node.mtime_ns ?? 0) / 1e6),
+    revision: node.revision ?? "",
+  };
+}
+
+const entryItem = (entry: Disk.Entry) => itemOf(entry, entry.path);
+
+/** The disk that the root user gets in place of a home. */
+export const ROOT_DISK = "my-files";
+
+export class DiskStore implements Store {
+  readonly kind = "disk";
+  readonly name: string;
+  readonly writable: boolean;
+  readonly managed: boolean;
+  readonly role: Disk.Role;
+
+  /** `mine` is whether it is shown as "My files". */
+  constructor(
+    { name, role }: Disk.Disk,
+    readonly mine: boolean,
+  ) {
+    this.name = name;
+    this.role = role;
+    this.writable = role !== "reader";
+    this.managed = role === "manager";
+  }
+
+  get title() {
+    return this.mine ? t("myFiles") : this.name;
+  }
+
+  href({ path, id }: Where) {
+    return href(this.mine ? ["files"] : ["disks", this.name], id && path ? { folder: id } : { path });
+  }
+
+  call<T>(method: string, route: string, options?: JsonOptions): Promise<T> {
+    return callDisk<T>(method, `${this.name}/${route}`, options).catch(rethrow);
+  }
+
+  async *pages<Page extends { next?: string }>(route: string, query: Query, signal: AbortSignal): AsyncGenerator<Page> {
+    let page: string | undefined;
+    do {
+      const body = await this.call<Page>("GET", route, {
+        query: { ...query, page, limit: page ? LATER_PAGES : FIRST_PAGE },
+        signal,
+      });
+      yield body;
+      page = body.next;
+    } while (page);
+  }
+
+  async *list({ id, path }: Where, signal: AbortSignal): AsyncGenerator<Batch> {
+    const query = id || !path ? { node: id ?? "root" } : { path };
+    for await (const page of this.pages<{ folder: Disk.Entry; entries: Disk.Entry[]; next?: string }>(
+      "children",
+      query,
+      signal,
+    )) {
+      yield { folder: entryItem(page.folder), items: page.entries.map(entryItem), more: !!page.next };
+    }
+  }
+
+  private changes(cursor: string, wait: number, signal: AbortSignal) {
+    return this.call<{ changes: Disk.Node[]; cursor: string }>("GET", "changes", { query: { cursor, wait }, signal });
+  }
+
+  async *watch(where: Where, signal: AbortSignal): AsyncGenerator<Batch> {
+    let { cursor } = await this.changes("now", 0, signal);
+    let folder!: Item;
+    for await (const batch of this.list(where, signal)) {
+      folder = batch.folder!;
+      yield batch;
+    }
+    while (!signal.aborted) {
+      // A waiting request takes one of the browser's six connections to the server, so hidden tabs make none.
+      if (document.hidden) {
+        await sleep(500, signal);
+        continue;
+      }
+      try {
+        const page = await this.changes(cursor, WAIT_SECONDS, signal);
+        if (await this.hasMoved(folder, page.changes, signal)) return;
+        cursor = page.cursor;
+        const latest = [...new Map(page.changes.map((node) => [node.id, node])).values()];
+        const isHere = (node: Disk.Node) => node.parent === folder.id && !node.deleted;
+        yield {
+          items: latest.filter(isHere).map((node) => itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : ""))),
+          removed: latest.filter((node) => !isHere(node)).map((node) => node.id),
+          more: false,
+        };
+      } catch (error) {
+        if (error instanceof ApiError && error.status >= 400 && error.status < 500) return;
+        await sleep(2000, signal);
+      }
+    }
+  }
+
+  /** Whether the changes gave the folder another path. */
+  private async hasMoved(folder: Item, changes: Disk.Node[], signal: AbortSignal): Promise<boolean> {
+    if (!folder.path || !changes.some((node) => node.kind === "folder" && node.parent !== folder.id)) return false;
+    return (await this.call<Disk.Entry>("GET", "node", { query: { node: folder.id }, signal })).path !== folder.path;
+  }
+
+  async *search(q: string, signal: AbortSignal): AsyncGenerator<Batch> {
+    for await (const page of this.pages<{ entries: Disk.Entry[]; next?: string }>("search", { q }, signal)) {
+      yield { items: page.entries.map(entryItem), more: !!page.next };
+    }
+  }
+
+  async *versions(file: Item, signal: AbortSignal): AsyncGenerator<Batch<Version>> {
+    for await (const page of this.pages<{ versions: Disk.Version[]; next?: string }>("history", { node: file.id }, signal)) {
+      const items = page.versions.map((one) => ({
+        ...entryItem(one),
+        id: one.revision ?? "",
+        version: one.revision ?? "",
+        modified: Date.parse(one.modified ?? ""),
+        current: one.current,
+        deleted: !!one.deleted,
+      }));
+      yield { items, more: !!page.next };
+    }
+  }
+
+  /** The items are deleted ones: `modified` is when they were deleted, and `revision` identifies the deletion. */
+  async *trash(signal: AbortSignal): AsyncGenerator<Batch> {
+    for await (const page of this.pages<{ entries: Disk.TrashEntry[]; next?: string }>("trash", {}, signal)) {
+      const items = page.entries.map((one) => ({
+        ...entryItem(one),
+        modified: Date.parse(one.deleted_at),
+        revision: one.deletion,
+      }));
+      yield { items, more: !!page.next };
+    }
+  }
+
+  /** For how long deleted and replaced files are kept; null if the lifecycle rules do not say. Only for managers. */
+  async historyDays(): Promise<number | null> {
+    return (await this.call<Disk.Settings>("GET", "settings")).history_days;
+  }
+
+  /** Returns the error of each operation, or undefined where it succeeded. */
+  async run(operations: Disk.Operation[], signal?: AbortSignal): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    for (let first = 0; first < operations.length; first += OPERATIONS_MAX) {
+      const body = { operations: operations.slice(first, first + OPERATIONS_MAX) };
+      const { results } = await this.call<{ results: Partial<Disk.OperationError>[] }>("POST", "operations", { body, signal });
+      errors.push(...results.map(({ error }) => error && explained(new ApiError(error.status, error.code, error.message))));
+    }
+    return errors;
+  }
+
+  private async runOne(operation: Disk.Operation): Promise<void> {
+    const [error] = await this.run([operation]);
+    if (error) rethrow(error);
+  }
+
+  private async runFor(items: Item[], operation: (item: Item, index: number) => Disk.Operation): Promise<Failed[]> {
+    return (await this.run(items.map(operation))).flatMap((error, index) => (error ? [{ item: items[index]!, error }] : []));
+  }
+
+  makeFolder(parent: Item, name: string) {
+    return this.runOne({ op: "mkdir", parent: parent.id, name });
+  }
+
+  copy(from: Store, transfers: Transfer[], to: Item) {
+    return this.runFor(
+      transfers.map(({ item }) => item),
+      (item, index) => ({ op: "copy", disk: from.name, node: item.id, parent: to.id, name: transfers[index]!.name }),
+    );
+  }
+
+  async move(from: Store, transfers: Transfer[], to: Item) {
+    const items = transfers.map(({ item }) => item);
+    if (from.name === this.name) {
+      return this.runFor(items, (item, index) => ({
+        op: "move",
+        node: item.id,
+        if_revision: "*",
+        parent: to.id,
+        name: transfers[index]!.name,
+      }));
+    }
+    const failed = await this.copy(from, transfers, to);
+    const kept = new Set(failed.map(({ item }) => item));
+    return [...failed, ...(await from.remove(items.filter((item) => !kept.has(item))))];
+  }
+
+  /** A file that somebody has changed since it was listed stays. */
+  remove(items: Item[]) {
+    return this.runFor(items, ({ id, folder, revision }) => ({
+      op: "delete",
+      node: id,
+      if_revision: folder ? "*" : revision,
+      recursive: folder,
+    }));
+  }
+
+  /** `items` come from trash(), or have an empty revision. */
+  restore(items: Item[]) {
+    return this.runFor(items, ({ path, revision }) => ({ op: "restore", path, deletion: revision || undefined }));
+  }
+
+  revert(file: Item, { version }: Version) {
+    return this.runOne({ op: "revert", node: file.id, revision: version, if_revision: "*" });
+  }
+}
+
+/** The user's disks, with their own first. */
+export async function listDisks(root: boolean, signal?: AbortSignal): Promise<DiskStore[]> {
+  const { disks } = await callDisk<{ disks: Disk.Disk[] }>("GET", "disks", { signal });
+  const stores = disks.map((one) => new DiskStore(one, one.home || (root && one.name === ROOT_DISK)));
+  return stores.sort((a, b) => Number(b.mine) - Number(a.mine));
+}
+
+export async function createDisk(name: string): Promise<Disk.Disk> {
+  return callDisk<Disk.Disk>("POST", "disks", { body: { name } }).catch(rethrow);
+}

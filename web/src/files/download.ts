@@ -1,0 +1,31 @@
+import { presignOne } from "../api/s3";
+import { toastError } from "../kit";
+import { type Content, startDownload, succeeded } from "../preview/content";
+import type { Item, Store } from "./store";
+import { t } from "./texts";
+
+// Long enough to watch a film, whose player keeps asking for ranges.
+const PREVIEW_SECONDS = 6 * 3600;
+
+const start = (url: string) => startDownload(url, () => toastError(t("downloadRefused")));
+
+export function contentOf({ name: bucket }: Store): Required<Omit<Content, "shows">> {
+  const address = (action: "download" | "preview", item: Item, signal?: AbortSignal) => {
+    const seconds = action === "preview" ? PREVIEW_SECONDS : undefined;
+    return presignOne({ action, bucket, key: item.path, query: { versionId: item.version }, seconds }, signal);
+  };
+  return {
+    url: (item, signal) => address("preview", item, signal),
+    fetch: async (item, headers, signal) => succeeded(await fetch(await address("download", item, signal), { headers, signal })),
+    download: async (item) => start(await address("download", item)),
+  };
+}
+
+/** One file as it is, and anything else as a zip. */
+export async function download(store: Store, items: Item[]): Promise<void> {
+  const only = items.length === 1 ? items[0] : undefined;
+  if (only && !only.folder) await contentOf(store).download(only);
+  else if (only && store.kind === "disk")
+    start(await presignOne({ action: "zip", bucket: store.name, query: { node: only.id } }));
+  else await (await import("./zip")).downloadZipOf(store, items, contentOf(store));
+}

@@ -1,0 +1,39 @@
+import { ApiError } from "../api/http";
+import { defineTexts } from "../i18n";
+
+const TEXTS = {
+  AccessDenied: ["You do not have permission for this.", "你没有执行此操作的权限。"],
+  QuotaExceeded: [
+    "The storage quota is used up. Empty the trash or ask for more.",
+    "存储配额已用完。请清空回收站或申请更多空间。",
+  ],
+  NameTaken: ["A file or folder with this name exists already.", "已存在同名的文件或文件夹。"],
+  InvalidName: [
+    "A name has at most 255 bytes and no “/”, and is not “.” or “..”.",
+    "名称最长 255 字节，不能包含“/”，也不能是“.”或“..”。",
+  ],
+  PathTooLong: ["The path would be longer than 1,024 bytes.", "路径长度将超过 1,024 字节。"],
+  MoveIntoItself: ["A folder cannot go into itself.", "不能把文件夹放入其自身。"],
+  StaleRevision: ["It was changed in the meantime. Look at it and try again.", "该项目刚被修改过，请查看后重试。"],
+  NoSuchKey: ["It was moved or deleted.", "该项目已被移动或删除。"],
+  NoSuchDisk: ["There is no such disk, or you are not a member.", "该盘不存在，或你不是它的成员。"],
+  NoSuchBucket: ["There is no such bucket.", "该存储桶不存在。"],
+} as const;
+
+const t = defineTexts(TEXTS);
+
+export const failure = (code: keyof typeof TEXTS, status = 400) => new ApiError(status, code, t(code));
+
+export const hasCode = (error: unknown, ...codes: string[]) => error instanceof ApiError && codes.includes(error.code);
+
+/** Says the common failures in the user's language. `precondition` is what a failed S3 condition means for the request. */
+export function explained(error: unknown, precondition: keyof typeof TEXTS = "NameTaken"): unknown {
+  if (!(error instanceof ApiError)) return error;
+  const code = error.code === "PreconditionFailed" ? precondition : error.code;
+  return code in TEXTS ? failure(code as keyof typeof TEXTS, error.status) : error;
+}
+
+/** For `promise.catch(rethrow)`. */
+export function rethrow(error: unknown): never {
+  throw explained(error);
+}

@@ -1,0 +1,96 @@
+// The pages that lead to a folder: the disks, the buckets, and the root user's first upload.
+import { CloudUpload, Cylinder, HardDrive, Plus } from "lucide";
+import type { ComponentChildren } from "preact";
+import { Button, Card, common, Empty, href, Icon, type IconNode, Loaded, navigate, Page, useLoad } from "../kit";
+import { DropZone, type Picked } from "../upload/picking";
+import { startUploads, UploadMenu } from "../upload/start";
+import { listBuckets } from "./bucket_store";
+import { createDisk, type DiskStore, ROOT_DISK } from "./disk_store";
+import { askForName } from "./name_dialog";
+import type { Store } from "./store";
+import { t } from "./texts";
+
+interface PlacesProps<S> {
+  stores: S[];
+  icon: IconNode;
+  detail?: (store: S) => string;
+  empty: ComponentChildren;
+}
+
+function Places<S extends Store>({ stores, icon, detail, empty }: PlacesProps<S>) {
+  if (stores.length === 0) return <Card>{empty}</Card>;
+  return (
+    <div class="places">
+      {stores.map((store) => (
+        <a key={store.name} class="card" href={store.href({ path: "" })}>
+          <Icon of={icon} />
+          <span class="grow">
+            <strong>{store.name}</strong>
+            {detail && <span class="muted small">{detail(store)}</span>}
+          </span>
+        </a>
+      ))}
+    </div>
+  );
+}
+
+export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Promise<void> }) {
+  const action = async (name: string) => {
+    const created = await createDisk(name.toLowerCase());
+    await reload();
+    navigate(href(["disks", created.name]));
+  };
+  const create = () => void askForName({ title: t("newDisk"), submit: common("create"), hint: t("diskNameHint"), action });
+  const button = (
+    <Button kind="primary" icon={Plus} onClick={create}>
+      {t("newDisk")}
+    </Button>
+  );
+  const empty = (
+    <Empty icon={HardDrive} title={t("noDisks")}>
+      {t("noDisksHint")}
+    </Empty>
+  );
+  return (
+    <Page title={t("disks")} subtitle={t("disksHint")} actions={button}>
+      <Places stores={disks.filter(({ mine }) => !mine)} icon={HardDrive} detail={({ role }) => t(role)} empty={empty} />
+    </Page>
+  );
+}
+
+export function Buckets({ disks }: { disks: DiskStore[] }) {
+  const buckets = useLoad(listBuckets, []);
+  const empty = (
+    <Empty icon={Cylinder} title={t("noBuckets")}>
+      {t("noBucketsHint")}
+    </Empty>
+  );
+  return (
+    <Page title={t("buckets")} actions={<Button href="#/tenant/buckets">{t("manageBuckets")}</Button>}>
+      <Loaded of={buckets}>
+        {(all) => (
+          <Places stores={all.filter((one) => !disks.some(({ name }) => name === one.name))} icon={Cylinder} empty={empty} />
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+/** The root user has no home, and gets a disk only by uploading something. */
+export function Welcome({ reload }: { reload: () => Promise<void> }) {
+  const receive = async (picked: Picked[]) => {
+    const { name } = await createDisk(ROOT_DISK);
+    await reload();
+    await startUploads({ name, kind: "disk" }, "", [], picked);
+  };
+  return (
+    <Page fill title={t("myFiles")}>
+      <div class="welcome">
+        <Empty icon={CloudUpload} title={t("welcome")} action={<UploadMenu receive={receive} />}>
+          {t("welcomeHint", { name: ROOT_DISK })}
+        </Empty>
+      </div>
+      <DropZone name={t("myFiles")} onDrop={receive} />
+    </Page>
+  );
+}

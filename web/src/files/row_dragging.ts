@@ -1,0 +1,36 @@
+import { useRef, useState } from "preact/hooks";
+import { attempt } from "../kit";
+import type { Item } from "./store";
+
+/** Dragging items into a folder of the same list. A selected item takes the whole selection along. */
+export function useRowDragging(selected: Item[], onMove?: (items: Item[], folder: Item) => unknown) {
+  const dragged = useRef(new Set<Item>());
+  const [over, setOver] = useState<string | undefined>(undefined);
+  const end = () => {
+    dragged.current = new Set();
+    setOver(undefined);
+  };
+  const accepts = (item: Item) => item.folder && dragged.current.size > 0 && !dragged.current.has(item);
+  const propsOf = (item: Item) =>
+    onMove && {
+      draggable: true,
+      onDragStart: (event: DragEvent) => {
+        dragged.current = new Set(selected.includes(item) ? selected : [item]);
+        event.dataTransfer!.setData("application/x-gabion-items", "");
+        event.dataTransfer!.effectAllowed = "move";
+      },
+      onDragEnd: end,
+      onDragLeave: () => setOver(undefined),
+      onDragOver: (event: DragEvent) => {
+        if (!accepts(item) || event.dataTransfer!.types.includes("Files")) return;
+        event.preventDefault();
+        setOver(item.id);
+      },
+      onDrop: (event: DragEvent) => {
+        const items = [...dragged.current];
+        if (accepts(item) && !event.dataTransfer!.types.includes("Files")) void attempt(() => onMove(items, item));
+        end();
+      },
+    };
+  return { over, propsOf };
+}

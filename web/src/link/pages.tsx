@@ -1,0 +1,132 @@
+// What a visitor sees of an open link: a folder, a file, or a place to drop files.
+import { CloudUpload, Download, Eye, FolderOpen } from "lucide";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { FileList } from "../files/list";
+import { useListing } from "../files/listing";
+import { ancestorsOf, baseName, type Item, parentPath } from "../files/store";
+import { Button, Empty, formatBytes, formatDateTime, href, navigate, openDialog, Page, route } from "../kit";
+import { KIND_ICONS, kindOf } from "../preview/kinds";
+import { Preview, Viewer } from "../preview/viewer";
+import { DropZone, pick, type Picked } from "../upload/picking";
+import { drained, enqueue } from "../upload/queue";
+import { t } from "./texts";
+import { contentOf, type Info, itemOf, linkTarget, list } from "./visit";
+
+// Each is a download of its own.
+const DOWNLOADS_AT_ONCE = 10;
+
+interface Props {
+  info: Info;
+  reload: () => void;
+}
+
+function terms({ kind, size = 0, expires, downloads_left, files_left, bytes_left = 0 }: Info): string {
+  return [
+    kind === "file" && formatBytes(size),
+    expires && t("expires", { time: formatDateTime(expires) }),
+    downloads_left !== undefined && t("downloadsLeft", { count: downloads_left }),
+    files_left !== undefined && t("roomLeft", { count: files_left, size: formatBytes(bytes_left) }),
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+export function SharedFolder({ info, reload }: Props) {
+  const path = route.value.query.get("path") ?? "";
+  const listing = useListing((signal) => list(path, signal), [path]);
+  const content = useMemo(() => contentOf(info, reload), []);
+  const { download } = content;
+  const { folder } = listing;
+  const titleOf = (of: string) => baseName(of) || info.name;
+  const hrefOf = (of: string) => href([], { path: of });
+  const open = (item: Item, all: Item[]) => {
+    if (item.folder) return navigate(hrefOf(item.path));
+    const files = all.filter((one) => !one.folder);
+    void openDialog((close) => <Viewer {...{ item, files, content }} onClose={close} />).then(reload);
+  };
+  const actions = (items: Item[]) => {
+    const one = items.length === 1 ? items[0] : undefined;
+    const downloadAll = () => items.forEach((item) => download?.(item));
+    return [
+      one && { label: t("open"), icon: Eye, prominent: true, run: () => open(one, items) },
+      download &&
+        items.length <= DOWNLOADS_AT_ONCE && { label: t("download"), icon: Download, prominent: true, run: downloadAll },
+    ];
+  };
+  const button = download && folder && (
+    <Button kind="primary" icon={Download} onClick={() => download(folder)}>
+      {t("downloadZip")}
+    </Button>
+  );
+  return (
+    <Page
+      fill
+      title={titleOf(path)}
+      subtitle={terms(info)}
+      breadcrumb={ancestorsOf(path).map((above) => ({ label: titleOf(above), href: hrefOf(above) }))}
+      actions={button}
+    >
+      <FileList
+        {...{ listing, actions }}
+        subject={path}
+        onOpen={open}
+        onUp={() => navigate(hrefOf(parentPath(path)))}
+        // Thumbnails would use up a limited number of downloads.
+        content={info.downloads_left === undefined ? content : undefined}
+        empty={<Empty icon={FolderOpen} title={t("emptyFolder")} />}
+      />
+    </Page>
+  );
+}
+
+export function SharedFile({ info, reload }: Props) {
+  const item = itemOf(info);
+  const content = useMemo(() => contentOf(info, reload), []);
+  const [previewed, setPreviewed] = useState(info.downloads_left === undefined || !content.shows?.(item));
+  const { download } = content;
+  const button = download && (
+    <Button kind="primary" icon={Download} onClick={() => download(item)}>
+      {t("download")}
+    </Button>
+  );
+  return (
+    <Page fill title={info.name} subtitle={terms(info)} actions={button}>
+      <div class="link-frame">
+        {previewed ? (
+          <Preview {...{ item, content }} />
+        ) : (
+          <Empty
+            icon={KIND_ICONS[kindOf(item)]}
+            title={t("previewCounts")}
+            action={<Button onClick={() => setPreviewed(true)}>{t("showPreview")}</Button>}
+          />
+        )}
+      </div>
+    </Page>
+  );
+}
+
+export function Inbox({ info, reload }: Props) {
+  useEffect(() => drained.subscribe((count) => count > 0 && reload()), []);
+  // A link takes only files, so those of a folder arrive without it.
+  const receive = (picked: Picked[]) =>
+    enqueue(
+      linkTarget,
+      picked.filter(({ path }) => !path.endsWith("/")).map((one) => ({ ...one, clash: "fail" })),
+    );
+  const button = (
+    <Button kind="primary" onClick={() => pick("files", receive)}>
+      {t("chooseFiles")}
+    </Button>
+  );
+  return (
+    <Page fill title={t("uploadTitle", { name: info.name })} subtitle={terms(info)}>
+      <div class="link-frame">
+        <Empty icon={CloudUpload} title={t("dropFiles")} action={button}>
+          {t("uploadHint")}
+        </Empty>
+      </div>
+      <DropZone name={info.name} onDrop={receive} />
+    </Page>
+  );
+}

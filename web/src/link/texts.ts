@@ -1,0 +1,41 @@
+import { defineTexts } from "../i18n";
+
+export const t = defineTexts({
+  codeTitle: ["This link is protected", "此链接已加密"],
+  codeHint: ["Enter the access code that you got with the link.", "请输入随链接一起收到的提取码。"],
+  code: ["Access code", "提取码"],
+  open: ["Open", "打开"],
+  deadTitle: ["This link does not work", "链接已失效"],
+  deadHint: [
+    "It has expired or was revoked, or the address is incomplete. Ask the sender for another link.",
+    "链接已过期、已被撤销，或地址不完整。请向分享者索取新的链接。",
+  ],
+  expires: ["Available until {time}", "有效期至 {time}"],
+  downloadsLeft: ["{count} download left|{count} downloads left", "还可下载 {count} 次"],
+  download: ["Download", "下载"],
+  downloadZip: ["Download as a zip", "打包下载"],
+  showPreview: ["Show a preview", "预览"],
+  previewCounts: ["A preview counts as a download.", "预览也会计入下载次数。"],
+  emptyFolder: ["This folder is empty", "此文件夹为空"],
+  refused: [
+    "The download did not start. The link may have ended or reached its limit.",
+    "下载未能开始，链接可能已失效或已达到次数上限。",
+  ],
+  uploadTitle: ["Send files to {name}", "向 {name} 发送文件"],
+  dropFiles: ["Drag files here", "把文件拖到这里"],
+  uploadHint: ["Other visitors cannot see what you send.", "其他访客看不到你发送的内容。"],
+  roomLeft: [
+    "Room for {count} more file and {size}|Room for {count} more files and {size}",
+    "还可上传 {count} 个文件、共 {size}",
+  ],
+  chooseFiles: ["Choose files", "选择文件"],
+
+  WrongCode: ["That is not the right code.", "提取码不正确。"],
+  TooManyAttempts: ["There were too many wrong codes. Wait a few minutes.", "错误次数过多，请几分钟后再试。"],
+  CodeNeeded: ["The visit has timed out. Load the page again.", "访问已超时，请重新加载页面。"],
+  NoSuchLink: ["This link has expired or was revoked.", "链接已过期或已被撤销。"],
+  NoSuchFile: ["It was moved or deleted.", "该项目已被移动或删除。"],
+  DownloadLimitReached: ["This link has reached its limit of downloads.", "此链接的下载次数已用完。"],
+  UploadLimitReached: ["This link has no room for the file.", "此链接的剩余额度不足以上传该文件。"],
+  QuotaExceeded: ["The receiver's storage is full.", "接收方的存储空间已满。"],
+});

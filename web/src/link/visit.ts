@@ -1,0 +1,114 @@
+// The visitor's API of the link whose page this is.
+import { ApiError, encodeQuery, errorIn, type Query } from "../api/http";
+import { hasCode } from "../files/errors";
+import { type Batch, type Item, parentPath } from "../files/store";
+import { toastError } from "../kit";
+import { type Content, startDownload } from "../preview/content";
+import { kindOf } from "../preview/kinds";
+import type { Target } from "../upload/queue";
+import { put, retrying } from "../upload/transfer";
+import { t } from "./texts";
+
+interface Shared {
+  name: string;
+  path: string;
+  kind: "file" | "folder";
+  mtime_ns?: number;
+  size?: number;
+}
+
+export interface Info extends Shared {
+  access: "view" | "download" | "upload";
+  expires?: string;
+  downloads_left?: number;
+  files_left?: number;
+  bytes_left?: number;
+}
+
+const KNOWN_ERRORS = [
+  "WrongCode",
+  "TooManyAttempts",
+  "CodeNeeded",
+  "NoSuchLink",
+  "NoSuchFile",
+  "DownloadLimitReached",
+  "UploadLimitReached",
+  "QuotaExceeded",
+] as const;
+
+const base = location.pathname.split("/", 3).join("/");
+
+// Only in memory, because pages that are stored in buckets have the same origin.
+let sessionHeader: Record<string, string> | undefined;
+
+function rethrow(error: unknown): never {
+  const code = KNOWN_ERRORS.find((known) => hasCode(error, known));
+  throw code ? new ApiError((error as ApiError).status, code, t(code)) : error;
+}
+
+function address(route: string, query?: Query): string {
+  const search = encodeQuery(query);
+  return `${base}/${route}${search && "?"}${search}`;
+}
+
+async function call(url: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}) {
+  const response = await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader } });
+  return response.ok ? response : rethrow(errorIn(response.status, await response.text()));
+}
+
+export async function unlock(code?: string): Promise<void> {
+  const response = await call(address("unlock"), { method: "POST", body: JSON.stringify({ code }) });
+  sessionHeader = { "X-Gabion-Link-Session": ((await response.json()) as { session: string }).session };
+}
+
+/** Also starts a session if the link needs no code, so that the ranges of a file count as one download. */
+export async function loadInfo(): Promise<Info | "locked" | "dead"> {
+  try {
+    const info = (await (await call(address("info"))).json()) as Info;
+    if (!sessionHeader) await unlock();
+    return info;
+  } catch (error) {
+    if (hasCode(error, "CodeNeeded")) return "locked";
+    if (hasCode(error, "NoSuchLink")) return "dead";
+    throw error;
+  }
+}
+
+export function itemOf({ name, path, kind, mtime_ns = 0, size = 0 }: Shared): Item {
+  const modified = Math.round(mtime_ns / 1e6);
+  return { id: path, parent: parentPath(path), name, path, folder: kind === "folder", size, modified, revision: `${mtime_ns}` };
+}
+
+export async function* list(path: string, signal: AbortSignal): AsyncGenerator<Batch> {
+  let page: string | undefined;
+  do {
+    const response = await call(address("list", { path, page }), { signal });
+    const body = (await response.json()) as { folder: Shared; entries: Shared[]; next?: string };
+    page = body.next;
+    yield { folder: itemOf(body.folder), items: body.entries.map(itemOf), more: !!page };
+  } while (page);
+}
+
+/** `downloaded` is called when the number of downloads left may have changed. */
+export function contentOf({ access }: Info, downloaded: () => void): Content {
+  const inline = ({ path }: Item) => address("content", { path: path || undefined, inline: true });
+  const download = ({ path, folder }: Item) => {
+    startDownload(address(folder ? "zip" : "content", { path: path || undefined }), () => toastError(t("refused")));
+    setTimeout(downloaded, 1000);
+  };
+  return {
+    url: (item) => Promise.resolve(inline(item)),
+    fetch: (item, headers, signal) => call(inline(item), { headers, signal }),
+    shows: (item) => kindOf(item) !== "other",
+    download: access === "download" ? download : undefined,
+  };
+}
+
+export const linkTarget: Target = {
+  async send(upload, signal) {
+    const url = () => address("upload", { name: upload.file.name });
+    const onProgress = (bytes: number) => (upload.sent = bytes);
+    const attempt = () => put({ url, body: upload.file, headers: sessionHeader, onProgress, signal });
+    await retrying([upload], signal, attempt).catch(rethrow);
+  },
+};

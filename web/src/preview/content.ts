@@ -1,0 +1,34 @@
+import { errorIn } from "../api/http";
+import { explained } from "../files/errors";
+import type { Item } from "../files/store";
+
+/** Where the bytes of files come from: a signed-in user's store, or a link. */
+export interface Content {
+  /** For an element that shows the file. */
+  url(item: Item, signal: AbortSignal): Promise<string>;
+  /** For a script that reads it. */
+  fetch(item: Item, headers: Record<string, string>, signal: AbortSignal): Promise<Response>;
+  /** Whether a preview may be tried. The default is yes. */
+  shows?: (item: Item) => boolean;
+  /** Absent if downloads are not offered. */
+  download?: (item: Item) => unknown;
+}
+
+export async function succeeded(response: Response): Promise<Response> {
+  if (!response.ok) throw explained(errorIn(response.status, await response.text()));
+  return response;
+}
+
+/**
+ * Starts a download without leaving the page, which would end the uploads. The frame only loads a document if the server
+ * refuses, and then `refused` is called.
+ */
+export function startDownload(url: string, refused: () => void) {
+  const frame = Object.assign(document.createElement("iframe"), { hidden: true, src: url });
+  frame.addEventListener("load", () => {
+    frame.remove();
+    refused();
+  });
+  document.body.append(frame);
+  setTimeout(() => frame.remove(), 600_000); // a download that has begun goes on without its frame
+}

@@ -1,0 +1,108 @@
+// Uploads of a signed-in user: what happens between choosing files and the queue.
+import { computed } from "@preact/signals";
+import { FileUp, FolderUp, Upload as UploadIcon, X } from "lucide";
+import { session } from "../api/session";
+import { baseName, claimName, type Item, type Store } from "../files/store";
+import { Button, Dialog, formatName, Menu, Name, openDialog } from "../kit";
+import { dockedPanel } from "../kit/dock";
+import { abortMultipart } from "./multipart";
+import { pick, type Picked } from "./picking";
+import { clear, enqueue, queue } from "./queue";
+import { targetFor } from "./targets";
+import { t } from "./texts";
+import { Tray, TrayRow } from "./tray";
+import { fingerprintOf, type Unfinished, unfinished } from "./unfinished";
+
+const NAMES_SHOWN = 5;
+
+type Choice = "replace" | "skip" | "keepBoth";
+
+async function askAboutClashes(names: string[], anyFolder: boolean): Promise<Choice | undefined> {
+  let chosen: Choice | undefined;
+  await openDialog((close) => (
+    <Dialog title={t("clashTitle", { count: names.length })} onClose={close}>
+      <div class="stack tight">
+        {names.slice(0, NAMES_SHOWN).map((name) => (
+          <Name key={name}>{name}</Name>
+        ))}
+        {names.length > NAMES_SHOWN && t("more", { count: names.length - NAMES_SHOWN })}
+      </div>
+      {anyFolder && <p class="muted">{t("clashHint")}</p>}
+      <div class="row buttons">
+        {(["keepBoth", "replace", "skip"] as const).map((choice) => (
+          <Button
+            key={choice}
+            kind={choice === "keepBoth" ? "primary" : undefined}
+            onClick={() => {
+              chosen = choice;
+              close();
+            }}
+          >
+            {t(choice)}
+          </Button>
+        ))}
+      </div>
+    </Dialog>
+  ));
+  return chosen;
+}
+
+/** `present` is what the folder is known to contain. A name that turns out to be taken otherwise fails its upload. */
+export async function startUploads(store: Pick<Store, "name" | "kind">, folder: string, present: Item[], picked: Picked[]) {
+  const topOf = (path: string) => path.split("/", 1)[0]!;
+  const isFolder = new Map(picked.map(({ path }) => [topOf(path), path.includes("/")]));
+  const taken = new Set(present.map(({ name }) => name));
+  const clashing = new Set([...isFolder.keys()].filter((name) => taken.has(name)));
+  const anyFolder = [...clashing].some((name) => isFolder.get(name));
+  const choice = clashing.size > 0 ? await askAboutClashes([...clashing], anyFolder) : "keepBoth";
+  if (!choice) return;
+  for (const name of isFolder.keys()) taken.add(name);
+  const renamed = new Map(
+    choice === "keepBoth" ? [...clashing].map((one) => [one, claimName(one, isFolder.get(one)!, taken)]) : [],
+  );
+  const files = picked.map(({ path, file }) => {
+    const top = topOf(path);
+    const clash = clashing.has(top) && choice !== "keepBoth" ? choice : ("fail" as const);
+    return { path: folder + (renamed.get(top) ?? top) + path.slice(top.length), file, clash };
+  });
+  enqueue(targetFor(store.name, store.kind === "disk"), files);
+}
+
+export function UploadMenu({ receive }: { receive: (picked: Picked[]) => unknown }) {
+  const items = [
+    { label: t("uploadFiles"), icon: FileUp, run: () => pick("files", receive) },
+    { label: t("uploadFolder"), icon: FolderUp, run: () => pick("folder", receive) },
+  ];
+  return (
+    <Menu label={t("upload")} kind="primary" icon={UploadIcon} items={items}>
+      {t("upload")}
+    </Menu>
+  );
+}
+
+function interruptedRow(record: Unfinished) {
+  const { bucket, isDisk, key: path, replace } = record;
+  const proceed = async ([picked]: Picked[]) => {
+    if (!picked || (await fingerprintOf(picked.file)) !== record.fingerprint) throw new Error(t("otherFile"));
+    enqueue(targetFor(bucket, isDisk), [{ path, file: picked.file, clash: replace ? "replace" : "fail" }]);
+  };
+  const label = t("cancel", { name: formatName(baseName(path)) });
+  return (
+    <TrayRow key={record.uploadId} path={path} status={t("chooseAgain")}>
+      <Button small onClick={() => pick("file", proceed)}>
+        {t("choose")}
+      </Button>
+      <Button kind="quiet" small icon={X} label={label} onClick={() => abortMultipart(record)} />
+    </TrayRow>
+  );
+}
+
+function UserTray() {
+  const isQueued = ({ key }: Unfinished) => queue.value.uploads.some(({ path, state }) => path === key && state !== "done");
+  return <Tray interrupted={unfinished.value.filter((record) => !isQueued(record)).map(interruptedRow)} />;
+}
+
+dockedPanel.value = UserTray;
+
+// One user's uploads must not go on as another's.
+computed(() => session.value?.arn).subscribe(clear);
