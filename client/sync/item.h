@@ -77,6 +77,7 @@ enum class Queue : std::uint8_t {
   gone_remotely,
   unsyncable,     // at rest, and shown to the user
   conflict_copy,  // likewise
+  placing,
 };
 
 struct Item {

@@ -49,6 +49,8 @@ class Engine {
   Result<> reject_deletes();
 
   Phase phase() const;
+  // Differs whenever status() may.
+  std::uint64_t generation() const;
   // Takes time in proportion to the items that are not in sync.
   Status status();
   Explanation explain(const std::string& path);

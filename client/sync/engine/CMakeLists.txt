@@ -1,0 +1,1 @@
+gabion_component(sync_engine LINK sync_base)

@@ -1,0 +1,64 @@
+#include "client/sync/engine/delete_guard.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/planted_bugs.h"
+#include "common/text.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr WallMicros kGuardPeriod = 600ull * 1000 * 1000;
+constexpr std::uint64_t kGuardPercent = 5;
+
+}  // namespace
+
+DeleteGuard::DeleteGuard(Store& store, const Clock& clock, Queue queue, std::uint64_t deletes_max)
+    : store_(store),
+      clock_(clock),
+      queue_(queue),
+      deletes_max_(deletes_max),
+      name_(queue == Queue::gone_locally ? "remote_deletes" : "local_deletes"),
+      saved_(store.setting(name_)) {
+  const auto fields = split(saved_, ' ');
+  if (fields.size() != 4) return;
+  since_ = parse_u64(fields[0]).value_or(0);
+  done_ = parse_u64(fields[1]).value_or(0);
+  approved_ = parse_u64(fields[2]).value_or(0);
+  holds_ = fields[3] == "1";
+}
+
+void DeleteGuard::review() {
+  const std::uint64_t waiting = store_.size_of(queue_).items;
+  approved_ = std::min(approved_, waiting);
+  // Time does not lift a hold: otherwise a slow deletion would get through in portions.
+  if (!holds_ && since_ + kGuardPeriod < clock_.wall()) done_ = 0;
+  const std::uint64_t total = done_ + waiting - approved_;
+  holds_ = waiting > approved_ && total > deletes_max_ && total * 100 > (store_.size() + done_) * kGuardPercent &&
+           !planted(Bug::sync_no_delete_guard);
+}
+
+void DeleteGuard::count_deletion() {
+  if (approved_ > 0) {
+    --approved_;
+  } else if (done_++ == 0) {
+    since_ = clock_.wall();
+  }
+}
+
+void DeleteGuard::approve() {
+  approved_ = store_.size_of(queue_).items;
+  done_ = 0;
+  holds_ = false;
+}
+
+void DeleteGuard::save() {
+  std::string state = fmt::format("{} {} {} {:d}", since_, done_, approved_, holds_);
+  if (state == saved_) return;
+  store_.set(name_, state);
+  saved_ = std::move(state);
+}
+
+}  // namespace gabion::sync

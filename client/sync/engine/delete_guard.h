@@ -1,0 +1,40 @@
+// DeleteGuard holds back mass deletions in one direction until the user approves them. Its state is kept in the Store.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "client/sync/store.h"
+
+namespace gabion::sync {
+
+class DeleteGuard {
+ public:
+  // `queue` has the items that are to be deleted.
+  DeleteGuard(Store& store, const Clock& clock, Queue queue, std::uint64_t deletes_max);
+
+  Queue queue() const { return queue_; }
+  // Decides again, from the deletions of the last ten minutes and those that are waiting.
+  void review();
+  bool holds() const { return holds_; }
+  void count_deletion();
+  // Allows as many deletions as are waiting.
+  void approve();
+  // Writes the state to the store.
+  void save();
+
+ private:
+  Store& store_;
+  const Clock& clock_;
+  Queue queue_;
+  std::uint64_t deletes_max_;
+  std::string name_;
+  std::string saved_;
+
+  WallMicros since_ = 0;  // the first deletion of this period
+  std::uint64_t done_ = 0;
+  std::uint64_t approved_ = 0;
+  bool holds_ = false;
+};
+
+}  // namespace gabion::sync

@@ -1,0 +1,259 @@
+#include "client/sync/engine/engine.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/sync/engine/explain.h"
+#include "client/sync/engine/remote_observer.h"
+#include "client/sync/engine/scheduler.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr Duration kWaitMax = std::chrono::seconds(5);  // between checks of the root
+constexpr Duration kFirstReconnect = std::chrono::seconds(1);
+constexpr Duration kReconnectMax = std::chrono::seconds(30);
+constexpr Duration kSuspendMin = std::chrono::minutes(1);
+constexpr std::size_t kListedMax = 100;
+constexpr std::size_t kEventsExplained = 10;
+
+}  // namespace
+
+struct Engine::Parts {
+  Parts(Ports given, EngineOptions options)
+      : ports(given),
+        tree(ports.store, ports.filter),
+        remote_guard(ports.store, ports.clock, Queue::gone_locally, options.deletes_max),
+        local_guard(ports.store, ports.clock, Queue::gone_remotely, options.deletes_max),
+        observer(tree, ports.feed, remote_guard, ports.clock),
+        scanner(tree, ports.files, ports.clock),
+        failures(ports.clock),
+        executor(ports, tree, scanner, failures, local_guard, std::move(options.device)),
+        scheduler(tree, executor, failures, {remote_guard, local_guard}, ports.clock, options.page_size),
+        root(ports.store.setting("root")),
+        clock_offset(wall_offset()) {}
+
+  Duration wall_offset() const { return std::chrono::microseconds(ports.clock.wall()) - ports.clock.now().time_since_epoch(); }
+
+  void refresh() {
+    scanner.mark_everything();
+    observer.expect_news();
+    failures.clear();
+    scheduler.request_pass();
+    reconnect_at = {};
+  }
+
+  Result<> check_root() {
+    const Result<Identity> marker = ports.files.check_root();
+    if (!marker && planted(Bug::sync_no_root_check)) return {};
+    if (!marker) return marker.error();
+    std::string identity = fmt::format("{} {}", marker->inode, marker->birth_ns);
+    if (identity == root) return {};
+    // A copy of the folder may be older than the merge base. What it lacks was not deleted, and what differs was not edited.
+    if (!planted(Bug::sync_trust_copied_folder)) {
+      tree.edit_all([](Item& item) {
+        item.local.reset();
+        item.synced.reset();
+        item.placing.reset();
+        item.sent.clear();
+      });
+    }
+    root = std::move(identity);
+    ports.store.set("root", root);
+    scanner.mark_everything();
+    return {};
+  }
+
+  // Returns whether both sides of the tree are current, so that it can be planned.
+  Result<bool> observe() {
+    if (Result<> present = check_root(); !present) {
+      scanner.mark_everything();
+      return std::move(present).error();
+    }
+    if (executor.collect()) observer.expect_news();
+    TRY(const bool has_all_changes, observer.observe());
+    if (!has_all_changes) return false;
+    const std::vector<Key> released = executor.release();
+    finished.insert(finished.end(), released.begin(), released.end());
+    if (Result<> scanned = scanner.scan(); !scanned) {
+      scanner.mark_everything();
+      return std::move(scanned).error();
+    }
+    return !scanner.is_in_round();
+  }
+
+  Result<> commit() {
+    remote_guard.save();
+    local_guard.save();
+    return executor.run();
+  }
+
+  Result<Duration> step() {
+    // Neither watches nor connections can be trusted after the computer has slept.
+    if (const Duration offset = wall_offset(); offset - std::exchange(clock_offset, offset) > kSuspendMin) refresh();
+    if (ports.clock.now() < reconnect_at) return reconnect_at - ports.clock.now();
+    // What an earlier process moved into the folder must be durable before the state can refer to it.
+    if (!has_flushed && ports.files.check_root()) {
+      TRY_OK(ports.files.flush());
+      has_flushed = true;
+    }
+
+    const Result<bool> is_current = has_flushed || planted(Bug::sync_no_root_check) ? observe() : first_obstacle();
+    if (!is_current) {
+      obstacle = is_current.error();
+      reconnect_delay = std::clamp(2 * reconnect_delay, kFirstReconnect, kReconnectMax);
+      reconnect_at = ports.clock.now() + reconnect_delay;
+      TRY_OK(commit());
+      return reconnect_delay;
+    }
+    if (std::exchange(obstacle, std::nullopt)) {
+      reconnect_delay = {};
+      failures.clear();
+      scheduler.request_pass();
+    }
+    is_observing = !*is_current;
+    if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
+    TRY_OK(commit());
+    if (is_observing) return Duration::zero();
+    const TimePoint now = ports.clock.now();
+    return std::max(std::min({scanner.next_round(), scheduler.next_page(), now + kWaitMax}), now) - now;
+  }
+
+  Result<bool> first_obstacle() const {
+    TRY_OK(ports.files.check_root());
+    return false;
+  }
+
+  Phase phase() const {
+    if (obstacle) return Phase::stopped;
+    if (observer.is_listing() || !scanner.has_read_everything()) return Phase::scanning;
+    return !is_observing && scanner.is_quiet() && executor.is_idle() && scheduler.is_done() ? Phase::idle : Phase::syncing;
+  }
+
+  Problems list(Queue queue) const {
+    Problems problems;
+    for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
+      add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : "");
+    }
+    if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;
+    return problems;
+  }
+
+  Ports ports;
+  Tree tree;
+  DeleteGuard remote_guard;
+  DeleteGuard local_guard;
+  RemoteObserver observer;
+  Scanner scanner;
+  Failures failures;
+  Executor executor;
+  Scheduler scheduler;
+
+  std::string root;  // the identity of the folder's marker
+  Duration clock_offset;
+  std::vector<Key> finished;
+  std::uint64_t busy_steps = 0;
+  bool has_flushed = false;
+  bool is_observing = true;
+  std::optional<Error> obstacle;
+  Duration reconnect_delay{};
+  TimePoint reconnect_at;
+};
+
+Engine::Engine(Ports ports, EngineOptions options) : parts_(std::make_unique<Parts>(ports, std::move(options))) {}
+Engine::~Engine() = default;
+
+Result<Duration> Engine::step() {
+  const bool was_idle = phase() == Phase::idle;
+  Result<Duration> wait = parts_->step();
+  if (!was_idle || phase() != Phase::idle) ++parts_->busy_steps;
+  return wait;
+}
+
+std::uint64_t Engine::generation() const {
+  return parts_->busy_steps + parts_->tree.version() + parts_->scanner.rounds() + parts_->scheduler.passes();
+}
+
+void Engine::refresh() { parts_->refresh(); }
+Phase Engine::phase() const { return parts_->phase(); }
+
+Result<> Engine::approve_deletes() {
+  for (DeleteGuard* guard : {&parts_->remote_guard, &parts_->local_guard}) {
+    if (guard->holds()) guard->approve();
+  }
+  parts_->scheduler.request_pass();
+  ++parts_->busy_steps;
+  return parts_->commit();
+}
+
+Result<> Engine::reject_deletes() {
+  for (DeleteGuard* guard : {&parts_->remote_guard, &parts_->local_guard}) {
+    if (!guard->holds()) continue;
+    parts_->tree.undo_deletions(guard->queue());
+    guard->review();
+  }
+  return parts_->commit();
+}
+
+Status Engine::status() {
+  const Parts& parts = *parts_;
+  const Scheduler::Findings& findings = parts.scheduler.findings();
+  Status status;
+  status.phase = parts.phase();
+  if (parts.obstacle) status.obstacle = *parts.obstacle;
+  if (parts.remote_guard.holds()) status.held_on_server = parts.list(Queue::gone_locally);
+  if (parts.local_guard.holds()) status.held_locally = parts.list(Queue::gone_remotely);
+  status.conflicts = parts.list(Queue::conflict_copy);
+  status.unsyncable = parts.list(Queue::unsyncable);
+  status.unsyncable.count += findings.unsyncable.count;
+  for (const Problem& problem : findings.unsyncable.first) {
+    if (status.unsyncable.first.size() < kListedMax) status.unsyncable.first.push_back(problem);
+  }
+  status.failures = findings.failures;
+  for (const auto& [key, reason] : parts.scanner.unreadable()) {
+    if (const ItemPtr folder = parts.tree.get(key)) add_problem(status.failures, parts.tree, *folder, reason);
+  }
+  // Items that wait are only worth listing if nothing else explains why they do.
+  if (status.agrees()) status.failures = findings.waiting;
+  if (status.phase == Phase::idle) return status;
+  status.remaining = parts.ports.store.size_of(Queue::changed);
+  for (const DeleteGuard* guard : {&parts.remote_guard, &parts.local_guard}) {
+    if (!guard->holds()) status.remaining.items += parts.ports.store.size_of(guard->queue()).items;
+  }
+  return status;
+}
+
+Explanation Engine::explain(const std::string& path) {
+  const Parts& parts = *parts_;
+  Explanation explanation;
+  explanation.events = parts.ports.store.events(path, kEventsExplained);
+  ItemPtr item = parts.tree.find(Side::local, path);
+  const ItemPtr remote = parts.tree.find(Side::remote, path);
+  if (!item) item = remote;
+  if (const ItemPtr& node = item && item->remote ? item : remote) explanation.node = node->id;
+  if (!item) {
+    explanation.state = "It is neither in the folder nor on the server, as far as the last sync saw.";
+    for (std::size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1)) {
+      const ItemPtr above = parts.tree.find(Side::local, path.substr(0, end));
+      if (!above || above->kind != Kind::other) continue;
+      explanation.state =
+          fmt::format("It is below \"{}\", which is not synced. {}", path.substr(0, end), describe(above->local->skip));
+    }
+    return explanation;
+  }
+  explanation.state = describe(parts.tree, *item, plan(parts.tree, item, parts.ports.clock.wall()));
+  if (const auto unreadable = parts.scanner.unreadable().find(item->key); unreadable != parts.scanner.unreadable().end()) {
+    explanation.state = unreadable->second;
+  } else if (const auto retry = parts.failures.find(*item)) {
+    explanation.state += fmt::format(" The last attempt failed: {}", retry->reason);
+  }
+  for (const DeleteGuard* guard : {&parts.remote_guard, &parts.local_guard}) {
+    if (guard->holds() && item->queue == guard->queue()) explanation.state += " The deletion waits for approval.";
+  }
+  return explanation;
+}
+
+}  // namespace gabion::sync

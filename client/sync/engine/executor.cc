@@ -1,0 +1,98 @@
+// The executor's entry points and its changes of the state. executor_jobs.cc and executor_folder.cc have the other operations.
+#include "client/sync/engine/executor.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "client/sync/names.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+
+Executor::Executor(Ports ports, Tree& tree, Scanner& scanner, Failures& failures, DeleteGuard& guard, std::string device)
+    : ports_(ports), tree_(tree), scanner_(scanner), failures_(failures), guard_(guard), device_(std::move(device)) {}
+
+bool Executor::is_downloaded(const Item& item) const {
+  const auto found = downloads_.find(item.key);
+  return found != downloads_.end() && found->second.content == item.remote->content;
+}
+
+void Executor::prepare(const Op& op) {
+  if (op.type < Op::Type::hash) return change_state(op);
+  if (op.type < Op::Type::download || (op.type == Op::Type::download && !is_downloaded(*op.item))) return prepare_job(op);
+  prepare_local_change(op);
+}
+
+Result<> Executor::run() {
+  // A download must be durable before it has a name, or a power cut could leave an empty file that counts as an edit.
+  if (!changes_.empty() && !planted(Bug::sync_place_unflushed)) TRY_OK(ports_.files.flush());
+  TRY_OK(ports_.store.commit());
+  if (!jobs_.empty()) ports_.jobs.start(std::exchange(jobs_, {}));
+  if (changes_.empty()) return {};
+  for (const LocalChange& change : std::exchange(changes_, {})) apply(change);
+  claimed_.clear();
+  // The state must not claim a change that a power cut can undo: a missing file would count as deleted.
+  if (!planted(Bug::sync_commit_unflushed)) TRY_OK(ports_.files.flush());
+  guard_.save();
+  return ports_.store.commit();
+}
+
+void Executor::change_state(const Op& op) {
+  if (op.type == Op::Type::unsync) return unsync(*op.item);
+  if (op.type == Op::Type::bind) return bind(*op.item, *op.other);
+  if (op.type == Op::Type::wake_children) return tree_.wake_children(Side::local, op.item->key);
+  if (op.type == Op::Type::detach) {
+    scanner_.mark(op.item->local->place.parent);
+    return tree_.drop_local(op.item->key, Tree::Base::drop);
+  }
+  Item item = *op.item;
+  if (op.type == Op::Type::expire_sent) {
+    item.sent.clear();
+  } else if (op.type == Op::Type::agree_on_content) {
+    item.synced = agreed_base(item);
+    item.synced->place = op.item->synced->place;
+  } else {
+    item.synced->place = op.type == Op::Type::agree_on_place ? item.remote->place : Place();
+  }
+  tree_.save(std::move(item));
+}
+
+void Executor::unsync(const Item& item) {
+  if (!item.local || !item.remote) {
+    Item unrelated = item;
+    unrelated.synced.reset();
+    return tree_.save(std::move(unrelated));
+  }
+  Item local;
+  local.key = ports_.store.new_key();
+  local.kind = item.kind;
+  if (item.kind == Kind::folder) scanner_.mark(local.key);
+  tree_.transfer_local(item, std::move(local));
+}
+
+void Executor::bind(const Item& item, const Item& local) {
+  Item bound = item;
+  if (!bound.synced) {
+    bound.local = local.local;
+    bound.synced = agreed_base(bound);
+    // Each side keeps its modification time. If only one is executable, that counts as a change.
+    if (bound.synced->local_attributes.executable != bound.synced->remote_attributes.executable) {
+      bound.synced->local_attributes.executable = bound.synced->remote_attributes.executable = false;
+    }
+  }
+  tree_.transfer_local(local, std::move(bound));
+  if (item.kind != Kind::folder) return;
+  scanner_.mark(item.key);
+  tree_.wake_children(Side::remote, item.key);
+}
+
+std::string Executor::free_name(Side side, const Item& item, Key parent, const std::string& label) const {
+  for (int attempt = 1;; ++attempt) {
+    const std::string numbered = attempt == 1 ? label : fmt::format("{} {}", label, attempt);
+    Place place{parent, labelled_name(place_on(side, item).name, item.kind == Kind::folder, numbered)};
+    if (!tree_.at(Side::local, place) && !tree_.at(Side::remote, place)) return std::move(place.name);
+  }
+}
+
+}  // namespace gabion::sync

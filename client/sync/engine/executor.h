@@ -1,0 +1,91 @@
+// Executor carries out the planner's operations.
+//
+// Changes of the state alone are made at once. Jobs and changes of the folder wait for run(), which first commits their intents.
+// Each of them is conditional on what the planner saw, so any order is safe and a failed one is simply planned again.
+#pragma once
+
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "client/sync/engine/delete_guard.h"
+#include "client/sync/engine/engine.h"
+#include "client/sync/engine/failures.h"
+#include "client/sync/engine/planner.h"
+#include "client/sync/engine/scanner.h"
+
+namespace gabion::sync {
+
+class Executor {
+ public:
+  Executor(Ports ports, Tree& tree, Scanner& scanner, Failures& failures, DeleteGuard& guard, std::string device);
+
+  // Whether an operation on the item has begun and not ended.
+  bool is_busy(Key key) const { return running_.contains(key) || claimed_.contains(key); }
+  bool is_idle() const { return running_.empty(); }
+  // Whether more jobs may start. Large files have a limit of their own, so that they never keep small work waiting.
+  bool has_room() const;
+  bool has_room_for(const Op& op) const;
+
+  void prepare(const Op& op);
+  // An error is final.
+  Result<> run();
+
+  // Takes the results of finished jobs. Returns whether one of them may have changed the server.
+  bool collect();
+  // Once the feed has been read after collect(): ends those jobs, and returns their items.
+  std::vector<Key> release();
+  // Stops the downloads, and discards the downloaded files, that are not needed any more.
+  void drop_unwanted_downloads();
+
+ private:
+  struct Running {
+    Job::Action action;
+    bool is_large;
+    Stamp stamp;          // of the file that is hashed
+    std::string content;  // that is downloaded
+  };
+  struct Download {
+    std::string content;
+    Staged staged;
+  };
+  struct LocalChange {
+    Op::Type type;
+    Key key;
+    Place target;
+  };
+
+  bool is_downloaded(const Item& item) const;
+  void change_state(const Op& op);
+  void unsync(const Item& item);
+  void bind(const Item& item, const Item& local);
+  void prepare_job(const Op& op);
+  void describe_change(Op::Type type, Item& item, Job& job);
+  std::string deletion_of(const Item& item) const;
+  void prepare_local_change(const Op& op);
+  void apply(const LocalChange& change);
+  Result<> change_folder(const LocalChange& change, Item& item);
+  Result<> place_download(Item& item, const std::optional<Seen>& current, const Seen& parent);
+  std::string free_name(Side side, const Item& item, Key parent, const std::string& label) const;
+  void finish(const Running& job, const Item& before, JobOutput output);
+
+  Ports ports_;
+  Tree& tree_;
+  Scanner& scanner_;
+  Failures& failures_;
+  DeleteGuard& guard_;  // of local deletions
+  std::string device_;
+
+  std::vector<Job> jobs_;
+  std::vector<LocalChange> changes_;
+  std::unordered_set<Key> claimed_;  // by changes_
+  std::unordered_map<Key, Running> running_;
+  std::size_t running_large_ = 0;
+  std::vector<Key> finished_;
+  std::unordered_map<Key, Download> downloads_;
+};
+
+// When the file can be hashed: it has been left alone for a moment, and another write would change its modification time.
+WallMicros settles_at(const Stamp& stamp, WallMicros now);
+
+}  // namespace gabion::sync

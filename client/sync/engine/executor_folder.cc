@@ -1,0 +1,125 @@
+// The executor's changes of the local folder.
+#include <utility>
+
+#include "client/sync/engine/executor.h"
+#include "client/sync/names.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+Error moved_meanwhile() { return {Errc::conflict, "Its folder was moved or deleted meanwhile."}; }
+
+}  // namespace
+
+void Executor::prepare_local_change(const Op& op) {
+  Item item = *op.item;
+  LocalChange change{op.type, item.key, item.local ? item.local->place : item.remote->place};
+  if (op.type == Op::Type::download && !planted(Bug::sync_forget_placing)) {
+    const Remote& remote = *item.remote;
+    const Place& place = item.synced ? item.synced->place : remote.place;
+    item.placing = Placing{downloads_.at(item.key).staged.identity,
+                           {place, remote.content, remote.digest, remote.attributes, remote.attributes}};
+  } else if (op.type == Op::Type::move_locally) {
+    change.target = item.remote->place;
+  } else if (op.type == Op::Type::park) {
+    change.target = {op.other->key, free_name(Side::local, item, op.other->key, "moving")};
+  } else if (op.type == Op::Type::rename_conflict) {
+    change.target.name = free_name(Side::local, item, change.target.parent, conflict_label(ports_.clock.wall(), device_));
+  }
+  // After a crash, these moves must not look like the user's.
+  if (op.type == Op::Type::move_locally || op.type == Op::Type::park) item.synced->place = Place();
+  if (item != *op.item) tree_.save(std::move(item));
+  claimed_.insert(change.key);
+  changes_.push_back(std::move(change));
+}
+
+void Executor::apply(const LocalChange& change) {
+  const ItemPtr before = tree_.get(change.key);
+  if (!before) return;
+  Item item = *before;
+  item.placing.reset();
+  if (const Result<> changed = change_folder(change, item); changed) {
+    failures_.remove(item.key);
+    // A write in this instant might not change the stamp, so such a file is hashed again.
+    const WallMicros now = ports_.clock.wall();
+    if (item.local && settles_at(item.local->stamp, now) > now) item.local->digest.clear();
+  } else {
+    failures_.add(item, changed.error());
+    if (changed.error().code == Errc::conflict) {
+      scanner_.mark(change.target.parent);
+      if (item.local) scanner_.mark(item.local->place.parent);
+      if (item.kind == Kind::folder) scanner_.mark(item.key);
+    }
+  }
+  tree_.save(std::move(item));
+}
+
+// Leaves the item as it was if it fails. Paths are taken now, as earlier changes of this step may have moved a folder.
+Result<> Executor::change_folder(const LocalChange& change, Item& item) {
+  const std::optional<Seen> current = tree_.seen(tree_.get(item.key));
+  // An earlier operation may have given the item's folder another key.
+  const bool stays = change.type != Op::Type::move_locally && change.type != Op::Type::park && item.local;
+  const Place target{stays ? item.local->place.parent : change.target.parent, change.target.name};
+  const std::optional<Seen> parent = tree_.seen(tree_.get(target.parent));
+  const bool creates = change.type == Op::Type::make_folder || (change.type == Op::Type::download && !item.synced);
+  if (!parent || current.has_value() == creates) return moved_meanwhile();
+  // The tree may still have an entry there that has left the folder.
+  if (const ItemPtr occupant = tree_.at(Side::local, target); occupant && occupant->key != item.key) return moved_meanwhile();
+
+  Event event{ports_.clock.wall(), Event::What::downloaded, join_path(parent->path, target.name), {}};
+  if (change.type == Op::Type::download) {
+    TRY_OK(place_download(item, current, *parent));
+  } else if (change.type == Op::Type::make_folder) {
+    TRY(const Stamp stamp, ports_.files.make_folder(*parent, target.name));
+    item.local = Local{target, 0, Skip::none, {stamp.identity, 0, 0, {}}, {}};
+    item.synced = agreed_base(item);
+    scanner_.mark(item.key);
+    tree_.wake_children(Side::remote, item.key);
+  } else if (change.type == Op::Type::set_attributes) {
+    TRY(item.local->stamp, ports_.files.set_attributes(*current, item.remote->attributes));
+    const Place place = item.synced->place;
+    item.synced = agreed_base(item);
+    item.synced->place = place;
+    return {};
+  } else if (change.type == Op::Type::delete_locally) {
+    if (item.kind == Kind::folder && tree_.has_children(Side::local, item.key)) return moved_meanwhile();
+    TRY_OK(ports_.files.remove(*current));
+    if (item.queue == guard_.queue()) guard_.count_deletion();
+    item.local.reset();
+    item.synced.reset();
+    event.what = Event::What::deleted_locally;
+  } else {
+    TRY(const Stamp stamp, ports_.files.move(*current, *parent, target.name));
+    if (item.kind == Kind::file) item.local->stamp = stamp;
+    item.local->place = target;
+    if (change.type == Op::Type::move_locally) item.synced->place = target;
+    event.what = change.type == Op::Type::rename_conflict ? Event::What::conflict : Event::What::moved_locally;
+    event.former_path = current->path;
+  }
+  ports_.store.record(event);
+  return {};
+}
+
+Result<> Executor::place_download(Item& item, const std::optional<Seen>& current, const Seen& parent) {
+  const Remote& remote = *item.remote;
+  const Staged& staged = downloads_.at(item.key).staged;
+  const auto stamp = current ? ports_.files.replace(staged, remote.attributes, *current)
+                             : ports_.files.place(staged, remote.attributes, parent, remote.place.name);
+  // It may be the download that is gone.
+  if (!stamp && stamp.error().code != Errc::conflict && stamp.error().code != Errc::invalid) {
+    ports_.files.discard(staged);
+    downloads_.erase(item.key);
+  }
+  if (!stamp) return stamp.error();
+  downloads_.erase(item.key);
+  if (!item.local) item.local = Local{remote.place, 0, Skip::none, {}, {}};
+  item.local->stamp = *stamp;
+  item.local->digest = remote.digest;
+  const Place place = item.synced ? item.synced->place : remote.place;
+  item.synced = agreed_base(item);
+  item.synced->place = place;
+  return {};
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,185 @@
+// The executor's operations that run in the background.
+#include <algorithm>
+#include <utility>
+
+#include "client/sync/engine/executor.h"
+#include "client/sync/names.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr std::size_t kSmallJobsMax = 4000;
+constexpr std::size_t kLargeJobsMax = 1000;
+constexpr std::size_t kSentMax = 8;
+constexpr WallMicros kSettleMicros = 250'000;
+constexpr WallMicros kCoarseSettleMicros = 2'100'000;  // FAT keeps times in steps of two seconds
+
+bool is_large_transfer(const Op& op) {
+  if (op.type == Op::Type::download || op.type == Op::Type::compare) return op.item->remote->size > kSmallFileMax;
+  const bool reads = op.type == Op::Type::hash || op.type == Op::Type::create || op.type == Op::Type::upload;
+  return reads && op.item->local->stamp.size > kSmallFileMax;
+}
+
+void record_sent(Item& item, Sent sent) {
+  if (planted(Bug::sync_forget_sent) && sent.change != Sent::Change::create) return;
+  std::erase_if(item.sent, [&](Sent earlier) {
+    earlier.at = sent.at;
+    return earlier == sent;
+  });
+  if (item.sent.size() == kSentMax) item.sent.erase(item.sent.begin());
+  item.sent.push_back(std::move(sent));
+}
+
+}  // namespace
+
+WallMicros settles_at(const Stamp& stamp, WallMicros now) {
+  const std::int64_t mtime_ns = stamp.attributes.mtime_ns;
+  if (mtime_ns <= 0 || planted(Bug::sync_hash_fresh_files)) return 0;
+  const auto written = static_cast<WallMicros>(mtime_ns / 1000);
+  const WallMicros settle = mtime_ns % 1'000'000'000 == 0 ? kCoarseSettleMicros : kSettleMicros;
+  return written > now + settle ? 0 : written + settle;
+}
+
+bool Executor::has_room() const { return running_.size() - running_large_ < kSmallJobsMax; }
+
+bool Executor::has_room_for(const Op& op) const {
+  return running_large_ < kLargeJobsMax || !is_large_transfer(op) || (op.type == Op::Type::download && is_downloaded(*op.item));
+}
+
+void Executor::prepare_job(const Op& op) {
+  Job job;
+  job.key = op.item->key;
+  if (op.type == Op::Type::hash || op.type == Op::Type::create || op.type == Op::Type::upload) {
+    job.file = tree_.seen(op.item).value_or(Seen());
+    job.size = job.file.stamp.size;
+  }
+  if (op.type == Op::Type::download || op.type == Op::Type::compare) {
+    const Remote& remote = *op.item->remote;
+    job.action = Job::Action::download;
+    job.node = op.item->id;
+    job.revision = remote.revision;
+    job.content = remote.content;
+    job.digest = remote.digest;
+    job.size = remote.size;
+    job.path = tree_.path(Side::remote, *op.item).value_or("");
+  } else if (op.type != Op::Type::hash) {
+    Item item = *op.item;
+    describe_change(op.type, item, job);
+    tree_.save(std::move(item));
+  }
+  const bool is_large = is_large_transfer(op);
+  running_large_ += is_large ? 1 : 0;
+  running_[job.key] = {job.action, is_large, job.file.stamp, job.content};
+  jobs_.push_back(std::move(job));
+}
+
+// Fills in the request, and records it in the item.
+void Executor::describe_change(Op::Type type, Item& item, Job& job) {
+  Sent sent;
+  sent.at = ports_.clock.wall();
+  if (item.id.empty()) item.id = ports_.feed.new_id();
+  job.node = item.id;
+  if (item.remote) job.revision = item.remote->revision;
+
+  Place target = type == Op::Type::create || type == Op::Type::move_remotely ? item.local->place : item.remote->place;
+  if (type == Op::Type::create || type == Op::Type::upload) {
+    job.action = item.kind == Kind::folder ? Job::Action::make_folder : Job::Action::upload;
+    job.digest = sent.digest = item.local->digest;
+    sent.attributes = item.local->stamp.attributes;
+    sent.change = type == Op::Type::create ? Sent::Change::create : Sent::Change::update;
+    if (type == Op::Type::upload) {
+      job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
+      if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";
+    }
+  } else if (type == Op::Type::delete_remotely) {
+    job.action = Job::Action::remove;
+    job.deletion = deletion_of(item);
+    sent.change = Sent::Change::remove;
+    if (planted(Bug::sync_delete_unconditionally)) job.revision = "*";
+  } else {
+    job.action = Job::Action::move;
+    sent.change = Sent::Change::move;
+    if (type == Op::Type::step_aside) target.name = free_name(Side::remote, item, target.parent, "moving");
+  }
+  if (const ItemPtr parent = tree_.get(target.parent)) {
+    job.parent = parent->id;
+    job.path = join_path(tree_.path(Side::remote, *parent).value_or(""), target.name);
+  }
+  job.name = target.name;
+  sent.place = std::move(target);
+  record_sent(item, std::move(sent));
+}
+
+// The same for everything below one deleted folder.
+std::string Executor::deletion_of(const Item& item) const {
+  std::string revision = item.remote->revision;
+  for (ItemPtr above = tree_.get(item.remote->place.parent); above && above->queue == Queue::gone_locally;
+       above = tree_.get(above->remote->place.parent)) {
+    revision = above->remote->revision;
+  }
+  return revision;
+}
+
+bool Executor::collect() {
+  bool changed_server = false;
+  for (FinishedJob& done : ports_.jobs.take_finished()) {
+    const Running& job = running_.at(done.key);
+    finished_.push_back(done.key);
+    const bool is_transfer = job.action == Job::Action::hash || job.action == Job::Action::download;
+    changed_server |= !is_transfer || (job.action == Job::Action::download && !done.result);
+    const ItemPtr item = tree_.get(done.key);
+    if (done.result && job.action == Job::Action::download) {
+      const auto [download, is_first] = downloads_.try_emplace(done.key);
+      if (!is_first && download->second.staged.name != done.result->staged.name) ports_.files.discard(download->second.staged);
+      download->second = {job.content, done.result->staged};
+    }
+    if (!item) continue;
+    if (done.result) {
+      finish(job, *item, *std::move(done.result));
+      continue;
+    }
+    failures_.add(*item, done.result.error());
+    if (done.result.error().code == Errc::conflict && item->local) scanner_.mark(item->local->place.parent);
+  }
+  return changed_server;
+}
+
+void Executor::finish(const Running& job, const Item& before, JobOutput output) {
+  if (job.action == Job::Action::hash) {
+    if (!before.local || before.local->stamp != job.stamp) return;
+    Item item = before;
+    item.local->digest = std::move(output.digest);
+    tree_.save(std::move(item));
+  } else if (job.action == Job::Action::download) {
+    if (!before.remote || before.remote->content != job.content || before.remote->digest == output.digest) return;
+    Item item = before;
+    item.remote->digest = std::move(output.digest);
+    tree_.save(std::move(item));
+  } else {
+    failures_.remove(before.key);
+  }
+}
+
+std::vector<Key> Executor::release() {
+  for (const Key key : finished_) running_large_ -= running_.extract(key).mapped().is_large ? 1 : 0;
+  return std::exchange(finished_, {});
+}
+
+void Executor::drop_unwanted_downloads() {
+  const auto is_wanted = [&](Key key, const std::string& content) {
+    const ItemPtr item = tree_.get(key);
+    return item && item->queue == Queue::changed && item->remote && item->remote->content == content &&
+           tree_.locate(Side::remote, *item).state == Location::State::included;
+  };
+  for (const auto& [key, job] : running_) {
+    if (job.is_large && job.action == Job::Action::download && !is_wanted(key, job.content)) ports_.jobs.cancel(key);
+  }
+  std::erase_if(downloads_, [&](const auto& entry) {
+    if (is_busy(entry.first) || is_wanted(entry.first, entry.second.content)) return false;
+    ports_.files.discard(entry.second.staged);
+    return true;
+  });
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,55 @@
+#include "client/sync/engine/explain.h"
+
+#include <fmt/format.h>
+
+namespace gabion::sync {
+namespace {
+
+std::string_view describe_inaction(const Tree& tree, const Item& item) {
+  for (const Side side : {Side::local, Side::remote}) {
+    const Location::State state = tree.locate(side, item).state;
+    if (state == Location::State::ignored) return describe(Skip::ignored);
+    if (state == Location::State::excluded) return "It is excluded from the sync on this computer, and stays on the server.";
+    if (state == Location::State::invalid) return "The name of a folder above it cannot be used on this computer.";
+  }
+  return item.synced ? "It is in sync." : "It waits for its folder to be synced.";
+}
+
+}  // namespace
+
+std::string_view describe(Skip skip) {
+  switch (skip) {
+    case Skip::ignored: return "An ignore rule matches it.";
+    case Skip::clutter: return "It is a temporary or system file, which is ignored by default.";
+    case Skip::symlink: return "It is a symbolic link.";
+    case Skip::special: return "It is a socket, a pipe or a device.";
+    case Skip::bad_name: return "Its name is not valid UTF-8 of at most 255 bytes.";
+    case Skip::other_device: return "It is on another file system.";
+    case Skip::none: break;
+  }
+  return "It is neither a file nor a folder.";
+}
+
+std::string describe(const Tree& tree, const Item& item, const Op& op) {
+  using Type = Op::Type;
+  if (item.kind == Kind::other) return fmt::format("It is not synced. {}", describe(item.local->skip));
+  if (op.item->key != item.key) return fmt::format("It waits for a change of \"{}\".", tree.shown_path(*op.item));
+  switch (op.type) {
+    case Type::rest:
+    case Type::idle: return std::string(describe_inaction(tree, item));
+    case Type::wait: return "It waits for another file or folder to be synced first.";
+    case Type::unsyncable: return fmt::format("It is not synced. {}", op.reason);
+    case Type::create: return "It is new on this computer and is to be uploaded.";
+    case Type::upload: return "It was changed on this computer and is to be uploaded.";
+    case Type::move_remotely: return "It was moved on this computer and is to be moved on the server.";
+    case Type::delete_remotely: return "It was deleted on this computer and is to be deleted on the server.";
+    case Type::make_folder: return "It is new on the server and is to be created here.";
+    case Type::download: return "It is new or changed on the server and is to be downloaded.";
+    case Type::set_attributes: return "Its time or executable bit was changed on the server.";
+    case Type::move_locally: return "It was moved on the server and is to be moved here.";
+    case Type::delete_locally: return "It was deleted on the server, or excluded, and is to be moved to the local trash.";
+    default: return "Its two sides are being compared.";
+  }
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,251 @@
+#include "client/sync/engine/planner.h"
+
+#include "client/sync/names.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+using State = Location::State;
+using Type = Op::Type;
+
+// A request that has not shown in the feed for this long never will.
+constexpr WallMicros kSentLifetime = 3600ull * 1000 * 1000;
+
+bool is_active(const Op& op) { return op.type > Type::unsyncable; }
+
+bool remote_edited(const Item& item) {
+  return item.remote->content != item.synced->content && item.remote->digest != item.synced->digest;
+}
+
+bool remote_moved(const Item& item) { return item.remote->place != item.synced->place; }
+
+// Whether the item's move on this computer is still to be made on the server.
+bool pushes_move(const Item& item) {
+  return item.synced && item.remote && item.local && !remote_moved(item) && item.local->place != item.remote->place;
+}
+
+// Files written through other protocols may have no digest. Unless their size differs, only a download can tell.
+bool needs_comparing(const Remote& remote, const Local& local) {
+  return remote.digest.empty() && remote.size == local.stamp.size;
+}
+
+class Planner {
+ public:
+  explicit Planner(const Tree& tree) : tree_(tree) {}
+
+  Op plan(const ItemPtr& item) const {
+    if (item->kind == Kind::other || (!item->local && !item->remote)) return {Type::idle, item};
+    const Location here = tree_.locate(Side::local, *item);
+    const Location there = tree_.locate(Side::remote, *item);
+    if (item->local && here.state == State::unreachable) return {Type::wait, item};  // its folder is missing
+    if (item->remote && there.state == State::unreachable) return {Type::wait, item};
+    if (!item->synced) {
+      if (item->local && item->remote) return {Type::unsync, item};
+      return item->local ? only_local(item, here) : only_remote(item, there);
+    }
+    if (there.state == State::ignored && here.state == State::ignored) return {Type::detach, item};
+    const bool is_there = there.state == State::included;
+    if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
+    if (!is_there) return gone_remotely(item);
+
+    const Op for_place = merge_place(item, here);
+    if (is_active(for_place) || item->kind == Kind::folder) return for_place;
+    const Op for_content = merge_content(item);
+    return is_active(for_content) ? for_content : for_place;
+  }
+
+ private:
+  // The server's copy of an ignored or excluded item is treated as absent.
+  bool is_on_server(const Item& item) const { return tree_.locate(Side::remote, item).state == State::included; }
+
+  bool is_on_both_sides(Key folder) const {
+    const ItemPtr item = tree_.get(folder);
+    return item && item->synced && is_on_server(*item) && tree_.path(Side::local, *item);
+  }
+
+  // Why nothing can be put on the server at a local path; `rest` if it can.
+  static Op check_local_path(const ItemPtr& item, const Location& here) {
+    if (here.state == State::ignored) return {Type::idle, item};
+    if (here.state == State::excluded) {
+      if (item->kind == Kind::folder) return {Type::idle, item};
+      return {Type::unsyncable, item, nullptr, "It is in a folder that is excluded from the sync."};
+    }
+    if (here.path.size() + (item->kind == Kind::folder ? 1 : 0) > kPathBytesMax) {
+      return {Type::unsyncable, item, nullptr, "Its path is longer than the 1,024 bytes that a disk allows."};
+    }
+    return {Type::rest, item};
+  }
+
+  Op only_local(const ItemPtr& item, const Location& here) const {
+    if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
+    if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
+    if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
+    const ItemPtr occupant = tree_.at(Side::remote, item->local->place);
+    return occupant ? free_remote_name(item, occupant) : Op{Type::create, item};
+  }
+
+  Op only_remote(const ItemPtr& item, const Location& there) const {
+    if (there.state != State::included && there.inherited) return {Type::rest, item};
+    if (there.state == State::invalid) return {Type::unsyncable, item, nullptr, "Its name cannot be used on this computer."};
+    if (there.state != State::included || !is_on_both_sides(item->remote->place.parent)) return {Type::idle, item};
+    const ItemPtr occupant = tree_.at(Side::local, item->remote->place);
+    if (!occupant) return {item->kind == Kind::folder ? Type::make_folder : Type::download, item};
+    if (occupant->kind == item->kind && !is_on_server(*occupant)) {
+      if (item->kind == Kind::folder) return {Type::bind, item, occupant};
+      if (occupant->local->digest.empty()) return {Type::hash, occupant};
+      if (occupant->local->digest == item->remote->digest) return {Type::bind, item, occupant};
+      if (needs_comparing(*item->remote, *occupant->local)) return {Type::compare, item};
+    }
+    return free_local_name(item, occupant);
+  }
+
+  Op gone_locally(const ItemPtr& item) const {
+    const ItemPtr successor = tree_.at(Side::local, item->remote->place);
+    if (successor && successor->kind == item->kind && !successor->synced && !successor->remote)
+      return {Type::bind, item, successor};
+    if (item->kind == Kind::file) {
+      return {remote_edited(*item) && !planted(Bug::sync_delete_beats_edit) ? Type::unsync : Type::delete_remotely, item};
+    }
+    Type type = Type::delete_remotely;
+    tree_.store().for_children(Side::remote, item->key, [&](const ItemPtr& child) {
+      const bool goes = child->synced && (!child->local || !remote_moved(*child));
+      type = goes ? Type::wait : Type::unsync;
+      return goes;
+    });
+    return {type, item};
+  }
+
+  Op gone_remotely(const ItemPtr& item) const {
+    if (item->kind == Kind::file) {
+      if (item->local->digest.empty()) return {Type::hash, item};
+      const bool is_edited = item->local->digest != item->synced->digest && !planted(Bug::sync_delete_beats_edit);
+      return {is_edited ? Type::unsync : Type::delete_locally, item};
+    }
+    bool stays = false;
+    bool waits = false;
+    bool has_resting = false;
+    ItemPtr clutter;
+    tree_.store().for_children(Side::local, item->key, [&](const ItemPtr& child) {
+      if (child->local->skip == Skip::clutter) {
+        clutter = child;
+        return true;
+      }
+      waits = true;
+      has_resting |= child->queue == Queue::none || child->queue == Queue::conflict_copy;
+      stays = !child->synced || (is_on_server(*child) && !remote_moved(*child));
+      return !stays;
+    });
+    if (has_resting && !stays) return {Type::wake_children, item};
+    if (stays) return {Type::unsync, item};
+    if (waits) return {Type::wait, item};
+    return {Type::delete_locally, clutter ? clutter : item};
+  }
+
+  static Op merge_content(const ItemPtr& item) {
+    const Local& local = *item->local;
+    const Remote& remote = *item->remote;
+    const Synced& base = *item->synced;
+    if (local.digest.empty()) return {Type::hash, item};
+    const bool edited_there = remote_edited(*item);
+    const bool edited_here = local.digest != base.digest;
+    if (local.digest == (edited_there ? remote.digest : base.digest)) return merge_attributes(item);
+    if (!edited_here) return {Type::download, item};
+    if (!edited_there || planted(Bug::sync_local_edit_wins)) return {Type::upload, item};
+    if (planted(Bug::sync_remote_edit_wins)) return {Type::download, item};
+    return {needs_comparing(remote, local) ? Type::compare : Type::unsync, item};
+  }
+
+  // Of a file that has the same bytes on both sides.
+  static Op merge_attributes(const ItemPtr& item) {
+    const Synced& base = *item->synced;
+    if (item->local->stamp.attributes != item->remote->attributes) {
+      if (item->remote->attributes != base.remote_attributes) return {Type::set_attributes, item};
+      if (item->local->stamp.attributes != base.local_attributes) return {Type::upload, item};
+    }
+    Synced agreed = agreed_base(*item);
+    agreed.place = base.place;
+    return {agreed == base ? Type::rest : Type::agree_on_content, item};
+  }
+
+  Op merge_place(const ItemPtr& item, const Location& here) const {
+    if (item->local->place == item->remote->place) return {remote_moved(*item) ? Type::agree_on_place : Type::rest, item};
+    return remote_moved(*item) ? pull_move(item) : push_move(item, here);
+  }
+
+  bool can_move(Side side, const Item& item, const Place& target) const {
+    return is_on_both_sides(target.parent) && !tree_.is_within(side, target.parent, item.key) && !tree_.at(side, target);
+  }
+
+  Op push_move(const ItemPtr& item, const Location& here) const {
+    if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
+    const Place& target = item->local->place;
+    if (!is_on_both_sides(target.parent)) return {Type::wait, item};
+    if (tree_.is_within(Side::remote, target.parent, item->key)) {
+      // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.
+      for (ItemPtr above = tree_.get(target.parent); above && above->key != item->key;
+           above = tree_.get(above->remote->place.parent)) {
+        if (pushes_move(*above)) return {Type::wait, item};
+      }
+      return {Type::forget_place, item};
+    }
+    const ItemPtr occupant = tree_.at(Side::remote, target);
+    return occupant ? free_remote_name(item, occupant) : Op{Type::move_remotely, item};
+  }
+
+  Op pull_move(const ItemPtr& item) const {
+    const Place& target = item->remote->place;
+    if (!is_on_both_sides(target.parent)) return {Type::wait, item};
+    if (tree_.is_within(Side::local, target.parent, item->key)) {
+      // Here the target is inside the item, so one of the folders between them is not where the server has it.
+      for (ItemPtr above = tree_.get(target.parent); above && above->key != item->key;
+           above = tree_.get(above->local->place.parent)) {
+        if (above->synced && above->remote && above->remote->place != above->local->place)
+          return {Type::park, above, tree_.get(kRoot)};
+      }
+      return {Type::wait, item};
+    }
+    const ItemPtr occupant = tree_.at(Side::local, target);
+    return occupant ? free_local_name(item, occupant) : Op{Type::move_locally, item};
+  }
+
+  // `item` wants the name that `occupant` has on the server. If the occupant is to keep it, its own plan renames the item.
+  Op free_remote_name(const ItemPtr& item, const ItemPtr& occupant) const {
+    if (!is_on_server(*occupant)) return {Type::unsyncable, item, nullptr, "An ignored entry has its name on the server."};
+    if (planted(Bug::sync_no_swap)) return {Type::wait, item};
+    const bool is_stuck = pushes_move(*occupant) && tree_.path(Side::local, *occupant) &&
+                          !can_move(Side::remote, *occupant, occupant->local->place);
+    // What a deleted folder still contains may be waiting to move into the item.
+    const bool is_replaced_folder = occupant->synced && !occupant->local && tree_.has_children(Side::remote, occupant->key) &&
+                                    gone_locally(occupant).type == Type::wait;
+    return is_stuck || is_replaced_folder ? Op{Type::step_aside, occupant} : Op{Type::wait, item};
+  }
+
+  // `item` wants the name that `occupant` has on this computer.
+  Op free_local_name(const ItemPtr& item, const ItemPtr& occupant) const {
+    if (occupant->kind == Kind::other) {
+      return {Type::unsyncable, item, nullptr, "An entry that is not synced has its name on this computer."};
+    }
+    if (!occupant->synced) return {Type::rename_conflict, occupant};
+    const Op parking{Type::park, occupant, tree_.get(occupant->local->place.parent)};
+    if (!is_on_server(*occupant)) {
+      const bool is_emptying = occupant->kind == Kind::folder && gone_remotely(occupant).type == Type::wait;
+      return is_emptying ? parking : Op{Type::wait, item};
+    }
+    if (!remote_moved(*occupant)) return {Type::rename_conflict, occupant};
+    return can_move(Side::local, *occupant, occupant->remote->place) ? Op{Type::wait, item} : parking;
+  }
+
+  const Tree& tree_;
+};
+
+}  // namespace
+
+Op plan(const Tree& tree, const ItemPtr& item, WallMicros now) {
+  if (!item->sent.empty() && item->sent.back().at + kSentLifetime < now) return {Type::expire_sent, item};
+  Op op = Planner(tree).plan(item);
+  if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
+  return op;
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,59 @@
+// The planner decides the next step for one item from its three states and those of its neighbors. It only reads the tree.
+//
+// Content and place are merged separately. A side that differs from the merge base has changed and is copied to the other. If
+// both have changed, the server's place wins, and both contents are kept. An edit beats a deletion, and a deletion beats a move.
+// docs/design/sync.md has the table and the reasons.
+#pragma once
+
+#include <string_view>
+
+#include "client/sync/engine/tree.h"
+
+namespace gabion::sync {
+
+struct Op {
+  enum class Type {
+    // Nothing to do
+    rest,        // until something queues the item again
+    idle,        // for now; this is no disagreement of its own
+    wait,        // for another item
+    unsyncable,  // for `reason`
+
+    // Changes of the state alone
+    agree_on_place,
+    agree_on_content,
+    forget_place,  // of the merge base, so that the server's place wins
+    expire_sent,
+    unsync,         // the two sides become unrelated items, so that each is copied to the other
+    detach,         // an ignored item stays on both sides without a merge base
+    bind,           // `other` is the local side of the item
+    wake_children,  // the local ones
+
+    // Jobs
+    hash,
+    compare,  // download the file to learn its digest
+    create,
+    upload,
+    move_remotely,  // to its local place
+    step_aside,     // to a temporary name on the server
+    delete_remotely,
+
+    // Changes of the folder
+    download,
+    make_folder,
+    set_attributes,
+    move_locally,  // to its place on the server
+    park,          // under a temporary name in the folder `other`
+    rename_conflict,
+    delete_locally,
+  };
+
+  Type type = Type::rest;
+  ItemPtr item = nullptr;  // not always the planned one: another may have to give way first
+  ItemPtr other = nullptr;
+  std::string_view reason = {};
+};
+
+Op plan(const Tree& tree, const ItemPtr& item, WallMicros now);
+
+}  // namespace gabion::sync

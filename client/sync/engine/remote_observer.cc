@@ -1,0 +1,165 @@
+#include "client/sync/engine/remote_observer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr int kPagesPerStep = 8;
+
+}  // namespace
+
+RemoteObserver::RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const Clock& clock)
+    : tree_(tree),
+      feed_(feed),
+      guard_(guard),
+      clock_(clock),
+      cursor_(tree.store().setting("cursor")),
+      is_listing_(tree.store().setting("listed").empty()) {}
+
+Result<bool> RemoteObserver::observe() {
+  if (!expects_news_ && !feed_.has_news(cursor_)) return true;
+  expects_news_ = true;
+  for (int page = 0; page < kPagesPerStep && expects_news_; ++page) TRY_OK(cursor_.empty() ? read_listing() : read_feed());
+  return !expects_news_;
+}
+
+Result<> RemoteObserver::read_listing() {
+  const bool is_first = next_page_.empty();
+  auto page = feed_.list(std::exchange(next_page_, {}));
+  if (!page) return std::move(page).error();
+  if (is_first) {
+    forget_server(false);
+    listed_at_ = page->cursor;
+  }
+  for (const RemoteNode& node : page->nodes) apply(node);
+  next_page_ = page->next;
+  if (!next_page_.empty() && !planted(Bug::sync_plan_partial_listing)) return {};
+  cursor_ = listed_at_;
+  tree_.store().set("cursor", cursor_);
+  return {};
+}
+
+Result<> RemoteObserver::read_feed() {
+  TRY(const FeedPage page, feed_.changes(cursor_));
+  if (page.refusal != FeedPage::Refusal::none) {
+    if (page.refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) forget_server(true);
+    is_listing_ = true;
+    cursor_.clear();
+    tree_.store().set("cursor", cursor_);
+    tree_.store().set("listed", "");
+    return {};
+  }
+  for (const RemoteNode& node : page.changes) apply(node);
+  if (page.cursor != cursor_) tree_.store().set("cursor", page.cursor);
+  cursor_ = page.cursor;
+  expects_news_ = page.more;
+  if (is_listing_ && !page.more) {
+    // A listing does not say why a node is absent, so it is no reason to delete the local copy.
+    tree_.undo_deletions(Queue::gone_remotely);
+    for (const Key key : tree_.children(Side::local, kMissing)) {
+      const ItemPtr item = tree_.get(key);
+      if (!item || !item->synced || item->remote) continue;
+      Item unrelated = *item;
+      unrelated.synced.reset();
+      tree_.save(std::move(unrelated));
+    }
+    tree_.store().set("listed", "1");
+    is_listing_ = false;
+  }
+  return {};
+}
+
+// A foreign server may have gone back in time. Its older files must not count as edits, so the merge base goes too.
+void RemoteObserver::forget_server(bool is_foreign) {
+  tree_.edit_all([&](Item& item) {
+    item.remote.reset();
+    item.placing.reset();
+    if (!is_foreign) return;
+    item.synced.reset();
+    item.sent.clear();
+  });
+}
+
+// In a listing, a node may come before its folder.
+Key RemoteObserver::key_of_folder(const std::string& id) {
+  if (const ItemPtr folder = tree_.store().with_id(id)) return folder->key;
+  Item folder;
+  folder.key = tree_.store().new_key();
+  folder.id = id;
+  folder.kind = Kind::folder;
+  tree_.set_queue(folder, Queue::none);
+  return folder.key;
+}
+
+void RemoteObserver::apply(const RemoteNode& node) {
+  if (node.id.empty() || node.id == kRootId) return;
+  const Key parent = node.deleted ? 0 : key_of_folder(node.parent);
+  const ItemPtr known = tree_.store().with_id(node.id);
+  Item item = known ? *known : Item();
+  if (node.deleted) {
+    if (!known) return;
+    const bool is_own = std::ranges::any_of(item.sent, [](const Sent& sent) { return sent.change == Sent::Change::remove; });
+    if (is_own) {
+      tree_.store().record({clock_.wall(), Event::What::deleted_remotely, tree_.shown_path(item), {}});
+      guard_.count_deletion();
+      // If the file has come back meanwhile, it is uploaded again.
+      if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
+    }
+    item.remote.reset();
+    item.sent.clear();
+    return tree_.save(std::move(item));
+  }
+  if (known && known->kind != node.kind) {
+    item.remote.reset();
+    item.synced.reset();
+    item.placing.reset();
+    item.sent.clear();
+    tree_.save(std::exchange(item, Item()));
+  }
+
+  Remote remote{{parent, node.name}, node.revision, {}, {}, 0, {}};
+  if (node.kind == Kind::file) {
+    remote.content = node.content;
+    remote.digest =
+        node.digest.empty() && item.remote && item.remote->content == node.content ? item.remote->digest : node.digest;
+    remote.size = node.size;
+    remote.attributes = node.attributes;
+  }
+  if (item.remote == remote) return;
+  if (item.key == 0) item.key = tree_.store().new_key();
+  item.id = node.id;
+  item.kind = node.kind;
+  if (!item.remote || item.remote->revision != remote.revision) confirm_sent(item, remote);
+  item.remote = std::move(remote);
+  tree_.save(std::move(item));
+}
+
+// Every request names the revision that it changes. So one of them made this revision, or none, and the others will fail.
+void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
+  for (const Sent& sent : std::exchange(item.sent, {})) {
+    const Synced base{remote.place, remote.content, sent.digest, sent.attributes, sent.attributes};
+    const bool has_content = remote.digest == sent.digest && (!item.remote || item.remote->content != remote.content);
+    Event event{clock_.wall(), Event::What::uploaded, {}, {}};
+    if (sent.change == Sent::Change::create && !item.synced && has_content && remote.place == sent.place) {
+      item.synced = base;
+    } else if (sent.change == Sent::Change::update && item.synced && has_content) {
+      Place place = std::move(item.synced->place);
+      item.synced = base;
+      item.synced->place = std::move(place);
+    } else if (sent.change == Sent::Change::move && item.synced && remote.place == sent.place) {
+      item.synced->place = sent.place;
+      event.what = Event::What::moved_remotely;
+      event.former_path = tree_.path(Side::remote, item).value_or("");
+    } else {
+      continue;
+    }
+    event.path = tree_.shown_path(item);
+    tree_.store().record(event);
+  }
+}
+
+}  // namespace gabion::sync

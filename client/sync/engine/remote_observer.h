@@ -1,0 +1,42 @@
+// RemoteObserver keeps the server's side of the tree: from a listing at first, and then from the change feed. The feed also
+// confirms the client's own requests, so a lost response and a crash need no recovery of their own.
+#pragma once
+
+#include <string>
+
+#include "client/sync/engine/delete_guard.h"
+#include "client/sync/engine/tree.h"
+#include "client/sync/feed.h"
+
+namespace gabion::sync {
+
+class RemoteObserver {
+ public:
+  RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const Clock& clock);
+
+  // Reads a few pages if there is anything new. Returns whether the tree has every change from before the call.
+  Result<bool> observe();
+  // The next observe() reads the feed even if the long poll has reported nothing.
+  void expect_news() { expects_news_ = true; }
+  bool is_listing() const { return is_listing_; }
+
+ private:
+  Result<> read_listing();
+  Result<> read_feed();
+  void forget_server(bool is_foreign);
+  void apply(const RemoteNode& node);
+  void confirm_sent(Item& item, const Remote& remote);
+  Key key_of_folder(const std::string& id);
+
+  Tree& tree_;
+  Feed& feed_;
+  DeleteGuard& guard_;
+  const Clock& clock_;
+  std::string cursor_;  // empty until the listing is complete
+  std::string next_page_;
+  std::string listed_at_;  // the cursor of the listing's first page
+  bool is_listing_;        // until the feed has been read to its end after the listing
+  bool expects_news_ = true;
+};
+
+}  // namespace gabion::sync

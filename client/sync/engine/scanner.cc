@@ -1,0 +1,300 @@
+#include "client/sync/engine/scanner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/sync/names.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr Duration kDebounce = std::chrono::milliseconds(100);
+constexpr Duration kMissingGrace = std::chrono::milliseconds(700);
+constexpr Duration kUnreadableRetry = std::chrono::seconds(30);
+constexpr Duration kRescanInterval = std::chrono::hours(1);
+constexpr Duration kRestMax = std::chrono::seconds(5);
+constexpr std::size_t kEntriesPerStep = 20000;
+
+bool is_same_entry(const Item& item, const Entry& entry) {
+  return item.kind == entry.kind && item.local->skip == entry.skip && item.local->stamp.identity == entry.stamp.identity;
+}
+
+void set_stamp(Local& local, const Stamp& stamp) {
+  if (local.stamp != stamp) local.digest.clear();
+  local.stamp = stamp;
+}
+
+}  // namespace
+
+Scanner::Scanner(Tree& tree, Files& files, const Clock& clock) : tree_(tree), files_(files), clock_(clock) {
+  for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX))
+    placing_[item->placing->identity.inode] = item->key;
+  round_began_ = round_ended_ = clock_.now();
+  mark_everything();
+}
+
+void Scanner::mark(Key folder) {
+  if (dirty_.empty()) dirty_since_ = clock_.now();
+  dirty_.insert(folder);
+}
+
+void Scanner::mark_everything() {
+  listed_.clear();
+  round_.clear();
+  is_in_round_ = false;
+  reads_everything_ = true;
+  everything_at_ = clock_.now();
+  mark(kRoot);
+}
+
+TimePoint Scanner::next_round() const {
+  if (is_in_round_ || reads_everything_) return clock_.now();
+  TimePoint due = everything_at_ + kRescanInterval;
+  if (!dirty_.empty()) due = std::min(due, dirty_since_ + kDebounce);
+  if (!missing_.empty()) due = std::min(due, std::max(first_missing_ + kMissingGrace, round_ended_ + kDebounce));
+  if (!unreadable_.empty()) due = std::min(due, round_ended_ + kUnreadableRetry);
+  // A large folder that keeps changing must leave time for the transfers.
+  return std::max(due, round_ended_ + std::min(2 * (round_ended_ - round_began_), kRestMax));
+}
+
+Result<> Scanner::scan() {
+  if (!is_in_round_) {
+    const LocalChanges changes = files_.take_changes();
+    for (const Key folder : changes.folders) mark(folder);
+    if (changes.everything || clock_.now() >= everything_at_ + kRescanInterval) mark_everything();
+    if (!reads_everything_ && clock_.now() < next_round()) return {};
+    begin_round();
+  }
+  for (std::size_t entries = 0; entries < kEntriesPerStep;) {
+    if (round_.empty() && !resume_postponed()) return end_round();
+    const Key key = round_.back();
+    round_.pop_back();
+    entries += 1 + read(key);
+  }
+  return {};
+}
+
+void Scanner::begin_round() {
+  is_in_round_ = true;
+  is_complete_ = true;
+  round_began_ = clock_.now();
+  for (const auto& [key, reason] : std::exchange(unreadable_, {})) dirty_.insert(key);
+  // Folders have higher keys than their parents, unless they were moved.
+  round_.assign(dirty_.rbegin(), dirty_.rend());
+  dirty_.clear();
+}
+
+void Scanner::visit(Key folder) {
+  if (listed_.insert(folder).second) round_.push_back(folder);
+}
+
+std::size_t Scanner::read(Key key) {
+  const ItemPtr folder = tree_.get(key);
+  postponed_.erase(key);
+  if (!folder || !folder->local || folder->kind != Kind::folder) return 0;
+  const std::optional<Seen> seen = tree_.seen(folder);
+  if (!seen) {
+    postponed_[key] = std::nullopt;
+    return 0;
+  }
+  auto entries = files_.list(*seen, key);
+  if (!entries && entries.error().code == Errc::conflict) {
+    postponed_[key] = seen->path;
+    return 0;
+  }
+  if (!entries && planted(Bug::sync_unreadable_is_empty)) entries = std::vector<Entry>();
+  if (!entries) {
+    unreadable_[key] = entries.error().message;
+    return 0;
+  }
+  listed_.insert(key);
+  classify(seen->path, *entries);
+  reconcile(key, *entries);
+  return entries->size();
+}
+
+void Scanner::classify(const std::string& folder, std::vector<Entry>& entries) const {
+  std::ranges::sort(entries, {}, &Entry::name);
+  std::string path = join_path(folder, "");
+  const std::size_t prefix = path.size();
+  for (Entry& entry : entries) {
+    path.resize(prefix);
+    path.append(entry.name);
+    const Verdict verdict = tree_.filter().judge(path, entry.kind == Kind::folder);
+    if (verdict == Verdict::clutter && entry.kind == Kind::file) {
+      entry.skip = Skip::clutter;
+    } else if (verdict == Verdict::clutter || verdict == Verdict::ignored) {
+      entry.skip = Skip::ignored;
+    } else if (!is_valid_name(entry.name)) {
+      entry.skip = Skip::bad_name;
+    }
+    if (entry.skip != Skip::none) entry.kind = Kind::other;
+    if (entry.kind != Kind::file && entry.skip != Skip::clutter) entry.stamp = {entry.stamp.identity, 0, 0, {}};
+  }
+}
+
+// Both the entries and the known children are in the order of their names.
+void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
+  std::vector<Key> left;
+  std::vector<std::pair<Key, const Entry*>> written;
+  std::vector<const Entry*> arrived;
+  auto entry = entries.begin();
+  tree_.store().for_children(Side::local, folder, [&](const ItemPtr& child) {
+    const std::string& name = child->local->place.name;
+    for (; entry != entries.end() && entry->name < name; ++entry) arrived.push_back(&*entry);
+    if (entry == entries.end() || entry->name != name || !is_same_entry(*child, *entry)) {
+      left.push_back(child->key);
+      return true;
+    }
+    if (child->local->stamp != entry->stamp) written.emplace_back(child->key, &*entry);
+    if (child->kind == Kind::folder) visit(child->key);
+    ++entry;
+    return true;
+  });
+  for (; entry != entries.end(); ++entry) arrived.push_back(&*entry);
+
+  for (const Key key : left) set_missing(key);
+  for (const auto& [key, now] : written) {
+    const ItemPtr before = tree_.get(key);
+    if (!before) continue;
+    Item item = *before;
+    set_stamp(*item.local, now->stamp);
+    tree_.save(std::move(item));
+  }
+  for (const Entry* arrival : arrived) attach(folder, *arrival);
+}
+
+void Scanner::set_missing(Key key) {
+  const ItemPtr before = tree_.get(key);
+  if (!before) return;
+  if (before->kind == Kind::other) return tree_.drop_local(key, Tree::Base::keep);
+  Item item = *before;
+  item.local->former_parent = std::exchange(item.local->place.parent, kMissing);
+  missing_.erase(key);
+  tree_.save(std::move(item));
+}
+
+ItemPtr Scanner::find_moved(const Entry& entry) const {
+  if (entry.kind == Kind::other || entry.stamp.identity.inode == 0) return nullptr;
+  for (ItemPtr& candidate : tree_.store().with_inode(entry.stamp.identity.inode)) {
+    // A file with several links may be in both places.
+    if (is_same_entry(*candidate, entry) && (!entry.has_other_links || !tree_.path(Side::local, *candidate))) return candidate;
+  }
+  return nullptr;
+}
+
+void Scanner::attach(Key folder, const Entry& entry) {
+  Item item;
+  const auto placed = placing_.find(entry.stamp.identity.inode);
+  const ItemPtr download = placed == placing_.end() || placed->first == 0 ? nullptr : tree_.get(placed->second);
+  if (download && download->placing && download->placing->identity == entry.stamp.identity && entry.kind == Kind::file) {
+    item = *download;
+    item.synced = std::exchange(item.placing, std::nullopt)->base;
+  } else if (const ItemPtr moved = find_moved(entry)) {
+    if (tree_.is_within(Side::local, folder, moved->key)) {
+      // The folder now contains its former ancestor, so what the tree has above it is out of date.
+      for (ItemPtr above = tree_.get(folder); above && above->local; above = tree_.get(above->local->place.parent))
+        mark(above->key);
+      is_complete_ = false;
+      return;
+    }
+    item = *moved;
+  } else {
+    item.key = tree_.store().new_key();
+    item.kind = entry.kind;
+  }
+  if (!item.local) item.local = Local();
+  item.local->place = {folder, entry.name};
+  item.local->former_parent = 0;
+  item.local->skip = entry.skip;
+  set_stamp(*item.local, entry.stamp);
+  missing_.erase(item.key);
+  if (item.kind == Kind::folder) visit(item.key);
+  tree_.save(std::move(item));
+}
+
+// Folders whose new path this round has found.
+bool Scanner::resume_postponed() {
+  for (const auto& [key, failed_path] : postponed_) {
+    const ItemPtr folder = tree_.get(key);
+    if (!folder || !folder->local || tree_.path(Side::local, *folder) != failed_path) round_.push_back(key);
+  }
+  return !round_.empty();
+}
+
+Result<> Scanner::end_round() {
+  // If the drive was unmounted meanwhile, the round has read something else.
+  if (!planted(Bug::sync_no_root_check)) TRY_OK(files_.check_root());
+  for (const auto& [key, failed_path] : postponed_) {
+    const ItemPtr folder = failed_path ? tree_.get(key) : nullptr;
+    if (!folder) continue;
+    is_complete_ = false;
+    for (ItemPtr above = folder; above && above->local; above = tree_.get(above->local->place.parent)) mark(above->key);
+  }
+  if (is_complete_) {
+    for (const auto& [inode, key] : std::exchange(placing_, {})) {
+      const ItemPtr unplaced = tree_.get(key);
+      if (!unplaced || !unplaced->placing) continue;
+      Item item = *unplaced;
+      item.placing.reset();
+      tree_.save(std::move(item));
+    }
+  }
+
+  std::vector<Key> keys = tree_.children(Side::local, kMissing);
+  const auto earlier = std::exchange(missing_, {});
+  first_missing_ = round_ended_ = clock_.now();
+  while (!keys.empty()) {
+    const ItemPtr item = tree_.get(keys.back());
+    keys.pop_back();
+    if (!item || !item->local || item->local->place.parent != kMissing) continue;
+    if (is_complete_ && rebind(*item, keys)) continue;
+    const auto known = earlier.find(item->key);
+    const TimePoint since = known == earlier.end() ? round_ended_ : known->second;
+    if ((is_complete_ && since + kMissingGrace <= round_began_) || planted(Bug::sync_missing_at_once)) {
+      tree_.drop_local(item->key, Tree::Base::keep);
+    } else {
+      missing_[item->key] = since;
+      first_missing_ = std::min(first_missing_, since);
+    }
+  }
+  is_in_round_ = false;
+  reads_everything_ = false;
+  ++rounds_;
+  return {};
+}
+
+bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
+  const auto is_new = [&](const ItemPtr& other) { return other && other->kind == item.kind && !other->synced && !other->remote; };
+  const auto is_unsyncable = [](const ItemPtr& other) { return other && other->queue == Queue::unsyncable; };
+  ItemPtr successor;
+  bool is_skipped = false;
+  if (item.local->stamp.identity.inode != 0) {
+    for (ItemPtr& other : tree_.store().with_inode(item.local->stamp.identity.inode)) {
+      if (other->local->stamp.identity != item.local->stamp.identity || !tree_.path(Side::local, *other)) continue;
+      is_skipped |= is_unsyncable(other);
+      if (is_new(other)) successor = std::move(other);
+    }
+  }
+  if (!successor) successor = tree_.at(Side::local, {item.local->former_parent, item.local->place.name});
+  is_skipped |= successor && successor->kind == Kind::other;
+
+  if (is_skipped && !planted(Bug::sync_skipped_is_deleted)) {
+    // It is ignored now, or a symbolic link has replaced it. The server keeps its copy.
+    tree_.drop_local(item.key, Tree::Base::drop);
+    return true;
+  }
+  if (!item.synced || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
+  if (item.kind == Kind::folder) {
+    for (const Key child : tree_.children(Side::local, item.key)) {
+      set_missing(child);
+      missing.push_back(child);
+    }
+    mark(item.key);  // to be watched under this key
+  }
+  tree_.transfer_local(*successor, item);
+  return true;
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,77 @@
+// Scanner keeps the local side of the tree. A watch only says which folders to read; what they contain decides.
+//
+// It reads folders in rounds, and nothing is planned during one. An entry that has left its folder is *missing*, not deleted: it
+// may be found in another folder by its identity, or an editor may put a new file in its place. Only a later round that had no
+// such luck and read all it had to concludes that the entry is gone. A folder that cannot be read keeps its entries.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "client/sync/engine/tree.h"
+#include "client/sync/files.h"
+
+namespace gabion::sync {
+
+class Scanner {
+ public:
+  Scanner(Tree& tree, Files& files, const Clock& clock);
+
+  void mark(Key folder);
+  void mark_everything();
+
+  // Continues the round, or begins one if it is due. Fails if the root has gone away.
+  Result<> scan();
+  bool is_in_round() const { return is_in_round_; }
+  // Whether the tree has everything that has been reported.
+  bool is_quiet() const { return !is_in_round_ && dirty_.empty() && missing_.empty(); }
+  bool has_read_everything() const { return !reads_everything_; }
+  TimePoint next_round() const;
+  std::uint64_t rounds() const { return rounds_; }
+  // With the reason.
+  const std::map<Key, std::string>& unreadable() const { return unreadable_; }
+
+ private:
+  void begin_round();
+  // Returns the number of entries.
+  std::size_t read(Key key);
+  void classify(const std::string& folder, std::vector<Entry>& entries) const;
+  void reconcile(Key folder, const std::vector<Entry>& entries);
+  void attach(Key folder, const Entry& entry);
+  ItemPtr find_moved(const Entry& entry) const;
+  void set_missing(Key key);
+  void visit(Key folder);
+  bool resume_postponed();
+  Result<> end_round();
+  // Returns false if nothing has taken the place of the missing item. Adds the items that become missing by that.
+  bool rebind(const Item& item, std::vector<Key>& missing);
+
+  Tree& tree_;
+  Files& files_;
+  const Clock& clock_;
+
+  std::set<Key> dirty_;  // for the next round
+  TimePoint dirty_since_;
+  std::unordered_set<Key> listed_;  // and therefore watched
+  std::map<Key, std::string> unreadable_;
+  std::unordered_map<Key, TimePoint> missing_;  // since when
+  TimePoint first_missing_;
+  std::map<std::uint64_t, Key> placing_;  // by inode; left by an earlier process
+
+  std::uint64_t rounds_ = 0;
+  bool is_in_round_ = false;
+  bool is_complete_ = true;
+  bool reads_everything_ = true;
+  std::deque<Key> round_;
+  std::map<Key, std::optional<std::string>> postponed_;  // with the path that did not lead to the folder
+  TimePoint round_began_;
+  TimePoint round_ended_;
+  TimePoint everything_at_;
+};
+
+}  // namespace gabion::sync

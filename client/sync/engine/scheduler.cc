@@ -1,0 +1,142 @@
+#include "client/sync/engine/scheduler.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "client/sync/names.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr std::array kPlannedQueues = {Queue::gone_locally, Queue::gone_remotely, Queue::changed};
+// Changes of the state alone that one item goes through before the next has its turn.
+constexpr int kOpsPerTurn = 4;
+constexpr Duration kWritingShownAfter = std::chrono::seconds(10);
+
+void retry_at(Scheduler::Findings& findings, TimePoint at, bool soon) {
+  findings.retry_at = std::min(findings.retry_at, at);
+  findings.retries_soon |= soon;
+}
+
+}  // namespace
+
+Scheduler::Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock, std::size_t page_size)
+    : tree_(tree), executor_(executor), failures_(failures), guards_(guards), clock_(clock), page_size_(page_size) {}
+
+TimePoint Scheduler::next_page() const {
+  if (is_in_pass_) return executor_.has_room() ? clock_.now() : TimePoint::max();
+  return is_pass_needed() ? rests_until_ : std::max(rests_until_, last_.retry_at);
+}
+
+void Scheduler::plan_page(const std::vector<Key>& finished) {
+  are_guards_reviewed_ = false;
+  Findings unused;
+  for (const Key key : finished) schedule(key, unused);
+  is_requested_ |= !finished.empty();
+
+  const TimePoint began = clock_.now();
+  if (began < next_page()) return;
+  if (!is_in_pass_) begin_pass();
+  for (std::size_t left = page_size_; left > 0 && queue_ < kPlannedQueues.size();) {
+    const std::vector<ItemPtr> page = tree_.store().queued(kPlannedQueues[queue_], after_, left);
+    for (const ItemPtr& item : page) schedule(item->key, current_);
+    after_ = page.size() == left ? page.back()->key : 0;
+    if (page.size() < left) ++queue_;
+    left -= page.size();
+  }
+  planning_time_ += clock_.now() - began;
+  if (queue_ == kPlannedQueues.size()) end_pass();
+}
+
+void Scheduler::begin_pass() {
+  // An excluded folder may be at rest, as a rule or a move above it changes nothing in the item itself.
+  for (const std::string& path : tree_.filter().exclusions()) {
+    const ItemPtr item = tree_.find(Side::remote, path);
+    const bool is_at_rest = item && (item->queue == Queue::none || item->queue == Queue::conflict_copy);
+    if (is_at_rest && item->key != kRoot && item->synced && tree_.path(Side::local, *item))
+      tree_.set_queue(*item, Queue::changed);
+  }
+  is_in_pass_ = true;
+  is_requested_ = false;
+  planned_version_ = tree_.version();
+  planning_time_ = {};
+  queue_ = 0;
+  after_ = 0;
+}
+
+void Scheduler::end_pass() {
+  is_in_pass_ = false;
+  ++passes_;
+  last_ = std::exchange(current_, {});
+  if (last_.retry_at == TimePoint::max()) written_since_.clear();
+  guards_.remote.review();
+  guards_.local.review();
+  executor_.drop_unwanted_downloads();
+  // Many items that cannot be synced yet must not take all the time.
+  rests_until_ = clock_.now() + std::min<Duration>(planning_time_, std::chrono::seconds(2));
+}
+
+void Scheduler::schedule(Key key, Findings& findings) {
+  for (int turn = 0; turn < kOpsPerTurn; ++turn) {
+    const ItemPtr item = tree_.get(key);
+    if (!item || std::ranges::find(kPlannedQueues, item->queue) == kPlannedQueues.end()) return failures_.remove(key);
+    if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall()), findings)) return;
+  }
+}
+
+bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) {
+  if (op.type == Op::Type::rest) {
+    failures_.remove(planned.key);
+    tree_.set_queue(planned, planned.synced && is_conflict_name(planned.synced->place.name) ? Queue::conflict_copy : Queue::none);
+    return false;
+  }
+  if (op.type == Op::Type::wait) {
+    add_problem(findings.waiting, tree_, planned, "It waits for another change that cannot be made.");
+    return false;
+  }
+  if (op.type == Op::Type::idle || op.type == Op::Type::unsyncable) {
+    if (op.type == Op::Type::unsyncable) add_problem(findings.unsyncable, tree_, planned, op.reason);
+    return false;
+  }
+
+  const Item& item = *op.item;
+  if (executor_.is_busy(item.key) || (op.type == Op::Type::bind && executor_.is_busy(op.other->key))) return false;
+  const bool changes_state_only = op.type < Op::Type::hash;
+  if (!changes_state_only) {
+    if (const auto retry = failures_.find(item); retry && retry->at > clock_.now()) {
+      if (retry->is_shown) add_problem(findings.failures, tree_, item, retry->reason);
+      retry_at(findings, retry->at, !retry->is_shown);
+      return false;
+    }
+    if (op.type == Op::Type::hash && is_being_written(item, findings)) return false;
+    if (is_held(op) || !executor_.has_room_for(op)) return false;
+  }
+  executor_.prepare(op);
+  return changes_state_only;
+}
+
+bool Scheduler::is_being_written(const Item& item, Findings& findings) {
+  const WallMicros now = clock_.wall();
+  const WallMicros settled = settles_at(item.local->stamp, now);
+  if (settled <= now) {
+    written_since_.erase(item.key);
+    return false;
+  }
+  const bool is_shown = written_since_.try_emplace(item.key, clock_.now()).first->second + kWritingShownAfter < clock_.now();
+  if (is_shown) add_problem(findings.failures, tree_, item, "A program keeps writing to it.");
+  retry_at(findings, clock_.now() + std::chrono::microseconds(settled - now), !is_shown);
+  return true;
+}
+
+bool Scheduler::is_held(const Op& op) {
+  if (op.type != Op::Type::delete_remotely && op.type != Op::Type::delete_locally) return false;
+  if (!std::exchange(are_guards_reviewed_, true)) {
+    guards_.remote.review();
+    guards_.local.review();
+  }
+  const DeleteGuard& guard = op.type == Op::Type::delete_remotely ? guards_.remote : guards_.local;
+  return op.item->queue == guard.queue() && guard.holds();
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,72 @@
+// Scheduler walks the queued items in passes, a page in each step. It asks the planner about each and hands the operation to the
+// executor, unless the item is busy, waits for a retry or needs the user's approval. Passes repeat until one changes nothing.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "client/sync/engine/executor.h"
+
+namespace gabion::sync {
+
+class Scheduler {
+ public:
+  struct Guards {
+    DeleteGuard& remote;
+    DeleteGuard& local;
+  };
+
+  // What a pass found that it could not do.
+  struct Findings {
+    Problems failures;
+    Problems unsyncable;
+    Problems waiting;
+    bool retries_soon = false;
+    TimePoint retry_at = TimePoint::max();
+  };
+
+  Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock, std::size_t page_size);
+
+  // `finished` has the items whose jobs have ended. They come first, so that each goes through its steps without waiting for a
+  // pass.
+  void plan_page(const std::vector<Key>& finished);
+  void request_pass() { is_requested_ = true; }
+  // TimePoint::max() if only a job or a change can bring new work.
+  TimePoint next_page() const;
+  bool is_done() const { return !is_in_pass_ && !is_pass_needed() && !last_.retries_soon; }
+  std::uint64_t passes() const { return passes_; }
+  // Of the last complete pass.
+  const Findings& findings() const { return last_; }
+
+ private:
+  bool is_pass_needed() const { return is_requested_ || tree_.version() != planned_version_; }
+  void begin_pass();
+  void end_pass();
+  void schedule(Key key, Findings& findings);
+  // Returns whether the item should be planned again at once.
+  bool dispatch(const Item& planned, const Op& op, Findings& findings);
+  bool is_being_written(const Item& item, Findings& findings);
+  bool is_held(const Op& op);
+
+  Tree& tree_;
+  Executor& executor_;
+  Failures& failures_;
+  Guards guards_;
+  const Clock& clock_;
+  std::size_t page_size_;
+
+  bool is_requested_ = true;
+  bool is_in_pass_ = false;
+  bool are_guards_reviewed_ = false;  // in this step
+  std::uint64_t planned_version_ = 0;
+  std::size_t queue_ = 0;
+  Key after_ = 0;
+  Duration planning_time_{};
+  TimePoint rests_until_;
+  std::uint64_t passes_ = 0;
+  std::map<Key, TimePoint> written_since_;  // files that have not settled
+  Findings current_;
+  Findings last_;
+};
+
+}  // namespace gabion::sync

@@ -1,0 +1,241 @@
+#include "client/sync/engine/tree.h"
+
+#include "client/sync/names.h"
+#include "common/text.h"
+
+namespace gabion::sync {
+namespace {
+
+// Deeper than any path that the kernel or the server accepts. It ends the walk up a cycle that a hostile server reported.
+constexpr std::size_t kDepthMax = 2100;
+constexpr std::size_t kEditPage = 1000;
+
+bool is_settled(const Item& item) {
+  if (!item.remote || !item.local || !item.synced || !item.sent.empty()) return false;
+  const Synced& base = *item.synced;
+  if (item.remote->place != base.place || item.local->place != base.place) return false;
+  return item.remote->content == base.content && item.remote->attributes == base.remote_attributes &&
+         item.local->digest == base.digest && item.local->stamp.attributes == base.local_attributes;
+}
+
+Queue queue_for(const Item& item) {
+  if (item.placing) return Queue::placing;
+  if (item.key == kRoot || (item.local && item.local->place.parent == kMissing)) return Queue::none;
+  if (item.kind == Kind::other) {
+    return item.local->skip == Skip::ignored || item.local->skip == Skip::clutter ? Queue::none : Queue::unsyncable;
+  }
+  if (item.synced && !item.local) return Queue::gone_locally;
+  if (item.synced && !item.remote) return Queue::gone_remotely;
+  if (!is_settled(item)) return Queue::changed;
+  return is_conflict_name(item.local->place.name) ? Queue::conflict_copy : Queue::none;
+}
+
+Location::State state_of(const Filter& filter, std::string_view path, std::string_view name, bool is_folder) {
+  if (!is_valid_name(name) || path == kPrivateFolder) return Location::State::invalid;
+  switch (filter.judge(path, is_folder)) {
+    case Verdict::included: return Location::State::included;
+    case Verdict::excluded: return Location::State::excluded;
+    case Verdict::ignored:
+    case Verdict::clutter: break;
+  }
+  return Location::State::ignored;
+}
+
+}  // namespace
+
+Synced agreed_base(const Item& item) {
+  return {item.remote->place, item.remote->content, item.local->digest, item.remote->attributes, item.local->stamp.attributes};
+}
+
+Tree::Tree(Store& store, const Filter& filter) : store_(store), filter_(filter) {
+  if (store_.get(kRoot)) return;
+  Item root;
+  root.key = kRoot;
+  root.id = kRootId;
+  root.kind = Kind::folder;
+  root.remote = Remote();
+  root.local = Local();
+  root.synced = Synced();
+  save(std::move(root));
+}
+
+ItemPtr Tree::find(Side side, std::string_view path) const {
+  ItemPtr item = get(kRoot);
+  for (const std::string_view name : split(path, '/')) {
+    if (item && !name.empty()) item = at(side, {item->key, std::string(name)});
+  }
+  return item;
+}
+
+std::vector<Key> Tree::children(Side side, Key parent) const {
+  std::vector<Key> keys;
+  store_.for_children(side, parent, [&](const ItemPtr& child) {
+    keys.push_back(child->key);
+    return true;
+  });
+  return keys;
+}
+
+bool Tree::has_children(Side side, Key parent) const {
+  bool found = false;
+  store_.for_children(side, parent, [&](const ItemPtr&) {
+    found = true;
+    return false;
+  });
+  return found;
+}
+
+bool Tree::is_within(Side side, Key key, Key ancestor) const {
+  for (std::size_t depth = 0; key != ancestor; ++depth) {
+    const ItemPtr item = key > kRoot && depth < kDepthMax ? get(key) : nullptr;
+    if (!item || !has_side(side, *item)) return false;
+    key = place_on(side, *item).parent;
+  }
+  return true;
+}
+
+std::optional<std::vector<ItemPtr>> Tree::ancestors(Side side, const Item& item) const {
+  if (!has_side(side, item)) return std::nullopt;
+  std::vector<ItemPtr> chain;
+  if (item.key == kRoot) return chain;
+  for (Key key = place_on(side, item).parent; key != kRoot; key = place_on(side, *chain.back()).parent) {
+    ItemPtr parent = key > kRoot && chain.size() < kDepthMax ? get(key) : nullptr;
+    if (!parent || !has_side(side, *parent) || parent->kind != Kind::folder) return std::nullopt;
+    chain.push_back(std::move(parent));
+  }
+  return chain;
+}
+
+std::optional<std::string> Tree::path(Side side, const Item& item) const {
+  const auto chain = ancestors(side, item);
+  if (!chain) return std::nullopt;
+  std::string path;
+  for (std::size_t i = chain->size(); i-- > 0;) path.append(place_on(side, *(*chain)[i]).name).push_back('/');
+  path.append(place_on(side, item).name);
+  return path;
+}
+
+Location Tree::locate(Side side, const Item& item) const {
+  Location location;
+  const auto chain = ancestors(side, item);
+  if (!chain) return location;
+  location.state = Location::State::included;
+  if (item.key == kRoot) return location;
+  for (std::size_t i = chain->size() + 1; i-- > 0;) {
+    const Item& step = i == 0 ? item : *(*chain)[i - 1];
+    const std::string& name = place_on(side, step).name;
+    location.path.append(name);
+    if (location.state == Location::State::included) {
+      location.state = state_of(filter_, location.path, name, step.kind == Kind::folder);
+      location.inherited = i != 0;
+    }
+    if (i != 0) location.path.push_back('/');
+  }
+  return location;
+}
+
+std::string Tree::shown_path(const Item& item) const {
+  for (const Side side : {Side::local, Side::remote}) {
+    if (auto found = path(side, item)) return *std::move(found);
+  }
+  if (item.local) return item.local->place.name;
+  return item.remote ? item.remote->place.name : std::string();
+}
+
+std::optional<Seen> Tree::seen(const ItemPtr& item) const {
+  auto found = item ? path(Side::local, *item) : std::nullopt;
+  if (!found) return std::nullopt;
+  return Seen{*std::move(found), item->local->skip == Skip::clutter ? Kind::file : item->kind, item->local->stamp};
+}
+
+void Tree::save(Item item) {
+  ++version_;
+  if (!item.remote && !item.local && !item.placing) {
+    if (item.sent.empty()) return store_.erase(item.key);
+    item.synced.reset();
+  }
+  if (!item.remote && !item.synced && !item.placing && item.sent.empty()) item.id.clear();
+  item.queue = queue_for(item);
+  store_.put(std::make_shared<const Item>(std::move(item)));
+}
+
+Key Tree::add(Item item) {
+  const Key key = item.key = store_.new_key();
+  save(std::move(item));
+  return key;
+}
+
+void Tree::set_queue(const Item& item, Queue queue) {
+  if (queue != Queue::none) ++version_;
+  auto changed = std::make_shared<Item>(item);
+  changed->queue = queue;
+  store_.put(std::move(changed));
+}
+
+void Tree::wake_children(Side side, Key parent) {
+  std::vector<Key> resting;
+  store_.for_children(side, parent, [&](const ItemPtr& child) {
+    const bool is_at_rest = child->queue == Queue::none || child->queue == Queue::conflict_copy;
+    if (is_at_rest && child->kind != Kind::other) resting.push_back(child->key);
+    return true;
+  });
+  for (const Key key : resting) {
+    if (const ItemPtr child = get(key)) set_queue(*child, Queue::changed);
+  }
+}
+
+void Tree::transfer_local(const Item& from, Item to) {
+  if (from.kind == Kind::folder) {
+    for (const Key key : children(Side::local, from.key)) {
+      const ItemPtr found = get(key);
+      if (!found) continue;
+      Item child = *found;
+      child.local->place.parent = to.key;
+      save(std::move(child));
+    }
+  }
+  Item rest = from;
+  to.local = std::exchange(rest.local, std::nullopt);
+  rest.synced.reset();
+  save(std::move(rest));
+  save(std::move(to));
+}
+
+void Tree::drop_local(Key top, Base base) {
+  std::vector<Key> keys{top};
+  while (!keys.empty()) {
+    const ItemPtr found = get(keys.back());
+    keys.pop_back();
+    if (!found || !found->local) continue;
+    if (found->kind == Kind::folder) {
+      const std::vector<Key> below = children(Side::local, found->key);
+      keys.insert(keys.end(), below.begin(), below.end());
+    }
+    Item item = *found;
+    item.local.reset();
+    if (base == Base::drop) item.synced.reset();
+    save(std::move(item));
+  }
+}
+
+void Tree::edit_all(const std::function<void(Item&)>& edit) {
+  for (auto page = store_.all(kRoot, kEditPage); !page.empty(); page = store_.all(page.back()->key, kEditPage)) {
+    for (const ItemPtr& before : page) {
+      Item item = *before;
+      edit(item);
+      if (item != *before || (!item.remote && !item.local)) save(std::move(item));
+    }
+  }
+}
+
+void Tree::undo_deletions(Queue queue) {
+  for (auto page = store_.queued(queue, 0, kEditPage); !page.empty(); page = store_.queued(queue, page.back()->key, kEditPage)) {
+    for (const ItemPtr& found : page) {
+      Item item = *found;
+      item.synced.reset();
+      save(std::move(item));
+    }
+  }
+}
+
+}  // namespace gabion::sync

@@ -1,0 +1,87 @@
+// Tree is the items of a Store as trees: paths, ancestors, and the edits that keep every item on the right queue.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/files.h"
+#include "client/sync/filter.h"
+#include "client/sync/store.h"
+
+namespace gabion::sync {
+
+// Where an item is on one side, and whether that path is synced.
+struct Location {
+  enum class State {
+    included,
+    ignored,
+    excluded,
+    invalid,      // a name that no local folder may have
+    unreachable,  // not below the root
+  };
+  State state = State::unreachable;
+  bool inherited = false;  // the state is that of an ancestor
+  std::string path;
+};
+
+// The item must have that side.
+inline const Place& place_on(Side side, const Item& item) { return side == Side::local ? item.local->place : item.remote->place; }
+inline bool has_side(Side side, const Item& item) {
+  return side == Side::local ? item.local.has_value() : item.remote.has_value();
+}
+
+// The merge base of an item whose two sides agree.
+Synced agreed_base(const Item& item);
+
+class Tree {
+ public:
+  Tree(Store& store, const Filter& filter);
+
+  Store& store() const { return store_; }
+  const Filter& filter() const { return filter_; }
+  // Grows with every change.
+  std::uint64_t version() const { return version_; }
+
+  ItemPtr get(Key key) const { return store_.get(key); }
+  ItemPtr at(Side side, const Place& place) const { return store_.at(side, place); }
+  ItemPtr find(Side side, std::string_view path) const;
+  std::vector<Key> children(Side side, Key parent) const;
+  bool has_children(Side side, Key parent) const;
+  // Whether `key` is `ancestor` or below it.
+  bool is_within(Side side, Key key, Key ancestor) const;
+  // Empty if the item is not below the root on that side.
+  std::optional<std::string> path(Side side, const Item& item) const;
+  Location locate(Side side, const Item& item) const;
+  // The local path, or else the one on the server.
+  std::string shown_path(const Item& item) const;
+  // Empty if the item has no local path.
+  std::optional<Seen> seen(const ItemPtr& item) const;
+
+  // Puts the item on the queue that its state calls for, or erases it if nothing is left of it.
+  void save(Item item);
+  // Returns its key.
+  Key add(Item item);
+  void set_queue(const Item& item, Queue queue);
+  // Queues the children that are at rest.
+  void wake_children(Side side, Key parent);
+  // Gives `to` the local side of `from`, with its children. `to` keeps its merge base, and `from` is left without a local side.
+  void transfer_local(const Item& from, Item to);
+  // Removes the local side of an item and of everything below it. With their merge base kept, they count as deleted.
+  enum class Base { keep, drop };
+  void drop_local(Key top, Base base);
+  // Calls `edit` with every item but the root, and saves those that it changes.
+  void edit_all(const std::function<void(Item&)>& edit);
+  // Drops the merge base of every item on a queue of deletions, so that they are copied from the side that has them.
+  void undo_deletions(Queue queue);
+
+ private:
+  // From the item up to, but without, the root.
+  std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item) const;
+
+  Store& store_;
+  const Filter& filter_;
+  std::uint64_t version_ = 0;
+};
+
+}  // namespace gabion::sync
