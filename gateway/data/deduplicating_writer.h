@@ -16,9 +16,9 @@
 #include <memory>
 #include <optional>
 
+#include "common/content_cutter.h"
 #include "common/crypto/digest.h"
 #include "gateway/data/block_writer.h"
-#include "gateway/data/content_cutter.h"
 
 namespace gabion::gateway::data {
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "gateway/data/content_cutter.h"
+#include "common/content_cutter.h"
 #include "gateway/data/deduplicating_writer.h"
 #include "tests/support/data_world.h"
 #include "tests/support/memory_metadata.h"

@@ -11,7 +11,7 @@
 #include "common/bytes.h"
 #include "common/crypto/aead.h"
 
-namespace gabion::gateway::data {
+namespace gabion {
 
 class ContentCutter {
  public:
@@ -32,4 +32,4 @@ class ContentCutter {
   std::size_t length_ = 0;  // of the piece, so far
 };
 
-}  // namespace gabion::gateway::data
+}  // namespace gabion

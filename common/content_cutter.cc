@@ -1,11 +1,11 @@
-#include "gateway/data/content_cutter.h"
+#include "common/content_cutter.h"
 
 #include <algorithm>
 #include <cstring>
 
 #include "common/crypto/keystream.h"
 
-namespace gabion::gateway::data {
+namespace gabion {
 namespace {
 
 // Cuts are where these bits of the hash are zero: the highest ones, which depend on the most bytes. So many more before the usual
@@ -44,4 +44,4 @@ std::size_t ContentCutter::take(ByteView bytes) {
   return at;
 }
 
-}  // namespace gabion::gateway::data
+}  // namespace gabion
