@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <vector>
+
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -10,8 +13,6 @@ namespace gabion::bench {
 namespace {
 
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
-constexpr std::string_view kSignedHeaders = "host;x-amz-content-sha256;x-amz-date";
-constexpr std::string_view kSignedWithToken = "host;x-amz-content-sha256;x-amz-date;x-amz-security-token";
 
 }  // namespace
 
@@ -36,12 +37,24 @@ std::string Signer::signature(std::string_view canonical_request) const {
 void Signer::sign(std::string& head, const ToSign& request, std::string_view payload_hash, WallMicros now) {
   set_time(now);
   const std::string& token = credentials_.session_token;
-  const std::string_view names = token.empty() ? kSignedHeaders : kSignedWithToken;
-  const std::string token_line = token.empty() ? std::string() : fmt::format("x-amz-security-token:{}\n", token);
-  if (!token.empty()) head += fmt::format("X-Amz-Security-Token: {}\r\n", token);
-  const std::string canonical = fmt::format(
-      "{}\n{}\n{}\nhost:{}\nx-amz-content-sha256:{}\nx-amz-date:{}\n{}\n{}\n{}", request.method, request.path,
-      request.query, request.host, payload_hash, time_, token_line, names, payload_hash);
+  std::vector<std::pair<std::string_view, std::string_view>> fields{
+      {"host", request.host}, {"x-amz-content-sha256", payload_hash}, {"x-amz-date", time_}};
+  if (!token.empty()) {
+    fields.emplace_back("x-amz-security-token", token);
+    head += fmt::format("X-Amz-Security-Token: {}\r\n", token);
+  }
+  if (request.headers) {
+    fields.insert(fields.end(), request.headers->begin(), request.headers->end());
+    for (const auto& [name, value] : *request.headers) head += fmt::format("{}: {}\r\n", name, value);
+  }
+  std::ranges::sort(fields);
+  std::string lines, names;
+  for (const auto& [name, value] : fields) {
+    lines.append(name).append(":").append(value).append("\n");
+    names.append(names.empty() ? "" : ";").append(name);
+  }
+  const std::string canonical =
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, request.path, request.query, lines, names, payload_hash);
   fmt::format_to(
       std::back_inserter(head),
       "X-Amz-Date: {}\r\nX-Amz-Content-Sha256: {}\r\nAuthorization: {} Credential={}/{}, SignedHeaders={}, "

@@ -60,6 +60,17 @@ TEST_CASE("the presigned query is the one that AWS publishes") {
       "aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404");
 }
 
+TEST_CASE("further headers are signed as in the GET Object example of AWS") {
+  const std::map<std::string, std::string> headers{{"range", "bytes=0-9"}};
+  const ToSign request{
+      .method = "GET", .host = "examplebucket.s3.amazonaws.com", .path = "/test.txt", .query = "", .headers = &headers};
+  std::string head;
+  example().sign(head, request, kEmpty, example_time());
+  CHECK(head.starts_with("range: bytes=0-9\r\n"));
+  CHECK(head.ends_with("SignedHeaders=host;range;x-amz-content-sha256;x-amz-date, "
+                       "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41\r\n"));
+}
+
 TEST_CASE("a signer that lives past midnight takes the key of the new day") {
   Signer old = example();
   std::string first, later, expected;

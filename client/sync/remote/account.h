@@ -1,0 +1,93 @@
+// Account makes the requests behind the commands of gabion-sync. Calls block. Not thread-safe.
+//
+// Errc::denied is a refused password or key or a missing right, Errc::not_found a missing disk or file, and Errc::unavailable a
+// server that cannot be reached. Every message is a sentence for the user. Paths are those of node.h. They are exactly what the
+// server sent, so they must be escaped for a terminal; all other texts are free of control characters.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/node.h"
+#include "client/sync/remote/server.h"
+#include "common/clock.h"
+
+namespace gabion::sync::remote {
+
+struct Login {
+  std::string tenant;  // empty: the default one
+  std::string user;
+  std::string password;
+  std::string code;  // the second factor. The server does not say whether a failure is for the lack of it
+  std::string device;
+};
+
+struct DeviceKey {
+  std::string tenant;
+  std::string user;
+  std::string access_key;
+  std::string secret_key;
+};
+
+struct DiskInfo {
+  std::string name;
+  std::string role;  // reader, editor or manager
+  bool is_home = false;
+};
+
+// A file or folder, a version of a file, or an item of the trash.
+struct DiskEntry {
+  RemoteNode node;  // in a history, `deleted` marks a deletion
+  std::string path;
+  WallMicros time = 0;  // when the server stored this version, or when the item was deleted
+  bool is_current = false;
+  std::string deletion;  // of an item of the trash
+};
+
+struct LinkOptions {
+  std::string access = "download";    // view, download or upload
+  std::string code;                   // that visitors must enter
+  std::optional<WallMicros> expires;  // absent: the server's default of 7 days
+  bool never_expires = false;
+  std::optional<std::uint64_t> max_downloads;
+};
+
+struct Link {
+  std::string url;
+  std::optional<WallMicros> expires;
+};
+
+class Account {
+ public:
+  static constexpr std::size_t kEntriesMax = 100'000;
+
+  // The clock must outlive it.
+  Account(Server server, const Clock& clock);
+  ~Account();
+
+  // Needs no key. Refuses to send the password over plain HTTP, except to this computer.
+  Result<DeviceKey> log_in(const Login& login);
+  // Revokes the key in use, which must be one of log_in().
+  Result<> revoke_device();
+  Result<std::vector<DiskInfo>> list_disks();
+
+  Result<DiskEntry> find(const std::string& disk, const std::string& path);
+  Result<Link> create_link(const std::string& disk, const std::string& path, const LinkOptions& options);
+  // The newest first, at most kEntriesMax. The file may be deleted.
+  Result<std::vector<DiskEntry>> history(const std::string& disk, const std::string& path);
+  // Makes a copy of the version with this revision the current one of `file`, which is from find().
+  Result<> revert(const std::string& disk, const DiskEntry& file, const std::string& revision);
+  // The items at or below `path`, at most kEntriesMax.
+  Result<std::vector<DiskEntry>> trash(const std::string& disk, const std::string& path);
+  // `path` may also be inside a deleted folder. `deletion` may be empty; that of trash() lets an interrupted restore finish.
+  Result<> restore(const std::string& disk, const std::string& path, const std::string& deletion);
+
+ private:
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace gabion::sync::remote

@@ -1,0 +1,43 @@
+#include "client/sync/remote/body.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "client/s3/signer.h"
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+
+namespace gabion::sync::remote {
+
+void Body::add_text(std::string text) {
+  const std::uint64_t end = size() + text.size();
+  if (!text.empty()) segments_.push_back({size(), end, std::move(text), 0});
+}
+
+void Body::add_range(std::uint64_t offset, std::uint64_t length) {
+  if (length != 0) segments_.push_back({size(), size() + length, {}, offset});
+}
+
+std::string Body::payload_hash() const {
+  if (file_) return std::string(bench::kUnsignedPayload);
+  Digest digest(DigestKind::sha256);
+  for (const Segment& segment : segments_) digest.update(as_bytes(segment.text));
+  return hex_encode(as_bytes(digest.finish()));
+}
+
+Result<> Body::read(std::uint64_t position, MutableBytes out) const {
+  for (auto segment = std::ranges::upper_bound(segments_, position, {}, &Segment::end); !out.empty(); ++segment) {
+    const std::uint64_t skipped = position - segment->begin;
+    const MutableBytes piece = out.first(std::min<std::uint64_t>(out.size(), segment->end - position));
+    if (segment->text.empty()) {
+      TRY_OK(file_->read(segment->offset + skipped, piece));
+    } else {
+      std::memcpy(piece.data(), segment->text.data() + skipped, piece.size());
+    }
+    position += piece.size();
+    out = out.subspan(piece.size());
+  }
+  return {};
+}
+
+}  // namespace gabion::sync::remote

@@ -1,0 +1,129 @@
+#include "client/sync/remote/caller.h"
+
+#include <fmt/format.h>
+
+#include "client/sync/remote/responses.h"
+#include "common/encoding.h"
+
+namespace gabion::sync::remote {
+namespace {
+
+constexpr Duration kOutage = std::chrono::seconds(3);
+constexpr Duration kFirstPause = std::chrono::milliseconds(200);
+constexpr int kPauseGrowth = 3;
+constexpr Duration kRetryTimeMax = std::chrono::seconds(15);
+
+// The value of the first attempt that succeeds.
+template <class T, class Attempt>
+Outcome<T> retry_for(Caller& caller, const Attempt& attempt) {
+  T value;
+  TRY_OK(caller.retry([&]() -> Outcome<> {
+    TRY(value, attempt());
+    return {};
+  }));
+  return value;
+}
+
+}  // namespace
+
+void Reachability::note_answer() {
+  const std::lock_guard lock(mutex_);
+  answered_at_ = clock_.now();
+}
+
+void Reachability::note_failure(TimePoint began, const Error& error) {
+  const std::lock_guard lock(mutex_);
+  if (answered_at_ > began) return;
+  failed_at_ = clock_.now();
+  error_ = error;
+}
+
+std::optional<Error> Reachability::outage() const {
+  const std::lock_guard lock(mutex_);
+  return failed_at_ > answered_at_ && clock_.now() < failed_at_ + kOutage ? std::optional(error_) : std::nullopt;
+}
+
+TimePoint Reachability::last_failure() const {
+  const std::lock_guard lock(mutex_);
+  return failed_at_;
+}
+
+std::string api_path(std::string_view disk, std::string_view route) {
+  return fmt::format("/_disk/v1/{}{}{}", percent_encode(disk, Slash::encode), disk.empty() ? "" : "/", route);
+}
+
+std::string object_path(std::string_view disk, std::string_view path) {
+  return fmt::format("/{}/{}", percent_encode(disk, Slash::encode), percent_encode(path, Slash::keep));
+}
+
+// Every Gabion server accepts the region us-east-1.
+Caller::Caller(Upstream& upstream, int retries)
+    : upstream_(upstream),
+      retries_(retries),
+      signer_({server().access_key, server().secret_key, "us-east-1", server().session_token}),
+      connection_(upstream.server, upstream.traffic, upstream.clock) {}
+
+Outcome<Response> Caller::attempt(const Request& request) {
+  const std::string_view origin = server().origin;
+  const std::string_view host = origin.substr(origin.rfind('/') + 1);
+  std::string head = fmt::format("Host: {}\r\n", host);
+  if (!server().access_key.empty()) {
+    const std::string query = request.query_text();
+    const bench::ToSign signing{request.method, host, request.path, query, &request.headers};
+    signer_.sign(head, signing, request.body.payload_hash(), upstream_.clock.wall());
+  }
+  TRY(Response response, connection_.perform(request, head));
+  if (response.status / 100 == 2) return response;
+  const auto refusal = parse_refusal(response.status, response.body);
+  return refusal ? explain(*refusal, request.access) : explain_foreign(origin, response.status, response.location);
+}
+
+Outcome<> Caller::retry(const std::function<Outcome<>()>& work) {
+  int failures = 0;
+  Duration pause = kFirstPause;
+  TimePoint began = upstream_.clock.now(), give_up_at;
+  for (;; pause *= kPauseGrowth) {
+    Outcome<> result = work();
+    if (result) upstream_.reachability.note_answer();
+    if (result || !result.error().is_transient) return result;
+    const TimePoint now = upstream_.clock.now();
+    if (result.error().made_progress) {
+      failures = 0;
+      pause = kFirstPause;
+      began = now;
+    }
+    if (failures++ == 0) give_up_at = now + kRetryTimeMax;
+    if (failures > retries_ || now >= give_up_at) {
+      upstream_.reachability.note_failure(began, result.error());
+      return result;
+    }
+    if (!connection_.sleep(pause)) return interrupted();
+  }
+}
+
+Outcome<Response> Caller::send(const Request& request) {
+  return retry_for<Response>(*this, [&] { return attempt(request); });
+}
+
+Outcome<std::string> Caller::send_for_xml(const Request& request, std::string_view root) {
+  return retry_for<std::string>(*this, [&]() -> Outcome<std::string> {
+    TRY(Response response, attempt(request));
+    if (const auto refusal = parse_refusal(response.status, response.body)) return explain(*refusal, request.access);
+    if (!has_xml_root(response.body, root)) return explain_foreign(server().origin, response.status, {});
+    return std::move(response.body);
+  });
+}
+
+Outcome<boost::json::object> Caller::attempt_for_json(const Request& request) {
+  TRY(const Response response, attempt(request));
+  auto document = parse_object(response.body);
+  if (!document) return explain_foreign(server().origin, response.status, {});
+  if (const auto refusal = refusal_in(*document, response.status)) return explain(*refusal, request.access);
+  return *std::move(document);
+}
+
+Outcome<boost::json::object> Caller::send_for_json(const Request& request) {
+  return retry_for<boost::json::object>(*this, [&] { return attempt_for_json(request); });
+}
+
+}  // namespace gabion::sync::remote

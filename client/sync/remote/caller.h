@@ -1,0 +1,73 @@
+// Caller signs requests, turns refusals into failures and repeats what may succeed in a moment. For one thread, as its
+// Connection.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "client/s3/signer.h"
+#include "client/sync/remote/connection.h"
+
+namespace gabion::sync::remote {
+
+// Whether the server is away, as all callers of a session see it. Thread-safe.
+class Reachability {
+ public:
+  explicit Reachability(const Clock& clock) : clock_(clock) {}
+
+  void note_answer();
+  // The server counts as away unless it has answered another request since `began`.
+  void note_failure(TimePoint began, const Error& error);
+  // Present for a few seconds after that, or until the next answer.
+  std::optional<Error> outage() const;
+  TimePoint last_failure() const;
+
+ private:
+  const Clock& clock_;
+  mutable std::mutex mutex_;
+  TimePoint answered_at_ = TimePoint::min();
+  TimePoint failed_at_ = TimePoint::min();
+  Error error_;
+};
+
+// What the callers of one server share.
+struct Upstream {
+  Server server;
+  Traffic& traffic;
+  const Clock& clock;
+  Reachability reachability{clock};
+};
+
+// "/_disk/v1/DISK/ROUTE", or without a disk "/_disk/v1/ROUTE".
+std::string api_path(std::string_view disk, std::string_view route);
+std::string object_path(std::string_view disk, std::string_view path);
+
+class Caller {
+ public:
+  Caller(Upstream& upstream, int retries);
+
+  Connection& connection() { return connection_; }
+  const Server& server() const { return upstream_.server; }
+
+  // One attempt, which fails unless the status is 2xx.
+  Outcome<Response> attempt(const Request& request);
+  // Calls `work` again after a pause while it fails transiently, up to `retries` times in a row without progress.
+  Outcome<> retry(const std::function<Outcome<>()>& work);
+
+  // These retry. The last two also find a failure that follows the status 200.
+  Outcome<Response> send(const Request& request);
+  Outcome<std::string> send_for_xml(const Request& request, std::string_view root);
+  Outcome<boost::json::object> send_for_json(const Request& request);
+  Outcome<boost::json::object> attempt_for_json(const Request& request);
+
+ private:
+  Upstream& upstream_;
+  const int retries_;
+  bench::Signer signer_;
+  Connection connection_;
+};
+
+}  // namespace gabion::sync::remote

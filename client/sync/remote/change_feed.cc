@@ -1,0 +1,131 @@
+#include "client/sync/remote/change_feed.h"
+
+#include <algorithm>
+
+#include "client/sync/remote/responses.h"
+
+namespace gabion::sync::remote {
+namespace {
+
+// The engine's thread waits for these requests and has retries of its own.
+constexpr int kFeedRetries = 1;
+constexpr std::chrono::seconds kFeedStall(30);
+constexpr std::chrono::seconds kLongPoll(50);
+constexpr Duration kPollPauseMin = std::chrono::seconds(1);
+constexpr Duration kPollPauseMax = std::chrono::seconds(15);
+
+Error feed_error(const Failure& failure) {
+  const bool is_known = failure.code == Errc::denied || failure.code == Errc::not_found;
+  return {is_known ? failure.code : Errc::unavailable, failure.message};
+}
+
+}  // namespace
+
+ChangeFeed::ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake)
+    : clock_(upstream.clock),
+      disk_(std::move(disk)),
+      wake_(std::move(wake)),
+      ids_(rng),
+      reader_(upstream, kFeedRetries),
+      poller_(upstream, 0),
+      thread_([this] { watch(); }) {}
+
+ChangeFeed::~ChangeFeed() {
+  stop();
+  thread_.join();
+}
+
+void ChangeFeed::stop() {
+  const std::lock_guard lock(mutex_);
+  reader_.connection().interrupt();
+  poller_.connection().interrupt();
+  has_changed_.notify_all();
+}
+
+Request ChangeFeed::feed_request(std::string_view route) const {
+  Request request("GET", api_path(disk_, route), Access::read);
+  request.query["limit"] = "2000";  // so that a page of the longest names fits a response
+  request.stall_timeout = kFeedStall;
+  return request;
+}
+
+Result<ListingPage> ChangeFeed::list(const std::string& page) {
+  Request request = feed_request("nodes");
+  if (!page.empty()) request.query["page"] = page;
+  const auto document = reader_.send_for_json(request);
+  if (!document) return feed_error(document.error());
+  TRY(ListingPage listing, read_listing(*document));
+  if (!page.empty() && listing.next == page) return malformed_response();
+  return listing;
+}
+
+Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
+  Request request = feed_request("changes");
+  request.query["cursor"] = cursor;
+  const auto document = reader_.send_for_json(request);
+  if (!document) {
+    FeedPage refused;
+    if (document.error().reason == "CursorExpired") refused.refusal = FeedPage::Refusal::expired;
+    if (document.error().reason == "ForeignCursor") refused.refusal = FeedPage::Refusal::foreign;
+    if (refused.refusal == FeedPage::Refusal::none) return feed_error(document.error());
+    return refused;
+  }
+  TRY(FeedPage page, read_changes(*document));
+  if (page.cursor != cursor) return page;
+  if (page.more || !page.changes.empty()) return malformed_response();
+  // The news was a failure that is over. If it was a change that came after this response, the next poll finds it again.
+  const std::lock_guard lock(mutex_);
+  if (watched_ == cursor) has_news_ = false;
+  has_changed_.notify_all();
+  return page;
+}
+
+// A poll that is waiting with an earlier cursor stays: any change ends it too.
+bool ChangeFeed::has_news(const std::string& cursor) {
+  const std::lock_guard lock(mutex_);
+  if (cursor != watched_) {
+    watched_ = cursor;
+    has_news_ = false;
+    has_changed_.notify_all();
+  }
+  return has_news_;
+}
+
+Outcome<bool> ChangeFeed::poll(const std::string& cursor, bool waits) {
+  Request request = feed_request("changes");
+  request.query["cursor"] = cursor;
+  request.query["limit"] = "1";
+  if (waits) request.query["wait"] = std::to_string(kLongPoll.count());
+  if (waits) request.stall_timeout += kLongPoll;
+  TRY(const json::object document, poller_.send_for_json(request));
+  TRY(const FeedPage page, read_changes(document));
+  return page.more || !page.changes.empty();
+}
+
+void ChangeFeed::watch() {
+  Connection& connection = poller_.connection();
+  bool is_failing = false;  // then the polls go on, to tell the engine when the server is back
+  Duration pause = kPollPauseMin;
+  while (true) {
+    std::unique_lock lock(mutex_);
+    has_changed_.wait(lock, [&] { return connection.is_interrupted() || is_failing || (!watched_.empty() && !has_news_); });
+    const std::string cursor = watched_;
+    lock.unlock();
+
+    const TimePoint began = clock_.now();
+    const Outcome<bool> changed = poll(cursor, !is_failing);
+    if (connection.is_interrupted()) return;
+    const bool is_back = std::exchange(is_failing, !changed) && changed;
+    const bool is_quiet = changed && !*changed && !is_back;
+
+    lock.lock();
+    const bool is_fresh = !is_quiet && cursor == watched_ && !std::exchange(has_news_, true);
+    lock.unlock();
+    if (is_fresh || is_back) wake_();
+    // A server that fails or does not wait is not asked in a tight loop.
+    if (is_quiet || is_failing) connection.sleep(began + (is_failing ? pause : kPollPauseMin) - clock_.now());
+    pause = is_failing ? std::min(pause * 2, kPollPauseMax) : kPollPauseMin;
+  }
+}
+
+}  // namespace gabion::sync::remote

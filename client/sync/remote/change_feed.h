@@ -1,0 +1,48 @@
+// ChangeFeed is the implementation of Feed. A thread of its own keeps a long poll open. Only stop() is thread-safe.
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <thread>
+
+#include "client/sync/feed.h"
+#include "client/sync/remote/caller.h"
+#include "client/sync/remote/ids.h"
+
+namespace gabion::sync::remote {
+
+class ChangeFeed final : public Feed {
+ public:
+  // The upstream must outlive it.
+  ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake);
+  ~ChangeFeed() override;
+
+  Result<ListingPage> list(const std::string& page) override;
+  Result<FeedPage> changes(const std::string& cursor) override;
+  bool has_news(const std::string& cursor) override;
+  std::string new_id() override { return ids_.next(); }
+
+  void stop();
+
+ private:
+  Request feed_request(std::string_view route) const;
+  // Whether there are changes after the cursor.
+  Outcome<bool> poll(const std::string& cursor, bool waits);
+  void watch();
+
+  const Clock& clock_;
+  const std::string disk_;
+  const std::function<void()> wake_;
+  Ids ids_;
+  Caller reader_;
+  Caller poller_;
+  std::mutex mutex_;
+  std::condition_variable has_changed_;
+  std::string watched_;  // the cursor of the last has_news()
+  bool has_news_ = false;
+  std::thread thread_;
+};
+
+}  // namespace gabion::sync::remote

@@ -1,0 +1,94 @@
+// Downloading a file. It continues where an earlier attempt or process has stopped.
+#include <fmt/format.h>
+
+#include "client/sync/remote/responses.h"
+#include "client/sync/remote/work.h"
+#include "common/encoding.h"
+
+namespace gabion::sync::remote {
+namespace {
+
+constexpr std::uint64_t kCheckpointBytes = 64 * MiB;
+
+// The same while a file is only moved.
+std::string staging_name(const Job& job) {
+  constexpr std::size_t kContentBytes = 12;
+  return fmt::format("{}-{}", id_text(job.node), hex_encode(as_bytes(sha256(as_bytes(job.content)).substr(0, kContentBytes))));
+}
+
+class Download {
+ public:
+  Download(const Work& work, StagedWriter& writer) : work_(work), job_(work.job), writer_(writer), outliner_(job_.size) {}
+
+  Outcome<Outline> run() {
+    const auto read = [this](std::uint64_t offset, MutableBytes out) { return writer_.read(offset, out); };
+    TRY_OK(read_into(outliner_, work_, writer_.size(), read));
+    work_.done = writer_.size();
+    TRY_OK(work_.caller.retry([this] { return fetch_rest(); }));
+    return outliner_.finish();
+  }
+
+ private:
+  Outcome<> fetch_rest() {
+    const std::uint64_t from = writer_.size();
+    if (from == job_.size) return {};
+    Request request("GET", object_path(work_.context.disk, job_.path), Access::read);
+    request.query["versionId"] = job_.revision;
+    if (from != 0) request.headers["range"] = fmt::format("bytes={}-", from);
+    request.obeys_limits = true;
+    // A proxy may ignore the range and send the whole file.
+    std::uint64_t to_skip = from;
+    request.receive = [&](const Response& response, ByteView bytes) -> Outcome<> {
+      if (response.revision != job_.revision) return explain_foreign(work_.caller.server().origin, response.status, {});
+      const std::size_t skipped = response.status == 206 ? 0 : std::min<std::uint64_t>(to_skip, bytes.size());
+      to_skip -= skipped;
+      return append(bytes.subspan(skipped));
+    };
+    const Outcome<Response> response = work_.caller.attempt(request);
+    if (response && writer_.size() == job_.size) return {};
+    Failure failure = response ? transient("The server sent only a part of the file.") : response.error();
+    failure.made_progress = writer_.size() > from;
+    return failure;
+  }
+
+  Outcome<> append(ByteView bytes) {
+    const std::uint64_t before = writer_.size();
+    if (bytes.size() > job_.size - before) return Failure(Errc::corrupt, "The server sent more than the size of the file.");
+    TRY_OK(writer_.append(bytes));
+    outliner_.add(bytes);
+    work_.done = writer_.size();
+    if (writer_.size() / kCheckpointBytes != before / kCheckpointBytes) TRY_OK(writer_.checkpoint());
+    return {};
+  }
+
+  const Work& work_;
+  const Job& job_;
+  StagedWriter& writer_;
+  Outliner outliner_;
+};
+
+Outcome<Outline> download_verified(const Work& work, StagedWriter& writer) {
+  Outcome<Outline> outline = Download(work, writer).run();
+  if (outline && !work.job.digest.empty() && outline->digest() != work.job.digest) {
+    outline = Failure(Errc::corrupt, "The download does not have the digest that the server states, and was discarded.");
+  }
+  if (!outline && outline.error().code == Errc::corrupt) TRY_OK(writer.clear());
+  return outline;
+}
+
+}  // namespace
+
+Outcome<JobOutput> download_file(const Work& work) {
+  TRY(const auto writer, work.context.files.stage(staging_name(work.job), work.job.size));
+  if (writer->size() > work.job.size) TRY_OK(writer->clear());
+  const bool is_resumed = writer->size() != 0;
+  Outcome<Outline> outline = download_verified(work, *writer);
+  // The bytes that were kept may be the damaged ones.
+  if (!outline && outline.error().code == Errc::corrupt && is_resumed) outline = download_verified(work, *writer);
+  if (!outline) return outline.error();
+  work.context.state.keep(*outline);
+  TRY(Staged staged, writer->finish());
+  return JobOutput{outline->digest(), std::move(staged)};
+}
+
+}  // namespace gabion::sync::remote

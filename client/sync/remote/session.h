@@ -1,0 +1,59 @@
+// Session is the server's side of one synced folder: the engine's Feed and Jobs, and the threads behind them. Constructing it
+// makes no request. Its own methods are thread-safe. What it is constructed with must outlive it.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "client/sync/feed.h"
+#include "client/sync/jobs.h"
+#include "client/sync/remote/server.h"
+#include "client/sync/remote/traffic.h"
+#include "common/rng.h"
+
+namespace gabion::sync::remote {
+
+struct SessionOptions {
+  Server server;
+  std::string disk;
+  // For this folder alone; created when needed. It holds at most 256 MiB, and losing it only costs bandwidth.
+  std::filesystem::path state_folder;
+  // Called from any thread when the feed has news or a job has finished.
+  std::function<void()> wake;
+  // An unfinished multipart upload is aborted when no large upload has been asked for in this time.
+  Duration abandon_after = std::chrono::minutes(10);
+};
+
+// A large file on its way.
+struct Transfer {
+  Direction direction = Direction::up;
+  std::string path;
+  std::uint64_t size = 0;
+  std::uint64_t done = 0;  // includes what did not have to be transferred
+};
+
+class Session {
+ public:
+  Session(SessionOptions options, Files& files, Traffic& traffic, const Clock& clock, Rng& rng);
+  // Stops, and waits for the threads. Interrupted transfers continue in the next session.
+  ~Session();
+
+  Feed& feed();
+  Jobs& jobs();
+
+  // While paused no job starts. Running jobs are interrupted and finish with Errc::conflict; their transfers can be resumed.
+  void set_paused(bool paused);
+  std::vector<Transfer> transfers() const;
+  // Pauses for good, and makes the current and all later calls of the feed fail at once.
+  void stop();
+
+ private:
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace gabion::sync::remote

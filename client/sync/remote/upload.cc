@@ -1,0 +1,226 @@
+// Uploading a file with requests of its own. Each request states the SHA-256 that its bytes must have, and the server checks it,
+// so a file that changes meanwhile is never committed.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <map>
+
+#include "client/sync/remote/responses.h"
+#include "client/sync/remote/work.h"
+#include "common/digest_parts.h"
+#include "common/encoding.h"
+
+namespace gabion::sync::remote {
+namespace {
+
+// For requests that the server may work on in silence, in proportion to the size of the file.
+constexpr Duration kLongSilence = std::chrono::minutes(10);
+
+Request upload_request(std::string method, const JobContext& context, const PendingUpload& upload) {
+  Request request(std::move(method), object_path(context.disk, upload.path), Access::write);
+  request.query["uploadId"] = upload.id;
+  return request;
+}
+
+// False if the server does not have the content.
+Outcome<bool> upload_by_reference(const Work& work) {
+  json::object body = describe_write(work.job);
+  body["size"] = work.job.file.stamp.size;
+  body["digest"] = digest_text(work.job.digest);
+  Request request("POST", api_path(work.context.disk, "instant"), Access::write);
+  request.body = Body(json::serialize(body));
+  if (work.job.file.stamp.size > kDigestPartBytes) request.stall_timeout = kLongSilence;
+  const auto answer = work.caller.send_for_json(request);
+  if (!answer && answer.error().reason != "UnknownContent") return answer.error();
+  return answer.has_value();
+}
+
+class FileUpload {
+ public:
+  FileUpload(const Work& work, FileReader& file, Outline outline)
+      : work_(work), context_(work.context), caller_(work.caller), job_(work.job), file_(file), outline_(std::move(outline)) {
+    const auto base = job_.revision.empty() ? std::nullopt : context_.state.outline(job_.replaced_digest);
+    if (base) matches_ = find_matches(*base, outline_);
+  }
+
+  Outcome<> run() {
+    if (outline_.parts.size() == 1) return send_whole();
+    if (context_.quota_holds.holds(job_.node)) return explain({403, "QuotaExceeded", {}}, Access::write);
+    const TimePoint began = context_.upstream.clock.now();
+    TRY_OK(resume_or_begin());
+    Outcome<> sent = send_parts();
+    if (sent) context_.state.forget(upload_);
+    if (sent || sent.error().reason != "QuotaExceeded") return sent;
+    abort_upload(context_, caller_, upload_);
+    context_.quota_holds.add(job_.node, began);
+    return sent;
+  }
+
+ private:
+  std::uint64_t offset_of(std::size_t part) const { return std::min(outline_.size, part * digest_part_bytes(outline_.size)); }
+  std::uint64_t length_of(std::size_t part) const { return offset_of(part + 1) - offset_of(part); }
+  std::string checksum_of(std::size_t part) const { return base64_encode(as_bytes(outline_.parts[part])); }
+
+  void add_attributes(Request& request) const {
+    request.headers["x-gabion-node"] = id_text(job_.node);
+    request.headers["x-gabion-mtime"] = std::to_string(job_.file.stamp.attributes.mtime_ns);
+    request.headers["x-gabion-mode"] = fmt::format("{:o}", mode_of(job_));
+  }
+
+  void add_conditions(Request& request) const {
+    request.headers["x-gabion-if-parent"] = id_text(job_.parent);
+    if (job_.revision.empty()) request.headers["if-none-match"] = "*";
+    if (!job_.revision.empty()) request.headers["x-gabion-if-revision"] = job_.revision;
+  }
+
+  void attach(Request& request, std::size_t part, Body body) const {
+    const double scale = static_cast<double>(length_of(part)) / static_cast<double>(std::max<std::uint64_t>(body.size(), 1));
+    request.on_sent = [this, part, scale](std::uint64_t sent) {
+      work_.done = offset_of(part) + static_cast<std::uint64_t>(static_cast<double>(sent) * scale);
+    };
+    request.body = std::move(body);
+    request.obeys_limits = true;
+  }
+
+  Outcome<Response> send_bytes(Request request, std::size_t part) {
+    request.headers["x-amz-checksum-sha256"] = checksum_of(part);
+    Body body(file_);
+    body.add_range(offset_of(part), length_of(part));
+    attach(request, part, std::move(body));
+    return caller_.send(request);
+  }
+
+  // Absent if the part must be sent whole: the base has none of it, or is not what its outline says or may not be read.
+  Outcome<std::optional<json::object>> send_delta(std::size_t part, std::map<std::string, std::string> query) {
+    auto body = delta_body(file_, matches_, offset_of(part), length_of(part));
+    if (!body) return std::optional<json::object>();
+    Request request("PUT", api_path(context_.disk, "delta"), Access::write);
+    request.query = std::move(query);
+    request.query["base"] = id_text(job_.node);
+    request.query["base_revision"] = job_.revision;
+    request.query["size"] = std::to_string(length_of(part));
+    request.query["digest"] = digest_text(outline_.parts[part]);
+    attach(request, part, *std::move(body));
+    auto answer = caller_.send_for_json(request);
+    if (answer) return std::optional(*std::move(answer));
+    const std::string& reason = answer.error().reason;
+    if (reason != "BadDigest" && reason != "MalformedDelta" && reason != "AccessDenied") return answer.error();
+    TRY_OK(file_.check_unchanged());
+    matches_.clear();
+    return std::optional<json::object>();
+  }
+
+  Outcome<> send_whole() {
+    const std::string mtime = std::to_string(job_.file.stamp.attributes.mtime_ns);
+    TRY(const auto patched, send_delta(0, {{"mtime_ns", mtime}, {"mode", std::to_string(mode_of(job_))}}));
+    if (patched) return {};
+    Request request("PUT", object_path(context_.disk, job_.path), Access::write);
+    add_attributes(request);
+    add_conditions(request);
+    TRY(const Response response, send_bytes(std::move(request), 0));
+    if (response.revision.empty()) return explain_foreign(caller_.server().origin, response.status, {});
+    return {};
+  }
+
+  Outcome<> resume_or_begin() {
+    etags_.resize(outline_.parts.size());
+    const std::string content =
+        fmt::format("{} {} {}", digest_text(job_.digest), job_.file.stamp.attributes.mtime_ns, mode_of(job_));
+    if (auto earlier = context_.state.upload(job_.node)) {
+      upload_ = *std::move(earlier);
+      if (upload_.content == content) {
+        Outcome<> listed = list_parts();
+        if (listed || listed.error().reason != "NoSuchUpload") return listed;
+      }
+      abort_upload(context_, caller_, upload_);
+      std::ranges::fill(etags_, std::string());
+    }
+    Request request("POST", object_path(context_.disk, job_.path), Access::write);
+    request.query["uploads"] = "";
+    request.headers["x-amz-checksum-algorithm"] = "SHA256";
+    add_attributes(request);
+    TRY(const std::string answer, caller_.send_for_xml(request, "InitiateMultipartUploadResult"));
+    TRY(std::string id, parse_upload_id(answer));
+    upload_ = {job_.node, job_.path, std::move(id), content};
+    context_.state.keep(upload_);
+    return {};
+  }
+
+  Outcome<> list_parts() {
+    Request request = upload_request("GET", context_, upload_);
+    for (std::uint64_t marker = 0;;) {
+      request.query["part-number-marker"] = std::to_string(marker);
+      TRY(const std::string answer, caller_.send_for_xml(request, "ListPartsResult"));
+      TRY(const PartPage page, parse_parts(answer));
+      for (const StoredPart& part : page.parts) {
+        if (part.number <= etags_.size() && part.digest == outline_.parts[part.number - 1]) etags_[part.number - 1] = part.etag;
+      }
+      if (!page.is_truncated || page.parts.empty() || page.parts.back().number <= marker) return {};
+      marker = page.parts.back().number;
+    }
+  }
+
+  Outcome<std::string> send_part(std::size_t part) {
+    TRY_OK(file_.check_unchanged());
+    const std::string number = std::to_string(part + 1);
+    TRY(const auto patched, send_delta(part, {{"upload", upload_.id}, {"path", upload_.path}, {"part", number}}));
+    if (patched) return read_etag(*patched);
+    Request request = upload_request("PUT", context_, upload_);
+    request.query["partNumber"] = number;
+    TRY(const Response response, send_bytes(std::move(request), part));
+    return parse_etag(response.etag);
+  }
+
+  Outcome<> send_parts() {
+    std::string list = "<CompleteMultipartUpload>";
+    for (std::size_t part = 0; part < etags_.size(); ++part) {
+      if (etags_[part].empty()) {
+        TRY(etags_[part], send_part(part));
+      }
+      work_.done = offset_of(part + 1);
+      list += fmt::format(R"(<Part><PartNumber>{}</PartNumber><ETag>"{}"</ETag><ChecksumSHA256>{}</ChecksumSHA256></Part>)",
+                          part + 1, etags_[part], checksum_of(part));
+    }
+    Request request = upload_request("POST", context_, upload_);
+    add_conditions(request);
+    if (job_.path != upload_.path) request.headers["x-gabion-target"] = percent_encode(job_.path, Slash::keep);
+    request.body = Body(list + "</CompleteMultipartUpload>");
+    request.stall_timeout = kLongSilence;
+    TRY_OK(caller_.send_for_xml(request, "CompleteMultipartUploadResult"));
+    return {};
+  }
+
+  const Work& work_;
+  JobContext& context_;
+  Caller& caller_;
+  const Job& job_;
+  FileReader& file_;
+  const Outline outline_;
+  std::vector<Match> matches_;
+  PendingUpload upload_;
+  std::vector<std::string> etags_;  // empty for a part that the server does not have
+};
+
+}  // namespace
+
+Outcome<JobOutput> upload_file(const Work& work) {
+  TRY(const auto file, work.context.files.open(work.job.file));
+  TRY(const bool is_copied, upload_by_reference(work));
+  if (is_copied) return JobOutput();
+  std::optional<Outline> outline = work.context.state.outline(work.job.digest);
+  if (!outline) {
+    TRY(outline, outline_file(work, *file));
+  }
+  if (outline->digest() != work.job.digest || outline->size != work.job.file.stamp.size) return file_changed();
+  TRY_OK(FileUpload(work, *file, *std::move(outline)).run());
+  return JobOutput();
+}
+
+void abort_upload(JobContext& context, Caller& caller, const PendingUpload& upload) {
+  const Outcome<Response> aborted = caller.send(upload_request("DELETE", context, upload));
+  const bool is_unheard = !aborted && (aborted.error().code == Errc::unavailable || aborted.error().code == Errc::cancelled);
+  if (!is_unheard) context.state.forget(upload);
+}
+
+}  // namespace gabion::sync::remote

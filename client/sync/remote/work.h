@@ -1,0 +1,58 @@
+// How each kind of job is carried out. The calls block, and end soon after the caller's connection is interrupted.
+#pragma once
+
+#include <atomic>
+#include <boost/json/object.hpp>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "client/sync/jobs.h"
+#include "client/sync/remote/caller.h"
+#include "client/sync/remote/ids.h"
+#include "client/sync/remote/quota_holds.h"
+#include "client/sync/remote/state_folder.h"
+
+namespace gabion::sync::remote {
+
+// What the jobs of a session share.
+struct JobContext {
+  Upstream& upstream;
+  std::string disk;
+  Files& files;
+  StateFolder state;
+  Ids tokens;
+  QuotaHolds quota_holds{upstream.clock};
+};
+
+// One job in the hands of one thread.
+struct Work {
+  JobContext& context;
+  Caller& caller;
+  const Job& job;
+  std::atomic<std::uint64_t>& done;  // bytes of the file
+};
+
+// hashing.cc
+using ReadAt = std::function<Result<>(std::uint64_t offset, MutableBytes out)>;
+// Gives the first `length` bytes to the outliner.
+Outcome<> read_into(Outliner& outliner, const Work& work, std::uint64_t length, const ReadAt& read);
+// Also keeps the outline in the state folder.
+Outcome<Outline> outline_file(const Work& work, FileReader& file);
+Outcome<JobOutput> hash_file(const Work& work);
+
+// download.cc
+Outcome<JobOutput> download_file(const Work& work);
+
+// batch.cc: small uploads and all changes without content. Returns a result for each job.
+std::vector<Outcome<>> run_batch(JobContext& context, Caller& caller, std::span<const Job> jobs);
+// The members that `put` and `instant` share.
+boost::json::object describe_write(const Job& job);
+int mode_of(const Job& job);
+
+// upload.cc: by reference, as a delta or whole, whichever sends least.
+Outcome<JobOutput> upload_file(const Work& work);
+// Tells the server to drop the parts, and forgets the upload unless the server is away.
+void abort_upload(JobContext& context, Caller& caller, const PendingUpload& upload);
+
+}  // namespace gabion::sync::remote
