@@ -1,0 +1,43 @@
+// LinuxFiles is the synced folder on Linux. It holds no descriptor of the folder between calls, so that its drive can be
+// unmounted. The methods that it adds belong to the engine's thread. It must outlive the readers and writers that it returns.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "client/sync/files.h"
+#include "client/sync/platform/rule_filter.h"
+#include "client/sync/platform/system_calls.h"
+#include "common/clock.h"
+
+namespace gabion::sync {
+
+struct FolderOptions {
+  std::string path;    // absolute
+  std::string id;      // what the marker must hold
+  std::string device;  // for the names of conflict copies
+};
+
+// The arguments of the caller's poll().
+struct FolderWait {
+  int descriptor = -1;  // for POLLIN; poll() skips a negative one
+  Duration limit{};
+};
+
+class LinuxFiles : public Files {
+ public:
+  // Does the work that is due: collects events, looks for late writes to replaced files, and purges old trash and downloads. Call
+  // it before each wait, also during a pause, and do not wait longer than it says.
+  virtual FolderWait tend() = 0;
+
+  // How many folders are read at intervals because the kernel's limit on inotify watches is reached.
+  virtual std::size_t polled_folders() const = 0;
+
+  // Fails if the folder is not there, or if one of the files exists but cannot be read. Cheap enough for every step.
+  virtual Result<IgnoreFiles> read_ignore_files() = 0;
+};
+
+// Does not touch the folder, which need not be there yet. `clock` and `calls` must outlive the result.
+std::unique_ptr<LinuxFiles> make_linux_files(FolderOptions options, const Clock& clock, SystemCalls& calls = real_system_calls());
+
+}  // namespace gabion::sync

@@ -1,0 +1,129 @@
+#include "client/sync/platform/rule_filter.h"
+
+#include <fmt/format.h>
+#include <iconv.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/encoding.h"
+#include "common/text.h"
+
+namespace gabion::sync {
+namespace {
+
+constexpr std::array kClutterPatterns{"~$*",    ".~lock.*#", "*.swp", ".DS_Store",       "Thumbs.db",
+                                      "*.part", "*~",        ".#*",   ".goutputstream-*"};
+
+std::optional<std::string> utf8_of_utf16(std::string bytes) {
+  iconv_t converter = ::iconv_open("UTF-8", "UTF-16");  // takes the byte order from the mark
+  if (reinterpret_cast<std::intptr_t>(converter) == -1) return std::nullopt;
+  std::string text(2 * bytes.size(), '\0');
+  char* in = bytes.data();
+  char* out = text.data();
+  std::size_t in_left = bytes.size();
+  std::size_t out_left = text.size();
+  ::iconv(converter, &in, &in_left, &out, &out_left);
+  ::iconv_close(converter);
+  if (in_left != 0) return std::nullopt;
+  text.resize(text.size() - out_left);
+  return text;
+}
+
+std::optional<std::string> text_of_ignore_file(std::string_view bytes) {
+  if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) return utf8_of_utf16(std::string(bytes));
+  if (bytes.starts_with("\xEF\xBB\xBF")) bytes.remove_prefix(3);
+  return std::string(bytes);
+}
+
+// Without its line end and the trailing spaces that no backslash protects.
+std::string_view trimmed_rule(std::string_view line) {
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  std::size_t end = 0;
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    if (line[at] == ' ') continue;
+    if (line[at] == '\\') ++at;
+    end = at + 1;
+  }
+  return line.substr(0, end);
+}
+
+}  // namespace
+
+RuleFilter::RuleFilter() { use(default_rules()); }
+
+std::vector<RuleFilter::Rule> RuleFilter::default_rules() {
+  std::vector<Rule> rules;
+  rules.reserve(kClutterPatterns.size() + 2);
+  for (const char* text : kClutterPatterns) rules.push_back({*Pattern::parse(text), Verdict::clutter});
+  // That of another synced folder inside this one. It is no clutter, as it holds a trash.
+  rules.push_back({*Pattern::parse(".gabion/"), Verdict::ignored});
+  rules.push_back({*Pattern::parse("/lost+found/"), Verdict::ignored});
+  return rules;
+}
+
+Result<> RuleFilter::append_rules(std::vector<Rule>& rules, std::string_view file, std::string_view bytes) {
+  const std::optional<std::string> text = text_of_ignore_file(bytes);
+  if (!text || text->find('\0') != std::string::npos) {
+    return Error(Errc::invalid, fmt::format("Cannot read {}: it is not a text file. Save it as UTF-8.", file));
+  }
+  std::size_t number = 0;
+  std::size_t count = 0;
+  for (const std::string_view line : split(*text, '\n')) {
+    ++number;
+    std::string_view rule = trimmed_rule(line);
+    if (rule.empty() || rule.starts_with('#')) continue;
+    // Such a rule would match none of the names that it was written for.
+    if (!is_valid_utf8(rule)) {
+      return Error(Errc::invalid, fmt::format("Cannot read {}: line {} is not UTF-8. Save it as UTF-8.", file, number));
+    }
+    if (++count > kIgnoreRulesMax) {
+      return Error(Errc::too_large, fmt::format("Cannot read {}: it has more than {} rules.", file, kIgnoreRulesMax));
+    }
+    const Verdict verdict = rule.starts_with('!') ? Verdict::included : Verdict::ignored;
+    if (verdict == Verdict::included) rule.remove_prefix(1);
+    if (std::optional<Pattern> pattern = Pattern::parse(rule)) rules.push_back({*std::move(pattern), verdict});
+  }
+  return {};
+}
+
+void RuleFilter::use(std::vector<Rule> rules) {
+  rules_ = std::move(rules);
+  for (std::size_t byte = 0; byte < by_last_byte_.size(); ++byte) {
+    std::vector<std::uint16_t>& candidates = by_last_byte_[byte];
+    candidates.clear();
+    for (std::size_t rule = rules_.size(); rule-- > 0;) {
+      if (rules_[rule].pattern.may_end_with(static_cast<unsigned char>(byte)))
+        candidates.push_back(static_cast<std::uint16_t>(rule));
+    }
+  }
+}
+
+Result<bool> RuleFilter::load(const IgnoreFiles& files) {
+  if (files == loaded_) return false;
+  std::vector<Rule> rules = default_rules();
+  TRY_OK(append_rules(rules, kSharedIgnoreFile, files.shared));
+  TRY_OK(append_rules(rules, kLocalIgnoreFile, files.local));
+  use(std::move(rules));
+  loaded_ = files;
+  return true;
+}
+
+void RuleFilter::set_exclusions(std::vector<std::string> paths) {
+  exclusions_ = std::move(paths);
+  std::ranges::sort(exclusions_);
+}
+
+Verdict RuleFilter::judge(std::string_view path, bool is_folder) const {
+  if (path.empty()) return Verdict::included;
+  if (std::binary_search(exclusions_.begin(), exclusions_.end(), path, std::less<>())) return Verdict::excluded;
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  for (const std::uint16_t index : by_last_byte_[static_cast<unsigned char>(path.back())]) {
+    const Rule& rule = rules_[index];
+    if (rule.pattern.matches(path, name, is_folder)) return rule.verdict;
+  }
+  return Verdict::included;
+}
+
+}  // namespace gabion::sync
