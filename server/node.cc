@@ -14,7 +14,8 @@
 #include "common/log.h"
 #include "common/text.h"
 #include "gateway/audit/refusals.h"
-#include "gateway/console/console.h"
+#include "gateway/console/content.h"
+#include "gateway/console/files.h"
 #include "gateway/disk/disk_handler.h"
 #include "gateway/http/server.h"
 #include "gateway/iam_api/query_api.h"
@@ -23,6 +24,7 @@
 #include "gateway/s3/s3_handler.h"
 #include "gateway/s3/web/website_pages.h"
 #include "metadata/level.h"
+#include "server/admin/admin_front.h"
 #include "server/admin/admin_handler.h"
 #include "server/admin/disk_call.h"
 #include "server/body_memory.h"
@@ -30,8 +32,10 @@
 #include "server/config/descriptors.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
+#include "server/disk_quotas.h"
 #include "server/guarded_key.h"
 #include "server/liveness.h"
+#include "server/node_console.h"
 #include "server/node_links.h"
 #include "server/node_reports.h"
 #include "server/node_swift.h"
@@ -52,17 +56,21 @@ constexpr std::size_t kDescriptorsPerDrive = 16;
 
 thread_local gateway::s3::Md5Lanes* t_md5_lanes = nullptr;
 
-// The S3 port, the admin port and the threads that serve them.
+// The ports for clients and operators, and the threads that serve them.
 class Front {
  public:
-  Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry);
+  Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry,
+        gateway::console::Bundle bundle);
   Result<void> start(const Certificates& certificates);
   void stop(Duration grace);
   std::uint16_t port() const { return port_; }  // 0: this node is no gateway
   std::uint16_t admin_port() const { return admin_port_; }
+  std::uint16_t web_port() const { return web_port_; }  // 0: there is none
 
  private:
+  Result<void> start_ports(const Certificates& certificates);
   Result<void> start_s3(gateway::http::ServerOptions options);
+  Result<void> open_console();
   Result<void> add_swift();
   void add_disks();
   std::function<bool(std::string_view host)> names_bucket() const;
@@ -77,10 +85,11 @@ class Front {
   Clock& clock_;
   Rng& rng_;
   MetricsRegistry& registry_;
+  const gateway::console::Bundle bundle_;
   std::atomic<bool> serving_{false};
   BodyMemory body_memory_;
   gateway::s3::Options s3_options_;
-  gateway::http::HttpMetrics http_metrics_, admin_metrics_, redirect_metrics_;
+  gateway::http::HttpMetrics http_metrics_, admin_metrics_, web_metrics_, redirect_metrics_;
   gateway::s3::S3Metrics s3_metrics_;
   std::vector<std::unique_ptr<gateway::s3::Md5Lanes>> lanes_;
   IoThreads& threads_;
@@ -89,7 +98,6 @@ class Front {
   gateway::iam::api::IdentityProviders providers_;
   std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
   const gateway::iam::api::Backend backend_;
-  gateway::console::Console console_;
   std::unique_ptr<NodeReports> reports_;
   gateway::objects::ChangeWatcher watcher_;
   std::unique_ptr<gateway::objects::Layer> layer_;
@@ -100,21 +108,27 @@ class Front {
   std::optional<NodeLinks> links_;
   std::optional<gateway::disk::DiskHandler> disk_api_;
   std::optional<NodeWebDav> webdav_;
+  std::optional<gateway::console::LinkAssets> link_assets_;
   std::optional<gateway::http::Router> router_;  // of the S3 port
+  std::optional<gateway::console::ContentFront> content_;
   AdminHandler admin_;
+  AdminFront console_admin_;  // unlike that of the admin port it knows sessions, and only the console reaches it
+  std::unique_ptr<NodeConsole> console_;
+  std::optional<gateway::http::Router> admin_router_;
   std::unique_ptr<RedirectHandler> redirect_;
-  std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, redirect_server_;
-  std::uint16_t port_ = 0, admin_port_ = 0, redirect_port_ = 0;
+  std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, web_server_, redirect_server_;
+  std::uint16_t port_ = 0, admin_port_ = 0, web_port_ = 0, redirect_port_ = 0;
 };
 
-Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry)
-    : config_(config), storage_(storage), clock_(clock), rng_(rng), registry_(registry),
+Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry,
+             gateway::console::Bundle bundle)
+    : config_(config), storage_(storage), clock_(clock), rng_(rng), registry_(registry), bundle_(bundle),
       body_memory_(storage.memory(), clock, std::chrono::seconds(config.memory_wait_seconds)), threads_(threads),
       sessions_(storage.secrets().master_key, storage.tenancy().directory(), rng), web_(clock), providers_(web_, clock),
       backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng},
-      console_(backend_, storage.metadata(), storage.audit()), watcher_(storage.metadata(), clock),
-      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), &console_,
-             [this] { return failure(); }) {
+      watcher_(storage.metadata(), clock),
+      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), [this] { return failure(); }),
+      console_admin_(storage.admin_api(), sessions_, config.region, clock, storage.audit()) {
   if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
   s3_options_.version_ids = storage.version_ids();
@@ -147,13 +161,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   companions.md5_lanes = [] { return t_md5_lanes; };
   layer_ = std::make_unique<gateway::objects::Layer>(s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng,
                                                      std::move(companions));
-  links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, names_bucket()}, registry);
+  links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, bundle, names_bucket()}, registry);
   storage.administer_disks(*layer_, links_->links());
-  // Nodes of the previous release would take the command for that of a flat bucket.
-  const auto create = home_disk_hook(*layer_);
-  console_.on_sign_in([this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
-    if (storage_.level() >= metadata::kLevelDisks) co_await create(exchange, std::move(user));
-  });
   const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
   s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
   gateway::s3::AuthConfig auth;
@@ -166,6 +175,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_metrics_.register_in(registry);
   http_metrics_.register_with(registry, "port=\"s3\"");
   admin_metrics_.register_with(registry, "port=\"admin\"");
+  if (!config.web_listen.empty()) web_metrics_.register_with(registry, "port=\"web\"");
   if (!config.tls_redirect_listen.empty()) redirect_metrics_.register_with(registry, "port=\"redirect\"");
 }
 
@@ -192,23 +202,51 @@ gateway::http::ServerOptions Front::options_of(HttpPort port, const net::ListenA
 }
 
 Result<void> Front::start(const Certificates& certificates) {
-  const std::shared_ptr<net::TlsContext>& tls = certificates.tls();
-  // Both addresses before either server, so that no mistake leaves one running.
-  TRY(const net::ListenAddress s3_address, listen_address(config_.listen));
-  TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
-  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of(HttpPort::s3, s3_address, tls)));
-  const gateway::http::ServerOptions admin_options = options_of(HttpPort::admin, admin_address, tls);
-  admin_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *admin_iam_, admin_options,
-                                                              admin_metrics_);
-  auto started = admin_server_->start();
-  if (started) admin_port_ = *started;
-  const Result<void> rest = started ? start_redirect(certificates) : started.error();
-  if (!rest) {
+  if (auto started = start_ports(certificates); !started) {
     stop(Duration::zero());
-    return rest;
+    return started;
   }
   if (refusals_) refusals_->start(threads_.executors().front());
   serving_ = true;
+  return {};
+}
+
+Result<void> Front::start_ports(const Certificates& certificates) {
+  using gateway::http::HttpServer;
+  const std::shared_ptr<net::TlsContext>& tls = certificates.tls();
+  TRY(const net::ListenAddress s3_address, listen_address(config_.listen));
+  TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
+  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of(HttpPort::s3, s3_address, tls)));
+  TRY_OK(open_console());
+  admin_router_.emplace(*admin_iam_).add(console_->for_admin_port());
+  admin_server_ = std::make_unique<HttpServer>(threads_.executors(), clock_, rng_, *admin_router_,
+                                               options_of(HttpPort::admin, admin_address, tls), admin_metrics_);
+  TRY(admin_port_, admin_server_->start());
+  if (!config_.web_listen.empty()) {
+    TRY(const net::ListenAddress web_address, listen_address(config_.web_listen));
+    web_server_ = std::make_unique<HttpServer>(threads_.executors(), clock_, rng_, console_->for_web_port(),
+                                               options_of(HttpPort::web, web_address, tls), web_metrics_);
+    TRY(web_port_, web_server_->start());
+  }
+  return start_redirect(certificates);
+}
+
+Result<void> Front::open_console() {
+  gateway::console::Console::Options options;
+  options.bundle = bundle_;
+  options.s3_location.port = port_;
+  options.s3_location.names_bucket = names_bucket();
+  options.s3 = port_ != 0 ? s3_.get() : nullptr;
+  options.disk = disk_api_ ? &*disk_api_ : nullptr;
+  options.iam = iam_.get();
+  options.admin = &console_admin_;
+  options.audit = storage_.audit();
+  // Nodes of the previous release would take the command for that of a flat bucket.
+  const auto create = home_disk_hook(*layer_);
+  options.on_sign_in = [this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
+    if (storage_.level() >= metadata::kLevelDisks) co_await create(exchange, std::move(user));
+  };
+  TRY(console_, NodeConsole::open({config_, backend_, web_, std::move(options), *admin_iam_}));
   return {};
 }
 
@@ -220,6 +258,7 @@ std::function<bool(std::string_view host)> Front::names_bucket() const {
 }
 
 void Front::add_disks() {
+  router_->add(link_assets_.emplace(bundle_, names_bucket()));
   links_->add_routes(*router_);
   if (config_.disk_api == "on") {
     gateway::disk::DiskHandler::Options options;
@@ -227,6 +266,7 @@ void Front::add_disks() {
     options.auth.max_skew = s3_options_.max_skew;
     options.names_bucket = names_bucket();
     options.level_reached = [this] { return storage_.level() >= metadata::kLevelDisks; };
+    options.quota_of = disk_quotas(storage_.tenancy().limiter());
     router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), std::move(options)));
     disk_api_->register_in(registry_);
   }
@@ -246,7 +286,8 @@ Result<void> Front::start_s3(gateway::http::ServerOptions options) {
   router_.emplace(*iam_);
   add_disks();
   if (config_.swift_api == "on") TRY_OK(add_swift());
-  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *router_, options, http_metrics_);
+  content_.emplace(*router_, sessions_, config_.region, clock_);
+  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *content_, options, http_metrics_);
   TRY(port_, s3_server_->start());
   reports_->start();
   watcher_.start(threads_.executors().front());
@@ -269,6 +310,7 @@ void Front::stop(Duration grace) {
   const Executor executor = threads_.executors().front();
   block_on(executor, watcher_.stop());
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
+  if (web_port_ != 0) block_on(executor, web_server_->stop(grace));
   block_on(executor, links_->stop());
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
@@ -325,8 +367,9 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
         field("open_file_limit", open_file_limit()), field("connections", connections));
   }
   LOG(info, "serve", "serving", field("endpoint", fmt::format("{}://{}", scheme, config.listen)), field("port", front.port()),
-      field("admin_port", front.admin_port()), field("class", erasure::to_string(storage.profile())),
-      field("drives", storage.drives_total()), field("version", GABION_VERSION));
+      field("admin_port", front.admin_port()), field("web_port", front.web_port()),
+      field("class", erasure::to_string(storage.profile())), field("drives", storage.drives_total()),
+      field("version", GABION_VERSION));
 }
 
 // Until the node serves, which may take as long as its cluster does not answer, it may end at any moment: what was acknowledged
@@ -360,7 +403,7 @@ void wait_for_stop(const std::function<void()>& reload) {
 
 }  // namespace
 
-int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
+int run_node(const Config& config, std::function<Result<Loaded>()> reload, gateway::console::Bundle bundle) {
   end_at_once_when_told();
   apply_log_settings(config);
   if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
@@ -380,7 +423,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload) {
   notify_status("opening the drives and waiting for a metadata quorum");
   auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry);
   if (!storage) return refuse(storage.error());
-  Front front(config, **storage, threads, clock, rng, registry);
+  Front front(config, **storage, threads, clock, rng, registry, bundle);
   (*storage)->start();
   if (auto started = front.start(certificates); !started) {
     (*storage)->stop();

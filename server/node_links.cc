@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "gateway/console/files.h"
 #include "gateway/iam/passwords.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/handler.h"
@@ -17,10 +18,12 @@
 namespace gabion::serve {
 namespace {
 
-gateway::links::Settings link_settings(const Config& config, const Storage& storage) {
+gateway::links::Settings link_settings(const Config& config, const Storage& storage, gateway::console::Bundle bundle) {
   gateway::links::Settings out;
   out.enabled = config.disk_links == "on";
   out.url = config.disk_url.substr(0, config.disk_url.find_last_not_of('/') + 1);
+  out.page = gateway::console::link_page(bundle);
+  out.page_policy = gateway::console::page_policy("'self'");
   out.level_reached = [&storage] { return storage.level() >= metadata::kLevelDisks; };
   return out;
 }
@@ -33,7 +36,9 @@ struct NodeLinks::Parts {
         store(books, needs.clock, needs.rng),
         passwords(codes_thread.executor(), needs.clock, needs.rng),
         codes(passwords, store, needs.clock),
-        service{needs.layer, needs.storage.tenancy().directory(), store, codes, zips, link_settings(needs.config, needs.storage)},
+        service{needs.layer, needs.storage.tenancy().directory(),
+                store,       codes,
+                zips,        link_settings(needs.config, needs.storage, needs.bundle)},
         links(service),
         handler(service, std::move(needs.names_bucket)),
         sweeper(store, needs.storage.metadata(), needs.clock) {}

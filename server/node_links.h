@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/metrics.h"
+#include "gateway/console/bundle.h"
 #include "gateway/http/router.h"
 #include "gateway/links/links.h"
 #include "gateway/objects/layer.h"
@@ -24,6 +25,7 @@ class NodeLinks {
     const gateway::objects::Layer& layer;
     Clock& clock;
     Rng& rng;
+    gateway::console::Bundle bundle;
     std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
   };
   NodeLinks(Needs needs, MetricsRegistry& registry);

@@ -3,7 +3,7 @@ add_subdirectory(admin)
 add_subdirectory(bench)
 
 add_executable(gabion main.cc)
-target_link_libraries(gabion PRIVATE admin serve bench CLI11::CLI11)
+target_link_libraries(gabion PRIVATE admin serve bench web_bundle CLI11::CLI11)
 if(GABION_JEMALLOC)
   target_sources(gabion PRIVATE jemalloc.cc)
   target_link_libraries(gabion PRIVATE ${gabion_jemalloc})

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 
+#include "gateway/console/bundle.h"
 #include "server/config/config.h"
 #include "server/node.h"
 #include "tools/admin/admin.h"
@@ -55,7 +56,7 @@ int serve(ConfigFlags& flags) {
     return kExitUsage;
   }
   // SIGHUP reads the file and the environment again for the settings that may change while running.
-  return gabion::serve::run_node(loaded->config, [&flags] { return flags.load(); });
+  return gabion::serve::run_node(loaded->config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
 }
 
 int show_config(ConfigFlags& flags) {

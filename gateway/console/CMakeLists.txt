@@ -1,3 +1,3 @@
-# console: a small site for the people of a tenant.
+# console: the server's side of the web application in web/.
 gabion_component(gateway_console
-  LINK common gateway_http gateway_iam gateway_iam_api gateway_policy gateway_usage metadata_records)
+  LINK common gateway_aws gateway_http gateway_iam gateway_iam_api gateway_links gateway_policy Boost::json)

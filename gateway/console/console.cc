@@ -3,340 +3,309 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
+#include <optional>
 
-#include "common/crypto/digest.h"
-#include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/console/browser.h"
+#include "gateway/console/content.h"
+#include "gateway/console/files.h"
+#include "gateway/console/inert_exchange.h"
+#include "gateway/console/relay.h"
+#include "gateway/console/rights.h"
 #include "gateway/http/parsed_body.h"
-#include "gateway/iam_api/authorize.h"
-#include "gateway/iam_api/facts.h"
-#include "gateway/iam_api/parameters.h"
 
 namespace gabion::gateway::console {
 namespace {
 
-constexpr std::string_view kCookie = "gabion_console=";
-constexpr std::size_t kFormMax = 16 * KiB;
-constexpr std::size_t kBucketsShown = 1000;
-constexpr WallMicros kStockKept = 10'000'000;
+constexpr std::string_view kHome = "/console/";
+constexpr std::string_view kApi = "/console/api/";
+constexpr std::size_t kAnonymousBodyMax = 16 * KiB, kBodyMax = 16 * MiB, kPresignBodyMax = 1 * MiB;
 
-constexpr std::string_view kPolicy =
-    "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; frame-ancestors 'none'; base-uri 'none'";
-
-std::string_view cookie_in(const http::RequestHead& head) {
-  for (const std::string_view part : split(head.get("cookie"), ';')) {
-    if (trim(part).starts_with(kCookie)) return trim(part).substr(kCookie.size());
-  }
-  return {};
+task<Outcome<std::string>> read_whole_body(http::Exchange& exchange, std::size_t limit) {
+  auto body = co_await http::read_parsed_body(exchange, limit);
+  if (body) co_return *std::move(body);
+  if (body.error().code != Errc::too_large) co_return s3::to_s3(body.error());
+  co_return Failure(s3::kMaxMessageLengthExceeded, fmt::format("The body is longer than {}.", format_size(limit)));
 }
 
-// Whether a page of ours sent the form, as far as the browser says. Old ones say nothing, but keep the cookie to themselves.
-bool is_from_here(const http::RequestHead& head) {
-  if (const std::string* site = head.find("sec-fetch-site")) return *site == "same-origin" || *site == "none";
-  const std::string* const origin = head.find("origin");
-  return origin == nullptr || origin->ends_with(std::string("://").append(head.get("host")));
+task<Outcome<json::object>> read_json_body(http::Exchange& exchange, std::size_t limit) {
+  CO_TRY(const std::string text, co_await read_whole_body(exchange, limit));
+  auto object = parse_json_object(text);
+  if (!object) co_return Failure(s3::kInvalidArgument, "The body must be a JSON object.");
+  co_return *std::move(object);
 }
 
-std::string form_key_of(const Visitor& visitor) {
-  return hex_encode(as_bytes(hmac_sha256(visitor.secret, "gabion console form")).first(16));
-}
-
-Answer go_to(std::string location) {
-  Answer out(303);
-  out.location = std::move(location);
+json::object error_json(const Failure& failure) {
+  json::object described, out;
+  described["code"] = failure.code->name;
+  described["message"] = failure.message;
+  out["error"] = std::move(described);
   return out;
 }
 
-std::string_view code_of(Errc error) { return error == Errc::exhausted ? "SlowDown" : "AccessDenied"; }
+OpenId::Flow openid_flow(const http::RequestHead& head, const json::object& body) {
+  return {text_in(body, "openid_secret"), origin_of(head).append(kHome)};
+}
+
+Failure too_many_sign_ins() { return {s3::kSlowDown, std::string(iam::api::SignInAttempt::kTooMany)}; }
 
 }  // namespace
 
 struct Console::Visit {
-  explicit Visit(http::Exchange& e) : exchange(e), head(e.head()), path(head.path()) {}
+  explicit Visit(http::Exchange& e) : exchange(e), head(e.head()), route(head.path().substr(kApi.size())) {}
+  bool is(std::string_view method, std::string_view name) const { return head.method == method && route == name; }
+  bool changes_session() const { return is("POST", "session") || is("DELETE", "session") || is("POST", "password"); }
+
   http::Exchange& exchange;
   const http::RequestHead& head;
-  const std::string_view path;
+  const std::string_view route;
+  std::optional<http::Address> s3_port;
   std::optional<Visitor> visitor;
-  iam::api::Parameters form;
-  std::string claimed;  // who wants to sign in, if there is such a user
-
-  Frame frame() const {
-    Frame out;
-    out.tenant = visitor->identity->tenant;
-    out.user = visitor->identity->name;
-    out.form_key = form_key_of(*visitor);
-    return out;
-  }
-  bool changes_something() const { return head.method == "POST"; }
+  enum class Change : std::uint8_t { none, began, ended } change = Change::none;  // of the session
+  std::string claimed;                                                            // "tenant/user" of a sign-in, if that exists
 };
 
-task<void> Console::handle(http::Exchange& exchange) {
-  Visit visit(exchange);
-  const bool is_style = visit.path == "/console/style.css";
-  Answer answered;
-  if (is_style) answered.body = style_sheet();
-  else answered = co_await answer(visit);
-  if (!is_style && !co_await record(visit, answered)) {
-    answered = Answer(503, message_page("Not recorded",
-                                        "The request may have been executed, but could not be recorded in the audit log."));
-  }
-  exchange.set_header("Content-Type", is_style ? "text/css; charset=utf-8" : "text/html; charset=utf-8");
-  exchange.set_header("Content-Security-Policy", kPolicy);
-  exchange.set_header("X-Content-Type-Options", "nosniff");
-  exchange.set_header("X-Frame-Options", "DENY");
-  exchange.set_header("Referrer-Policy", "same-origin");
-  exchange.set_header("Cross-Origin-Opener-Policy", "same-origin");
-  exchange.set_header("Cache-Control", is_style ? "max-age=3600" : "no-store");
-  if (!answered.location.empty()) exchange.set_header("Location", answered.location);
-  if (answered.cookie) {
-    const std::string_view end = answered.cookie->empty() ? "; Max-Age=0" : "";
-    exchange.set_header("Set-Cookie", fmt::format("{}{}; Path=/console; Secure; HttpOnly; SameSite=Strict{}", kCookie,
-                                                  *answered.cookie, end));
-  }
-  co_await exchange.respond(answered.status, std::move(answered.body));
+http::Route::Match Console::match(const http::RequestHead& head) const {
+  const bool is_root = head.target == "/" && (head.method == "GET" || head.method == "HEAD");
+  return is_root || head.path() == "/console" || head.target.starts_with(kHome) ? Match::yes : Match::no;
 }
 
-task<Answer> Console::answer(Visit& visit) {
-  if (!iam::api::may_carry_password(visit.head)) {
-    co_return Answer(403, message_page("HTTPS required",
-                                       "The console is available only over HTTPS, or from the server itself."),
-                     "AccessDenied");
+task<void> Console::handle(http::Exchange& exchange) {
+  return exchange.head().target.starts_with(kApi) ? serve_api(exchange) : serve_file(exchange);
+}
+
+task<void> Console::serve_file(http::Exchange& exchange) const {
+  const std::string_view path = exchange.head().path();
+  if (path == "/" || path == "/console") {
+    exchange.set_header("Location", kHome);
+    co_await exchange.respond(302, {});
+    co_return;
   }
-  if (!backend_.sessions.current() && !co_await backend_.sessions.catch_up(visit.exchange.context())) {
-    co_return Answer(503, message_page("Service unavailable", "Account data is temporarily unavailable. Please try again."),
-                     "ServiceUnavailable");
+  std::string policy = page_policy("'self'");
+  if (const auto s3_port = options_.s3_location.find(exchange.head())) policy = page_policy(policy_source(*s3_port));
+  const std::string_view file = path == kHome ? "index.html" : path.starts_with(kHome) ? path.substr(kHome.size()) : "";
+  co_await send_file(exchange, options_.bundle, file, std::move(policy));
+}
+
+task<void> Console::serve_api(http::Exchange& exchange) {
+  Visit visit(exchange);
+  InertExchange::protect(exchange, "no-store");
+  Outcome<json::object> result = co_await answer(visit);
+  if (exchange.responded()) co_return;
+  const s3::ErrorCode* const failure = result ? nullptr : result.error().code;
+  const bool is_recorded = co_await record(visit, failure);
+  if (!is_recorded) {
+    result = Failure(s3::kServiceUnavailable, "The request may have been executed, but could not be recorded in the audit log.");
   }
-  if (auto found = sign_in_.find(cookie_in(visit.head))) {
+  if (visit.change == Visit::Change::ended) exchange.set_header("Set-Cookie", set_cookie(visit.head, ""));
+  if (visit.change == Visit::Change::began && result) {
+    exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie()));
+    (*result)["key"] = visit.visitor->key();
+  }
+  exchange.set_header("Content-Type", "application/json");
+  std::string body = result ? json::serialize(*result) : json::serialize(error_json(result.error()));
+  co_await exchange.respond(result ? 200 : result.error().code->status, std::move(body));
+}
+
+task<Outcome<>> Console::admit(Visit& visit) const {
+  if (!is_from_console(visit.head)) co_return Failure(kCrossSiteRequest);
+  if (options_.s3 != nullptr) {
+    CO_TRY(visit.s3_port, options_.s3_location.find(visit.head));
+  }
+  if (!options_.plain_http && !iam::api::may_carry_password(visit.head)) {
+    co_return visit.is("GET", "session") ? Outcome<>() : Failure(kTlsRequired);  // that response tells the page why
+  }
+  if (!backend_.sessions.current()) {
+    const auto caught_up = co_await backend_.sessions.catch_up(visit.exchange.context());
+    if (!caught_up) co_return account_failure(Error(Errc::unavailable, caught_up.error().message));
+  }
+  for (const std::string_view cookie : session_cookies(visit.head)) {
+    auto found = sign_in_.find(cookie, visit.head.get(kKeyHeader));
+    if (!found) continue;
     visit.visitor = *std::move(found);
     visit.exchange.set_tenant(visit.visitor->identity->tenant);
+    break;
   }
-  if (visit.head.method == "POST") co_return co_await answer_form(visit);
-  if (visit.head.method != "GET" && visit.head.method != "HEAD") {
-    co_return Answer(405, message_page("Method not allowed",
-                                       "The console accepts only page requests and form submissions."), "MethodNotAllowed");
+  const bool cannot_record = options_.audit != nullptr && options_.audit->is_strict() && !options_.audit->works();
+  if (visit.changes_session() && cannot_record) {
+    co_return Failure(s3::kServiceUnavailable, "The audit log of this server cannot be written.");
   }
-  if (visit.path == "/console/password" && visit.visitor) {
-    co_return Answer(200, password_page(visit.frame(), visit.visitor->must_change_password, {}));
-  }
-  if (visit.path != "/console") co_return go_to("/console");
-  if (!visit.visitor) co_return Answer(200, sign_in_page(iam::kDefaultTenant, {}, {}));
-  if (visit.visitor->must_change_password) co_return go_to("/console/password");
-  co_return co_await overview(visit);
+  co_return Outcome<>();
 }
 
-task<Answer> Console::answer_form(Visit& visit) {
-  const auto body = co_await http::read_parsed_body(visit.exchange, kFormMax);
-  if (!body && body.error().code == Errc::exhausted) {
-    co_return Answer(503, message_page("Server busy", "The server is overloaded. Please try again."), "SlowDown");
+task<Outcome<json::object>> Console::answer(Visit& visit) const {
+  CO_CHECK(co_await admit(visit));
+  if (visit.is("GET", "session")) co_return state(visit);
+  if (visit.is("DELETE", "session")) {
+    CO_CHECK(co_await leave(visit));
+    co_return state(visit);
   }
-  auto form = body ? iam::api::Parameters::parse(*body) : body.error();
-  const bool is_ours = form && is_from_here(visit.head) &&
-                       (!visit.visitor || visit.path == "/console/sign-in" ||
-                        equal_in_constant_time(form->get("key"), form_key_of(*visit.visitor)));
-  if (!is_ours) {
-    co_return Answer(403, message_page("Form rejected", "This form has expired or did not come from the console."),
-                     "AccessDenied");
+  if (visit.is("POST", "session")) {
+    CO_TRY(json::object body, co_await read_json_body(visit.exchange, kAnonymousBodyMax));
+    CO_CHECK(co_await enter(visit, std::move(body)));
+    co_return state(visit);
   }
-  if (audit_ != nullptr && audit_->is_strict() && !audit_->works()) {
-    co_return Answer(503, message_page("Service unavailable",
-                                       "The audit log of this server cannot be written."), "ServiceUnavailable");
+  if (visit.is("POST", "openid") && options_.openid != nullptr) {
+    CO_TRY(const json::object body, co_await read_json_body(visit.exchange, kAnonymousBodyMax));
+    const iam::api::SignInAttempt attempt(backend_, visit.head.peer);
+    if (attempt.is_over_limit()) co_return too_many_sign_ins();
+    OpenId::Flow flow = openid_flow(visit.head, body);
+    co_return co_await options_.openid->begin(std::move(flow));
   }
-  visit.form = *std::move(form);
-  if (visit.path == "/console/sign-in") co_return co_await enter(visit);
-  if (visit.path == "/console/password" && visit.visitor) co_return co_await change_password(visit);
-  if (visit.path == "/console/sign-out") co_return co_await leave(visit);
-  co_return go_to("/console");
+  if (!visit.visitor) co_return Failure(kNotSignedIn);
+  if (visit.is("POST", "password")) {
+    CO_TRY(json::object body, co_await read_json_body(visit.exchange, kAnonymousBodyMax));
+    CO_CHECK(co_await change_password(visit, std::move(body)));
+    co_return state(visit);
+  }
+  if (visit.visitor->must_change_password) co_return Failure(kPasswordChangeRequired);
+  if (visit.is("POST", "presign") && visit.s3_port) {
+    CO_TRY(const json::object body, co_await read_json_body(visit.exchange, kPresignBodyMax));
+    const Signer signer(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());
+    co_return presign_all(body, signer, *visit.s3_port, origin_of(visit.head));
+  }
+  CO_CHECK(co_await pass_on(visit));
+  co_return json::object();
 }
 
-task<Answer> Console::leave(const Visit& visit) {
-  Answer out = go_to("/console");
-  if (visit.visitor && !co_await sign_in_.leave(visit.exchange.context(), visit.visitor->identity)) {
-    out = Answer(503, message_page("Signed out of this browser only",
-                                   "To end your other sessions, please sign in and out again."),
-                 "ServiceUnavailable");
+task<Outcome<>> Console::pass_on(Visit& visit) const {
+  struct Api {
+    std::string_view route, prefix;
+    http::Handler* handler;
+  };
+  const Api apis[] = {
+      {"s3/", "/", options_.s3}, {"disk/", "/_disk/v1/", options_.disk}, {"admin/", "/admin/v1/", options_.admin}};
+  const bool is_iam = visit.is("POST", "iam") && visit.head.get("content-type").starts_with("application/x-www-form-urlencoded");
+  http::Handler* handler = is_iam ? options_.iam : nullptr;
+  std::string target = "/";
+  for (const Api& api : apis) {
+    if (!visit.route.starts_with(api.route)) continue;
+    handler = api.handler;
+    target = fmt::format("{}{}", api.prefix, visit.head.target.substr(kApi.size() + api.route.size()));
   }
-  out.cookie = "";
-  co_return out;
+  if (handler == nullptr) co_return Failure(kNoSuchRoute);
+  if (handler == options_.s3 && reads_content(visit.head.method, target)) {
+    co_return Failure(s3::kInvalidRequest, "The content of an object is served only by the S3 port. Use a presigned URL.");
+  }
+  CO_TRY(std::string body, co_await read_whole_body(visit.exchange, kBodyMax));
+  const Signer signer(*visit.visitor, options_.region, is_iam ? iam::Service::iam : iam::Service::s3, backend_.clock.wall());
+  // The URLs in responses, such as those of share links, lead to the S3 port.
+  Relay to{*handler, signer, visit.s3_port ? visit.s3_port->authority : std::string(visit.head.get("host")), std::move(target)};
+  co_return co_await relay(visit.exchange, std::move(to), std::move(body));
 }
 
-task<Answer> Console::enter(Visit& visit) {
-  SignInForm form;
-  form.tenant = visit.form.get("tenant");
-  form.user = visit.form.get("user");
-  form.password = visit.form.get("password");
-  form.code = visit.form.get("code");
-  visit.visitor.reset();
+task<Outcome<Visitor>> Console::authenticate(Visit& visit, json::object body) const {
+  const Context ctx = visit.exchange.context();
+  iam::api::SignInForm form;
+  form.tenant = text_in(body, "tenant");
+  form.user = text_in(body, "user");
+  form.password = text_in(body, "password");
+  form.code = text_in(body, "code");
   form.tidy();
+  if (form.tenant.empty()) form.tenant = iam::kDefaultTenant;
   visit.claimed = iam::api::claimed_user(backend_, form);
   const iam::api::SignInAttempt attempt(backend_, visit.head.peer);
-  if (attempt.is_over_limit()) {
-    co_return Answer(503, sign_in_page(form.tenant, form.user, iam::api::SignInAttempt::kTooMany), "SlowDown");
+  if (attempt.is_over_limit()) co_return too_many_sign_ins();
+
+  // The sign-in page has one form, in which a root's access key takes the place of the name.
+  const bool names_key = visit.claimed.empty() && backend_.directory.find(form.user, {}).has_value();
+  Result<Visitor> visitor;
+  if (names_key || body.contains("access_key")) {
+    std::string access_key(trim(text_in(body, names_key ? "user" : "access_key")));
+    std::string secret_key(trim(text_in(body, names_key ? "password" : "secret_key")));
+    visitor = co_await sign_in_.with_root_key(ctx, std::move(access_key), std::move(secret_key));
+  } else if (body.contains("openid_code") && options_.openid != nullptr) {
+    OpenId::Flow flow = openid_flow(visit.head, body);
+    std::string code = text_in(body, "openid_code");
+    CO_TRY(form.user, co_await options_.openid->finish(std::move(flow), std::move(code)));
+    form.tenant = options_.openid->settings().tenant;
+    visit.claimed = form.tenant + "/" + form.user;
+    visitor = co_await sign_in_.as_vouched_user(ctx, form.tenant, form.user);
+  } else {
+    visitor = co_await sign_in_.with_password(ctx, std::move(form));
   }
-  const auto session = co_await sign_in_.enter(visit.exchange.context(), form);
-  if (!session) {
-    const Errc error = session.error().code;
-    const bool is_theirs = error == Errc::denied || error == Errc::exhausted;
-    const std::string why = is_theirs ? session.error().message : "The request failed. Please try again.";
-    co_return Answer(is_theirs ? 403 : 503, sign_in_page(form.tenant, form.user, why), code_of(error));
+  if (visitor) co_return *std::move(visitor);
+  const bool is_unexplained = visitor.error().message == iam::api::sign_in_failed().message;
+  co_return is_unexplained ? Failure(kSignInFailed, visitor.error().message) : account_failure(visitor.error());
+}
+
+task<Outcome<>> Console::enter(Visit& visit, json::object body) const {
+  visit.visitor.reset();
+  CO_TRY(visit.visitor, co_await authenticate(visit, std::move(body)));
+  visit.change = Visit::Change::began;
+  if (options_.on_sign_in) co_await options_.on_sign_in(visit.exchange, visit.visitor->identity);
+  co_return Outcome<>();
+}
+
+task<Outcome<>> Console::leave(Visit& visit) const {
+  visit.change = Visit::Change::ended;
+  if (!visit.visitor) co_return Outcome<>();
+  const auto left = co_await sign_in_.leave(visit.exchange.context(), visit.visitor->identity);
+  if (left) co_return Outcome<>();
+  co_return Failure(s3::kServiceUnavailable, "Only this browser was signed out. To end all sessions, sign in and out again.");
+}
+
+task<Outcome<>> Console::change_password(Visit& visit, json::object body) const {
+  if (!may_change_password(backend_, visit.head, *visit.visitor)) {
+    co_return Failure(s3::kAccessDenied, "You may not change your password.");
   }
-  if (auto found = sign_in_.find(*session)) visit.visitor = *std::move(found);
-  if (visit.visitor && signed_in_) co_await signed_in_(visit.exchange, visit.visitor->identity);
-  Answer out = go_to("/console");
-  out.cookie = *session;
-  co_return out;
+  const iam::Actor actor(visit.visitor->identity);
+  std::string old_one = text_in(body, "old_password"), new_one = text_in(body, "new_password");
+  const auto changed =
+      co_await backend_.accounts.change_password(visit.exchange.context(), actor, std::move(old_one), std::move(new_one));
+  if (!changed) co_return account_failure(changed.error());
+  auto renewed = sign_in_.renew(*visit.visitor);
+  visit.change = renewed ? Visit::Change::began : Visit::Change::ended;
+  if (renewed) visit.visitor = *std::move(renewed);
+  co_return Outcome<>();
 }
 
-task<Answer> Console::change_password(Visit& visit) {
-  const bool must = visit.visitor->must_change_password;
-  const auto refuse = [&](std::string_view why, std::string_view error) {
-    return Answer(403, password_page(visit.frame(), must, why), error);
-  };
-  const std::string user = visit.visitor->identity->principals.front();
-  const iam::TenantPtr tenant = backend_.directory.tenant(visit.visitor->identity->tenant);
-  const auto decision = decide(visit, "iam:ChangePassword", user);
-  const bool is_free_to_all = tenant && tenant->data().tenant.password_policy().users_may_change();
-  const bool allowed = must || decision == policy::Decision::allowed ||
-                       (is_free_to_all && decision == policy::Decision::no_identity_policy);
-  if (!allowed) co_return refuse("You may not change your password.", "AccessDenied");
-  if (visit.form.get("new") != visit.form.get("again")) co_return refuse("The new passwords do not match.", "ValidationError");
-  const auto changed = co_await backend_.accounts.change_password(visit.exchange.context(), iam::Actor(visit.visitor->identity),
-                                                                  visit.form.get("old"), visit.form.get("new"));
-  if (!changed) co_return refuse(changed.error().message, code_of(changed.error().code));
-  Answer out = go_to("/console");
-  const auto renewed = sign_in_.renew(*visit.visitor);
-  out.cookie = renewed ? *renewed : std::string();
-  co_return out;
+json::object Console::state(const Visit& visit) const {
+  const bool is_secure = iam::api::may_carry_password(visit.head);
+  json::object server;
+  server["version"] = visit.visitor ? options_.version : "";
+  server["region"] = options_.region;
+  server["s3_url"] = visit.s3_port ? fmt::format("{}://{}", visit.s3_port->scheme, visit.s3_port->authority) : "";
+  server["disks"] = options_.disk != nullptr;
+  server["links"] = options_.links;
+  server["sign_in"] = is_secure || options_.plain_http;
+  server["insecure"] = !is_secure;
+  if (options_.openid != nullptr) server["openid"] = options_.openid->settings().name;
+  json::object out;
+  out["server"] = std::move(server);
+  out["session"] = nullptr;
+  if (visit.visitor && visit.change != Visit::Change::ended)
+    out["session"] = describe_session(backend_, visit.head, *visit.visitor);
+  return out;
 }
 
-// --- What a visitor sees ---
-
-policy::Decision Console::decide(const Visit& visit, std::string_view action, const std::string& resource,
-                                 const policy::Policy* of_resource) const {
-  const iam::Identity& who = *visit.visitor->identity;
-  const iam::api::RequestFacts facts(visit.head, &who, visit.visitor->access_key, backend_.clock.wall());
-  const policy::Caller caller = iam::api::caller_of(who);
-  const policy::Question question{action, resource, caller, facts};
-  return policy::decide(question, iam::api::rights_of(who), of_resource, policy::Side::own_account);
-}
-
-bool Console::may(const Visit& visit, std::string_view action, const std::string& resource) const {
-  return decide(visit, action, resource) == policy::Decision::allowed;
-}
-
-task<bool> Console::may_list(const Visit& visit, const metadata::Bucket& bucket, std::string resource) {
-  const auto is_policy = [](const metadata::Document& document) { return document.kind() == metadata::DOCUMENT_POLICY; };
-  iam::PolicyPtr its_policy;
-  if (std::any_of(bucket.documents().begin(), bucket.documents().end(), is_policy)) {
-    const auto document = co_await metadata_.document(visit.exchange.context(), bucket.id(), metadata::DOCUMENT_POLICY);
-    if (!document) co_return false;
-    const auto parsed = policy::parse(document->content(), policy::Kind::resource);
-    if (!parsed) co_return false;
-    its_policy = *parsed;
-  }
-  co_return decide(visit, "s3:ListBucket", resource, its_policy.get()) == policy::Decision::allowed;
-}
-
-task<std::shared_ptr<const usage::StockPage>> Console::stock(Context ctx) {
-  const WallMicros now = backend_.clock.wall();
-  {
-    const std::lock_guard lock(mutex_);
-    if (stock_ && now - stock_->time_us() < kStockKept) co_return stock_;
-  }
-  auto taken = co_await usage::take_stock(metadata_, ctx, now);
-  if (!taken) co_return nullptr;
-  auto page = std::make_shared<const usage::StockPage>(*std::move(taken));
-  const std::lock_guard lock(mutex_);
-  stock_ = page;
-  co_return page;
-}
-
-task<void> Console::add_buckets(const Visit& visit, Overview& page) {
-  if (!may(visit, "s3:ListAllMyBuckets", "arn:aws:s3:::*")) co_return;
-  metadata::OwnedBucketsRequest owned;
-  owned.owner = visit.visitor->identity->tenant;
-  owned.limit = kBucketsShown + 1;
-  const auto buckets = co_await metadata_.owned_buckets(visit.exchange.context(), std::move(owned));
-  if (!buckets) co_return;
-  const auto stored = co_await stock(visit.exchange.context());
-  std::map<metadata::BucketId, const usage::StoredBucket*> known;
-  if (stored) {
-    for (const auto& bucket : stored->buckets()) known.emplace(bucket.bucket(), &bucket);
-  }
-  page.buckets.emplace();
-  for (const metadata::Bucket& bucket : *buckets) {
-    page.more_buckets = page.buckets->size() == kBucketsShown;
-    if (page.more_buckets) break;
-    BucketRow& row = page.buckets->emplace_back();
-    row.name = bucket.name().substr(bucket.name().find(':') + 1);  // without the tenant's
-    row.created = bucket.created_us();
-    const bool is_shown = co_await may_list(visit, bucket, "arn:aws:s3:::" + row.name);
-    if (!stored || !is_shown) continue;
-    row.bytes = row.objects = 0;
-    const auto found = known.find(bucket.id());
-    if (found == known.end()) continue;
-    for (const auto& in_class : found->second->classes()) {
-      *row.bytes += in_class.bytes();
-      *row.objects += in_class.objects();
-    }
-  }
-}
-
-void Console::add_keys(const Visit& visit, Overview& page) const {
-  const iam::Identity& who = *visit.visitor->identity;
-  if (!may(visit, "iam:ListAccessKeys", who.principals.front())) return;
-  const iam::TenantPtr tenant = backend_.directory.tenant(who.tenant);
-  const iam::User* const user = tenant ? tenant->user(who.id) : nullptr;
-  if (user == nullptr) return;
-  page.keys.emplace();
-  for (const iam::AccessKey& key : user->keys()) {
-    KeyRow& row = page.keys->emplace_back();
-    row.id = key.id();
-    row.description = key.description();
-    row.enabled = !key.inactive();
-    row.created = key.created_us();
-    row.used = backend_.directory.last_use(key.id()).us;
-  }
-}
-
-task<Answer> Console::overview(const Visit& visit) {
-  Overview page;
-  page.arn = visit.visitor->identity->arn;
-  page.second_factor = visit.visitor->identity->mfa_us.has_value();
-  page.now = backend_.clock.wall();
-  page.until = visit.visitor->until;
-  co_await add_buckets(visit, page);
-  add_keys(visit, page);
-  co_return Answer(200, overview_page(visit.frame(), page));
-}
-
-// False when the answer must not be given, as its record is not durable.
-task<bool> Console::record(const Visit& visit, const Answer& answer) {
-  const bool is_stranger = !visit.visitor && answer.error.empty();  // who gets nothing but the form
-  if (audit_ == nullptr || is_stranger) co_return true;
+// The APIs record the requests that are passed on to them, and the uses of presigned URLs.
+task<bool> Console::record(const Visit& visit, const s3::ErrorCode* failure) const {
+  if (options_.audit == nullptr || (failure == nullptr && !(visit.changes_session() && visit.visitor))) co_return true;
   audit::Event event;
   event.type = "console";
   event.request_id = visit.exchange.request_id();
   event.source = visit.head.peer;
+  event.tenant = std::string_view(visit.claimed).substr(0, visit.claimed.find('/'));
   if (visit.visitor) {
     event.tenant = visit.visitor->identity->tenant;
     event.principal = visit.visitor->identity->arn;
-    event.access_key = visit.visitor->access_key;
+    event.access_key = visit.visitor->claims.access_key();
   }
   event.operation = visit.head.method;
-  event.path = visit.path;
+  event.path = visit.head.path();
   event.detail = visit.claimed;
-  if (!visit.claimed.empty()) event.tenant = std::string_view(visit.claimed).substr(0, visit.claimed.find('/'));
-  event.status = answer.status;
-  event.error = answer.error;
+  if (visit.visitor && visit.visitor->claims.proof() == iam::api::SessionClaims::KEY)
+    event.detail = visit.visitor->claims.parent_key();
+  event.status = failure != nullptr ? failure->status : 200;
+  if (failure != nullptr) event.error = failure->name;
   event.user_agent = visit.head.get("user-agent");
   event.bytes_in = visit.exchange.bytes_in();
-  event.bytes_out = answer.body.size();
-  if (audit_->is_strict() && visit.changes_something() && answer.status < 400) {
-    const auto kept = co_await audit_->record_durably(std::span(&event, 1));
+  if (options_.audit->is_strict() && failure == nullptr) {
+    const auto kept = co_await options_.audit->record_durably(std::span(&event, 1));
     co_return kept.has_value();
   }
-  audit_->record(event);
+  options_.audit->record(event);
   co_return true;
 }
 

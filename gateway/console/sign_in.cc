@@ -1,71 +1,121 @@
 #include "gateway/console/sign_in.h"
 
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "gateway/iam_api/sign_outs.h"
+
 namespace gabion::gateway::console {
 namespace {
 
-constexpr WallMicros kSecond = 1'000'000;
-constexpr WallMicros kSessionTime = 12 * 3600 * kSecond;
-constexpr char kBetween = '.';  // the access key and the token, neither of which has one
+using iam::api::SessionClaims;
+using iam::api::sign_in_failed;
+
+constexpr WallMicros kSessionTime = WallMicros{12} * 3600 * 1'000'000;
+
+std::string derived_from(const SessionClaims& claims, std::string_view purpose) {
+  return hex_encode(as_bytes(hmac_sha256(claims.secret_key(), purpose)).first(16));
+}
 
 }  // namespace
 
-using iam::api::sign_in_failed;
+// The token alone is in every presigned URL, so it must not be enough.
+std::string Visitor::cookie() const { return fmt::format("{}.{}", derived_from(claims, "gabion console cookie"), token); }
 
-task<Result<std::string>> SignIn::enter(Context ctx, SignInForm form) const {
+std::string Visitor::key() const { return derived_from(claims, "gabion console key"); }
+
+task<Result<Visitor>> SignIn::with_password(Context ctx, iam::api::SignInForm form) const {
   CO_TRY(const auto user, co_await iam::api::check_sign_in(backend_, ctx, std::move(form)));
-  co_return issue(user.tenant, *user.identity, user.mfa_us);
+  SessionClaims claims;
+  claims.set_mfa_us(user.mfa_us);
+  co_return issue(user.tenant, *user.identity, std::move(claims));
 }
 
-Result<std::string> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity& who, WallMicros mfa_us) const {
-  const iam::User* const user = tenant ? tenant->user(who.id) : nullptr;
-  if (user == nullptr) return sign_in_failed();
-  iam::api::SessionClaims claims;
-  claims.set_kind(iam::api::SessionClaims::SIGNED_IN);
+task<Result<Visitor>> SignIn::with_root_key(Context ctx, std::string access_key, std::string secret_key) const {
+  CO_CHECK(co_await backend_.directory.catch_up(ctx));
+  const auto known = backend_.directory.find(access_key, {});
+  const std::string digest = sha256(as_bytes(secret_key));
+  const std::string expected = sha256(as_bytes(known ? known->secret_key : access_key));
+  if (!equal_in_constant_time(digest, expected) || !known) co_return sign_in_failed();
+  const iam::Identity& who = *known->identity;
+  if (who.kind != iam::Identity::Kind::root || !who.session.empty()) {
+    co_return Error(Errc::denied, "Only an unrestricted key of a tenant's root can sign in. Users sign in with a password.");
+  }
+  if (known->last_use) known->last_use->note(backend_.clock.wall(), iam::Service::sts);
+  SessionClaims claims;
+  claims.set_proof(SessionClaims::KEY);
+  claims.set_parent_key(access_key);
+  claims.set_parent_digest(digest);
+  claims.set_operates(admits_operators_);
+  co_return issue(backend_.directory.tenant(who.tenant), who, std::move(claims));
+}
+
+task<Result<Visitor>> SignIn::as_vouched_user(Context ctx, std::string tenant_name, std::string user_name) const {
+  CO_CHECK(co_await backend_.directory.catch_up(ctx));
+  const iam::TenantPtr tenant = backend_.directory.tenant(tenant_name);
+  const iam::User* const user = tenant ? tenant->data().users.find(user_name) : nullptr;
+  const iam::IdentityPtr who = user != nullptr ? tenant->identity(user->id()) : nullptr;
+  if (!who) co_return Error(Errc::denied, fmt::format("There is no active user '{}'. Please ask an administrator.", user_name));
+  SessionClaims claims;
+  claims.set_proof(SessionClaims::OPENID);
+  co_return issue(tenant, *who, std::move(claims));
+}
+
+Result<Visitor> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity& who, SessionClaims claims) const {
+  if (!tenant) return sign_in_failed();
+  claims.set_kind(SessionClaims::SIGNED_IN);
   claims.set_tenant(who.tenant);
   claims.set_account(who.account);
   claims.set_principal(who.id);
-  claims.set_parent_key(std::to_string(user->password().changed_us()));
-  claims.set_sign_outs(user->password().sign_outs());
   claims.set_issued_us(backend_.clock.wall());
-  claims.set_expires_us(backend_.clock.wall() + kSessionTime);
-  claims.set_mfa_us(mfa_us);
+  claims.set_expires_us(claims.issued_us() + kSessionTime);
+  if (claims.proof() == SessionClaims::PASSWORD) {
+    const iam::User* const user = tenant->user(who.id);
+    if (user == nullptr) return sign_in_failed();
+    claims.set_parent_key(std::to_string(user->password().changed_us()));
+    claims.set_sign_outs(user->password().sign_outs());
+  } else {
+    claims.set_sign_outs(iam::api::sign_outs_of(*tenant, who.id));
+  }
   TRY(const auto session, backend_.sessions.issue(std::move(claims)));
-  return session.access_key + kBetween + session.token;
+  return open(session.token);
 }
 
-Result<std::string> SignIn::renew(const Visitor& visitor) const {
-  return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.identity->mfa_us.value_or(0));
+Result<Visitor> SignIn::open(std::string_view token) const {
+  Visitor visitor;
+  TRY(visitor.claims, backend_.sessions.claims_of(token));
+  const SessionClaims& claims = visitor.claims;
+  const WallMicros now = backend_.clock.wall();
+  // Sessions of other kinds are lent to programs, which know their secrets.
+  if (claims.kind() != SessionClaims::SIGNED_IN || now >= claims.expires_us()) return sign_in_failed();
+  const auto session = backend_.sessions.find(claims.access_key(), token);
+  const iam::TenantPtr tenant = backend_.directory.tenant(claims.tenant());
+  if (!session || !tenant || (session->identity->operates && !admits_operators_)) return sign_in_failed();
+  visitor.identity = session->identity;
+  visitor.token = token;
+  const iam::User* const user = claims.proof() == SessionClaims::PASSWORD ? tenant->user(claims.principal()) : nullptr;
+  visitor.must_change_password = user != nullptr && iam::api::must_change_password(tenant->data().tenant, user->password(), now);
+  return visitor;
+}
+
+Result<Visitor> SignIn::find(std::string_view cookie, std::string_view key) const {
+  TRY(Visitor visitor, open(cookie.substr(cookie.find('.') + 1)));
+  if (!equal_in_constant_time(cookie, visitor.cookie()) || !equal_in_constant_time(key, visitor.key())) return sign_in_failed();
+  return visitor;
+}
+
+Result<Visitor> SignIn::renew(const Visitor& visitor) const {
+  return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.claims);
 }
 
 task<Result<void>> SignIn::leave(Context ctx, iam::IdentityPtr who) const {
-  const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
-    const iam::User* const user = data.users.find(who->name);
-    if (user == nullptr || user->id() != who->id || !user->has_password()) return sign_in_failed();
-    iam::Password& password = *data.users.edit(who->name)->mutable_password();
-    password.set_sign_outs(password.sign_outs() + 1);
-    return {};
-  };
-  // It is the tenant that keeps the count, whatever he may change.
-  co_return co_await backend_.accounts.change(ctx, iam::Actor(iam::root_of(who->tenant, who->account)), edit);
-}
-
-Result<Visitor> SignIn::find(std::string_view kept) const {
-  const auto between = kept.find(kBetween);
-  if (between == std::string_view::npos || between + 1 == kept.size()) return sign_in_failed();
-  const auto session = backend_.sessions.find(kept.substr(0, between), kept.substr(between + 1));
-  const WallMicros now = backend_.clock.wall();
-  if (!session || !session->expires_us || now >= *session->expires_us) return sign_in_failed();
-  // Other sessions are for signing requests, and whoever was lent one has not signed in.
-  const iam::TenantPtr tenant = backend_.directory.tenant(session->identity->tenant);
-  const iam::User* const user = tenant ? tenant->user(session->identity->id) : nullptr;
-  if (user == nullptr || !user->has_password() || !session->signed_in) return sign_in_failed();
-  Visitor visitor;
-  visitor.identity = session->identity;
-  visitor.access_key = session->access_key;
-  visitor.secret = session->secret_key;
-  visitor.until = *session->expires_us;
-  visitor.must_change_password = iam::api::must_change_password(tenant->data().tenant, user->password(), now);
-  return visitor;
+  const iam::Accounts::Edit edit = [&](iam::TenantData& data) { return iam::api::count_sign_out(data, *who); };
+  // The tenant keeps the count, whatever the user may change.
+  const iam::Actor root(iam::root_of(who->tenant, who->account));
+  co_return co_await backend_.accounts.change(ctx, root, edit);
 }
 
 }  // namespace gabion::gateway::console

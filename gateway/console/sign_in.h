@@ -1,6 +1,6 @@
-// How people get into the console: by tenant, name, password and, who has enabled one, a code of his second factor. What they
-// get is a session as STS gives them (Sessions), which their browser keeps, and no server. It ends with the user, when his
-// password changes, and when he signs out. Thread-safe; what it is made from outlives it.
+// The sessions of the console. They are STS sessions (iam::api::Sessions) whose secret never leaves the server, and no node
+// stores them. A browser holds one in two halves, and needs both: a cookie that scripts cannot read, and a key that the other
+// ports of the host never receive. Thread-safe; the backend must outlive it.
 #pragma once
 
 #include <string>
@@ -11,35 +11,43 @@
 
 namespace gabion::gateway::console {
 
-using iam::api::SignInForm;
-
-// Who is signed in.
+// A signed-in user, or a tenant's root.
 struct Visitor {
   Visitor() = default;
+  std::string cookie() const;
+  std::string key() const;
+
   iam::IdentityPtr identity;
-  std::string access_key, secret;
-  WallMicros until = 0;
-  bool must_change_password = false;  // before he may do anything else
+  iam::api::SessionClaims claims;
+  std::string token;
+  bool must_change_password = false;  // before anything else is allowed
 };
 
+// The ways to sign in fail with denied, which does not tell what was wrong, or with exhausted after too many attempts.
 class SignIn {
  public:
-  explicit SignIn(const iam::api::Backend& backend) : backend_(backend) {}
+  // Without `admits_operators`, the root of the default tenant is no more than the root of any tenant.
+  SignIn(const iam::api::Backend& backend, bool admits_operators) : backend_(backend), admits_operators_(admits_operators) {}
 
-  // What the browser is to keep. denied: something of it is not right, and nobody learns what. exhausted: too much was tried.
-  task<Result<std::string>> enter(Context ctx, SignInForm form) const;
-  // Whose it is; denied when it is nobody's, or not any more.
-  Result<Visitor> find(std::string_view kept) const;
-  // A new one for him, after his password has changed.
-  Result<std::string> renew(const Visitor& visitor) const;
-  // Ends all that he has, in whichever browser.
+  task<Result<Visitor>> with_password(Context ctx, iam::api::SignInForm form) const;
+  // For a tenant's root, which has no password.
+  task<Result<Visitor>> with_root_key(Context ctx, std::string access_key, std::string secret_key) const;
+  // For a user whom the identity provider has vouched for.
+  task<Result<Visitor>> as_vouched_user(Context ctx, std::string tenant_name, std::string user_name) const;
+
+  // denied if the halves are not those of one session, or the session has ended.
+  Result<Visitor> find(std::string_view cookie, std::string_view key) const;
+  // A new session, after a change of the password has ended the visitor's.
+  Result<Visitor> renew(const Visitor& visitor) const;
+  // Ends all console sessions of the user or root, in every browser.
   task<Result<void>> leave(Context ctx, iam::IdentityPtr who) const;
 
  private:
-  // For as long as he has the password that he has in `tenant`.
-  Result<std::string> issue(const iam::TenantPtr& tenant, const iam::Identity& who, WallMicros mfa_us) const;
+  Result<Visitor> issue(const iam::TenantPtr& tenant, const iam::Identity& who, iam::api::SessionClaims claims) const;
+  Result<Visitor> open(std::string_view token) const;
 
   const iam::api::Backend backend_;
+  const bool admits_operators_;
 };
 
 }  // namespace gabion::gateway::console

@@ -52,7 +52,9 @@ Outcome<> check_parameters(const Request& request) {
 }  // namespace
 
 DiskHandler::DiskHandler(const objects::Layer& layer, const iam::api::Backend& accounts, links::Links& links, Options options)
-    : options_(std::move(options)), service_{layer, accounts, links, rewinds_}, counts_(all_routes().size() + 1) {
+    : options_(std::move(options)),
+      service_{layer, accounts, links, rewinds_, options_.quota_of},
+      counts_(all_routes().size() + 1) {
   options_.auth.signature_v2 = false;  // it does not sign the query
 }
 

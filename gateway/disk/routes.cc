@@ -18,6 +18,7 @@ constexpr Route kRoutes[] = {
     {caller, "DELETE", "devices", "DeleteDevice", "id", delete_device},
     {caller, "GET", "disks", "ListDisks", "", list_disks},
     {caller, "POST", "disks", "CreateDisk", "", create_disk},
+    {caller, "GET", "usage", "GetUsage", "", get_usage},
     {disk, "GET", "settings", "GetSettings", "", get_settings},
     {disk, "PUT", "settings", "PutSettings", "", put_settings},
     {disk, "GET", "members", "ListMembers", "", list_members},

@@ -1,6 +1,9 @@
 // The routes of the disk API, as openapi.json describes them, and what they work on.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -18,12 +21,20 @@ class Links;
 
 namespace gabion::gateway::disk {
 
+struct Quota {
+  enum class Of : std::uint8_t { tenant, user, disk };
+  std::uint64_t bytes = 0, used = 0;
+};
+// The quota on bytes of the caller, of its tenant, or of the disk whose record has the name `bucket`; absent if there is none.
+using QuotaOf = std::function<std::optional<Quota>(Quota::Of of, const iam::Identity& caller, std::string_view bucket)>;
+
 // Everything here outlives the requests, and is thread-safe.
 struct Service {
   const objects::Layer& layer;
   const iam::api::Backend& accounts;
   links::Links& links;
   files::RewindBudget& rewinds;
+  const QuotaOf& quota_of;
 };
 
 struct Route {
@@ -51,6 +62,8 @@ Route::Handler list_trash, purge_trash, rewind_disk;
 Route::Handler run_operations, upload_instantly, upload_delta;
 // disks.cc, members.cc
 Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member;
+// usage.cc
+Route::Handler get_usage;
 // devices.cc
 Route::Handler log_in, list_devices, delete_device;
 // links.cc

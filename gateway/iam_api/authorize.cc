@@ -154,9 +154,7 @@ ApiResult<> ask(const Action& action, const Call& call, const Subject& subject) 
   }
   TRY_OK(add_request_tags(action, call, facts));
   const std::string name = "iam:" + std::string(action.name);
-  const policy::Caller caller = caller_of(*call.caller);
-  const policy::Question question{name, subject.arn, caller, facts};
-  const auto decision = policy::decide(question, rights_of(*call.caller), nullptr, policy::Side::own_account);
+  const auto decision = decide_own(*call.caller, facts, name, subject.arn);
   if (decision == policy::Decision::allowed) return {};
   const bool is_free_to_all = action.run == change_password && call.tenant->data().tenant.password_policy().users_may_change();
   if (decision == policy::Decision::no_identity_policy && is_free_to_all) return {};
@@ -181,6 +179,13 @@ policy::Caller caller_of(const Identity& identity) {
   caller.account = identity.tenant;
   caller.names = identity.principals;
   return caller;
+}
+
+policy::Decision decide_own(const Identity& identity, const policy::Facts& facts, std::string_view action,
+                            std::string_view resource) {
+  const policy::Caller caller = caller_of(identity);
+  const policy::Question question{action, resource, caller, facts};
+  return policy::decide(question, rights_of(identity), nullptr, policy::Side::own_account);
 }
 
 ApiError not_authorized(const Identity& caller, std::string_view action, std::string_view resource) {

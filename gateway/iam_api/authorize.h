@@ -13,6 +13,13 @@ namespace gabion::gateway::iam::api {
 policy::Rights rights_of(const Identity& identity);
 policy::Caller caller_of(const Identity& identity);
 
+// Lets a user read the usage, bill and limits of its tenant in the admin API.
+inline constexpr std::string_view kViewUsageAction = "gabion:ViewUsage";
+
+// What the caller's own policies say about a resource of its tenant.
+policy::Decision decide_own(const Identity& identity, const policy::Facts& facts, std::string_view action,
+                            std::string_view resource);
+
 ApiResult<> authorize(const Action& action, const Call& call);
 
 // "User: ARN is not authorized to perform: sts:AssumeRole on resource: ARN", as AWS says it; without a reason, which could tell

@@ -35,10 +35,13 @@ Error not_reached() { return Error(Errc::unavailable, "the identity provider is 
 
 }  // namespace
 
+std::string discovery_url(std::string issuer) {
+  while (issuer.ends_with('/')) issuer.pop_back();
+  return issuer + "/.well-known/openid-configuration";
+}
+
 task<Result<std::shared_ptr<const WebKeys>>> IdentityProviders::ask(IdentityProvider provider) {
-  std::string base = provider.url;
-  while (base.ends_with('/')) base.pop_back();
-  CO_TRY(const std::string document, co_await web_.get(base + "/.well-known/openid-configuration", provider.reach));
+  CO_TRY(const std::string document, co_await web_.get(discovery_url(provider.url), provider.reach));
   CO_TRY(std::string address, keys_address(document, provider.url));
   CO_TRY(const std::string keys, co_await web_.get(std::move(address), provider.reach));
   CO_TRY(WebKeys parsed, WebKeys::parse(keys));

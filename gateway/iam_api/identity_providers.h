@@ -24,6 +24,9 @@ struct IdentityProvider {
   net::Reach reach = net::Reach::internet;
 };
 
+// Where the provider of this issuer describes itself.
+std::string discovery_url(std::string issuer);
+
 class IdentityProviders {
  public:
   IdentityProviders(WebFetch& web, Clock& clock) : web_(web), clock_(clock) {}

@@ -46,6 +46,12 @@ ApiResult<> check_session(const Action& action, const s3::Authentication& caller
   return ApiError(kAccessDenied, "This session cannot call IAM: only role sessions and MFA-authenticated user sessions can.");
 }
 
+// The secret of a console session stays on the server, so it is not lent to anybody.
+bool is_console_session(const Sessions& sessions, const http::RequestHead& head, const s3::Authentication& caller) {
+  const auto session = sessions.find(caller.access_key, head.get("x-amz-security-token"));
+  return session && session->signed_in;
+}
+
 std::string error_document(const Action* action, const ApiError& error, std::string_view request_id) {
   s3::XmlWriter xml("ErrorResponse", space_of(action));
   xml.open("Error");
@@ -92,13 +98,14 @@ ApiResult<> QueryApi::take_once(const s3::Authentication& caller) {
 }
 
 // As for the admin API, neither a session nor a presigned URL is enough: they are passed around.
-task<ApiResult<IdentityPtr>> QueryApi::root_for(Context ctx, const Action& action, s3::Authentication caller,
+task<ApiResult<IdentityPtr>> QueryApi::root_for(http::Exchange& exchange, const Action& action, s3::Authentication caller,
                                                 std::string tenant) {
-  const bool is_lent = caller.presigned || caller.access_key.starts_with(kTemporaryKeyPrefix);
+  const bool is_lent = caller.presigned || (caller.access_key.starts_with(kTemporaryKeyPrefix) &&
+                                            !is_console_session(backend_.sessions, exchange.head(), caller));
   if (port_ != Port::admin || action.service != Service::iam || !caller.identity || !caller.identity->operates || is_lent) {
     co_return ApiError(kAccessDenied, "Only a cluster operator may specify a tenant, for IAM on the admin port.");
   }
-  CO_TRY(const TenantPtr found, for_api(co_await backend_.accounts.tenant(ctx, std::move(tenant))));
+  CO_TRY(const TenantPtr found, for_api(co_await backend_.accounts.tenant(exchange.context(), std::move(tenant))));
   co_return root_of(found->name(), found->data().tenant.id());
 }
 
@@ -109,7 +116,7 @@ task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Actio
   s3::XmlWriter xml(fmt::format("{}Response", action.name), space_of(&action));
   Call call{exchange.context(), action.about, parameters, caller.identity, nullptr, caller.access_key, temporary, facts, xml};
   if (caller.identity) {
-    CO_CHECK(check_session(action, caller, temporary));
+    CO_CHECK(check_session(action, caller, temporary && !is_console_session(backend_.sessions, exchange.head(), caller)));
     CO_TRY(call.tenant, for_api(co_await backend_.accounts.tenant(call.context, caller.identity->tenant)));
   }
   if (action.about != About::itself) CO_CHECK(authorize(action, call));
@@ -140,7 +147,7 @@ task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCa
   CO_CHECK(audited.check(audit_));
   if (action->run == nullptr) co_return ApiError(kNotImplemented, fmt::format("{} is not supported.", action->name));
   if (const std::string* tenant = parameters->find("Tenant")) {
-    CO_TRY(caller.identity, co_await root_for(exchange.context(), *action, caller, *tenant));
+    CO_TRY(caller.identity, co_await root_for(exchange, *action, caller, *tenant));
   }
   co_return co_await run(exchange, *action, *parameters, std::move(caller));
 }

@@ -39,7 +39,8 @@ class QueryApi final : public http::Handler {
   task<ApiResult<std::string>> serve(http::Exchange& exchange, AuditedCall& audited);
   task<ApiResult<s3::Authentication>> identify(http::Exchange& exchange, const Action& action, std::string body);
   ApiResult<> take_once(const s3::Authentication& caller);
-  task<ApiResult<IdentityPtr>> root_for(Context ctx, const Action& action, s3::Authentication caller, std::string tenant);
+  task<ApiResult<IdentityPtr>> root_for(http::Exchange& exchange, const Action& action, s3::Authentication caller,
+                                        std::string tenant);
   task<ApiResult<std::string>> run(http::Exchange& exchange, const Action& action, const Parameters& parameters,
                                    s3::Authentication caller);
 

@@ -1,7 +1,9 @@
 #include "gateway/iam_api/sessions.h"
 
+#include "common/crypto/digest.h"
 #include "gateway/iam/caller_facts.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam_api/sign_outs.h"
 #include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam::api {
@@ -58,15 +60,25 @@ bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {
 
 }  // namespace
 
-// Of a role, the role; of who has signed in, the user, until he signs out or his password changes; else whoever signed the
-// request for the session, with all that narrows his key.
-IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
-  if (claims.kind() == SessionClaims::SIGNED_IN) {
+// The user or root, until a sign-out, or a change of the password or key that began the session.
+IdentityPtr Sessions::signed_in_as(const SessionClaims& claims, const TenantView& tenant) const {
+  if (claims.proof() == SessionClaims::PASSWORD) {
     const User* const user = tenant.user(claims.principal());
     const bool holds = user != nullptr && user->has_password() && claims.sign_outs() == user->password().sign_outs() &&
                        claims.parent_key() == std::to_string(user->password().changed_us());
     return holds ? tenant.identity(user->id()) : nullptr;
   }
+  if (claims.sign_outs() != sign_outs_of(tenant, claims.principal())) return nullptr;
+  if (claims.proof() == SessionClaims::OPENID) return tenant.identity(claims.principal());
+  const auto parent = directory_.find(claims.parent_key(), {});
+  const bool holds = parent && parent->identity->id == claims.principal() &&
+                     equal_in_constant_time(sha256(as_bytes(parent->secret_key)), claims.parent_digest());
+  return holds ? parent->identity : nullptr;
+}
+
+// Of a role's session, the role; otherwise the caller that asked for the session, with all that narrows its key.
+IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
+  if (claims.kind() == SessionClaims::SIGNED_IN) return signed_in_as(claims, tenant);
   if (claims.kind() != SessionClaims::ROLE) {
     const auto parent = directory_.find(claims.parent_key(), {});
     return parent && parent->identity->id == claims.principal() ? parent->identity : nullptr;
@@ -89,7 +101,7 @@ Result<IdentityPtr> Sessions::make_identity(const SessionClaims& claims, const T
   if (narrowing) identity->session.push_back(narrowing);
   if (claims.mfa_us() != 0) identity->mfa_us = claims.mfa_us();
   identity->issued_us = claims.issued_us();
-  identity->operates = identity->operates && claims.kind() == SessionClaims::OWN && !narrowing;
+  identity->operates = identity->operates && (claims.kind() == SessionClaims::OWN || claims.operates()) && !narrowing;
   return identity;
 }
 
@@ -104,6 +116,14 @@ Result<Credential> Sessions::make_credential(const SessionClaims& claims, const 
   return credential;
 }
 
+Result<SessionClaims> Sessions::claims_of(std::string_view token) const {
+  Result<SessionClaims> claims = Error(Errc::denied, "there is no master key");
+  for (const SecretKey& master : master_.all()) {
+    if (!claims) claims = open_session(session_key(master), token);
+  }
+  return claims;
+}
+
 std::optional<Credential> Sessions::find(std::string_view access_key, std::string_view session_token) const {
   if (session_token.empty()) return directory_.find(access_key, session_token);
   const std::string token(session_token);
@@ -111,10 +131,7 @@ std::optional<Credential> Sessions::find(std::string_view access_key, std::strin
   const std::lock_guard lock(shard.mutex);
   auto known = shard.known.find(token);
   if (known == shard.known.end()) {
-    Result<SessionClaims> claims = Error(Errc::denied, "there is no master key");
-    for (const SecretKey& master : master_.all()) {
-      if (!claims) claims = open_session(session_key(master), token);
-    }
+    Result<SessionClaims> claims = claims_of(token);
     if (!claims) return std::nullopt;
     if (shard.known.size() >= kKnownMax) shard.known.clear();
     known = shard.known.emplace(token, Known()).first;

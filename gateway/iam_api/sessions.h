@@ -51,6 +51,9 @@ class Sessions final : public CredentialSource {
   // of them cannot be read. denied: its principal is not let in.
   Result<Issued> issue(SessionClaims claims) const;
 
+  // What a token says, whether or not its session is over. denied: no master key has sealed it.
+  Result<SessionClaims> claims_of(std::string_view token) const;
+
   // The sign-ins that wait for their passwords to be checked, by address. See SignInAttempt.
   http::Shares& signing_in() { return signing_in_; }
 
@@ -69,6 +72,7 @@ class Sessions final : public CredentialSource {
 
   Result<Credential> make_credential(const SessionClaims& claims, const TenantView& tenant) const;
   Result<IdentityPtr> make_identity(const SessionClaims& claims, const TenantView& tenant) const;
+  IdentityPtr signed_in_as(const SessionClaims& claims, const TenantView& tenant) const;
   IdentityPtr owner_of(const SessionClaims& claims, const TenantView& tenant) const;
 
   const MasterKeys master_;

@@ -20,13 +20,12 @@ Result<WebAddress> WebAddress::parse(std::string_view url) {
 
 NetworkFetch::NetworkFetch(Clock& clock) : client_(clock, net::make_web_context(), kTimeMax) {}
 
-task<Result<std::string>> NetworkFetch::get(std::string url, net::Reach reach) {
+task<Result<std::string>> NetworkFetch::ask(std::string url, http::Request request, net::Reach reach) {
   CO_TRY(WebAddress address, WebAddress::parse(url));
-  http::Request request;
   request.headers.push_back({"Accept", "application/json"});
   CO_TRY(http::Answer answer, co_await client_.ask(std::move(address), std::move(request), reach));
-  if (answer.status != 200) co_return Error(Errc::unavailable, fmt::format("{} answered {}", url, answer.status));
-  co_return std::move(answer.body);
+  if (answer.status == 200) co_return std::move(answer.body);
+  co_return Error(Errc::unavailable, fmt::format("{} answered {}: {}", url, answer.status, answer.body.substr(0, 200)));
 }
 
 }  // namespace gabion::gateway::iam::api

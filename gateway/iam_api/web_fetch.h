@@ -1,9 +1,10 @@
-// WebFetch gets small documents from servers that a tenant has named: the keys of identity providers. Bounded in time and size.
+// WebFetch gets small documents from identity providers, such as their keys and tokens. Bounded in time and size.
 // Thread-safe; resumes on the caller's executor.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "gateway/http/client.h"
 
@@ -18,13 +19,14 @@ class WebFetch {
  public:
   virtual ~WebFetch() = default;
   // The body of a 200.
-  virtual task<Result<std::string>> get(std::string url, net::Reach reach) = 0;
+  virtual task<Result<std::string>> ask(std::string url, http::Request request, net::Reach reach) = 0;
+  task<Result<std::string>> get(std::string url, net::Reach reach) { return ask(std::move(url), http::Request(), reach); }
 };
 
 class NetworkFetch final : public WebFetch {
  public:
   explicit NetworkFetch(Clock& clock);
-  task<Result<std::string>> get(std::string url, net::Reach reach) override;
+  task<Result<std::string>> ask(std::string url, http::Request request, net::Reach reach) override;
 
  private:
   http::Client client_;

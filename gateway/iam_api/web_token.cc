@@ -191,6 +191,7 @@ Result<WebToken> WebToken::parse(std::string_view text) {
   WebToken token;
   token.signed_text = text.substr(0, parts[0].size() + 1 + parts[1].size());
   token.signature = std::move(*signature);
+  token.claims = *claims;
   TRY_OK(read_header(*header_object, token));
   TRY_OK(read_claims(*claims_object, token));
   return token;

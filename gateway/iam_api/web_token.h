@@ -31,6 +31,7 @@ struct WebToken {
   std::string signed_text;  // what the signature covers
   std::string signature;    // raw
 
+  std::string claims;  // all of them, as JSON
   std::string issuer;
   std::string subject;
   std::vector<std::string> audiences;

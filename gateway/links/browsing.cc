@@ -1,5 +1,4 @@
-// What a visitor sees of a link without downloading anything, as a page or as JSON. Node ids and the paths above the shared
-// folder are never shown.
+// What a visitor sees of a link without downloading anything. Node ids and the paths above the shared folder are never shown.
 #include <boost/json.hpp>
 #include <string>
 #include <utility>
@@ -8,7 +7,6 @@
 #include "common/text.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/names.h"
-#include "gateway/links/pages.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/subtree.h"
 #include "gateway/links/tokens.h"
@@ -17,6 +15,16 @@ namespace gabion::gateway::links {
 namespace {
 
 constexpr std::size_t kSharedItemsPerPageMax = 1000;
+
+struct SharedItem {
+  SharedItem() = default;
+
+  std::string name;
+  std::string path;  // below the shared folder, whose own is empty. That of a folder ends with a slash
+  bool is_folder = false;
+  std::uint64_t size = 0;
+  std::int64_t mtime_ns = 0;
+};
 
 struct SharedPage {
   std::vector<SharedItem> items;
@@ -79,26 +87,7 @@ boost::json::object item_json(const SharedItem& item) {
 
 }  // namespace
 
-task<Outcome<>> show_page(Visit& visit) {
-  const Record& link = visit.link;
-  if (visit.session.empty()) visit.begin_session();
-  PageFrame frame;
-  frame.base = visit.base();
-  frame.name = name_of(visit, visit.top);
-  frame.can_download = link.right() == Record::DOWNLOAD;
-  if (link.has_expires_us()) frame.expires = link.expires_us();
-  frame.downloads_left = downloads_left(link);
-  if (link.right() == Record::UPLOAD) {
-    visit.subject = visit.top.path();
-    const std::uint64_t uploaded = parse_u64(visit.parameter("uploaded")).value_or(0);
-    co_return co_await visit.respond_page(upload_page(frame, files_left(link), bytes_left(link), uploaded));
-  }
-  CO_TRY(const objects::Entry entry, co_await find_shown(visit));
-  const SharedItem item = shared_item(visit, entry);
-  if (!item.is_folder) co_return co_await visit.respond_page(file_page(frame, item));
-  CO_TRY(SharedPage page, co_await read_shared_page(visit, entry));
-  co_return co_await visit.respond_page(folder_page(frame, item, std::move(page.items), page.next));
-}
+task<Outcome<>> show_page(Visit& visit) { return visit.respond_page(200); }
 
 task<Outcome<>> get_info(Visit& visit) {
   const Record& link = visit.link;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/http/form_reader.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/sender.h"
@@ -23,10 +22,8 @@ constexpr s3::ErrorCode kNoSuchLinkRoute{"NoSuchRoute", 404, "A link has no such
 // As in S3, a listing is metered as a write.
 constexpr Route kVisitorRoutes[] = {
     {"GET", "", "ShowPage", RequestKind::read, Needs::code, show_page},
-    {"POST", "", "UnlockForm", RequestKind::read, Needs::nothing, unlock_with_form},
-    {"POST", "", "UploadForm", RequestKind::write, Needs::upload, upload_form},
     {"GET", "info", "GetInfo", RequestKind::read, Needs::code, get_info},
-    {"POST", "unlock", "Unlock", RequestKind::read, Needs::nothing, unlock_with_json},
+    {"POST", "unlock", "Unlock", RequestKind::read, Needs::nothing, unlock},
     {"GET", "list", "ListFolder", RequestKind::write, Needs::reading, list_folder},
     {"GET", "content", "GetContent", RequestKind::read, Needs::reading, get_content},
     {"GET", "zip", "DownloadZip", RequestKind::read, Needs::download, get_zip},
@@ -35,11 +32,9 @@ constexpr Route kVisitorRoutes[] = {
 
 Outcome<const Route*> find_visitor_route(const http::RequestHead& head, std::string_view name) {
   const std::string_view method = head.method == "HEAD" ? "GET" : std::string_view(head.method);
-  // Both forms of the page post to its own URL.
-  const bool has_files = http::form_boundary(head.get("content-type")).has_value();
   std::string allowed;
   for (const Route& route : kVisitorRoutes) {
-    if (route.name != name || route.run == (has_files ? unlock_with_form : upload_form)) continue;
+    if (route.name != name) continue;
     if (route.method == method) return &route;
     allowed.append(allowed.empty() ? "" : ", ").append(route.method == "GET" ? "GET, HEAD" : route.method);
   }

@@ -76,8 +76,6 @@ std::string tagged_name(std::string_view name, std::string_view tag) {
   return std::string(utf8_prefix(name.substr(0, dot), kPortableNameMax - ending.size())) + ending;
 }
 
-std::string readable_name(std::string_view name) { return replace_hidden(name, "\xef\xbf\xbd"); }
-
 std::string content_disposition(std::string_view name, bool is_inline) {
   const std::string portable = portable_name(name);
   std::string ascii = portable;

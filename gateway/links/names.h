@@ -14,9 +14,6 @@ std::string portable_name(std::string_view name);
 // "report (TAG).pdf" for "report.pdf", shortened to 255 bytes if necessary. `tag` has at most 32 bytes.
 std::string tagged_name(std::string_view name, std::string_view tag);
 
-// With U+FFFD for control characters and those that reorder text, which could disguise an extension.
-std::string readable_name(std::string_view name);
-
 // The value of Content-Disposition.
 std::string content_disposition(std::string_view name, bool is_inline);
 

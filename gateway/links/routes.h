@@ -23,10 +23,10 @@ struct Route {
 // browsing.cc
 Route::Handler show_page, get_info, list_folder;
 // unlocking.cc
-Route::Handler unlock_with_form, unlock_with_json;
+Route::Handler unlock;
 // downloading.cc
 Route::Handler get_content, get_zip;
 // uploading.cc
-Route::Handler upload_form, upload_file;
+Route::Handler upload_file;
 
 }  // namespace gabion::gateway::links

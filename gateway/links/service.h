@@ -21,6 +21,7 @@ struct Settings {
 
   bool enabled = true;                  // disk.links
   std::string url;                      // disk.url without a final slash; empty: that of the request
+  std::string page, page_policy;        // the HTML of a link's page, and its Content-Security-Policy
   std::function<bool()> level_reached;  // whether the cluster may store links
 };
 

@@ -7,7 +7,6 @@
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/files/files.h"
-#include "gateway/http/form_reader.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/names.h"
 #include "gateway/links/routes.h"
@@ -18,7 +17,6 @@ namespace {
 
 constexpr std::size_t kUploadTagBytes = 4;
 constexpr std::uint64_t kUnchargedBytesMax = 8 * MiB;
-constexpr std::size_t kFormOverheadMax = 64 * KiB;  // between two files
 
 // Some clients send the whole path that the file has on their side.
 Outcome<std::string> upload_name(std::string_view sent) {
@@ -103,7 +101,6 @@ task<Outcome<std::uint64_t>> receive_file(Visit& visit, std::string name, object
     if (stored.error().code == &s3::kAccessDenied) co_return Failure(kNotPermitted, "The link does not accept this file.");
     co_return stored.error();
   }
-  ++visit.stored_files;
   rename.source.set_if_sequence(stored->sequence());
   if (co_await layer.trees.move(visit, rename)) visit.subject = rename.to;
   co_return upload.size();
@@ -114,52 +111,6 @@ task<Outcome<ByteView>> read_upload_body(Visit& visit) {
   if (!piece) co_return piece.error().code == Errc::invalid ? Failure(kBadVisit) : s3::to_s3(piece.error());
   co_return *piece;
 }
-
-// The files of a multipart form, as they arrive.
-class FormFiles {
- public:
-  FormFiles(Visit& visit, std::string_view boundary) : visit_(visit), reader_(boundary) {}
-
-  // The name that the next file was sent with; absent at the end of the form.
-  task<Outcome<std::optional<std::string>>> next_file() {
-    using Head = http::FormReader::Head;
-    for (std::size_t skipped = 0; skipped <= kFormOverheadMax;) {
-      CO_CHECK(co_await fill());
-      const std::size_t before = input_.size();
-      Head head = Head::incomplete;
-      if (reader_.at_delimiter())
-        head = reader_.read_head(input_);
-      else
-        reader_.read_content(input_);
-      skipped += before - input_.size();
-      if (head == Head::malformed) break;
-      if (head == Head::end_of_form) co_return std::optional<std::string>();
-      if (head == Head::part && !reader_.part().file_name.value_or("").empty()) co_return reader_.part().file_name;
-    }
-    co_return Failure(kBadVisit, "The form is malformed, or has more than 64 KiB of other fields.");
-  }
-
-  // The next bytes of that file; empty at its end.
-  task<Outcome<ByteView>> read() {
-    while (!reader_.at_delimiter()) {
-      CO_CHECK(co_await fill());
-      if (const ByteView piece = reader_.read_content(input_); !piece.empty()) co_return piece;
-    }
-    co_return ByteView();
-  }
-
- private:
-  task<Outcome<>> fill() {
-    if (!input_.empty()) co_return Outcome<>();
-    CO_TRY(input_, co_await read_upload_body(visit_));
-    if (input_.empty()) co_return Failure(kBadVisit, "The form ends before its final boundary.");
-    co_return Outcome<>();
-  }
-
-  Visit& visit_;
-  http::FormReader reader_;
-  ByteView input_;
-};
 
 }  // namespace
 
@@ -172,21 +123,6 @@ task<Outcome<>> upload_file(Visit& visit) {
   out["name"] = name;
   out["size"] = size;
   co_return co_await visit.respond_json(std::move(out), 201);
-}
-
-task<Outcome<>> upload_form(Visit& visit) {
-  FormFiles form(visit, http::form_boundary(visit.head.get("content-type")).value_or(""));
-  const objects::ByteSource content = [&form] { return form.read(); };
-  for (;;) {
-    CO_TRY(const auto sent, co_await form.next_file());
-    if (!sent) break;
-    CO_TRY(std::string name, upload_name(*sent));
-    // Each file has an audit record. The last one's is that of the request.
-    if (visit.stored_files != 0) visit.state.items.emplace_back().key = visit.subject;
-    CO_CHECK(co_await receive_file(visit, std::move(name), content, std::nullopt));
-  }
-  if (visit.stored_files == 0) co_return Failure(kBadVisit, "Choose at least one file.");
-  co_return co_await visit.redirect(visit.base() + "?uploaded=" + std::to_string(visit.stored_files));
 }
 
 }  // namespace gabion::gateway::links

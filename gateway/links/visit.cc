@@ -10,17 +10,12 @@
 #include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/creator.h"
-#include "gateway/links/pages.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/store.h"
 #include "gateway/links/tokens.h"
 
 namespace gabion::gateway::links {
 namespace {
-
-constexpr std::string_view kPagePolicy =
-    "default-src 'none'; style-src 'unsafe-inline'; img-src 'self' data:; media-src 'self'; form-action 'self'; "
-    "base-uri 'none'; frame-ancestors 'none'";
 
 constexpr const s3::ErrorCode* kCodesForVisitors[] = {&kNotPermitted, &kBadVisit, &kUploadLimitReached, &kTooManyGuesses};
 
@@ -65,19 +60,13 @@ policy::Values Visit::find_fact(std::string_view key) const {
 }
 
 task<void> Visit::write_error(const Failure& error) {
-  Failure shown = for_visitor(error);
-  if (stored_files != 0)
-    shown.message += fmt::format(" {} uploaded before that.", count_of(stored_files, "file was", "files were"));
+  const Failure shown = for_visitor(error);
   for (const auto& [name, value] : error.details) {
     if (name == "Retry-After" || name == "Allow" || name == "Content-Range") exchange.set_header(name, value);
   }
   const int status = shown.code->status;
   if ((route && route->name.empty()) || head.get("accept").find("text/html") != std::string_view::npos) {
-    const bool asks_code = shown.code == &kCodeNeeded || shown.code == &kWrongCode || shown.code == &kTooManyGuesses;
-    const bool has_link = shown.code != &kNoSuchLink && !link.id().empty();
-    std::string page = asks_code ? code_page(base(), shown.code == &kCodeNeeded ? "" : shown.message)
-                                 : error_page(has_link ? base() : "", shown.message);
-    co_await respond_page(std::move(page), status);
+    co_await respond_page(status);
     co_return;
   }
   boost::json::object described, body;
@@ -190,17 +179,11 @@ task<Outcome<>> Visit::respond_json(boost::json::value body, int status) {
   co_return Outcome<>();
 }
 
-task<Outcome<>> Visit::respond_page(std::string html, int status) {
+task<Outcome<>> Visit::respond_page(int status) {
   exchange.set_header("Content-Type", "text/html; charset=utf-8");
-  exchange.set_header("Content-Security-Policy", kPagePolicy);
+  exchange.set_header("Content-Security-Policy", service.settings.page_policy);
   exchange.set_header("Cross-Origin-Opener-Policy", "same-origin");
-  co_await exchange.respond(status, std::move(html));
-  co_return Outcome<>();
-}
-
-task<Outcome<>> Visit::redirect(std::string location) {
-  exchange.set_header("Location", location);
-  co_await exchange.respond(303, std::string());
+  co_await exchange.respond(status, service.settings.page);
   co_return Outcome<>();
 }
 

@@ -53,8 +53,8 @@ class Visit final : public objects::HttpCall {
   task<Outcome<std::string>> read_small_body();
 
   task<Outcome<>> respond_json(boost::json::value body, int status = 200);
-  task<Outcome<>> respond_page(std::string html, int status = 200);
-  task<Outcome<>> redirect(std::string location);
+  // The page is the same for every link and failure. Its script asks the other routes what to show.
+  task<Outcome<>> respond_page(int status);
 
   const Service& service;
   s3::RequestTarget target;
@@ -62,9 +62,8 @@ class Visit final : public objects::HttpCall {
   std::string token, id;
   Record link;
   objects::Entry top;
-  std::string session;           // empty: the visitor has none
-  std::string subject;           // the path in the disk that the request is about, for the logs
-  std::size_t stored_files = 0;  // of an upload
+  std::string session;  // empty: the visitor has none
+  std::string subject;  // the path in the disk that the request is about, for the logs
 
  private:
   task<Outcome<>> read_link();

@@ -7,6 +7,8 @@
 #include "common/log.h"
 #include "gateway/aws/claimed_key.h"
 #include "gateway/http/parsed_body.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
 #include "server/admin/accounts_api.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/usage_api.h"
@@ -20,11 +22,19 @@ bool changes_something(const gateway::http::RequestHead& head) {
          !head.path().ends_with("/nodes/ok-to-stop") && !UsageApi::tenant_of(head.path());
 }
 
-// Who operates the cluster may ask for everything, the root user of a tenant for what that has used and for the limits within it.
-bool may_ask(const gateway::iam::Identity& who, std::string_view path) {
+// An operator may ask for everything. A tenant's root may ask for the tenant's usage and the limits within it, and so may a user
+// whose policies allow that, but only to read.
+bool may_ask(const gateway::s3::Authentication& sender, const gateway::http::RequestHead& head, WallMicros now) {
+  namespace iam = gateway::iam;
+  const iam::Identity& who = *sender.identity;
   if (who.operates) return true;
-  const bool is_root = who.kind == gateway::iam::Identity::Kind::root && who.session.empty();
-  return is_root && (UsageApi::tenant_of(path) == who.tenant || AccountsApi::is_open_to(who, path));
+  const bool is_open_to_root =
+      UsageApi::tenant_of(head.path()) == who.tenant || AccountsApi::is_open_to(*iam::root_of(who.tenant), head.path());
+  if (!is_open_to_root || who.device) return false;
+  if (who.kind == iam::Identity::Kind::root) return who.session.empty();
+  const iam::api::RequestFacts facts(head, &who, sender.access_key, now);
+  return !changes_something(head) &&
+         iam::api::decide_own(who, facts, iam::api::kViewUsageAction, "*") == gateway::policy::Decision::allowed;
 }
 
 // What of a request's body is logged and recorded: names of things. What is not listed may be a secret.
@@ -76,7 +86,7 @@ task<Result<std::string>> AdminFront::admitted(gateway::http::Exchange& exchange
   sender = *who;
   if (who->anonymous) co_return Error(Errc::denied, "the request is not signed");
   exchange.set_tenant(who->identity->tenant);
-  if (!may_ask(*who->identity, exchange.head().path())) {
+  if (!may_ask(*who, exchange.head(), clock_.wall())) {
     co_return Error(Errc::denied, "only the root user of the default tenant may operate the cluster");
   }
   if (who->presigned || who->payload != gateway::s3::PayloadMode::signed_hash) {

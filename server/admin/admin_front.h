@@ -1,5 +1,5 @@
 // The admin API's side of HTTP: decides who asks, in one place and before anything else is looked at, reads the body, and hands
-// the request to AdminApi. Only the root credentials are let in, and the root user of a tenant for its own usage and the limits
+// the request to AdminApi. Only the root credentials are let in, and a tenant's administrators for its own usage and the limits
 // within it, signed with SigV4 in the headers with the body's hash: a presigned URL, which may be passed around, is not enough to
 // change a cluster. A request that changes something is taken once.
 #pragma once

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "gateway/console/console.h"
 #include "server/admin/admin_front.h"
 
 namespace gabion::serve {
@@ -19,7 +18,6 @@ task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
   const auto& head = exchange.head();
   const std::string_view path = head.path();
   if (api_ != nullptr && AdminFront::serves(path)) co_return co_await api_->handle(exchange);
-  if (console_ != nullptr && gateway::console::Console::serves(path)) co_return co_await console_->handle(exchange);
   int status = 200;
   std::string body;
   if (head.method != "GET" && head.method != "HEAD") {

@@ -35,8 +35,8 @@ class DiskCall {
   gateway::objects::InnerCall call_;
 };
 
-// For Console::on_sign_in(): creates the user's home disk, with an audit record. A failure is logged and does not prevent the
-// sign-in.
+// For Console::Options::on_sign_in: creates the user's home disk, with an audit record. A failure is logged and does not
+// prevent the sign-in.
 std::function<task<void>(gateway::http::Exchange&, gateway::iam::IdentityPtr)> home_disk_hook(
     const gateway::objects::Layer& layer);
 

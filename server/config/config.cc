@@ -14,6 +14,7 @@
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
 #include "server/config/swift_options.h"
+#include "server/config/web_options.h"
 
 namespace gabion::serve {
 namespace {
@@ -55,6 +56,24 @@ const std::array kOptions = {
     Option{"disk.history_days", "--disk-history-days", "GABION_DISK_HISTORY_DAYS",
            "days for which a new disk keeps deleted and overwritten files",
            Number{&Config::disk_history_days, Unit::number, 1, 36500}},
+    Option{"web.listen", "--web-listen", "GABION_WEB_LISTEN",
+           "address and port that serve only the web application, without the cluster's pages; empty: none", &Config::web_listen},
+    Option{"web.s3_url", "--web-s3-url", "GABION_WEB_S3_URL",
+           "URL at which browsers reach the S3 port; empty: the web application's host with the S3 port", &Config::web_s3_url},
+    Option{"web.plain_http", "--web-plain-http", "GABION_WEB_PLAIN_HTTP",
+           "let browsers on other machines sign in without TLS: yes or no", &Config::web_plain_http},
+    Option{"openid.issuer", "--openid-issuer", "GABION_OPENID_ISSUER",
+           "URL of an OpenID Connect provider for signing in to the web application; empty: none", &Config::openid_issuer},
+    Option{"openid.client_id", "--openid-client-id", "GABION_OPENID_CLIENT_ID", "client ID at that provider",
+           &Config::openid_client_id},
+    Option{"openid.client_secret_file", "--openid-client-secret-file", "GABION_OPENID_CLIENT_SECRET_FILE",
+           "file with the client secret; empty: a public client", &Config::openid_client_secret_file},
+    Option{"openid.tenant", "--openid-tenant", "GABION_OPENID_TENANT", "tenant whose users sign in with that provider",
+           &Config::openid_tenant},
+    Option{"openid.user_claim", "--openid-user-claim", "GABION_OPENID_USER_CLAIM",
+           "claim that holds the name of the user; users must not be able to choose its value", &Config::openid_user_claim},
+    Option{"openid.name", "--openid-name", "GABION_OPENID_NAME", "name of the provider on the sign-in page; empty: its host",
+           &Config::openid_name},
     Option{"swift.api", "--swift", "GABION_SWIFT", "serve the Swift API on the S3 port: on or off", &Config::swift_api},
     Option{"swift.url", "--swift-url", "GABION_SWIFT_URL",
            "base URL that sign-in gives to clients; empty: the scheme and host of each request", &Config::swift_url},
@@ -101,7 +120,7 @@ const std::array kOptions = {
            "headers that the trusted proxies set: x-forwarded, forwarded, or auto (either; rejects requests where they disagree)",
            &Config::proxy_headers},
     Option{"proxy_protocol", "--proxy-protocol", "GABION_PROXY_PROTOCOL",
-           "ports on which trusted proxies must send a PROXY protocol header (v1 or v2): s3, admin, redirect; empty: none",
+           "ports on which trusted proxies must send a PROXY protocol header (v1 or v2): s3, admin, redirect, web; empty: none",
            &Config::proxy_protocol},
     Option{"tls.certificate", "--tls-certificate", "GABION_TLS_CERTIFICATE",
            "PEM certificate chain files; the first that matches the requested host (SNI) is served, otherwise the first",
@@ -246,6 +265,8 @@ const std::array kOptions = {
     Option{"usage.durable", "--usage-durable", "GABION_USAGE_DURABLE",
            "yes: write usage to disk before each response; no: a power cut loses up to five seconds of usage",
            &Config::usage_durable},
+    Option{"usage.prices", "--usage-prices", "GABION_USAGE_PRICES",
+           "price list file for the bills that tenants see; must be the same on all nodes", &Config::usage_prices},
     Option{"events.webhooks", "--events-webhook", "GABION_EVENTS_WEBHOOKS",
            "NAME=URL of webhooks that tenants may use for event notifications; must be the same on all nodes",
            &Config::events_webhooks},
@@ -415,6 +436,7 @@ Result<void> check(const Config& config) {
   TRY_OK(check_proxies(config));
   TRY_OK(check_swift(config));
   TRY_OK(check_disks(config));
+  TRY_OK(check_web(config));
   if (config.usage_durable != "yes" && config.usage_durable != "no") {
     return Error(Errc::invalid, "usage.durable must be yes or no");
   }

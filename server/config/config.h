@@ -75,6 +75,7 @@ struct Config {
   std::string audit_syslog;
   std::string audit_ca_file;
   std::string usage_durable = "no";
+  std::string usage_prices;
   std::string log_level = "info";
   std::string log_format = "auto";
   std::uint64_t lifecycle_day_seconds = 86400;
@@ -100,6 +101,12 @@ struct Config {
   std::string disk_api = "on", disk_webdav = "on", disk_links = "on", disk_homes = "on";
   std::string disk_url;  // empty: the scheme and host of each request
   std::uint64_t disk_history_days = 30;
+  std::string web_listen;  // empty: the web application is only on the admin port
+  std::string web_s3_url;  // empty: the scheme and host of each request, with the S3 port
+  std::string web_plain_http = "no";
+  std::string openid_issuer;  // empty: no sign-in with OpenID Connect
+  std::string openid_client_id, openid_client_secret_file, openid_name;
+  std::string openid_tenant = "default", openid_user_claim = "email";
   std::string swift_api = "on";
   std::string swift_url;  // empty: the scheme and host of each request
   std::uint64_t swift_token_seconds = 86400;

@@ -32,7 +32,8 @@ PortBudget port_budget(std::size_t descriptors, std::size_t connections) {
 
 }  // namespace
 
-DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::size_t threads, std::size_t connections) {
+DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::size_t threads, std::size_t connections,
+                                    bool has_web_port) {
   DescriptorBudget budget;
   // Groups split while the node runs, so the share must cover the maximum number of them.
   const std::size_t groups = metadata::cluster::kGroupsMax;
@@ -47,7 +48,7 @@ DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::
   const std::size_t for_peers = limit / 8;
   const std::size_t reserved = kFixedPerProcess + threads * kFixedPerThread + for_metadata + for_drives + for_peers;
   const std::size_t for_clients = limit - std::min(limit, reserved);
-  budget.s3 = port_budget(for_clients / 8 * 7, connections);
+  budget.s3 = port_budget(for_clients / 8 * 7 - (has_web_port ? for_clients / 16 : 0), connections);
   budget.auxiliary = port_budget(for_clients / 16, connections);
   return budget;
 }
@@ -60,7 +61,7 @@ std::size_t open_file_limit() {
 
 DescriptorBudget descriptor_budget(const Config& config) {
   const std::size_t threads = config.threads != 0 ? config.threads : usable_processors();
-  return divide_descriptors(open_file_limit(), config.drives.size(), threads, config.connections);
+  return divide_descriptors(open_file_limit(), config.drives.size(), threads, config.connections, !config.web_listen.empty());
 }
 
 // A quarter of the peers' share.

@@ -18,11 +18,12 @@ struct DescriptorBudget {
   std::size_t index_files = 0;     // the same for the shard index of each drive
   std::size_t open_segments = 0;   // for each drive, with up to two descriptors each
   PortBudget s3;
-  PortBudget auxiliary;  // for each of the admin port and the redirect port
+  PortBudget auxiliary;  // for each of the other ports
 };
 
 // Pure. `connections` is the configured maximum for a port.
-DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::size_t threads, std::size_t connections);
+DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::size_t threads, std::size_t connections,
+                                    bool has_web_port = false);
 
 // The current soft limit of the process.
 std::size_t open_file_limit();

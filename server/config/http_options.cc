@@ -9,7 +9,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::string_view kPortNames[] = {"s3", "admin", "redirect"};  // in the order of HttpPort
+constexpr std::string_view kPortNames[] = {"s3", "admin", "redirect", "web"};  // in the order of HttpPort
 
 }  // namespace
 
@@ -26,7 +26,7 @@ Result<void> check_proxies(const Config& config) {
   }
   for (const std::string& port : config.proxy_protocol) {
     if (std::ranges::count(kPortNames, std::string_view(port)) != 0) continue;
-    return Error(Errc::invalid, fmt::format("proxy_protocol: '{}' is not s3, admin or redirect", port));
+    return Error(Errc::invalid, fmt::format("proxy_protocol: '{}' is not s3, admin, redirect or web", port));
   }
   if (!config.proxy_protocol.empty() && config.trusted_proxies.empty()) {
     return Error(Errc::invalid, "proxy_protocol needs trusted_proxies");

@@ -6,7 +6,7 @@
 
 namespace gabion::serve {
 
-enum class HttpPort { s3, admin, redirect };
+enum class HttpPort { s3, admin, redirect, web };
 
 std::string_view port_name(HttpPort port);
 

@@ -1,129 +1,193 @@
-"""The console in a real browser: a user gets a password from an operator, has to change it, sees his bucket and key, and signs out.
-With GABION_SCREENSHOTS=DIRECTORY it leaves pictures of the pages there, in light and dark, for a desktop and a phone."""
+"""The server's side of the web application: its files, the ports, and the APIs as a session reaches them.
+tests/unit/iam_api/console_test.cc has the rules of signing in, and tests/web the pages."""
 
-import base64
+import copy
+import gzip
 import json
-import os
+import re
 import subprocess
-from pathlib import Path
+import urllib.parse
 
-from chromium import chromium_command
-from outcome import Failed, at_end, check, check_equal, need, run_test, say, wait_until
-from server import ROOT, Server
+from console_api import Console
+from disk_api import failure
+from disk_tenant import Tenant, allow, succeeds
+from outcome import check, check_equal, run_test, say, wait_until
+from s3 import S3, Credentials, xml_text
+from server import ROOT, Server, binary, free_port
 from tenancy import Admin
 
-USER = "bob"
-NEW_PASSWORD = "Battery-staple-9"
-SIZES = {"desktop": (1200, 800), "phone": (390, 800)}
+PASSWORD = "Correct horse, battery 9"
+PAGE = b"<script>alert(1)</script>"
 
 
-class Browser:
-    """Chromium, told what to do through a pair of pipes (--remote-debugging-pipe: JSON with a NUL behind each)."""
+def fetch(url, method="GET", body=b"", **headers):
+    """Without credentials. An underscore in the name of a header stands for a hyphen."""
+    parts = urllib.parse.urlsplit(url)
+    sent = {"host": parts.netloc, "content-length": str(len(body)), **{k.replace("_", "-"): v for k, v in headers.items()}}
+    return S3("127.0.0.1", parts.port, None).send(method, url.partition(parts.netloc)[2], sent, body)
 
-    def __init__(self, profile):
-        to_browser, from_browser = os.pipe(), os.pipe()
 
-        def take_pipes():
-            # Where Chromium looks for them, whatever numbers they have here.
-            os.dup2(os.dup(from_browser[1]), 103)
-            os.dup2(to_browser[0], 3)
-            os.dup2(103, 4)
-        self.process = subprocess.Popen(
-            chromium_command(profile, "--hide-scrollbars", "--remote-debugging-pipe", "about:blank"),
-            preexec_fn=take_pipes, close_fds=False, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        at_end.append(self.process.kill)
-        os.close(to_browser[0])
-        os.close(from_browser[1])
-        self.into, self.out = os.fdopen(to_browser[1], "wb", 0), os.fdopen(from_browser[0], "rb")
-        self.count, self.session, self.rest = 0, None, b""
-        page = next(target for target in self.call("Target.getTargets")["targetInfos"] if target["type"] == "page")
-        self.session = self.call("Target.attachToTarget", targetId=page["targetId"], flatten=True)["sessionId"]
-        self.call("Page.enable")
+class World:
+    def __init__(self, server, web_port):
+        self.server, self.web_port = server, web_port
+        self.tenant = Tenant(server, "acme")
+        self.s3 = self.tenant.api.s3
 
-    def message(self):
-        while b"\0" not in self.rest:
-            piece = self.out.read1(65536)
-            check(piece, "the browser ended")
-            self.rest += piece
-        text, self.rest = self.rest.split(b"\0", 1)
-        return json.loads(text)
+    def root(self, key=ROOT, port=None):
+        console = Console(port or self.server.admin_port)
+        succeeds(console.sign_in(access_key=key.access_key, secret_key=key.secret_key))
+        return console
 
-    def call(self, method, **parameters):
-        self.count += 1
-        asked = {"id": self.count, "method": method, "params": parameters}
-        if self.session:
-            asked["sessionId"] = self.session
-        self.into.write(json.dumps(asked).encode() + b"\0")
-        while True:
-            answer = self.message()
-            if answer.get("id") == self.count:
-                check("error" not in answer, f"{method}: {answer.get('error')}")
-                return answer["result"]
+    def user(self, name, *statements):
+        self.tenant.user(name, *statements)
+        self.tenant.set_password(name, PASSWORD)
+        console = Console(self.web_port)
+        succeeds(console.sign_in(tenant="acme", user=name, password=PASSWORD))
+        return console
 
-    def evaluate(self, expression):
-        answer = self.call("Runtime.evaluate", expression=expression, returnByValue=True)
-        return answer["result"].get("value")
 
-    def text(self):
-        return self.evaluate("document.readyState == 'complete' && document.body ? document.body.innerText : ''") or ""
+def files(w):
+    for base in (w.server.admin_endpoint, f"http://127.0.0.1:{w.web_port}"):
+        check_equal([fetch(base + path).headers["location"] for path in ("/", "/console")], ["/console/"] * 2, "the way in")
+        page = fetch(f"{base}/console/")
+        policy = page.headers["content-security-policy"]
+        check(f"connect-src 'self' {w.server.endpoint};" in policy and "unsafe" not in policy, policy)
+        script = base + "/console/" + re.search(r'<script type="module" src="([^"]+)"', page.body.decode())[1]
+        plain, zipped = fetch(script, accept_encoding="gzip;q=0"), fetch(script, accept_encoding="br, GZIP;q=0.5")
+        check(plain.body and gzip.decompress(zipped.body) == plain.body, "both encodings have the same script")
+        check("immutable" in plain.headers["cache-control"] and page.headers["cache-control"] == "no-store", "caching")
+        check_equal((fetch(f"{base}/console/assets/gone.js").status, fetch(script, "POST").status), (404, 405), "other requests")
+    check(b"preact" in fetch(f"{base}/console/licenses.txt").body, "the licenses of the bundled packages")
+    check("evil" not in fetch(f"{base}/console/", host="a;script-src,evil").headers.get("content-security-policy", ""), "Host")
 
-    def wait_for(self, text):
-        try:
-            wait_until(lambda: text in self.text(), 30, f"the page says {text!r}", 0.05)
-        except Failed as failure:
-            raise Failed(f"{failure}; it says {self.text()!r}") from None
 
-    def fill(self, **fields):
-        for name, value in fields.items():
-            self.evaluate(f"document.querySelector('input[name={name}]').value = {json.dumps(value)}")
-        self.evaluate("document.querySelector('main form button').click()")
+def public_port(w):
+    for path in ("/metrics", "/health/ready", "/admin/v1/nodes"):
+        check_equal(fetch(f"http://127.0.0.1:{w.web_port}{path}").status, 404, f"{path} on the web port")
+    operator, public = w.root(), w.root(port=w.web_port)
+    check_equal([one.session()["operator"] for one in (operator, public)], [True, False], "who operates")
+    check_equal([one.send("GET", "admin/nodes").status for one in (operator, public)], [200, 403], "the cluster's routes")
+    check_equal([one.iam("ListUsers", Tenant="acme").status for one in (operator, public)], [200, 403], "another tenant's IAM")
+    check_equal(public.send("GET", "admin/tenants/default/limits").status, 200, "the root's own tenant")
+    public.cookie, public.key = operator.cookie.replace(str(w.server.admin_port), str(w.web_port), 1), operator.key
+    check_equal(public.send("GET", "admin/nodes").status, 401, "an operator's session on the web port")
+    check_equal([operator.iam("UpdateAccountPasswordPolicy").status for _ in range(3)], [200] * 3, "the same change, repeated")
 
-    def take_pictures(self, name):
-        directory = os.environ.get("GABION_SCREENSHOTS")
-        if not directory:
-            return
-        for scheme in ("light", "dark"):
-            self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
-            for size, (width, height) in SIZES.items():
-                self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=size == "phone")
-                picture = self.call("Page.captureScreenshot", format="png", captureBeyondViewport=True)
-                (Path(directory) / f"{name}-{size}-{scheme}.png").write_bytes(base64.b64decode(picture["data"]))
+
+def own_rights(w):
+    for bucket in ("open", "closed"):
+        succeeds(w.s3.create_bucket(bucket))
+        succeeds(w.s3.put(bucket, "key", b"12345"))
+    ann = w.user("ann", allow("s3:*", "open", "open/*"))
+    check_equal([ann.send("GET", f"s3/{bucket}?list-type=2").status for bucket in ("open", "closed")], [200, 403], "listing")
+    check_equal([fetch(ann.presign("download", bucket, "key")).status for bucket in ("open", "closed")], [200, 403], "content")
+    sizes = [ann.send("HEAD", f"s3/{bucket}", headers={"x-gabion-usage": "true"}).headers for bucket in ("open", "closed")]
+    check_equal([(one.get("x-gabion-bytes"), one.get("x-gabion-objects")) for one in sizes], [("5", "1"), (None, None)], "sizes")
+    for route in ("s3/open/key", "s3//open%2Fkey", "s3/open/key?versionId=null"):
+        check_equal(failure(ann.send("GET", route)), (400, "InvalidRequest"), "content on the console's origin")
+    succeeds(ann.send("POST", "s3/open?delete=", b"<Delete><Object><Key>key</Key></Object></Delete>"))
+    check_equal(w.s3.head("open", "key").status, 404, "the object after an operation that needs Content-MD5")
+    check_equal(failure(ann.send("PUT", "s3/open/big", bytes((16 << 20) + 1))), (400, "MaxMessageLengthExceeded"), "a long body")
+    check_equal([disk["name"] for disk in ann.must("GET", "disk/disks")["disks"]], ["home-ann"], "the disks")
+    link = ann.must("POST", "disk/home-ann/links", {"path": "", "access": "view"})
+    check(link["url"].startswith(f"{w.server.endpoint}/_s/"), f"a link leads to the S3 port: {link}")
+
+    boss = w.user("boss", {"Effect": "Allow", "Action": "*", "Resource": "*"})
+    check_equal([one.iam("CreateGroup", GroupName="staff").status for one in (ann, boss)], [403, 200], "IAM")
+    check_equal(boss.iam("GetSessionToken").ok, False, "credentials that would leave the server")
+    check_equal([one.session()["may"]["view_usage"] for one in (ann, boss)], [False, True], "the hint")
+    root = w.root(w.tenant.root)
+    for method, route, expected in (("GET", "tenants/acme/limits", [403, 200, 200]), ("POST", "tenants/acme/usage", [403, 200, 200]),
+                                    ("POST", "tenants/acme/limits", [403, 403, 200]), ("POST", "tenants/default/usage", [403] * 3),
+                                    ("POST", "usage", [403] * 3), ("GET", "tenants/acme/users", [403] * 3)):
+        body = b"" if method == "GET" else {"user": "ann", "bytes": 1000} if route.endswith("limits") else {}
+        check_equal([one.send(method, f"admin/{route}", body).status for one in (ann, boss, root)], expected, f"{method} {route}")
+
+    succeeds(fetch(ann.presign("upload", "home-ann", "note"), "PUT", bytes(300)))
+    expected = {"disks": [{"name": "home-ann", "bytes": 300, "objects": 1}], "user_quota": {"bytes": 1000, "used": 300}}
+    wait_until(lambda: ann.must("GET", "disk/usage") == expected, 30, "the usage against the quota", step=0.2)
+
+    def audited():
+        records = map(json.loads, Admin(w.server).run("audit", "export").splitlines())
+        return {record["type"] for record in records if record.get("principal") == "arn:aws:iam::acme:user/ann"}
+
+    wait_until(lambda: {"console", "s3", "disk", "iam", "admin"} <= audited(), 30, "each API has recorded the user", step=0.5)
+
+
+def content(w):
+    succeeds(w.s3.create_bucket("plain"))
+    rule = b"<CORSConfiguration><CORSRule><AllowedOrigin>*</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule>"
+    root = w.root(w.tenant.root)
+    succeeds(root.send("PUT", "s3/plain?cors=", rule + b"</CORSConfiguration>"))
+    origin = f"http://{root.host}"
+    for key in ("page.html", "a/./b/../100% +?#文.txt"):
+        url = root.presign("upload", "plain", key)
+        check("/./" not in url and "/../" not in url, f"a browser leaves the path as it is: {url}")
+        preflight = fetch(url, "OPTIONS", origin=origin, access_control_request_method="PUT")
+        check_equal((preflight.status, preflight.headers["access-control-allow-origin"]), (204, origin), "the preflight")
+        succeeds(fetch(url, "PUT", PAGE, content_type="text/html", cache_control="public"))
+        check_equal(w.s3.get("plain", key).body, PAGE, "the uploaded object")
+    for action, name, kind, disposition in (("preview", "page.html", "application/octet-stream", "attachment"),
+                                            ("preview", "page.txt", "text/plain; charset=utf-8", "inline"),
+                                            ("download", "page.txt", "application/octet-stream", "attachment")):
+        headers = succeeds(fetch(root.presign(action, "plain", "page.html", name=name), origin="https://other.example")).headers
+        check_equal([headers[each].split("; file")[0] for each in ("content-type", "content-disposition", "content-security-policy",
+                                                                   "cache-control", "access-control-allow-origin")],
+                    [kind, disposition, "sandbox", "private, no-cache", origin], f"{action} as {name}")
+    url = root.presign("download", "plain", "page.html")
+    forged = fetch(url.replace("Origin=http", "Origin=https"), origin=origin)
+    check(forged.status == 403 and "access-control-allow-origin" not in forged.headers, f"another origin in the URL: {forged}")
+    good = {"action": "download", "bucket": "plain", "key": "k"}
+    for requests in ([good] * 201, [1], [{**good, "action": "delete"}], [{**good, "key": ""}], [{**good, "bucket": "a/b"}],
+                     [{**good, "seconds": 43_201}], [{**good, "query": {"response-content-type": "text/html"}}], "x"):
+        check_equal(failure(root.send("POST", "presign", {"requests": requests})), (400, "InvalidArgument"), f"{requests[:1]}")
+    succeeds(root.send("DELETE", "session"))
+    check(not fetch(url).ok, "a URL after the sign-out")
+
+
+def root_sessions(w):
+    made = succeeds(w.root(w.tenant.root).iam("CreateAccessKey")).body
+    key = Credentials(xml_text(made, "AccessKeyId"), xml_text(made, "SecretAccessKey"))
+    of_key, operator, signed_out = w.root(key), w.root(), w.root(w.tenant.root)
+    succeeds(of_key.iam("DeleteAccessKey", AccessKeyId=key.access_key))
+    check_equal(of_key.session(), None, "the session of a deleted key")
+    stolen = copy.copy(signed_out)
+    succeeds(signed_out.send("DELETE", "session"))
+    w.tenant.iam("UpdateAccountPasswordPolicy")  # rewrites the record that counts the sign-outs
+    w.server.restart()
+    for one in (stolen, operator):
+        one.connection.close()
+    check_equal([bool(one.session()) for one in (stolen, operator)], [False, True], "the sessions after a restart")
+    w.server.credentials_environment["GABION_ROOT_SECRET_KEY"] = ROOT.secret_key + "-replaced"
+    w.server.restart()
+    operator.connection.close()
+    check_equal(operator.session(), None, "the session of a replaced root secret")
+
+
+def addresses(directory):
+    with Server(directory / "named", drives=1, arguments=["--web-s3-url", "https://S3.example.com:443/"]) as server:
+        root = Console(server.admin_port)
+        succeeds(root.sign_in(user=f" {ROOT.access_key} ", password=ROOT.secret_key))
+        check(root.presign("download", "b", "k").startswith("https://s3.example.com/b/k?"), "web.s3_url, as browsers write it")
+        root.host = "s3.example.com"
+        check_equal(failure(root.send("GET", "session")), (503, "Misconfigured"), "the console on the origin of S3")
+    for flags, text in ((["--web-plain-http", "maybe"], "web.plain_http"), (["--web-listen", "8080"], "web.listen"),
+                        (["--web-s3-url", "https://a.example/s3"], "cannot have a path"),
+                        (["--openid-issuer", "https://id.example"], "openid.client_id"),
+                        (["--openid-issuer", "http://id.example", "--openid-client-id", "x"], "must use https")):
+        done = subprocess.run([binary(), "config", "show", *flags], capture_output=True, text=True, check=False)
+        check(done.returncode == 78 and text in done.stderr, f"{flags}: {done.stderr}")
 
 
 def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        admin = Admin(server)
-        admin.run("user", "create", USER)
-        admin.run("policy", "attach", "--user", USER, "AdministratorAccess")
-        key = admin.key("key", "create", USER)
-        password = json.loads(admin.run("--json", "user", "passwd", USER))["password"]
-        s3 = server.s3()
-        for name, size in (("holiday-photos", 300_000), ("backups", 2_500_000), ("logs", 10)):
-            check(s3.create_bucket(name).ok and s3.put(name, "object", b"x" * size).ok, f"there is something in {name}")
-
-        browser = Browser(directory / "profile")
-        browser.call("Page.navigate", url=f"{server.admin_endpoint}/console")
-        browser.wait_for("Sign in")
-        browser.take_pictures("sign-in")
-        browser.fill(user=USER, password="wrong")
-        browser.wait_for("Sign-in failed")
-        browser.take_pictures("refused")
-        browser.fill(user=USER, password=password)
-        browser.wait_for("Please choose a new password")
-        browser.take_pictures("password")
-        browser.fill(old=password, new=NEW_PASSWORD, again=NEW_PASSWORD)
-        browser.wait_for("Your access keys")
-        page = browser.text()
-        for expected in ("holiday-photos", "2.4 MiB", key.access_key, f"arn:aws:iam::default:user/{USER}"):
-            check(expected in page, f"the overview says {expected!r}: {page}")
-        check(ROOT.access_key not in page and key.secret_key not in page, "and nothing that it should not")
-        check_equal(browser.evaluate("document.cookie"), "", "scripts cannot read the session")
-        browser.take_pictures("overview")
-        browser.evaluate("document.querySelector('header form button').click()")
-        browser.wait_for("Sign in")
-        say("a user got a password, changed it, saw what is his, and signed out")
+    web_port = free_port()
+    with Server(directory / "server", drives=1, arguments=["--web-listen", f"127.0.0.1:{web_port}"]) as server:
+        world = World(server, web_port)
+        for case in (files, public_port, own_rights, content, root_sessions):
+            say(case.__name__)
+            case(world)
+    addresses(directory)
 
 
 if __name__ == "__main__":
-    need("chromium")
     run_test(body)

@@ -96,6 +96,9 @@ def accounts(tenant, disk):
     key = tenant.api.log_in("ann", PASSWORD, "laptop", tenant=tenant.name)
     laptop = CheckedApi.of(tenant.server, key)
     check_equal(laptop.disks(), [{"name": "home-ann", "role": "editor", "home": True}], "the disks of a device")
+    tenant.admin("quota", "set", "--bucket", "home-ann", "--bytes", "1000")
+    usage = [{"name": "home-ann", "bytes": 0, "objects": 0, "quota": {"bytes": 1000, "used": 0}}]
+    check_equal(parsed(laptop.call("GET", "usage")), {"disks": usage}, "the usage")
     listed = parsed(laptop.call("GET", "devices"))["devices"]
     check_equal([(each["id"], each["name"]) for each in listed], [(key.access_key, "laptop")], "the devices")
 

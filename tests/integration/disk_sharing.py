@@ -7,6 +7,7 @@ import time
 import urllib.parse
 
 import swift_api
+from console_api import Console
 from disk_api import DiskApi, failure, parsed, put_operation
 from disk_schema import CheckedApi
 from disk_tenant import Tenant, allow, succeeds
@@ -64,9 +65,7 @@ def try_login(tenant, user, /, **fields):
 
 def console_sign_in(tenant, user, password):
     """The status of the console's response."""
-    form = urllib.parse.urlencode({"tenant": tenant.name, "user": user, "password": password}).encode()
-    headers = {"host": "127.0.0.1", "content-type": "application/x-www-form-urlencoded", "content-length": str(len(form))}
-    return S3("127.0.0.1", tenant.server.admin_port, tenant.root).send("POST", "/console/sign-in", headers, form).status
+    return Console(tenant.server.admin_port).sign_in(tenant=tenant.name, user=user, password=password).status
 
 
 def roles_of(api):
@@ -117,9 +116,9 @@ def homes(tenant):
     tenant.set_password("cyd", PASSWORD)
     check_equal(console_sign_in(tenant, "cyd", "wrong"), 403, "a failed sign-in at the console")
     check("home-cyd" not in roles_of(tenant.api), "creates no home")
-    check_equal(console_sign_in(tenant, "cyd", PASSWORD), 303, "a sign-in at the console")
+    check_equal(console_sign_in(tenant, "cyd", PASSWORD), 200, "a sign-in at the console")
     check("home-cyd" in roles_of(tenant.api), "creates the home")
-    check_equal(console_sign_in(tenant, "cyd", PASSWORD), 303, "another sign-in")
+    check_equal(console_sign_in(tenant, "cyd", PASSWORD), 200, "another sign-in")
     tenant.api.create("audited")
 
     def creations():

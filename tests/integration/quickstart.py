@@ -6,6 +6,7 @@ import stat
 import subprocess
 from pathlib import Path
 
+from console_api import Console
 from outcome import check, check_equal, need, run_test, say, wait_until
 from server import binary, clean_environment, free_port, port_answers
 
@@ -58,6 +59,8 @@ def body(directory):
         first.run(lines["rclone"])
         check("README.md" in first.run(lines["curl"]), "the copied file is listed")
         access, secret = credentials(first.output)
+        address = re.search(r"Open http://127.0.0.1:(\d+)/console/ ", first.output)
+        check(Console(int(address[1])).sign_in(user=access, password=secret).ok, "signing in as the banner says")
         check(len(access) == 20 and len(secret) == 40, f"{access} {secret}")
         for path in (directory / "data/credentials").iterdir():
             check_equal(stat.S_IMODE(path.stat().st_mode), 0o600, f"mode of {path}")

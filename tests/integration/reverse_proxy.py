@@ -9,6 +9,7 @@ import subprocess
 import urllib.parse
 from pathlib import Path
 
+from console_api import Console
 from outcome import at_end, check, check_equal, need, run_test, say, wait_until
 from s3 import S3, sign, unverified_tls, xml_text
 from server import ROOT, Server, free_port, port_answers
@@ -59,9 +60,8 @@ def start_nginx(directory, configuration, port):
     wait_until(listening, 30, "nginx listens")
 
 
-def start_shipped_nginx(directory, server):
-    """Runs conf/nginx.conf with only its addresses and certificate changed. Returns the S3 port and the console port."""
-    s3_port, console_port = free_port(), free_port()
+def start_shipped_nginx(directory, server, s3_port, console_port):
+    """Runs conf/nginx.conf with only its addresses and certificate changed."""
     site = SHIPPED.read_text()
     for shipped, here in (
         ("listen 443", f"listen 127.0.0.1:{s3_port}"),
@@ -74,7 +74,6 @@ def start_shipped_nginx(directory, server):
         site = site.replace(shipped, here)
     temporary = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     start_nginx(directory / "nginx", f"events {{}} http {{ access_log off; {temporary}\n{site}\n}}", s3_port)
-    return s3_port, console_port
 
 
 def conditional_policy(condition, **statement):
@@ -153,18 +152,20 @@ def check_iam(server, port):
     say("IAM policies see the client")
 
 
-def check_console(server, port):
-    password = json.loads(Admin(server).run("--json", "user", "passwd", "alice"))["password"]
-    form = urllib.parse.urlencode({"tenant": "default", "user": "alice", "password": password}).encode()
-    host = f"127.0.0.1:{port}"
-    headers = {"host": host, "origin": f"https://{host}", "content-length": str(len(form))}
+def check_console(server, port, s3_port):
     client = Client(CLIENT, port, tls=True)
-    answer = client.send("POST", "/console/sign-in", headers, form)
-    check(answer.status == 303 and "; Secure" in answer.headers["set-cookie"], f"sign-in through nginx: {answer}")
+    check_equal(client.anonymous(path="/console/").status, 200, "the page through nginx")
+    console = Console(port, client)
+    answer = console.sign_in(access_key=ROOT.access_key, secret_key=ROOT.secret_key)
+    check(answer.ok and "; Secure" in answer.headers["set-cookie"], f"sign-in through nginx: {answer}")
+    check(console.send("PUT", "s3/of-console").ok, "an API through nginx")
+    target = console.presign("upload", "of-console", "a/../b").removeprefix(f"https://127.0.0.1:{s3_port}")
+    answer = Client(CLIENT, s3_port, tls=True).send("PUT", target, {"host": f"127.0.0.1:{s3_port}", "content-length": "1"}, b"x")
+    check_equal((answer.status, answer.headers["access-control-allow-origin"]), (200, f"https://127.0.0.1:{port}"), "an upload")
     check_equal(client.anonymous(path="/metrics").status, 404, "the metrics through nginx")
     plain = {"X-Forwarded-For": "192.0.2.7", "X-Forwarded-Proto": "http"}
-    status = Client(PROXY, server.admin_port).anonymous(plain, "/console").status
-    check_equal(status, 403, "the console for a remote client of a local proxy without TLS")
+    status = Console(server.admin_port, Client(PROXY, server.admin_port)).send("POST", "session", {}, plain).body
+    check(b"TlsRequired" in status, f"the console for a remote client of a local proxy without TLS: {status}")
     say("the console works through nginx, and only over TLS")
 
 
@@ -211,14 +212,16 @@ def check_proxy_protocol(directory, chain, key):
 def body(directory):
     need("nginx", "openssl")
     chain, key = make_certificate(directory)
-    with Server(directory / "server", drives=1, config=f'trusted_proxies = ["{PROXY}/32"]\n') as server:
-        s3_port, console_port = start_shipped_nginx(directory, server)
+    s3_port, console_port = free_port(), free_port()
+    config = f'trusted_proxies = ["{PROXY}/32"]\nweb.s3_url = "https://127.0.0.1:{s3_port}"\n'
+    with Server(directory / "server", drives=1, config=config) as server:
+        start_shipped_nginx(directory, server, s3_port, console_port)
         client = Client(CLIENT, s3_port, tls=True)
         fill(client)
         check_transparency(client)
         check_policies(server, s3_port)
         check_iam(server, s3_port)
-        check_console(server, console_port)
+        check_console(server, console_port, s3_port)
         check_audit(server)
     check_proxy_protocol(directory, chain, key)
 

@@ -25,7 +25,6 @@ CODE = "Tulip-42"
 SECRET = b"outside the shared folder"
 BLOCK = ("<PublicAccessBlockConfiguration><BlockPublicPolicy>true</BlockPublicPolicy>"
          "<RestrictPublicBuckets>{}</RestrictPublicBuckets></PublicAccessBlockConfiguration>")
-FORM = {"Content-Type": "multipart/form-data; boundary=cut"}
 tokens = []  # of all links, to look for in the logs
 
 
@@ -71,11 +70,6 @@ class Visitor:
 
     def upload(self, name, data):
         return self.request("PUT", "upload", data, name=name)
-
-    def post_files(self, files):
-        parts = [b'--cut\r\nContent-Disposition: form-data; name="files"; filename="%s"\r\n\r\n%s\r\n' % (name.encode(), data)
-                 for name, data in files.items()]
-        return self.request("POST", "", b"".join(parts) + b"--cut--\r\n", FORM)
 
     def names(self, **query):
         return [entry["path"] for entry in parsed(self.get("list", **query))["entries"]]
@@ -208,9 +202,10 @@ def viewing(w):
                      visitor.upload("new", b"")):
         check_equal(failure(response), (403, "NotPermitted"), "a view link offers nothing else")
     page = visitor.get()
-    text = page.body.decode()
-    check("&lt;img src=x&gt;\ufffd.txt" in text and "<img" not in text and "Download" not in text, f"names are text: {text}")
-    check("default-src 'none'" in page.headers["content-security-policy"], "the page runs no script")
+    script_path = re.search(r'src="(/_s/assets/[^"]+)"', page.body.decode())[1]
+    check_equal(Visitor(w.server, {"url": script_path}).get().headers["content-type"], "text/javascript; charset=utf-8",
+                "the page's script is below /_s/")
+    check("script-src 'self';" in page.headers["content-security-policy"], "the page runs no inline script")
     first = parsed(visitor.get("list", limit=3))
     check_equal([entry["name"] for entry in first["entries"]][1:] + visitor.names(page=first["next"]),
                 ["a.svg", "b.html", "c.TXT", "d.png"], "the pages of a folder")
@@ -309,6 +304,10 @@ def codes(w):
     check_equal(failure(visitor.get("list", other.unlock().headers)), (403, "CodeNeeded"), "the session of another link")
     for body in ("[", '{"code": 1}', "x" * 5000):
         check_equal(failure(visitor.request("POST", "unlock", body)), (400, "InvalidArgument"), "a malformed request to unlock")
+    browser = Visitor(w.server, visitor.link)
+    browser.headers["Cookie"] = browser.try_code(CODE).headers["set-cookie"].partition(";")[0]
+    check_equal([browser.get("list", {"Sec-Fetch-Dest": destination}).status for destination in ("image", "empty")], [200, 403],
+                "the cookie serves elements, but not the scripts of a page in a bucket")
     check_equal(visitor.unlock(f" {CODE.upper()}\r\n").get("content", path="plans.txt").body, b"plans", "the code as typed")
 
     first = Visitor(w.server, visitor.link, "127.0.0.2")
@@ -346,15 +345,14 @@ def uploads(w):
     for name in ("", "..", "a/", "x" * 256):
         check_equal(failure(visitor.upload(name, b"x")), (400, "InvalidArgument"), f"the name {name!r}")
     check_equal(failure(visitor.upload("big", bytes(1_000_000))), (403, "UploadLimitReached"), "a file over the cap")
-    check_equal(visitor.request("POST", "", b"--cut\r\nbroken", FORM).status, 400, "a broken form")
     begun = visitor.connect()
     begun.request("PUT", visitor.target("upload", {"name": "slow"}), b"x", {"Content-Length": "900000"})
     wait_until(lambda: parsed(visitor.get("info"))["bytes_left"] < 100_000, 10, "an upload in progress is charged")
     begun.close()
     wait_until(lambda: parsed(visitor.get("info"))["bytes_left"] > 900_000, 10, "an upload that broke off is refunded")
     data = random.Random(1).randbytes(600_000)
-    partly = visitor.post_files({"empty": b"", "first.bin": data, "second.bin": data})
-    check(partly.status == 403 and b"2 files were uploaded before" in partly.body, f"a form that exceeds the cap: {partly}")
+    files = {"empty": b"", "first.bin": data, "second.bin": data}
+    check_equal([visitor.upload(*file).status for file in files.items()], [201, 201, 403], "files that together exceed the cap")
     stored = {re.sub(r"\(\w{8}\)", "(TAG)", path): content for path, content in w.disk.contents("inbox/").items()}
     check_equal(stored, {"inbox/taken.txt": SECRET, "inbox/taken (TAG).txt": b"new", "inbox/free.txt": b"new", "inbox/empty": b"",
                          "inbox/up_.txt": b"in chunks", "inbox/first.bin": data}, "the folder")

@@ -1,9 +1,19 @@
 // HeadBucket: https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html
+#include <string>
+#include <vector>
+
 #include "gateway/s3/operations.h"
 
 namespace gabion::gateway::s3 {
 
 task<S3Result<>> head_bucket(const Service& service, Request& request) {
+  // On request only, because it costs a read of the metadata. Listing the bucket would tell the caller the same.
+  if (request.head.get("x-gabion-usage") == "true") {
+    const std::vector<metadata::Bucket> bucket(1, request.bucket.record);
+    CO_TRY(const auto sizes, co_await service.buckets.sizes(request, bucket));
+    request.exchange.set_header("x-gabion-bytes", std::to_string(sizes.front().bytes));
+    request.exchange.set_header("x-gabion-objects", std::to_string(sizes.front().objects));
+  }
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
   request.exchange.set_header("Content-Type", "application/xml");
   co_await request.exchange.respond(200, {});

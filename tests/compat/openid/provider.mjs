@@ -1,5 +1,6 @@
 // The package oidc-provider on loopback, with a user who is whoever he says. Prints its address; GET /login?as=NAME&client=CLIENT
 // goes through the whole flow as a browser does and answers with the ID token.
+// An argument is the redirect URI of the client "console". Its user is named by GET /next?as=NAME.
 import { generateKeyPairSync } from 'node:crypto';
 import { createServer, get } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -20,23 +21,27 @@ const url = `http://127.0.0.1:${server.address().port}`;
 
 const provider = new Provider(url, {
   clients: [{ client_id: 'app', ...implicit }, { client_id: 'other', ...implicit },
-            { client_id: 'curve', id_token_signed_response_alg: 'ES256', ...implicit }],
-  responseTypes: ['id_token'],
+            { client_id: 'curve', id_token_signed_response_alg: 'ES256', ...implicit },
+            { client_id: 'console', client_secret: 'a secret+/%', redirect_uris: [process.argv[2] ?? back] }],
+  responseTypes: ['id_token', 'code'],
+  claims: { email: ['email', 'email_verified'] },
   jwks: { keys: [key('rsa', { modulusLength: 2048 }, 'RS256'), key('ec', { namedCurve: 'P-256' }, 'ES256')] },
   cookies: { keys: ['of this test alone'] },
   features: { devInteractions: { enabled: false } },
-  findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id }) }),
+  findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, email: id, email_verified: true }) }),
   interactions: { url: (_, interaction) => `/interaction/${interaction.uid}` },
 });
+
+let nextUser;
 
 // Logs in whoever the request names, and agrees to everything.
 async function interact(request, response) {
   const { prompt, params, session } = await provider.interactionDetails(request, response);
   if (prompt.name === 'login') {
-    return provider.interactionFinished(request, response, { login: { accountId: params.login_hint } });
+    return provider.interactionFinished(request, response, { login: { accountId: params.login_hint ?? nextUser } });
   }
   const grant = new provider.Grant({ accountId: session.accountId, clientId: params.client_id });
-  grant.addOIDCScope('openid');
+  grant.addOIDCScope('openid email');
   return provider.interactionFinished(request, response, { consent: { grantId: await grant.save() } });
 }
 
@@ -70,6 +75,7 @@ server.on('request', async (request, response) => {
   const asked = new URL(request.url, url);
   try {
     if (asked.pathname.startsWith('/interaction/')) await interact(request, response);
+    else if (asked.pathname === '/next') response.end(nextUser = asked.searchParams.get('as'));
     else if (asked.pathname !== '/login') await serve(request, response);
     else response.end(await login(asked.searchParams.get('as'), asked.searchParams.get('client')));
   } catch (error) {

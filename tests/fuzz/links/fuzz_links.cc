@@ -1,5 +1,5 @@
 // Any bytes as a token, cookie, session or page token are refused or understood. Any file name becomes a portable one, and stays
-// text in headers and pages.
+// text in headers.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +11,6 @@
 #include "gateway/http/exchange.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/names.h"
-#include "gateway/links/pages.h"
 #include "gateway/links/store.h"
 #include "gateway/links/tokens.h"
 
@@ -19,15 +18,6 @@ namespace {
 
 using namespace gabion;
 using namespace gabion::gateway::links;
-
-std::ptrdiff_t markup_characters(const std::string& name) {
-  PageFrame frame;
-  frame.name = name;
-  SharedItem item;
-  item.name = name;
-  item.path = "x";
-  return std::ranges::count_if(folder_page(frame, item, {item}, "next"), [](char c) { return c == '<' || c == '"'; });
-}
 
 void check_name(const std::string& name) {
   for (const std::string& safe : {portable_name(name), tagged_name(portable_name(name), "2")}) {
@@ -37,7 +27,6 @@ void check_name(const std::string& name) {
   const std::string header = content_disposition(name, false);
   GABION_CHECK(gateway::http::sanitize_header_value(header) == header && std::ranges::count(header, '"') == 2,
                "a name cannot leave its header parameter");
-  GABION_CHECK(markup_characters(name) == markup_characters("plain"), "a name adds no markup");
   GABION_CHECK(preview_type(name).find("ml") == std::string_view::npos, "neither HTML nor XML is shown");
 }
 

@@ -1,278 +1,321 @@
-// The console as a browser sees it: who gets in and how, what he is shown, and what others could do with his browser.
+// The sessions of the console: how they begin and end, and what other sites can do with a user's browser.
 #include "gateway/console/console.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "gateway/iam_api/totp.h"
+#include "tests/support/web_token_signer.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {
 namespace {
 
 using namespace std::chrono_literals;
+namespace console = gateway::console;
 
-constexpr const char* kMaySee = R"({"Version":"2012-10-17","Statement":[
-    {"Effect":"Allow","Action":"iam:ListAccessKeys","Resource":"*"},
-    {"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"arn:aws:s3:::*"},
-    {"Effect":"Allow","Action":"s3:ListBucket","Resource":"arn:aws:s3:::photos"}]})";
-
-// Keeps the cookie, and follows what forms and redirections say.
+// Keeps both halves of a session, as the web application does.
 class Browser {
  public:
-  explicit Browser(gateway::http::Handler& console, sim::SimWorld& world) : console_(console), world_(world) {}
+  Browser(gateway::http::Handler& console, sim::SimWorld& world) : console_(console), world_(world) {}
 
-  Reply get(const std::string& path) { return ask(request("GET", path, headers()), {}); }
-  Reply post(const std::string& path, const std::string& form) {
-    auto sent = headers();
-    sent.push_back({"content-length", std::to_string(form.size())});
-    sent.push_back({"origin", origin});
-    return ask(request("POST", path, std::move(sent)), form);
+  // Returns the error's code, or "" for a success.
+  std::string send(const std::string& method, const std::string& route, const boost::json::object& fields = {}) {
+    const std::string body = boost::json::serialize(fields);
+    auto head = request(method, "/console/api/" + route, headers);
+    head.headers.push_back({"cookie", "other=1; " + cookie});
+    if (!key.empty()) head.headers.push_back({"x-gabion-console", key});
+    head.encrypted = encrypted;
+    FakeExchange exchange(std::move(head), {body});
+    world_.run(console_.handle(exchange));
+    answer = boost::json::parse(exchange.body()).as_object();
+    if (const auto set = exchange.header("set-cookie")) {
+      CHECK(set->find(encrypted ? "; Path=/console/api; Secure; HttpOnly; SameSite=Strict" : "api; HttpOnly") !=
+            std::string::npos);
+      cookie = set->substr(0, set->find(';'));
+    }
+    if (answer.contains("key")) key = console::text_in(answer, "key");
+    return answer.contains("error") ? console::text_in(answer["error"].as_object(), "code") : "";
   }
-  // With the key of the page's form.
-  Reply submit(const std::string& path, const std::string& form) {
-    const std::string page = get("/console/password").body;
-    const auto at = page.find(R"(name="key" value=")");
-    return post(path, form + (at == std::string::npos ? "" : "&key=" + page.substr(at + 18, 32)));
+  std::string sign_in(const std::string& user = "Bob", const std::string& password = "Correct-horse",
+                      const std::string& code = "") {
+    return send("POST", "session", {{"user", user}, {"password", password}, {"code", code}});
   }
-  Reply sign_in(const std::string& user, const std::string& password, const std::string& code = "") {
-    return post("/console/sign-in", "tenant=default&user=" + user + "&password=" + password + "&code=" + code);
-  }
+  bool is_in() { return send("GET", "session").empty() && answer["session"].is_object(); }
 
-  std::string cookie, location, origin = "https://admin.example.com";
+  std::string cookie, key = "none";
+  std::vector<gateway::http::Header> headers = {{"host", "admin.example.com"}};
   bool encrypted = true;
-  std::vector<gateway::http::Header> answered;
+  boost::json::object answer;
 
  private:
-  std::vector<gateway::http::Header> headers() const {
-    std::vector<gateway::http::Header> out = {{"host", "admin.example.com"}};
-    if (!cookie.empty()) out.push_back({"cookie", "other=1; " + cookie});
-    return out;
-  }
-  Reply ask(gateway::http::RequestHead head, const std::string& body) {
-    head.encrypted = encrypted;
-    FakeExchange exchange(std::move(head), body.empty() ? std::vector<std::string>{} : std::vector{body});
-    world_.run(console_.handle(exchange));
-    answered = exchange.headers();
-    location = exchange.header("location").value_or("");
-    if (const auto set = exchange.header("set-cookie")) {
-      CHECK(set->find("; Path=/console; Secure; HttpOnly; SameSite=Strict") != std::string::npos);
-      cookie = set->find("Max-Age=0") == std::string::npos ? set->substr(0, set->find(';')) : "";
-    }
-    return {exchange.status(), exchange.body()};
-  }
-
   gateway::http::Handler& console_;
   sim::SimWorld& world_;
 };
 
 struct ConsoleWorld : ApiWorld {
   ConsoleWorld() {
-    bob = user("Bob", kMaySee);
+    bob = user("Bob");
     REQUIRE(call(root, "Action=CreateLoginProfile&UserName=Bob&Password=Correct-horse").status == 200);
   }
   // For Bob. Returns its seed.
   std::string enable_device(const std::string& name) {
     const Reply made = call(root, "Action=CreateVirtualMFADevice&VirtualMFADeviceName=" + name);
-    // The seed as text is what apps are given; the server's own is in the account.
     const auto& device = *here.directory.tenant("default")->data().devices.find(name);
-    const std::string seed = *here.directory.secrets().open(device.seed(), device.id());
-    REQUIRE(call(root, "Action=EnableMFADevice&UserName=Bob&SerialNumber=" + made.text("SerialNumber") +
-                           "&AuthenticationCode1=" + code(seed, 1) + "&AuthenticationCode2=" + code(seed)).status == 200);
+    std::string seed = *here.directory.secrets().open(device.seed(), device.id());
+    const std::string form =
+        fmt::format("Action=EnableMFADevice&UserName=Bob&SerialNumber={}&AuthenticationCode1={}&AuthenticationCode2={}",
+                    made.text("SerialNumber"), code(seed, 1), code(seed));
+    REQUIRE(call(root, form).status == 200);
     return seed;
   }
   std::string code(const std::string& seed, std::uint64_t back = 0) {
     return api::totp_code(seed, api::totp_step(world.clock().wall()) - back);
   }
+  static console::OpenId::Settings openid_settings() {
+    console::OpenId::Settings out;
+    out.issuer = "https://id.example.com";
+    out.client_id = "gabion";
+    out.tenant = "default";
+    out.user_claim = "email";
+    return out;
+  }
+  console::Console::Options options() {
+    console::Console::Options out;
+    out.audit = &trail;
+    out.openid = &openid;
+    return out;
+  }
 
   Keys bob;
   const api::Backend backend{here.directory, here.accounts, sessions, providers, world.clock(), world.rng()};
-  gateway::console::Console console{backend, metadata, &trail};
-  Browser browser{console, world};
+  const console::OpenId openid{openid_settings(), web, providers};
+  console::Console handler{backend, options()};
+  Browser browser{handler, world};
 };
 
-TEST_CASE("a user signs in, sees what he may, and signs out") {
+TEST_CASE("a session needs its cookie and its key, and the token of a presigned URL is neither") {
   ConsoleWorld world;
-  for (const char* name : {"photos", "secret"}) {
-    metadata::Command create;
-    create.mutable_create_bucket()->set_name(name);
-    create.mutable_create_bucket()->set_owner("default");
-    world.metadata.apply(create);
-  }
-  Browser& browser = world.browser;
-  CHECK(browser.get("/console").body.find("type=\"password\"") != std::string::npos);
-  CHECK(browser.sign_in("Bob", "Correct-horse").status == 303);
-  CHECK(browser.location == "/console");
-  const std::string page = browser.get("/console").body;
-  CHECK(page.find("arn:aws:iam::default:user/Bob") != std::string::npos);
-  CHECK(page.find(world.bob.access_key) != std::string::npos);
-  CHECK(page.find(R"(class="name">photos</td><td data-label="Objects" class="number">0<)") != std::string::npos);
-  CHECK(page.find(R"(class="name">secret</td><td data-label="Objects" class="number">–<)") != std::string::npos);
-  CHECK(browser.submit("/console/sign-out", "").status == 303);
-  CHECK(browser.cookie.empty());
-  CHECK(browser.get("/console").body.find("type=\"password\"") != std::string::npos);
+  CHECK_FALSE(world.browser.is_in());
+  CHECK(world.browser.send("POST", "presign") == "NotSignedIn");
+  REQUIRE(world.browser.sign_in().empty());
+  CHECK(world.browser.answer["session"].at("arn") == "arn:aws:iam::default:user/Bob");
+  Browser second(world.handler, world.world);
+  REQUIRE(second.sign_in().empty());
+  const auto works = [&](const std::string& cookie, const std::string& key) {
+    Browser other = world.browser;
+    other.cookie = cookie;
+    other.key = key;
+    return other.is_in();
+  };
+  const std::string cookie = world.browser.cookie, key = world.browser.key;
+  CHECK(works(cookie, key));
+  CHECK_FALSE(works("", key));
+  CHECK_FALSE(works(cookie, second.key));
+  CHECK(works(second.cookie + "; " + cookie, key));  // a page on another port has added one
+  const std::string name = cookie.substr(0, cookie.find('=') + 1);
+  CHECK_FALSE(works(name + cookie.substr(cookie.find('.') + 1), key));
+
+  // The holder of an STS session knows its secret, and so could derive both halves.
+  console::Visitor lent;
+  const Keys session = world.call(world.bob, "Action=GetSessionToken").keys();
+  lent.claims.set_secret_key(session.secret_key);
+  lent.token = session.token;
+  CHECK_FALSE(works(name + lent.cookie(), lent.key()));
 }
 
-TEST_CASE("a cookie shows nothing of another tenant, nor what the policy of a bucket denies, and signs no request") {
-  ConsoleWorld world;
-  REQUIRE(world.run(world.here.accounts.create_tenant(Context(), iam::root_of("default"), "acme")).has_value());
-  for (const auto& [name, owner] : {std::pair("photos", "default"), std::pair("acme:theirs", "acme")}) {
-    metadata::Command create;
-    create.mutable_create_bucket()->set_name(name);
-    create.mutable_create_bucket()->set_owner(owner);
-    metadata::Document& policy = *create.mutable_create_bucket()->add_documents();
-    policy.set_kind(metadata::DOCUMENT_POLICY);
-    policy.set_content(R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:ListBucket","Resource":"*"}})");
-    world.metadata.apply(create);
-  }
-  REQUIRE(world.run(world.here.accounts.create_user(Context(), world.IamWorld::root("acme"), iam::NewEntity("Bob"))).has_value());
-  Browser& browser = world.browser;
-  CHECK(browser.post("/console/sign-in", "tenant=acme&user=Bob&password=Correct-horse").status == 403);
-  REQUIRE(browser.sign_in("Bob", "Correct-horse").status == 303);
-  const std::string page = browser.get("/console?tenant=acme").body;
-  CHECK(page.find("theirs") == std::string::npos);
-  CHECK(page.find(R"(class="name">photos</td><td data-label="Objects" class="number">–<)") != std::string::npos);
-  const std::string kept = browser.cookie.substr(browser.cookie.find('=') + 1);
-  Keys keys = world.bob;
-  keys.access_key = kept.substr(0, kept.find('.'));
-  keys.token = kept.substr(kept.find('.') + 1);
-  CHECK(world.call(keys, "Action=GetCallerIdentity").status == 403);
-  char& changed = browser.cookie[browser.cookie.size() - 20];
-  changed = changed == 'A' ? 'B' : 'A';
-  CHECK(browser.get("/console").body.find("Sign out") == std::string::npos);
-}
-
-TEST_CASE("who may see nothing is told so, and names are text") {
-  ConsoleWorld world;
-  REQUIRE(world.call(world.root, "Action=DeleteUserPolicy&UserName=Bob&PolicyName=p").status == 200);
-  REQUIRE(world.browser.sign_in("Bob", "Correct-horse").status == 303);
-  const std::string page = world.browser.get("/console").body;
-  CHECK(page.find("You may not list the buckets") != std::string::npos);
-  CHECK(page.find(world.bob.access_key) == std::string::npos);
-  CHECK(world.browser.post("/console/sign-in", "tenant=%22%3E%3Cscript%3E&user=x&password=y").body.find("<script>") ==
-        std::string::npos);
-}
-
-TEST_CASE("whoever gets in wrongly learns nothing, and soon has to wait") {
+TEST_CASE("a failed sign-in tells nothing, and guessing is soon stopped") {
   ConsoleWorld world;
   world.user("Tom");  // has no password
-  std::vector<std::string> pages;
-  for (const char* name : {"Bob", "Tom", "Eve"}) {
-    std::string page = world.browser.sign_in(name, "guess").body;
-    const auto at = page.find(std::string("value=\"") + name);
-    REQUIRE(at != std::string::npos);
-    pages.push_back(page.replace(at + 7, 3, "..."));
+  Browser& browser = world.browser;
+  CHECK(browser.sign_in("Bob", "guess") == "SignInFailed");
+  const boost::json::object first = browser.answer;
+  for (const char* name : {"Tom", "ROOT", "Eve"}) {
+    browser.sign_in(name, "guess");
+    CHECK(browser.answer == first);
   }
-  CHECK(pages[0] == pages[1]);
-  CHECK(pages[0] == pages[2]);
-  CHECK(world.trail.kept.back().error == "AccessDenied");
-  CHECK(world.trail.kept.back().detail.empty());  // no such user: it could be a password
-  for (int i = 0; i < 4; ++i) world.browser.sign_in("Bob", "guess");
-  CHECK(world.browser.sign_in("Bob", "Correct-horse").status == 403);
-  CHECK(world.trail.kept.back().error == "SlowDown");
+  CHECK(world.trail.kept.back().error == "SignInFailed");
+  CHECK(world.trail.kept.back().detail.empty());  // there is no such user, so it could be a password
+  CHECK(browser.send("POST", "session", {{"tenant", "acme"}, {"user", "Bob"}, {"password", "Correct-horse"}}) == "SignInFailed");
+  CHECK(browser.send("POST", "session", {{"access_key", "nobody"}, {"secret_key", "nobody"}}) == "SignInFailed");
+  for (int i = 0; i < 4; ++i) browser.sign_in("Bob", "guess");
+  CHECK(browser.sign_in() == "SlowDown");
   world.wait(5min);
-  CHECK(world.browser.sign_in("Bob", "Correct-horse").status == 303);
+  CHECK(browser.sign_in().empty());
 }
 
-TEST_CASE("a second factor is asked for where a user has one") {
+TEST_CASE("only a root signs in with a key, since a user's key would avoid the second factor") {
+  ConsoleWorld world;
+  CHECK(world.browser.sign_in(world.bob.access_key, world.bob.secret_key) == "AccessDenied");
+  CHECK(world.browser.sign_in(world.root.access_key, world.root.secret_key).empty());
+  CHECK(world.browser.answer["session"].at("root") == true);
+  CHECK(world.trail.kept.back().detail == world.root.access_key);
+  world.user("ROOT");
+  CHECK(world.browser.sign_in(world.root.access_key, world.root.secret_key) == "SignInFailed");  // the name is a user's
+}
+
+TEST_CASE("a user with a second factor needs a code, which counts once") {
   ConsoleWorld world;
   const std::string seed = world.enable_device("phone");
   world.wait(30s);
-  CHECK(world.browser.sign_in("Bob", "Correct-horse").status == 403);
-  CHECK(world.browser.sign_in("Bob", "Correct-horse", "000000").status == 403);
+  CHECK(world.browser.sign_in() == "SignInFailed");
+  CHECK(world.browser.sign_in("Bob", "Correct-horse", "000000") == "SignInFailed");
   const std::string now = world.code(seed);
-  CHECK(world.browser.sign_in("Bob", "Correct-horse", now).status == 303);
-  CHECK(world.browser.get("/console").body.find("<b>shown</b>") != std::string::npos);
-  CHECK(world.browser.sign_in("Bob", "Correct-horse", now).status == 403);  // once
+  CHECK(world.browser.sign_in("Bob", "Correct-horse", now).empty());
+  CHECK(world.browser.answer["session"].at("second_factor") == true);
+  CHECK(world.browser.sign_in("Bob", "Correct-horse", now) == "SignInFailed");
 }
 
 TEST_CASE("a wrong code counts against all devices of a user, and a right one against none") {
   ConsoleWorld world;
   const std::string phone = world.enable_device("phone"), tablet = world.enable_device("tablet");
-  const auto enter = [&](const std::string& code) { return world.browser.sign_in("Bob", "Correct-horse", code).status; };
+  const auto enters = [&](const std::string& code) { return world.browser.sign_in("Bob", "Correct-horse", code).empty(); };
   for (int i = 0; i < 5; ++i) {
     world.wait(30s);
-    CHECK(enter(world.code(tablet)) == 303);
+    CHECK(enters(world.code(tablet)));
   }
-  CHECK(enter(world.code(phone)) == 303);
+  CHECK(enters(world.code(phone)));
   world.wait(30s);
-  for (int i = 0; i < 5; ++i) CHECK(enter("00000") == 403);
-  CHECK(enter(world.code(phone)) == 403);
-  CHECK(enter(world.code(tablet)) == 403);
+  for (int i = 0; i < 5; ++i) CHECK_FALSE(enters("00000"));
+  CHECK_FALSE(enters(world.code(phone)));
+  CHECK_FALSE(enters(world.code(tablet)));
   world.wait(300s);
-  CHECK(enter(world.code(tablet)) == 303);
+  CHECK(enters(world.code(tablet)));
 }
 
-TEST_CASE("a password that was given has to be changed first, and a new one ends older sessions") {
+TEST_CASE("a temporary password must be changed first, and a change ends the other sessions") {
   ConsoleWorld world;
   REQUIRE(world.call(world.root, "Action=UpdateLoginProfile&UserName=Bob&PasswordResetRequired=true").status == 200);
-  Browser other(world.console, world.world);
-  REQUIRE(other.sign_in("Bob", "Correct-horse").status == 303);
+  Browser other(world.handler, world.world);
   Browser& browser = world.browser;
-  REQUIRE(browser.sign_in("Bob", "Correct-horse").status == 303);
-  browser.get("/console");
-  CHECK(browser.location == "/console/password");
-  const auto change = [&](const std::string& old_one, const std::string& new_one, const std::string& again) {
-    return browser.submit("/console/password", "old=" + old_one + "&new=" + new_one + "&again=" + again);
+  REQUIRE(other.sign_in().empty());
+  REQUIRE(browser.sign_in().empty());
+  for (const char* route : {"iam", "presign", "disk/disks"}) CHECK(browser.send("POST", route) == "PasswordChangeRequired");
+  const auto change = [&](const std::string& old_one, const std::string& new_one) {
+    return browser.send("POST", "password", {{"old_password", old_one}, {"new_password", new_one}});
   };
-  CHECK(change("wrong", "Battery-staple", "Battery-staple").status == 403);
-  CHECK(change("Correct-horse", "Battery-staple", "other").status == 403);
-  CHECK(change("Correct-horse", "Correct-horse", "Correct-horse").status == 403);
-  CHECK(change("Correct-horse", "weak", "weak").body.find("The password must") != std::string::npos);
-  CHECK(change("Correct-horse", "", "").status == 403);
-  CHECK(change("Correct-horse", "Battery-staple", "Battery-staple").status == 303);
-  CHECK(browser.get("/console").body.find("Your access keys") != std::string::npos);
-  CHECK(other.get("/console").body.find("type=\"password\"") != std::string::npos);
+  CHECK(change("wrong", "Battery-staple") == "AccessDenied");
+  for (const char* bad : {"Correct-horse", "weak", ""}) CHECK(change("Correct-horse", bad) == "InvalidArgument");
+  CHECK(change("Correct-horse", "Battery-staple").empty());
+  REQUIRE(browser.is_in());
+  CHECK(browser.answer["session"].at("must_change_password") == false);
+  CHECK_FALSE(other.is_in());
+  CHECK(change("Battery-staple", "Another-one-7") == "AccessDenied");  // no policy allows it
 }
 
 TEST_CASE("a session ends with its time, and with its user") {
   ConsoleWorld world;
-  const auto is_in = [&] { return world.browser.get("/console").body.find("Sign out") != std::string::npos; };
-  REQUIRE(world.browser.sign_in("Bob", "Correct-horse").status == 303);
-  CHECK(is_in());
+  REQUIRE(world.browser.sign_in().empty());
   REQUIRE(world.run(world.here.accounts.enable_user(Context(), world.IamWorld::root(), "Bob", false)).has_value());
-  CHECK_FALSE(is_in());
+  CHECK_FALSE(world.browser.is_in());
   REQUIRE(world.run(world.here.accounts.enable_user(Context(), world.IamWorld::root(), "Bob", true)).has_value());
-  CHECK(is_in());
-  world.wait(12h);
-  REQUIRE(world.run(world.here.directory.catch_up(Context())).has_value());
-  CHECK_FALSE(is_in());
-  // A session of STS is for signing requests.
-  const Keys session = world.call(world.bob, "Action=GetSessionToken").keys();
-  world.browser.cookie = "gabion_console=" + session.access_key + "." + session.token;
-  CHECK_FALSE(is_in());
+  world.wait(11h);
+  CHECK(world.browser.is_in());
+  world.wait(1h);
+  CHECK_FALSE(world.browser.is_in());
 }
 
-TEST_CASE("a stolen cookie ends when its user signs out, and stays so when he comes back") {
+TEST_CASE("a stolen session ends with a sign-out, and stays ended after the next sign-in") {
   ConsoleWorld world;
-  const auto is_in = [](Browser& browser) { return browser.get("/console").body.find("Sign out") != std::string::npos; };
-  REQUIRE(world.browser.sign_in("Bob", "Correct-horse").status == 303);
-  Browser thief = world.browser;
-  CHECK(is_in(thief));
-  CHECK(world.browser.submit("/console/sign-out", "").status == 303);
-  CHECK_FALSE(is_in(thief));
-  REQUIRE(world.browser.sign_in("Bob", "Correct-horse").status == 303);
-  CHECK(is_in(world.browser));
-  CHECK_FALSE(is_in(thief));
+  for (const auto& [name, password] : {std::pair("Bob", "Correct-horse"), std::pair("ROOT", "secret of root")}) {
+    REQUIRE(world.browser.sign_in(name, password).empty());
+    Browser thief = world.browser;
+    CHECK(thief.is_in());
+    CHECK(world.browser.send("DELETE", "session").empty());
+    CHECK_FALSE(thief.is_in());
+    REQUIRE(world.browser.sign_in(name, password).empty());
+    CHECK(world.browser.is_in());
+    CHECK_FALSE(thief.is_in());
+  }
 }
 
-TEST_CASE("other sites can neither send forms nor frame pages, and nobody signs in over plain http") {
+TEST_CASE("requests of other origins are refused, also from the same site") {
+  ConsoleWorld world;
+  REQUIRE(world.browser.sign_in().empty());
+  const std::vector<gateway::http::Header> foreign = {{"origin", "https://evil.example"},
+                                                      {"origin", "https://admin.example.com:9000"},
+                                                      {"origin", "null"},
+                                                      {"sec-fetch-site", "same-site"}};
+  for (const auto& header : foreign) {
+    Browser other = world.browser;
+    other.headers.push_back(header);
+    CHECK(other.send("DELETE", "session") == "CrossSiteRequest");
+    CHECK(other.sign_in() == "CrossSiteRequest");
+  }
+  Browser form = world.browser;
+  form.key.clear();
+  CHECK(form.sign_in() == "CrossSiteRequest");
+  CHECK(world.browser.is_in());
+}
+
+TEST_CASE("plain HTTP needs the operator's consent") {
+  ConsoleWorld world;
+  REQUIRE(world.browser.sign_in().empty());
+  world.browser.encrypted = false;
+  CHECK_FALSE(world.browser.is_in());
+  CHECK(world.browser.answer["server"].at("sign_in") == false);
+  CHECK(world.browser.sign_in() == "TlsRequired");
+  auto options = world.options();
+  options.plain_http = true;
+  console::Console allowing(world.backend, std::move(options));
+  Browser browser(allowing, world.world);
+  browser.encrypted = false;
+  CHECK(browser.sign_in().empty());
+  CHECK(browser.answer["server"].at("insecure") == true);
+}
+
+TEST_CASE("a sign-in that a strict audit log cannot record gives no session") {
+  ConsoleWorld world;
+  world.trail.strict = world.trail.breaks = true;
+  CHECK(world.browser.sign_in() == "ServiceUnavailable");
+  CHECK(world.browser.cookie.empty());
+}
+
+TEST_CASE("an identity provider signs in an existing user, by a verified claim of a token for this sign-in") {
   ConsoleWorld world;
   Browser& browser = world.browser;
-  browser.origin = "https://evil.example.com";
-  CHECK(browser.sign_in("Bob", "Correct-horse").status == 403);
-  CHECK(browser.cookie.empty());
-  browser.origin = "https://admin.example.com";
-  REQUIRE(browser.sign_in("Bob", "Correct-horse").status == 303);
-  CHECK(browser.post("/console/sign-out", "key=0123456789abcdef0123456789abcdef").status == 403);
-  CHECK(browser.post("/console/password", "old=Correct-horse&new=Battery-staple&again=Battery-staple").status == 403);
-  const auto says = [&](std::string_view name, std::string_view value) {
-    return std::any_of(browser.answered.begin(), browser.answered.end(), [&](const auto& header) {
-      return header.name == name && header.value.find(value) != std::string::npos;
-    });
+  world.user("ann@example.com");
+  const std::string issuer = world.openid.settings().issuer, secret(64, 'a');
+  const WebTokenSigner signer(WebTokenSigner::Kind::p256), stranger(WebTokenSigner::Kind::p256);
+  CHECK(browser.send("POST", "openid", {{"openid_secret", secret}}) == "ProviderFailed");
+  world.web.publish(issuer, signer.key_set());
+  world.web.documents[api::discovery_url(issuer)].insert(
+      1, fmt::format(R"("authorization_endpoint":"{0}/auth","token_endpoint":"{0}/token",)", issuer));
+  CHECK(browser.send("POST", "openid", {{"openid_secret", "short"}}) == "InvalidArgument");
+  REQUIRE(browser.send("POST", "openid", {{"openid_secret", secret}}).empty());
+  const std::string url = console::text_in(browser.answer, "url");
+  const auto asked = api::Parameters::parse(url.substr(url.find('?') + 1));
+  CHECK(asked->get("redirect_uri") == "https://admin.example.com/console/");
+  CHECK(asked->get("code_challenge") == base64url(sha256(as_bytes(secret))));
+
+  const auto finish = [&](const boost::json::object& changes, const WebTokenSigner& by) {
+    boost::json::object claims{{"iss", issuer},
+                               {"sub", "7"},
+                               {"aud", "gabion"},
+                               {"nonce", asked->get("nonce")},
+                               {"email", "Ann@example.com"},
+                               {"email_verified", true},
+                               {"exp", world.world.clock().wall() / 1'000'000 + 60}};
+    for (const auto& change : changes) claims[change.key()] = change.value();
+    world.web.documents[issuer + "/token"] = fmt::format(R"({{"id_token":"{}"}})", by.token(boost::json::serialize(claims)));
+    return browser.send("POST", "session", {{"openid_code", "c"}, {"openid_secret", secret}});
   };
-  CHECK(says("Content-Security-Policy", "default-src 'none'"));
-  CHECK(says("Content-Security-Policy", "frame-ancestors 'none'"));
-  CHECK(says("Cache-Control", "no-store"));
-  browser.encrypted = false;
-  CHECK(browser.get("/console").status == 403);
-  CHECK(browser.sign_in("Bob", "Correct-horse").status == 403);
+  CHECK(finish({}, stranger) == "ProviderFailed");
+  CHECK(finish({{"nonce", "other"}}, signer) == "ProviderFailed");
+  CHECK(finish({{"aud", "other"}}, signer) == "ProviderFailed");
+  CHECK(finish({{"email_verified", false}}, signer) == "AccessDenied");
+  CHECK(finish({{"email", "eve@example.com"}}, signer) == "AccessDenied");
+  CHECK(finish({{"email", ""}}, signer) == "AccessDenied");
+  REQUIRE(finish({}, signer).empty());
+  CHECK(browser.answer["session"].at("user") == "ann@example.com");
+  CHECK(world.web.requests[issuer + "/token"].body.find("code_verifier=" + secret) != std::string::npos);
+  Browser thief = browser;
+  CHECK(browser.send("DELETE", "session").empty());
+  CHECK_FALSE(thief.is_in());
 }
 
 }  // namespace

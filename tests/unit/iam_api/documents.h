@@ -10,8 +10,9 @@ namespace gabion::test {
 
 class Documents final : public gateway::iam::api::WebFetch {
  public:
-  task<Result<std::string>> get(std::string url, net::Reach reach) override {
+  task<Result<std::string>> ask(std::string url, gateway::http::Request request, net::Reach reach) override {
     ++asked;
+    requests[url] = std::move(request);
     last_reach = reach;
     const auto found = documents.find(url);
     if (found == documents.end()) co_return Error(Errc::unavailable, "nobody is there");
@@ -24,6 +25,7 @@ class Documents final : public gateway::iam::api::WebFetch {
     documents[issuer + "/keys"] = key_set;
   }
   std::map<std::string, std::string> documents;
+  std::map<std::string, gateway::http::Request> requests;  // the last one to each address
   int asked = 0;
   net::Reach last_reach = net::Reach::everywhere;
 };

@@ -1,0 +1,49 @@
+#include "gateway/console/rights.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "common/text.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
+
+namespace gabion::gateway::console {
+
+bool may_change_password(const iam::api::Backend& backend, const http::RequestHead& head, const Visitor& visitor) {
+  if (visitor.claims.proof() != iam::api::SessionClaims::PASSWORD) return false;
+  const iam::Identity& who = *visitor.identity;
+  const iam::api::RequestFacts facts(head, &who, visitor.claims.access_key(), backend.clock.wall());
+  const policy::Decision decision = iam::api::decide_own(who, facts, "iam:ChangePassword", who.principals.front());
+  const iam::TenantPtr tenant = backend.directory.tenant(who.tenant);
+  const bool is_free_to_all = tenant && tenant->data().tenant.password_policy().users_may_change();
+  return visitor.must_change_password || decision == policy::Decision::allowed ||
+         (is_free_to_all && decision == policy::Decision::no_identity_policy);
+}
+
+json::object describe_session(const iam::api::Backend& backend, const http::RequestHead& head, const Visitor& visitor) {
+  const iam::Identity& who = *visitor.identity;
+  const iam::api::RequestFacts facts(head, &who, visitor.claims.access_key(), backend.clock.wall());
+  const auto allows = [&](std::string_view action, std::string_view resource) {
+    return iam::api::decide_own(who, facts, action, resource) == policy::Decision::allowed;
+  };
+  json::object may;
+  may["list_buckets"] = allows("s3:ListAllMyBuckets", "arn:aws:s3:::*");
+  may["list_users"] = allows("iam:ListUsers", "*");
+  may["view_usage"] = allows(iam::api::kViewUsageAction, "*");
+  may["change_password"] = may_change_password(backend, head, visitor);
+  json::object out;
+  out["tenant"] = who.tenant;
+  out["user"] = who.name;
+  out["arn"] = who.arn;
+  out["root"] = who.kind == iam::Identity::Kind::root;
+  out["operator"] = who.operates;
+  out["method"] = to_lower(iam::api::SessionClaims::Proof_Name(visitor.claims.proof()));
+  out["second_factor"] = who.mfa_us.has_value();
+  out["must_change_password"] = visitor.must_change_password;
+  out["expires"] = iso_date(visitor.claims.expires_us());
+  out["may"] = std::move(may);
+  return out;
+}
+
+}  // namespace gabion::gateway::console

@@ -1,0 +1,42 @@
+// The route that tells a user what the disks store, and how much the quotas leave.
+#include <utility>
+#include <vector>
+
+#include "gateway/disk/routes.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+void add_quota(json::object& out, std::string_view name, const std::optional<Quota>& quota) {
+  if (!quota) return;
+  json::object& described = out[name].emplace_object();
+  described["bytes"] = quota->bytes;
+  described["used"] = quota->used;
+}
+
+}  // namespace
+
+task<Outcome<>> get_usage(const Service& service, Request& request) {
+  CO_TRY(const auto disks, co_await service.layer.disks.list(request));
+  std::vector<metadata::Bucket> records;
+  records.reserve(disks.size());
+  for (const objects::VisibleDisk& disk : disks) records.push_back(disk.record);
+  CO_TRY(const auto sizes, co_await service.layer.buckets.sizes(request, records));
+  const iam::Identity& who = *request.identity;
+  json::array items;
+  for (std::size_t i = 0; i < disks.size(); ++i) {
+    json::object item;
+    item["name"] = disks[i].name;
+    item["bytes"] = sizes[i].bytes;
+    item["objects"] = sizes[i].objects;
+    add_quota(item, "quota", service.quota_of(Quota::Of::disk, who, disks[i].record.name()));
+    items.push_back(std::move(item));
+  }
+  json::object body;
+  body["disks"] = std::move(items);
+  add_quota(body, "user_quota", service.quota_of(Quota::Of::user, who, {}));
+  add_quota(body, "tenant_quota", service.quota_of(Quota::Of::tenant, who, {}));
+  co_return co_await request.respond(std::move(body));
+}
+
+}  // namespace gabion::gateway::disk

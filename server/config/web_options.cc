@@ -1,0 +1,43 @@
+#include "server/config/web_options.h"
+
+#include <algorithm>
+#include <string>
+
+#include "server/config/addresses.h"
+#include "server/config/base_url.h"
+
+namespace gabion::serve {
+namespace {
+
+Result<void> check_openid(const Config& config) {
+  if (config.openid_issuer.empty() != config.openid_client_id.empty()) {
+    return Error(Errc::invalid, "openid.issuer and openid.client_id must be given together");
+  }
+  if (config.openid_issuer.empty()) return {};
+  TRY(const auto issuer, parse_base_url("openid.issuer", config.openid_issuer));
+  if (!issuer.secure && !issuer.is_loopback()) return Error(Errc::invalid, "openid.issuer must use https");
+  if (config.openid_user_claim.empty()) return Error(Errc::invalid, "openid.user_claim must name a claim, such as email");
+  return {};
+}
+
+}  // namespace
+
+Result<void> check_web(const Config& config) {
+  if (config.web_plain_http != "yes" && config.web_plain_http != "no") {
+    return Error(Errc::invalid, "web.plain_http must be yes or no");
+  }
+  if (!config.web_listen.empty()) {
+    if (const auto address = listen_address(config.web_listen); !address) {
+      return Error(Errc::invalid, "web.listen: " + address.error().message);
+    }
+    if (std::ranges::count(config.cluster_roles, "gateway") == 0)
+      return Error(Errc::invalid, "web.listen needs the gateway role");
+  }
+  if (!config.web_s3_url.empty()) {
+    TRY(const auto address, parse_base_url("web.s3_url", config.web_s3_url));
+    if (address.target.find_first_not_of('/') != std::string::npos) return Error(Errc::invalid, "web.s3_url cannot have a path");
+  }
+  return check_openid(config);
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,157 @@
+// Signing in and My account.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHmac } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { client, eventually, given, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
+
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const heading = (page, name) => page.getByRole("heading", { name, exact: true }).waitFor();
+
+async function signIn(page, { user, password, tenant = "" }, code = "") {
+  await page.getByLabel("User name").fill(user);
+  await page.getByLabel("Password").fill(password);
+  await page.getByLabel("Tenant").fill(tenant);
+  await page.getByLabel("One-time code").fill(code);
+  await page.keyboard.press("Enter");
+}
+
+async function changePassword(page, ...values) {
+  for (const [index, label] of ["Current password", "New password", "New password again"].entries()) {
+    await page.getByLabel(label, { exact: true }).fill(values[index]);
+  }
+  await page.keyboard.press("Enter");
+}
+
+function oneTimeCode(base32, step) {
+  const bits = [...base32].map((one) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(one).toString(2).padStart(5, "0")).join("");
+  const seed = Buffer.from(bits.match(/.{8}/g).map((byte) => parseInt(byte, 2)));
+  const digest = createHmac("sha1", seed).update(step.toString(16).padStart(16, "0"), "hex").digest();
+  return String((digest.readUInt32BE(digest.at(-1) & 15) & 0x7fffffff) % 1e6).padStart(6, "0");
+}
+
+async function root() {
+  const page = await open(null, `${given.console}/#/account`);
+  await signIn(page, { user: given.root.access_key, password: "wrong" });
+  await page.getByText("Sign-in failed").waitFor();
+  await inspect(page, "sign-in-failed");
+  await signIn(page, { user: given.root.access_key, password: given.root.secret_key });
+  await page.getByText("no keys besides the root credentials").waitFor();
+  await inspect(page, "account-root");
+  assert.equal(await page.evaluate(() => document.cookie), "");
+
+  const tab = await page.context().newPage();
+  await tab.goto(page.url());
+  await button(tab, "Sign out").click();
+  await heading(page, "Sign in");
+}
+
+async function temporaryPassword() {
+  const page = await open(null, "/account");
+  await signIn(page, { ...given.cyd, user: " Cyd ", tenant: "ACME " });
+  await heading(page, "Choose a new password");
+  await changePassword(page, given.cyd.password, "Battery-staple-9", "other");
+  await page.getByText("are not the same").waitFor();
+  await inspect(page, "choose-password");
+  await changePassword(page, given.cyd.password, "Battery-staple-9", "Battery-staple-9");
+  await eventually(() => page.getByText("Your permissions do not include this").count(), 2);
+  await inspect(page, "account-without-permissions");
+}
+
+async function selfService() {
+  // With the policy that the tenant's pages attach, and that the guide prints.
+  const guide = readFileSync(new URL("../../docs/guide/console.md", import.meta.url), "utf8");
+  const policy = /```json\n(.*?)```/s.exec(guide)[1];
+  const env = { GABION_ROOT_ACCESS_KEY: given.root.access_key, GABION_ROOT_SECRET_KEY: given.root.secret_key };
+  const command = ["policy", "put-inline", "SelfService", policy, "--user", "ann", "--tenant", "acme"];
+  execFileSync(given.gabion, ["admin", "--endpoint", given.console, ...command], { env });
+  const login = { tenant: "acme", user: "ann", password: given.ann.password, device: HOSTILE_NAMES[0] };
+  const device = await (await fetch(`${given.s3}/_disk/v1/login`, { method: "POST", body: JSON.stringify(login) })).json();
+  await client(device).s3("PUT", "home-ann/file", new Uint8Array(900 * 1024));
+  const page = await open(given.ann, "/account");
+  const dialog = page.getByRole("dialog");
+
+  await button(page, "Create key").click();
+  const shown = (name) => dialog.getByRole("group", { name }).locator("code").innerText();
+  const key = { access_key: await shown("Access key"), secret_key: await shown("Secret key") };
+  await client(key).disk("GET", "disks");
+  await inspect(page, "account-new-key");
+  await button(page, "Done").click();
+  await button(page, `Actions for ${key.access_key}`).click();
+  await page.getByRole("menuitem", { name: "Deactivate" }).click();
+  await page.getByText("Inactive").waitFor();
+  await assert.rejects(client(key).disk("GET", "disks"), /403/);
+
+  await button(page, "Add authenticator").click();
+  const seed = await dialog.locator("code").innerText();
+  await inspect(page, "account-authenticator");
+  const enter = async (first, next) => {
+    await page.getByLabel("First code").fill(first);
+    await page.getByLabel("Next code").fill(next);
+    await button(page, "Turn on").click();
+  };
+  await enter("000000", "000000");
+  await page.getByText("These codes are not right").waitFor();
+  const step = Math.floor(Date.now() / 30_000);
+  await enter(oneTimeCode(seed, step - 1).replace(/.../, "$& "), oneTimeCode(seed, step));
+  await page.getByText("The second factor is on").waitFor();
+
+  await button(page, "Change password").click();
+  await changePassword(page, given.ann.password, "Battery-staple-9", "Battery-staple-9");
+  await page.getByText("Password changed").waitFor();
+  await button(page.locator("aside"), "Sign out").click();
+  await signIn(page, { ...given.ann, password: "Battery-staple-9" }, oneTimeCode(seed, step + 1));
+  await page.getByRole("link", { name: "My account" }).click();
+  await page.getByText("Password and one-time code").waitFor();
+  await page.getByText("900 KiB of 1 MiB").waitFor();
+  await page.getByText(key.access_key).waitFor();
+  assert.equal(await page.getByText(device.access_key).count(), 0, "a device is not among the keys");
+  await inspect(page, "account");
+
+  await button(page.getByRole("row", { name: HOSTILE_NAMES[0] }), "Sign out").click();
+  await button(dialog, "Sign out").click();
+  await page.getByText("No computer is signed in").waitFor();
+  await assert.rejects(client(device).disk("GET", "disks"), /403/);
+  await button(page, "Remove").click();
+  await button(dialog, "Remove").click();
+  await page.getByText("protected only by its password").waitFor();
+  await button(page, `Actions for ${key.access_key}`).click();
+  await page.getByRole("menuitem", { name: "Delete" }).click();
+  await button(dialog, "Delete").click();
+  await eventually(() => page.getByText(key.access_key).count(), 0);
+}
+
+async function chinesePhone() {
+  const options = { language: "zh-CN", dark: true, phone: true };
+  await inspect(await open(null, "/", options), "sign-in-phone");
+  const page = await open(given.owner, "/account", options);
+  await page.getByText(given.owner.access_key).waitFor();
+  await inspect(page, "account-phone");
+}
+
+/** A page in a bucket has the same site as the console, so the browser sends the cookie with its requests. */
+async function pageInBucket() {
+  const { s3 } = client(given.root);
+  await s3("PUT", "site");
+  await s3("PUT", "site/page", "<h1>A page</h1>", { "content-type": "text/html", "x-amz-acl": "public-read" });
+  const page = await open(given.bob, "/account");
+  await heading(page, "My account");
+  const key = await page.evaluate(() => localStorage.getItem("gabion.session-key"));
+  const foreign = await page.context().newPage();
+  await foreign.goto(`${given.s3}/site/page`);
+  const url = `${given.console}/console/api/session`;
+  const tryToSignOut = ([url, key]) =>
+    fetch(url, { method: "DELETE", credentials: "include", headers: { "X-Gabion-Console": key } }).then(String, () => "blocked");
+  assert.equal(await foreign.evaluate(tryToSignOut, [url, key]), "blocked");
+  assert.equal((await page.context().request.get(url)).status(), 403);
+  await page.reload();
+  await heading(page, "My account");
+}
+
+async function endedSession() {
+  const page = await open(given.dan, "/account");
+  await button(await open(given.dan, "/account"), "Sign out").click();
+  await heading(page, "Sign in"); // at its next request
+}
+
+await run(root, temporaryPassword, selfService, chinesePhone, pageInBucket, endedSession);

@@ -1,0 +1,54 @@
+import { disk } from "../api/disk";
+import type { Server, Session } from "../api/session";
+import type * as Disk from "../generated/disk";
+import { Button, Card, common, confirm, Copyable, formatDate, formatRelative, type Load, Loaded, Name, Table } from "../kit";
+import { t } from "./texts";
+
+type Listing = Disk.Operations["ListDevices"]["response"];
+
+export const listDevices = async (signal: AbortSignal) => (await disk<Listing>("GET", "devices", { signal })).devices;
+
+export function Devices({ server, session, list }: { server: Server; session: Session; list: Load<Listing["devices"]> }) {
+  const askToRevoke = (id: string, name: string) =>
+    void confirm({
+      title: t("revokeDevice", { name }),
+      body: t("revokeDeviceHint"),
+      submit: t("revoke"),
+      danger: true,
+      action: () => disk("DELETE", "devices", { query: { id } }).finally(list.reload),
+    });
+  const empty = (
+    <div class="stack tight">
+      <p>{t("noDevices")}</p>
+      <Copyable text={`gabion-sync login ${server.s3_url} --tenant ${session.tenant} --user ${session.user}`} />
+    </div>
+  );
+  return (
+    <Card title={t("devices")} subtitle={t("devicesHint")}>
+      <Loaded of={list}>
+        {(devices) => (
+          <Table
+            label={t("devices")}
+            rows={devices}
+            rowKey={({ id }) => id}
+            empty={empty}
+            columns={[
+              { title: common("name"), cell: ({ name }) => <Name>{name}</Name> },
+              { title: t("added"), cell: ({ created }) => formatDate(created), optional: true },
+              { title: t("lastUsed"), cell: ({ last_used }) => (last_used ? formatRelative(last_used) : common("never")) },
+              {
+                title: common("actions"),
+                kind: "actions",
+                cell: ({ id, name }) => (
+                  <Button small onClick={() => askToRevoke(id, name)}>
+                    {t("revoke")}
+                  </Button>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}

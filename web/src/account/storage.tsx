@@ -1,0 +1,56 @@
+import { HardDrive } from "lucide";
+import { disk } from "../api/disk";
+import type * as Disk from "../generated/disk";
+import { Card, Empty, formatBytes, Loaded, Meter, Name, useLoad } from "../kit";
+import { t } from "./texts";
+
+function Amount({ label, bytes = 0, quota }: { label: string; bytes?: number; quota?: Disk.Quota }) {
+  const fill = quota && (quota.bytes ? quota.used / quota.bytes : 1);
+  return (
+    <div class="stack tight">
+      <div class="row">
+        <span class="grow">
+          <Name>{label}</Name>
+        </span>
+        <span class="muted">
+          {quota ? t("usedOf", { used: formatBytes(quota.used), quota: formatBytes(quota.bytes) }) : formatBytes(bytes)}
+        </span>
+      </div>
+      {fill !== undefined && (
+        <Meter label={label} value={fill} tone={fill >= 0.95 ? "bad" : fill >= 0.8 ? "warning" : undefined} />
+      )}
+    </div>
+  );
+}
+
+function Amounts({ disks, user_quota, tenant_quota }: Disk.Usage) {
+  const hasQuota = !!user_quota || !!tenant_quota || disks.some(({ quota }) => quota);
+  if (disks.length === 0 && !hasQuota) {
+    return (
+      <Empty icon={HardDrive} title={t("noDisks")}>
+        {t("noDisksHint")}
+      </Empty>
+    );
+  }
+  return (
+    <div class="stack account-amounts" role="group" aria-label={t("storage")} tabIndex={0}>
+      {user_quota && <Amount label={t("userQuota")} quota={user_quota} />}
+      {tenant_quota && <Amount label={t("tenantQuota")} quota={tenant_quota} />}
+      {[...disks]
+        .sort((a, b) => b.bytes - a.bytes)
+        .map(({ name, bytes, quota }) => (
+          <Amount key={name} label={name} bytes={bytes} quota={quota} />
+        ))}
+      {hasQuota && <p class="muted small">{t("quotaHint")}</p>}
+    </div>
+  );
+}
+
+export function Storage() {
+  const usage = useLoad((signal) => disk<Disk.Usage>("GET", "usage", { signal }), [], 10_000);
+  return (
+    <Card title={t("storage")}>
+      <Loaded of={usage}>{(data) => <Amounts {...data} />}</Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,90 @@
+// Who is signed in, and what the server offers.
+import { signal } from "@preact/signals";
+
+import { onSessionChange, sendJson, sessionKey, storeSessionKey } from "./http";
+
+export interface Session {
+  tenant: string;
+  /** "root" for a tenant's root. */
+  user: string;
+  arn: string;
+  root: boolean;
+  /** Whether the whole admin API is available. Never on the public port. */
+  operator: boolean;
+  method: "password" | "key" | "openid";
+  second_factor: boolean;
+  /** Until the password is changed, every other request is refused. */
+  must_change_password: boolean;
+  expires: string;
+  /** Hints for the navigation. The APIs decide each request themselves. */
+  may: { list_buckets: boolean; list_users: boolean; view_usage: boolean; change_password: boolean };
+}
+
+export interface Server {
+  /** Empty without a session. */
+  version: string;
+  region: string;
+  /** The base URL of the S3 port; empty on a node that is no gateway. */
+  s3_url: string;
+  /** Whether the disk API is served. */
+  disks: boolean;
+  links: boolean;
+  /** Whether a sign-in is accepted over this connection. */
+  sign_in: boolean;
+  /** Whether the connection is neither encrypted nor local. */
+  insecure: boolean;
+  /** The name of the OpenID Connect provider, if there is one. */
+  openid?: string;
+}
+
+interface State {
+  server: Server;
+  session: Session | null;
+  key?: string;
+}
+
+/** Undefined until loadSession() has finished, and null while nobody is signed in. */
+export const session = signal<Session | null | undefined>(undefined);
+export const server = signal<Server | undefined>(undefined);
+
+async function exchange(method: string, path: string, body?: unknown): Promise<void> {
+  const key = sessionKey();
+  const state = await sendJson<State>(method, path, { body });
+  if (method === "GET" && key !== sessionKey()) return exchange(method, path); // the answer is about a replaced session
+  if (state.key !== undefined) storeSessionKey(state.key);
+  server.value = state.server;
+  session.value = state.session;
+}
+
+export function loadSession(): Promise<void> {
+  return exchange("GET", "session");
+}
+
+export type Credentials =
+  | { tenant: string; user: string; password: string; code: string }
+  | { access_key: string; secret_key: string }
+  | { openid_code: string; openid_secret: string };
+
+export function signIn(credentials: Credentials): Promise<void> {
+  return exchange("POST", "session", credentials);
+}
+
+/** Ends the user's sessions in every browser. If that fails, this browser is still signed out. */
+export async function signOut(): Promise<void> {
+  try {
+    await exchange("DELETE", "session");
+  } finally {
+    storeSessionKey(null);
+    session.value = null;
+    location.replace("#/"); // the next user may not have this page
+  }
+}
+
+/** Ends the user's other sessions. */
+export function changePassword(oldPassword: string, newPassword: string): Promise<void> {
+  return exchange("POST", "password", { old_password: oldPassword, new_password: newPassword });
+}
+
+onSessionChange(() => {
+  loadSession().catch(() => (session.value = null));
+});

@@ -1,0 +1,26 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { changePassword, session } from "../api/session";
+import { Form, TextField } from "../kit";
+import { t } from "./texts";
+
+export function PasswordForm({ onDone, buttons }: { onDone?: () => void; buttons: ComponentChildren }) {
+  const [old, setOld] = useState("");
+  const [wanted, setWanted] = useState("");
+  const [again, setAgain] = useState("");
+  const submit = async () => {
+    if (wanted !== again) throw new Error(t("passwordsDiffer"));
+    await changePassword(old, wanted);
+    onDone?.();
+  };
+  const secret = { type: "password", required: true } as const;
+  return (
+    <Form submit={t("changePassword")} onSubmit={submit} buttons={buttons}>
+      {/* Tells a password manager whose password it is. */}
+      <input hidden readOnly autocomplete="username" value={session.value?.user} />
+      <TextField {...secret} label={t("oldPassword")} autocomplete="current-password" autofocus value={old} onChange={setOld} />
+      <TextField {...secret} label={t("newPassword")} autocomplete="new-password" value={wanted} onChange={setWanted} />
+      <TextField {...secret} label={t("repeatPassword")} autocomplete="new-password" value={again} onChange={setAgain} />
+    </Form>
+  );
+}

@@ -1,0 +1,44 @@
+import { defineTexts } from "../i18n";
+
+export const t = defineTexts({
+  signIn: ["Sign in", "登录"],
+  user: ["User name", "用户名"],
+  password: ["Password", "密码"],
+  tenant: ["Tenant", "租户"],
+  code: ["One-time code", "动态验证码"],
+  codeHint: ["If you use one", "未启用则留空"],
+  rootHint: [
+    "To sign in as root, enter the access key as the user name and the secret key as the password.",
+    "以 root 身份登录时，用户名填访问密钥 ID，密码填秘密访问密钥。",
+  ],
+  failed: [
+    "Sign-in failed. Check the user name, password and tenant, and the code if you use one.",
+    "登录失败。请检查用户名、密码和租户；如已启用两步验证，还需输入验证码。",
+  ],
+  tooMany: ["Too many attempts. Wait five minutes and try again.", "尝试次数过多。请五分钟后再试。"],
+  withProvider: ["Continue with {name}", "使用 {name} 登录"],
+  or: ["or", "或"],
+  providerRefused: ["The identity provider refused the sign-in: {reason}", "身份提供商拒绝了登录：{reason}"],
+  foreignReturn: [
+    "This sign-in was not started in this tab. Please start again.",
+    "此次登录不是从当前标签页发起的。请重新登录。",
+  ],
+  needsTls: ["This address is not encrypted", "此地址未加密"],
+  needsTlsHint: [
+    "Passwords are accepted only over HTTPS, or from the server itself. In a trusted network, the operator can allow plain HTTP with:",
+    "服务器只接受通过 HTTPS 或从本机提交的密码。在可信网络中，运维人员可用以下参数允许 HTTP：",
+  ],
+  insecure: [
+    "This connection is not encrypted. Others in the network can read your password.",
+    "此连接未加密，网络中的其他人可能看到你的密码。",
+  ],
+  choosePassword: ["Choose a new password", "设置新密码"],
+  mustChange: ["Your password is temporary or has expired.", "你的密码是临时密码或已过期。"],
+  oldPassword: ["Current password", "当前密码"],
+  newPassword: ["New password", "新密码"],
+  repeatPassword: ["New password again", "再次输入新密码"],
+  passwordsDiffer: ["The two new passwords are not the same.", "两次输入的新密码不一致。"],
+  changePassword: ["Change password", "修改密码"],
+  signOut: ["Sign out", "退出登录"],
+  licenses: ["Licenses", "开源许可"],
+});
