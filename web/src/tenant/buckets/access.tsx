@@ -1,0 +1,90 @@
+// Who may use a bucket: its policy, and the block on public access.
+import { Pencil, Plus, Trash2 } from "lucide";
+import { xmlText } from "../../api/xml";
+import { Button, Card, Checkbox, Form, Loaded, Notice, attempt, common, confirm, toast, useLoad } from "../../kit";
+import { PolicyText, editPolicy } from "../policy_editor";
+import { orElse, useDraft } from "../shared";
+import { element, field, readSetting, readXml, writeSetting } from "./configuration";
+import { t } from "./texts";
+
+export function BucketPolicy({ bucket }: { bucket: string }) {
+  const read = async (signal?: AbortSignal) => (await readSetting(bucket, "policy", signal))?.text ?? "";
+  const policy = useLoad(
+    async (signal) => {
+      const [text, status] = await Promise.all([
+        read(signal),
+        orElse(readXml(bucket, "policyStatus", signal), "AccessDenied", null),
+      ]);
+      return { text, isPublic: !!status && xmlText(status, "IsPublic") === "true" };
+    },
+    [bucket],
+  );
+  const save = (document: string) => writeSetting(bucket, "policy", document);
+  const edit = () =>
+    void attempt(() => editPolicy({ title: t("policy"), kind: "bucket", bucket, read, save })).then(policy.reload);
+  const remove = () =>
+    void confirm({
+      title: t("deletePolicy"),
+      body: t("deletePolicyHint"),
+      submit: common("delete"),
+      danger: true,
+      action: () => save(""),
+    }).then(policy.reload);
+  const exists = !!policy.data?.text;
+  const actions = policy.data && (
+    <>
+      <Button icon={exists ? Pencil : Plus} onClick={edit}>
+        {exists ? common("edit") : t("addPolicy")}
+      </Button>
+      {exists && <Button icon={Trash2} label={common("delete")} onClick={remove} />}
+    </>
+  );
+  return (
+    <Card title={t("policy")} subtitle={t("policyHint")} actions={actions}>
+      <Loaded of={policy}>
+        {({ text, isPublic }) => (
+          <>
+            {isPublic && <Notice tone="warning">{t("public")}</Notice>}
+            {text ? <PolicyText text={text} /> : <p class="muted">{t("noPolicy")}</p>}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+const SWITCHES = ["BlockPublicPolicy", "RestrictPublicBuckets", "BlockPublicAcls", "IgnorePublicAcls"] as const;
+type Block = Record<(typeof SWITCHES)[number], boolean>;
+
+function BlockForm({ bucket, block }: { bucket: string; block: Block }) {
+  const [draft, bind] = useDraft(block);
+  const save = async () => {
+    const fields = SWITCHES.map((name) => field(name, draft[name]));
+    await writeSetting(bucket, "publicAccessBlock", element("PublicAccessBlockConfiguration", ...fields));
+    toast(common("saved"));
+  };
+  return (
+    <Form submit={common("save")} onSubmit={save}>
+      <div class="stack tight">
+        {SWITCHES.map((name) => (
+          <Checkbox label={t(name)} {...bind(name)} />
+        ))}
+      </div>
+    </Form>
+  );
+}
+
+export function PublicAccessBlock({ bucket }: { bucket: string }) {
+  const loaded = useLoad(
+    async (signal) => {
+      const root = await readXml(bucket, "publicAccessBlock", signal);
+      return Object.fromEntries(SWITCHES.map((name) => [name, xmlText(root, name) === "true"])) as Block;
+    },
+    [bucket],
+  );
+  return (
+    <Card title={t("block")} subtitle={t("blockHint")}>
+      <Loaded of={loaded}>{(block) => <BlockForm bucket={bucket} block={block} />}</Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,102 @@
+import { Cylinder, Plus } from "lucide";
+import { disk } from "../../api/disk";
+import { bucketUsage, s3, s3Xml } from "../../api/s3";
+import { server } from "../../api/session";
+import { xmlAll, xmlText } from "../../api/xml";
+import type * as Disk from "../../generated/disk";
+import { Badge, Button, Checkbox, Empty, FormDialog, Page, TextField } from "../../kit";
+import { common, formatBytes, navigate, openDialog, useLoad } from "../../kit";
+import { LinkTo, Listing, createdColumn, explained, orElse, pageOf, useDraft } from "../shared";
+import { t as shared } from "../texts";
+import { setVersioning } from "./protection";
+import { t } from "./texts";
+
+/** The buckets that are disks, as far as the caller may know. */
+export async function diskNames(signal: AbortSignal): Promise<Set<string>> {
+  if (!server.value?.disks) return new Set();
+  const request = disk<Disk.Operations["ListDisks"]["response"]>("GET", "disks", { signal });
+  const { disks } = await orElse(request, "AccessDenied", { disks: [] });
+  return new Set(disks.map(({ name }) => name));
+}
+
+async function listBuckets(signal: AbortSignal) {
+  const disks = await diskNames(signal);
+  const buckets: Element[] = [];
+  let token: string | undefined;
+  do {
+    const page = await s3Xml("GET", "", { query: { "continuation-token": token }, signal });
+    buckets.push(...xmlAll(page, "Buckets/Bucket"));
+    token = xmlText(page, "ContinuationToken");
+  } while (token);
+  return buckets.map((bucket) => {
+    const name = xmlText(bucket, "Name");
+    return { name, created: xmlText(bucket, "CreationDate"), disk: disks.has(name) };
+  });
+}
+
+function NewBucket({ onClose }: { onClose: () => void }) {
+  const [draft, bind] = useDraft({ name: "", versioning: false, lock: false });
+  const create = async () => {
+    const name = draft.name.trim().toLowerCase();
+    const badName = `${t("badName", { name })} ${t("nameHint")}`;
+    if (!/^[a-z0-9][a-z0-9.-]+$/.test(name)) throw new Error(badName);
+    const taken = shared("taken", { name });
+    await explained(s3("PUT", name, { headers: draft.lock ? { "x-amz-bucket-object-lock-enabled": "true" } : {} }), {
+      InvalidBucketName: badName,
+      BucketAlreadyOwnedByYou: taken,
+      BucketAlreadyExists: taken,
+    });
+    if (draft.versioning && !draft.lock) await setVersioning(name, "Enabled");
+    navigate(pageOf("buckets", name));
+  };
+  return (
+    <FormDialog title={t("create")} submit={common("create")} onSubmit={create} onClose={onClose}>
+      <TextField label={common("name")} hint={t("nameHint")} required {...bind("name")} />
+      <Checkbox
+        label={t("versioning")}
+        hint={t("versioningHint")}
+        {...bind("versioning")}
+        value={draft.versioning || draft.lock}
+        disabled={draft.lock}
+      />
+      <Checkbox label={t("lock")} hint={`${t("lockHint")} ${t("lockAtCreation")}`} {...bind("lock")} />
+    </FormDialog>
+  );
+}
+
+function Stored({ bucket }: { bucket: string }) {
+  const { data, error } = useLoad((signal) => bucketUsage(bucket, signal), [bucket]);
+  return <>{data ? formatBytes(data.bytes) : error ? "–" : "…"}</>;
+}
+
+export function BucketList() {
+  const buckets = useLoad(listBuckets, []);
+  const create = (
+    <Button
+      kind="primary"
+      icon={Plus}
+      onClick={() => void openDialog((close) => <NewBucket onClose={close} />).then(buckets.reload)}
+    >
+      {t("create")}
+    </Button>
+  );
+  return (
+    <Page title={t("buckets")} subtitle={t("bucketsHint")} actions={create}>
+      <Listing
+        label={t("buckets")}
+        link={({ name }) => <LinkTo part="buckets" name={name} />}
+        of={buckets}
+        columns={[
+          { title: t("kind"), cell: ({ disk }) => <Badge tone={disk ? "info" : undefined}>{t(disk ? "disk" : "bucket")}</Badge> },
+          createdColumn(),
+          { title: t("stored"), kind: "number", cell: ({ name }) => <Stored bucket={name} /> },
+        ]}
+        empty={
+          <Empty icon={Cylinder} title={t("noBuckets")}>
+            {t("noBucketsHint")}
+          </Empty>
+        }
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,91 @@
+import { FolderOpen, Trash2 } from "lucide";
+import { bucketUsage, s3 } from "../../api/s3";
+import { server } from "../../api/session";
+import { Button, Card, Copyable, Facts, Loaded, Page, Stat } from "../../kit";
+import { common, confirm, formatBytes, formatNumber, href, navigate, toast, useLoad } from "../../kit";
+import { LimitsCard } from "../limits";
+import { Sections, explained, mayViewUsage, orElse, pageOf } from "../shared";
+import { t as shared } from "../texts";
+import { BucketPolicy, PublicAccessBlock } from "./access";
+import { Cors } from "./cors";
+import { Lifecycle } from "./lifecycle";
+import { diskNames } from "./list";
+import { Protection } from "./protection";
+import { t } from "./texts";
+
+async function deleteBucket(name: string) {
+  const action = () => explained(s3("DELETE", name), { BucketNotEmpty: t("notEmpty") });
+  if (
+    !(await confirm({
+      title: shared("deleteNamed", { name }),
+      body: t("deleteHint"),
+      submit: common("delete"),
+      danger: true,
+      action,
+    }))
+  )
+    return;
+  toast(shared("deleted", { name }));
+  navigate(pageOf("buckets"), true);
+}
+
+export function BucketPage({ name }: { name: string }) {
+  const bucket = useLoad(
+    async (signal) => {
+      // A response to HEAD has no error code. Settings may be open to a caller who may not list the bucket.
+      const usage = explained(orElse(bucketUsage(name, signal), "Http403", undefined), { Http404: t("noSuchBucket") });
+      const [stored, disks] = await Promise.all([usage, diskNames(signal)]);
+      return { stored, disk: disks.has(name) };
+    },
+    [name],
+  );
+  const actions = bucket.data && (
+    <>
+      <Button icon={FolderOpen} href={href([bucket.data.disk ? "disks" : "buckets", name])}>
+        {t("browse")}
+      </Button>
+      <Button icon={Trash2} onClick={() => void deleteBucket(name)}>
+        {t("deleteBucket")}
+      </Button>
+    </>
+  );
+  return (
+    <Page title={name} breadcrumb={[{ label: t("buckets"), href: pageOf("buckets") }]} actions={actions}>
+      <Loaded of={bucket}>
+        {({ stored, disk }) => {
+          const general = (
+            <>
+              {stored && (
+                <div class="columns narrow">
+                  <Stat label={t("stored")} value={formatBytes(stored.bytes)} />
+                  <Stat label={t("objects")} value={formatNumber(stored.objects)} />
+                </div>
+              )}
+              <Protection bucket={name} disk={disk} />
+              <Card title={t("connect")}>
+                <Facts
+                  facts={[
+                    [t("endpoint"), <Copyable text={server.value!.s3_url} />],
+                    [t("region"), <Copyable text={server.value!.region} />],
+                    ["ARN", <Copyable text={`arn:aws:s3:::${name}`} />],
+                  ]}
+                />
+              </Card>
+            </>
+          );
+          return (
+            <Sections
+              sections={[
+                ["general", t("general"), general],
+                ["access", t("access"), [<BucketPolicy bucket={name} />, <PublicAccessBlock bucket={name} />]],
+                ["lifecycle", t("lifecycle"), <Lifecycle bucket={name} disk={disk} />],
+                ["cors", t("cors"), <Cors bucket={name} />],
+                mayViewUsage() && ["quota", t("quota"), <LimitsCard of="bucket" name={name} />],
+              ]}
+            />
+          );
+        }}
+      </Loaded>
+    </Page>
+  );
+}
