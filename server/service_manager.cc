@@ -1,62 +1,29 @@
 #include "server/service_manager.h"
 
 #include <fmt/format.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <cstddef>
 #include <cstdlib>
 #include <string>
-#include <system_error>
 
 #include "common/log.h"
+#include "common/service_manager.h"
 
 namespace gabion::serve {
 namespace {
 
-// A service manager whose queue is full must not block the node for longer.
-constexpr timeval kNotifyTimeout{.tv_sec = 5, .tv_usec = 0};
-
-// Returns 0 or an errno value. `name` is an absolute path, or '@' and a name in the abstract namespace.
-int send_notification(std::string_view name, std::string_view message) {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  if (!name.starts_with('/') && !name.starts_with('@')) return EAFNOSUPPORT;
-  if (name.size() >= sizeof address.sun_path) return ENAMETOOLONG;
-  name.copy(address.sun_path, name.size());
-  if (name.starts_with('@')) address.sun_path[0] = '\0';
-  const auto length = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
-
-  const int descriptor = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return errno;
-  ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &kNotifyTimeout, sizeof kNotifyTimeout);
-  const auto* target = reinterpret_cast<const sockaddr*>(&address);
-  int error = 0;
-  do {
-    error = ::sendto(descriptor, message.data(), message.size(), MSG_NOSIGNAL, target, length) < 0 ? errno : 0;
-  } while (error == EINTR);
-  ::close(descriptor);
-  return error;
-}
-
-void notify_service_manager(std::string_view message) {
-  const char* name = std::getenv("NOTIFY_SOCKET");
-  if (name == nullptr || *name == '\0') return;
-  if (const int error = send_notification(name, message); error != 0) {
-    LOG(warn, "serve", "cannot notify the service manager", field("socket", std::string(name)),
-        field("error", std::generic_category().message(error)));
+void notify_or_warn(std::string_view message) {
+  if (const auto sent = notify_service_manager(message); !sent) {
+    LOG(warn, "serve", "cannot notify the service manager", field("socket", std::string(std::getenv("NOTIFY_SOCKET"))),
+        field("error", sent.error().message));
   }
 }
 
 }  // namespace
 
-void notify_status(std::string_view status) { notify_service_manager(fmt::format("STATUS={}\n", status)); }
+void notify_status(std::string_view status) { notify_or_warn(fmt::format("STATUS={}\n", status)); }
 
-void notify_ready(std::string_view status) { notify_service_manager(fmt::format("READY=1\nSTATUS={}\n", status)); }
+void notify_ready(std::string_view status) { notify_or_warn(fmt::format("READY=1\nSTATUS={}\n", status)); }
 
-void notify_stopping() { notify_service_manager("STOPPING=1\nSTATUS=stopping\n"); }
+void notify_stopping() { notify_or_warn("STOPPING=1\nSTATUS=stopping\n"); }
 
 }  // namespace gabion::serve

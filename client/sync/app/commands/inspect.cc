@@ -1,0 +1,102 @@
+// The commands that ask the engine: status, conflicts, why, approve-deletes and reject-deletes.
+#include <fmt/format.h>
+
+#include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/display.h"
+#include "client/sync/app/folders.h"
+#include "client/sync/app/terminal.h"
+
+namespace gabion::sync::app {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kPathsInStatus = 10;
+
+Result<Exit> decide(const Profile& profile, const Arguments& arguments, Request::Command decision) {
+  TRY(const Settings settings, profile.load());
+  TRY(const auto chosen, find_folders(settings, arguments.path));
+  std::uint64_t total = 0;
+  Exit exit = Exit::done;
+  for (const std::size_t index : chosen) {
+    const FolderSettings& folder = settings.folders[index];
+    const Response response = ask(profile, {decision, folder.id});
+    if (!response) {
+      print_error(fmt::format("{}: {}", folder.path, response.error().message));
+      exit = Exit::failed;
+    } else if (const std::uint64_t count = number_of(*response, "count"); count > 0) {
+      total += count;
+      print_line(fmt::format("{}: {} {}.", folder.path, decision == Request::Command::approve ? "Approved" : "Rejected",
+                             counted(count, "deletion")));
+    }
+  }
+  if (total > 0) mention_next_run(profile);
+  if (total == 0 && exit == Exit::done) print_line("No deletions are waiting.");
+  return exit;
+}
+
+}  // namespace
+
+Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
+  TRY(const json::object status, ask(profile, {Request::Command::status}));
+  if (arguments.json) {
+    print_json(status);
+    return Exit::done;
+  }
+  if (status.at("folders").as_array().empty()) print_line(no_folders().message);
+  for (const json::value& folder : status.at("folders").as_array()) {
+    print_line(fmt::format("{} <-> {}", text_of(folder, "path"), text_of(folder, "url")));
+    print_line("  " + text_of(folder, "message"));
+    for (const std::string& line : detail_lines(folder, kPathsInStatus)) print_line(line);
+    const json::array& excluded = folder.at("excluded").as_array();
+    if (!excluded.empty()) print_line(fmt::format("  Excluded ({}):", excluded.size()));
+    for (const json::value& path : excluded) print_line("    " + std::string(path.as_string()));
+  }
+  if (is_busy(status) && number_of(status.at("progress"), "remaining_items") > 0)
+    print_line(progress_text(status.at("progress")));
+  return Exit::done;
+}
+
+Result<Exit> show_conflicts(const Profile& profile, const Arguments& arguments) {
+  TRY_OK(ask(profile, {Request::Command::report}));
+  TRY(const json::object status, ask(profile, {Request::Command::status}));
+  json::array paths;
+  std::uint64_t count = 0;
+  for (const json::value& folder : status.at("folders").as_array()) {
+    count += number_of(folder.at("conflicts"), "count");
+    for (const json::value& copy : folder.at("conflicts").at("first").as_array()) {
+      paths.emplace_back(fmt::format("{}/{}", text_of(folder, "path"), text_of(copy, "path")));
+    }
+  }
+  if (arguments.json) {
+    print_json(json::object{{"count", count}, {"paths", paths}});
+    return Exit::done;
+  }
+  for (const json::value& path : paths) print_line(path.as_string());
+  if (count > paths.size()) print_line(fmt::format("and {} more", fmt::group_digits(count - paths.size())), stderr);
+  if (count == 0) print_line("There are no conflict copies.", stderr);
+  return Exit::done;
+}
+
+Result<Exit> explain_path(const Profile& profile, const Arguments& arguments) {
+  TRY(const Settings settings, profile.load());
+  TRY(const FolderPath found, find_path(settings, arguments.path));
+  const FolderSettings& folder = settings.folders[found.folder];
+  TRY(const json::object explanation, ask(profile, {Request::Command::why, folder.id, found.path}));
+  print_line(fmt::format("{}/{}: {}", folder.path, found.path, text_of(explanation, "state")));
+  for (const json::value& event : explanation.at("events").as_array()) print_line("  " + event_text(event));
+  if (folder.paused) print_line("The folder is paused, so later changes are not known.");
+  if (!folder.paused && !is_daemon_running(profile)) print_line("gabion-sync is not running, so later changes are not known.");
+  return Exit::done;
+}
+
+Result<Exit> approve_deletes(const Profile& profile, const Arguments& arguments) {
+  return decide(profile, arguments, Request::Command::approve);
+}
+
+Result<Exit> reject_deletes(const Profile& profile, const Arguments& arguments) {
+  return decide(profile, arguments, Request::Command::reject);
+}
+
+}  // namespace gabion::sync::app

@@ -1,0 +1,172 @@
+// The command line of gabion-sync.
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <csignal>
+#include <exception>
+#include <string>
+#include <vector>
+
+#include "client/sync/app/commands/commands.h"
+#include "client/sync/app/terminal.h"
+
+namespace gabion::sync::app {
+namespace {
+
+constexpr const char* kFooter =
+    "Example:\n"
+    "  gabion-sync login files.example.com\n"
+    "  gabion-sync add ~/Gabion files.example.com/home-alice\n"
+    "  gabion-sync run";
+
+constexpr const char* kRunFooter =
+    "The exit status of --once is 0 if both sides agree, 1 if files failed or a folder is paused, 3 if the key is refused,\n"
+    "5 if deletions wait for approval, and 9 if the server or a folder is unavailable.";
+
+constexpr const char* kConfigFooter =
+    "Settings:\n"
+    "  upload-limit, download-limit   a speed for all folders together, such as 1.5MB or 20Mbit, or off\n"
+    "  proxy                          a URL, or none; by default as https_proxy, http_proxy and no_proxy say\n"
+    "  ca-file                        PEM certificates to trust besides the system's\n"
+    "  device                         this computer's name in conflict copies and on the server\n"
+    "An empty value (\"\") restores the default.";
+
+class CommandLine {
+ public:
+  CommandLine() {
+    app_.set_version_flag("--version", GABION_VERSION);
+    app_.require_subcommand(0, 1);
+    add_account_commands();
+    add_folder_commands();
+    add_file_commands();
+    app_.footer(kFooter);  // last, or the commands would inherit it
+  }
+
+  Result<Exit> run(int argc, char** argv) {
+    std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+    // CLI11 takes "[a,b]" for a list wherever an argument may be repeated.
+    const bool takes_paths = !words.empty() && (words.front() == "exclude" || words.front() == "include");
+    for (std::string& word : words) {
+      if (takes_paths && word.starts_with('[')) word.insert(0, "./");
+    }
+    std::ranges::reverse(words);
+    try {
+      app_.parse(words);
+    } catch (const CLI::Success& request) {
+      app_.exit(request);
+      return Exit::done;
+    } catch (const CLI::ParseError& error) {
+      const auto chosen = app_.get_subcommands();
+      return Error(Errc::invalid, fmt::format("{}. See: gabion-sync {}--help", error.what(),
+                                              chosen.empty() ? "" : chosen.front()->get_name() + " "));
+    }
+    if (command_ == nullptr) {
+      fmt::print(stderr, "{}", app_.help());
+      return Exit::usage;
+    }
+    TRY(const Profile profile, Profile::open());
+    return command_(profile, arguments_);
+  }
+
+ private:
+  CLI::App& add(const char* name, Command* command, const char* description) {
+    return *app_.add_subcommand(name, description)->callback([this, command] { command_ = command; });
+  }
+
+  void add_json_flag(CLI::App& command) { command.add_flag("--json", arguments_.json, "Print JSON"); }
+
+  CLI::App& add_for_path(const char* name, Command* command, const char* description) {
+    CLI::App& added = add(name, command, description);
+    added.add_option("PATH", arguments_.path, "A file or folder in a synced folder")->required();
+    return added;
+  }
+
+  void add_for_folders(const char* name, Command* command, const char* description) {
+    add(name, command, description).add_option("DIR", arguments_.path, "A synced folder; by default all of them");
+  }
+
+  void add_for_paths(const char* name, Command* command, const char* description) {
+    add(name, command, description).add_option("PATH", arguments_.paths, "Files or folders in a synced folder")->required();
+  }
+
+  void add_account_commands() {
+    CLI::App& login = add("login", log_in, "Sign in, and make a revocable key for this device");
+    login.add_option("URL", arguments_.url, "The server's S3 address")->required();
+    login.add_option("-u,--user", arguments_.user, "USER or TENANT/USER");
+    login.add_option("--tenant", arguments_.tenant, "The user's tenant, unless it is the default one");
+    login.footer("From a pipe, it reads a line each: the user (without --user), the password, and the second factor's code.");
+    add_json_flag(login);
+    add("logout", log_out, "Revoke this device's key").add_option("URL", arguments_.url, "The server, if there are several");
+    CLI::App& disks = add("disks", list_disks, "List your disks");
+    disks.add_option("URL", arguments_.url, "The server, if there are several");
+    add_json_flag(disks);
+  }
+
+  void add_folder_commands() {
+    CLI::App& folder = add("add", add_folder, "Sync a folder with a disk");
+    folder.add_option("DIR", arguments_.path, "The folder; it is created if it is missing")->required();
+    folder.add_option("URL/DISK", arguments_.url, "The disk, as `disks` lists it")->required();
+    folder.add_option("--exclude", arguments_.paths, "A path in the disk to leave on the server; may be repeated")
+        ->allow_extra_args(false);
+    folder.footer("Without a login, it uses and stores AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+    add("remove", remove_folder, "Stop syncing a folder; no file is deleted").add_option("DIR", arguments_.path)->required();
+    add("run", run_sync, "Sync all folders until stopped")
+        .footer(kRunFooter)
+        ->add_flag("--once", arguments_.once, "End when everything that can be synced is synced");
+    add_json_flag(add("status", show_status, "Show the state of each folder"));
+    add_for_folders("pause", pause_folders, "Stop syncing until `resume`");
+    add_for_folders("resume", resume_folders, "Continue after `pause`");
+    add_json_flag(add("conflicts", show_conflicts, "List conflict copies"));
+    add_for_folders("approve-deletes", approve_deletes, "Carry out a mass deletion that is held");
+    add_for_folders("reject-deletes", reject_deletes, "Get the files of a held mass deletion back");
+    CLI::App& config = add("config", configure, "Show or set bandwidth limits, the proxy, the CA and the device name");
+    config.add_option("NAME", arguments_.name);
+    config.add_option_function<std::string>("VALUE", [this](const std::string& value) { arguments_.value = value; });
+    config.footer(kConfigFooter);
+  }
+
+  void add_file_commands() {
+    add_for_path("why", explain_path, "Explain the state of a file");
+    add_for_paths("exclude", exclude_paths, "Keep paths only on the server");
+    add_for_paths("include", include_paths, "Sync excluded paths again");
+    CLI::App& share = add_for_path("share", share_path, "Create a public link");
+    share.add_option("--access", arguments_.access, "view, download (the default) or upload");
+    share.add_option("--expires", arguments_.expires, "Such as 12h, 30d or never; the default is 7d");
+    share.add_option("--code", arguments_.code, "An access code that visitors must enter");
+    add_json_flag(add_for_path("history", show_history, "List the versions of a file, or what was deleted in a folder"));
+    add_for_path("restore", restore_path, "Bring back a deleted file or folder, or an earlier version")
+        .add_option("--version", arguments_.version, "A number from `history`; by default the version before the current one");
+  }
+
+  CLI::App app_{"Keeps folders on this computer the same as disks on a Gabion server.", "gabion-sync"};
+  Arguments arguments_;
+  Command* command_ = nullptr;
+};
+
+Exit exit_of_error(Errc code) {
+  switch (code) {
+    case Errc::invalid: return Exit::usage;
+    case Errc::denied: return Exit::denied;
+    case Errc::not_found: return Exit::not_found;
+    case Errc::unavailable: return Exit::unavailable;
+    default: return Exit::failed;
+  }
+}
+
+}  // namespace
+}  // namespace gabion::sync::app
+
+int main(int argc, char** argv) {
+  namespace app = gabion::sync::app;
+  std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);  // a write beyond the file size limit then fails like any other
+  try {
+    const auto exit = app::CommandLine().run(argc, argv);
+    if (!exit) app::print_error(exit.error().message);
+    return static_cast<int>(exit ? *exit : app::exit_of_error(exit.error().code));
+  } catch (const std::exception& error) {
+    app::print_error(error.what());
+    return static_cast<int>(app::Exit::failed);
+  }
+}

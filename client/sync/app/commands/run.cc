@@ -1,0 +1,137 @@
+// run: the daemon, which with --once ends as soon as every folder is at rest.
+#include <fmt/format.h>
+#include <sys/signalfd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <thread>
+#include <utility>
+
+#include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/display.h"
+#include "client/sync/app/folders.h"
+#include "client/sync/app/terminal.h"
+#include "common/service_manager.h"
+#include "common/text.h"
+
+namespace gabion::sync::app {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::chrono::milliseconds kProgressInterval(500);
+constexpr std::chrono::milliseconds kPollInterval(100);
+
+// Must be called before any thread starts, so that all of them leave these signals to the descriptor.
+FileHandle take_stop_signals() {
+  sigset_t signals;
+  ::sigemptyset(&signals);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
+    struct sigaction action{};
+    ::sigaction(number, nullptr, &action);
+    if (number != SIGHUP || action.sa_handler != SIG_IGN) ::sigaddset(&signals, number);  // nohup ignores SIGHUP
+  }
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  return FileHandle(::signalfd(-1, &signals, SFD_CLOEXEC));
+}
+
+void tell_service_manager(std::string_view message) {
+  const Result<> sent = notify_service_manager(message);
+  if (!sent) print_error(fmt::format("Cannot notify the service manager: {}.", sent.error().message));
+}
+
+Error interrupted() { return {Errc::cancelled, "The sync was interrupted. The next run continues it."}; }
+
+Exit exit_of_folder(const json::value& folder) {
+  const std::string state = text_of(folder, "state");
+  if (state == "stopped") return text_of(folder, "cause") == "denied" ? Exit::denied : Exit::unavailable;
+  if (state == "held") return Exit::held;
+  return state == "idle" ? Exit::done : Exit::failed;
+}
+
+// Prints how a single sync has ended. Held deletions take precedence, and then the higher status.
+Result<Exit> conclude(const json::object& status) {
+  constexpr std::size_t kPathsShown = 100;
+  if (status.at("folders").as_array().empty()) return no_folders();
+  Exit worst = Exit::done;
+  for (const json::value& folder : status.at("folders").as_array()) {
+    const Exit exit = exit_of_folder(folder);
+    worst = exit == Exit::held || worst == Exit::held ? Exit::held : std::max(worst, exit);
+    std::FILE* const stream = exit == Exit::done ? stdout : stderr;
+    print_line(fmt::format("{}: {}", text_of(folder, "path"), text_of(folder, "message")), stream);
+    for (const std::string& line : detail_lines(folder, kPathsShown)) print_line(line, stream);
+  }
+  return worst;
+}
+
+Result<Exit> sync_through_daemon(const Profile& profile) {
+  RunDisplay display(real_clock());
+  // The daemon may still be starting.
+  for (Request request{Request::Command::refresh};; std::this_thread::sleep_for(kPollInterval)) {
+    const std::optional<Response> response = ask_daemon(profile, request);
+    if (!response && profile.try_lock_daemon()) return interrupted();
+    if (!response) continue;
+    TRY(const json::object status, *response);
+    if (std::exchange(request.command, Request::Command::status) == Request::Command::refresh) continue;
+    display.show_progress(status);
+    if (!is_busy(status)) return conclude(status);
+  }
+}
+
+Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, int signals) {
+  Folders folders(profile, true, [&waker] { waker.wake(); });
+  // It is closed before the folders are, so that a command waits for the lock rather than for a response.
+  TRY(const FileHandle listener, listen_for_requests(profile));
+  TRY_OK(folders.reload());
+  if (!once) tell_service_manager("READY=1\n");
+  RunDisplay display(real_clock());
+  for (std::string told;;) {
+    const json::object status = folders.status();
+    display.show_progress(status);
+    if (once && !is_busy(status)) {
+      const Result<Exit> exit = conclude(status);
+      if (exit) {
+        print_line(fmt::format("Sent {}, received {}.", format_size(number_of(status, "sent_bytes")),
+                               format_size(number_of(status, "received_bytes"))));
+      }
+      return exit;
+    }
+    if (!once) display.show_news(status);
+    if (const std::string state = text_of(status, "state"); !once && std::exchange(told, state) != state) {
+      if (state == "empty") print_line(no_folders().message);
+      tell_service_manager(fmt::format("STATUS={}\n", state));
+    }
+    const auto [has_signal, has_request] =
+        waker.wait(is_busy(status) ? kProgressInterval : Duration::max(), {signals, listener.get()});
+    if (has_signal) break;
+    if (!has_request) continue;
+    accept_request(listener.get(), [&](const Request& request, Reply reply) { folders.answer(request, std::move(reply)); });
+  }
+  if (once) return interrupted();
+  tell_service_manager("STOPPING=1\n");
+  return Exit::done;
+}
+
+}  // namespace
+
+Result<Exit> run_sync(const Profile& profile, const Arguments& arguments) {
+  const auto daemon_lock = profile.try_lock_daemon();
+  if (!daemon_lock && daemon_lock.error().code != Errc::would_block) return daemon_lock.error();
+  if (!daemon_lock && arguments.once) return sync_through_daemon(profile);
+  if (!daemon_lock) {
+    print_error("gabion-sync is running already. \"gabion-sync status\" shows what it does.");
+    return Exit::running;
+  }
+  const FileHandle signals = take_stop_signals();
+  const Waker waker;
+  for (;;) {
+    const auto state_lock = profile.try_lock_state();
+    if (state_lock) return serve(profile, arguments.once, waker, signals.get());
+    if (state_lock.error().code != Errc::would_block) return state_lock.error();
+    if (waker.wait(kPollInterval, {signals.get(), -1})[0]) return interrupted();
+  }
+}
+
+}  // namespace gabion::sync::app

@@ -1,0 +1,266 @@
+// The commands that change the settings: add, remove, pause, resume, exclude, include and config.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <iterator>
+
+#include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/terminal.h"
+#include "client/sync/app/typed.h"
+#include "client/sync/platform/marker.h"
+#include "client/sync/platform/rule_filter.h"
+#include "common/encoding.h"
+#include "common/rng.h"
+#include "common/text.h"
+
+namespace gabion::sync::app {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Null for a path that is not synced yet.
+Result<FolderSettings*> check_place(Settings& settings, const FolderSettings& wanted) {
+  for (FolderSettings& other : settings.folders) {
+    if (other.path == wanted.path && other.url() == wanted.url()) return &other;
+    if (other.path == wanted.path) {
+      return Error(Errc::invalid, fmt::format("{} is synced with {}. Remove it first.", other.path, other.url()));
+    }
+    const bool is_inside = path_below(other.path, wanted.path).has_value();
+    if (!is_inside && !path_below(wanted.path, other.path)) continue;
+    return Error(Errc::invalid, fmt::format("{} {} the synced folder {}. Synced folders cannot be nested.", wanted.path,
+                                            is_inside ? "is inside" : "contains", other.path));
+  }
+  if (settings.folders.size() == kFoldersMax)
+    return Error(Errc::invalid, fmt::format("At most {} folders are synced.", kFoldersMax));
+  return nullptr;
+}
+
+// The first key that can read the disk.
+Result<AccessKey> choose_key(const Settings& settings, const remote::Address& address) {
+  TRY(const std::vector<AccessKey> keys, keys_for(settings, address.origin));
+  std::optional<Error> first;
+  for (const AccessKey& key : keys) {
+    remote::Account account = account_at(settings.server(key));
+    Error error(Errc::invalid, "The address must end with a disk.");
+    if (!address.disk.empty()) {
+      const auto root = account.find(address.disk, "");
+      if (root) return key;
+      error = root.error();
+    }
+    if (error.code == Errc::unavailable) return error;
+    if (first) continue;
+    std::vector<std::string> names;
+    if (const auto disks = account.list_disks())
+      std::ranges::transform(*disks, std::back_inserter(names), &remote::DiskInfo::name);
+    if (!names.empty()) error.message += fmt::format(" Your disks are: {}", fmt::join(names, ", "));
+    first = std::move(error);
+  }
+  return *first;
+}
+
+std::string new_folder_id() {
+  std::array<std::byte, 16> bytes{};
+  SystemRng().fill(bytes);
+  return hex_encode(bytes);
+}
+
+// Reads the rules of a folder that has no marker yet.
+Result<> check_own_files(const Profile& profile, const FolderSettings& folder) {
+  RuleFilter filter;
+  filter.set_exclusions(folder.excluded);
+  if (profile.check_left_out(folder.path, filter)) return {};
+  const auto rules_in = [&](std::string_view name) {
+    const auto text = read_small_file(AT_FDCWD, fmt::format("{}/{}", folder.path, name).c_str(), kIgnoreFileBytesMax, name);
+    return text ? *text : "";
+  };
+  TRY_OK(filter.load({.shared = rules_in(kSharedIgnoreFile), .local = rules_in(kLocalIgnoreFile)}));
+  return profile.check_left_out(folder.path, filter);
+}
+
+Result<> mark_folder(const FolderSettings& folder) {
+  std::error_code error;
+  fs::create_directories(folder.path, error);
+  if (error) return Error(Errc::invalid, fmt::format("Cannot create the folder {}: {}.", folder.path, error.message()));
+  const Result<> marked = create_marker(folder.path, folder.id);
+  if (!marked) return Error(marked.error().code, fmt::format("{}: {}", folder.path, marked.error().message));
+  return {};
+}
+
+Result<> add_exclusion(FolderSettings& folder, const std::string& path) {
+  if (path.empty()) return Error(Errc::invalid, "A synced folder cannot be excluded as a whole. Use pause or remove.");
+  TRY_OK(parse_relative_path(path));
+  if (std::ranges::any_of(folder.excluded, [&](const std::string& other) { return path_below(other, path).has_value(); }))
+    return {};
+  std::erase_if(folder.excluded, [&](const std::string& other) { return path_below(path, other).has_value(); });
+  if (folder.excluded.size() == kExclusionsMax) return Error(Errc::invalid, "A folder has at most 1,000 exclusions.");
+  folder.excluded.insert(std::ranges::lower_bound(folder.excluded, path), path);
+  return {};
+}
+
+Result<> remove_exclusion(FolderSettings& folder, const std::string& path) {
+  const auto is_within = [&](const std::string& other) { return path.empty() || path_below(path, other).has_value(); };
+  if (std::erase_if(folder.excluded, is_within) > 0) return {};
+  for (const std::string& other : folder.excluded) {
+    if (!path_below(other, path)) continue;
+    return Error(Errc::invalid, fmt::format("\"{}\" is excluded as a whole. Include it, and exclude its other parts.", other));
+  }
+  return Error(Errc::not_found, fmt::format("\"{}\" is not excluded.", path));
+}
+
+// The daemon has closed it.
+void delete_state(const Profile& profile, const FolderSettings& folder) {
+  std::error_code error;
+  fs::remove_all(profile.directory_of(folder), error);
+  if (error) print_error(fmt::format("Cannot delete {}: {}.", profile.directory_of(folder), error.message()));
+}
+
+Result<Exit> set_paused(const Profile& profile, const Arguments& arguments, bool paused) {
+  std::vector<std::string> paths;
+  TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    TRY(const auto chosen, find_folders(settings, arguments.path));
+    for (const std::size_t index : chosen) {
+      settings.folders[index].paused = paused;
+      paths.push_back(settings.folders[index].path);
+    }
+    return {};
+  }));
+  for (const std::string& path : paths) print_line(fmt::format("{} {}", paused ? "Paused" : "Resumed", path));
+  if (!paused) mention_next_run(profile);
+  return Exit::done;
+}
+
+Result<Exit> change_exclusions(const Profile& profile, const Arguments& arguments, bool exclude) {
+  std::vector<std::string> paths;
+  TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    for (const std::string& typed : arguments.paths) {
+      TRY(const FolderPath found, find_path(settings, typed));
+      FolderSettings& folder = settings.folders[found.folder];
+      TRY_OK(exclude ? add_exclusion(folder, found.path) : remove_exclusion(folder, found.path));
+      paths.push_back(fmt::format("{}/{}", folder.path, found.path));
+    }
+    return {};
+  }));
+  for (const std::string& path : paths) print_line(fmt::format("{} {}", exclude ? "Excluded" : "Included", path));
+  mention_next_run(profile);
+  return Exit::done;
+}
+
+Result<std::string> checked_ca_file(const std::string& typed) {
+  constexpr std::size_t kBytesMax = 4 * MiB;
+  TRY(std::string path, real_path(std::string(trim(typed))));
+  TRY(const std::string text, read_small_file(AT_FDCWD, path.c_str(), kBytesMax, path));
+  if (text.find("CERTIFICATE-----") != std::string::npos) return path;
+  return Error(Errc::invalid, fmt::format("{} has no PEM certificate. Convert one with: openssl x509 -inform der", path));
+}
+
+Result<std::string> shown_option(const Settings& settings, std::string_view name) {
+  TRY(std::string value, settings.option(name));
+  if (name.ends_with("-limit")) return value.empty() ? "off" : format_size(*parse_u64(value)) + "/s";
+  if (name == "device") return device_name(settings);
+  if (value.empty()) return name == "proxy" ? "(from the environment)" : "(only the system's)";
+  if (const std::size_t at = value.rfind('@'); name == "proxy" && at != std::string::npos) {
+    const std::size_t scheme = value.find("://"), start = scheme < at ? scheme + 3 : 0;
+    value.replace(start, at - start, "***");
+  }
+  return value;
+}
+
+}  // namespace
+
+Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
+  TRY(Settings current, profile.load());
+  if (arguments.path.find("://") != std::string::npos) return Error(Errc::invalid, "The folder comes first: add DIR URL/DISK");
+  FolderSettings wanted;
+  TRY(wanted.path, real_path(arguments.path));
+  if (!is_valid_utf8(wanted.path)) return Error(Errc::invalid, fmt::format("The path {} is not valid UTF-8.", wanted.path));
+  TRY(const remote::Address address, find_server(current, arguments.url));
+  wanted.origin = address.origin;
+  wanted.disk = address.disk;
+  TRY_OK(check_place(current, wanted));
+  TRY(AccessKey key, choose_key(current, address));
+
+  std::optional<FolderSettings> before;
+  TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    TRY(FolderSettings * folder, check_place(settings, wanted));
+    if (folder != nullptr) before = *folder;
+    if (folder == nullptr) folder = &settings.folders.emplace_back(wanted);
+    for (const std::string& typed : arguments.paths) {
+      TRY(const std::string path, parse_relative_path(typed));
+      TRY_OK(add_exclusion(*folder, path));
+    }
+    TRY_OK(check_own_files(profile, *folder));
+    // A folder without its marker may be an empty mount point. With a new id it has no history, so nothing is deleted.
+    if (const auto marker = read_marker(folder->path); !before || !marker || *marker != folder->id) {
+      folder->id = new_folder_id();
+      TRY_OK(mark_folder(*folder));
+    }
+    if (before) std::erase_if(settings.keys, [&](const AccessKey& other) { return other.folder == before->id; });
+    if (const AccessKey* login = settings.login_at(key.origin); login == nullptr || login->access_key != key.access_key) {
+      key.folder = folder->id;
+      settings.keys.push_back(key);
+    }
+    wanted = *folder;
+    return {};
+  }));
+  const bool is_repaired = before && before->id != wanted.id;
+  if (is_repaired) delete_state(profile, *before);
+  print_line(fmt::format("{} is synced with {}", wanted.path, wanted.url()));
+  if (is_repaired) print_line("The folder's marker is repaired. Both sides are merged, and nothing is deleted.");
+  mention_next_run(profile);
+  return Exit::done;
+}
+
+Result<Exit> remove_folder(const Profile& profile, const Arguments& arguments) {
+  TRY(const std::string path, real_path(arguments.path));
+  FolderSettings removed;
+  TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    const auto folder = std::ranges::find_if(settings.folders, [&](const FolderSettings& each) {
+      return each.path == path || each.path == arguments.path;  // a part of it may have become a symbolic link
+    });
+    if (folder == settings.folders.end()) return Error(Errc::not_found, fmt::format("{} is not a synced folder.", path));
+    removed = *folder;
+    settings.folders.erase(folder);
+    std::erase_if(settings.keys, [&](const AccessKey& key) { return key.folder == removed.id; });
+    return {};
+  }));
+  delete_state(profile, removed);
+  print_line(fmt::format("{} is not synced any more. Its files stay, here and on the server.", removed.path));
+  return Exit::done;
+}
+
+Result<Exit> pause_folders(const Profile& profile, const Arguments& arguments) { return set_paused(profile, arguments, true); }
+
+Result<Exit> resume_folders(const Profile& profile, const Arguments& arguments) { return set_paused(profile, arguments, false); }
+
+Result<Exit> exclude_paths(const Profile& profile, const Arguments& arguments) {
+  return change_exclusions(profile, arguments, true);
+}
+
+Result<Exit> include_paths(const Profile& profile, const Arguments& arguments) {
+  return change_exclusions(profile, arguments, false);
+}
+
+Result<Exit> configure(const Profile& profile, const Arguments& arguments) {
+  std::string name = to_lower(trim(arguments.name));
+  std::ranges::replace(name, '_', '-');
+  if (arguments.value) {
+    std::string value = *arguments.value;
+    if (name == "ca-file" && !trim(value).empty()) {
+      TRY(value, checked_ca_file(value));
+    }
+    TRY_OK(change_settings(profile, [&](Settings& settings) { return settings.set_option(name, value); }));
+  }
+  TRY(const Settings settings, profile.load());
+  if (!name.empty()) TRY_OK(settings.option(name));
+  for (const std::string_view each : kOptionNames) {
+    if (name.empty() || name == each) print_line(fmt::format("{:16}{}", each, *shown_option(settings, each)));
+  }
+  return Exit::done;
+}
+
+}  // namespace gabion::sync::app

@@ -1,0 +1,149 @@
+#include "client/sync/app/display.h"
+
+#include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <iterator>
+#include <utility>
+
+#include "client/sync/app/terminal.h"
+#include "common/span_text.h"
+#include "common/text.h"
+
+namespace gabion::sync::app {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kPathsInNews = 10;
+constexpr std::chrono::seconds kPlainInterval(5);
+
+bool is_busy_folder(const json::value& folder) {
+  const std::string state = text_of(folder, "state");
+  return state == "scanning" || state == "syncing";
+}
+
+bool can_rewrite_lines() {
+  const char* kind = std::getenv("TERM");
+  return ::isatty(STDOUT_FILENO) != 0 && (kind == nullptr || std::string_view(kind) != "dumb");
+}
+
+void rewrite_line(std::string_view text) {
+  winsize window{};
+  const bool knows_width = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 0;
+  const std::string line = fmt::format("\r{}\033[K", text.substr(0, knows_width ? window.ws_col - 1U : text.size()));
+  std::fwrite(line.data(), 1, line.size(), stdout);
+  std::fflush(stdout);
+}
+
+}  // namespace
+
+std::string text_of(const json::value& object, std::string_view member) { return std::string(object.at(member).as_string()); }
+
+std::uint64_t number_of(const json::value& object, std::string_view member) {
+  return object.at(member).to_number<std::uint64_t>();
+}
+
+bool is_busy(const json::object& status) { return std::ranges::any_of(status.at("folders").as_array(), is_busy_folder); }
+
+std::string progress_text(const json::value& progress) {
+  const std::uint64_t items = number_of(progress, "remaining_items");
+  if (items == 0) return "Looking for changes";
+  const std::uint64_t bytes = number_of(progress, "remaining_bytes"), done = number_of(progress, "done_bytes");
+  std::string text = fmt::format("{}, {} left", counted(items, "item"), format_size(bytes));
+  if (done > 0) text = fmt::format("{:.0f}%, {}", 100 * static_cast<double>(done) / static_cast<double>(done + bytes), text);
+  for (const auto& [member, word] : {std::pair("upload_rate", "up"), std::pair("download_rate", "down")}) {
+    if (const std::uint64_t rate = number_of(progress, member); rate > 0)
+      text += fmt::format("; {} {}/s", word, format_size(rate));
+  }
+  if (!progress.at("seconds_left").is_null()) text += fmt::format("; about {}", span_text(number_of(progress, "seconds_left")));
+  return text;
+}
+
+std::vector<std::string> detail_lines(const json::value& folder, std::size_t limit) {
+  constexpr std::pair<std::string_view, std::string_view> kLists[] = {
+      {"held_on_server", "Deleted here, but not yet on the server"},
+      {"held_locally", "Deleted on the server, but not yet here"},
+      {"failures", "Failed"},
+      {"unsyncable", "Cannot be synced"},
+      {"conflicts", "Conflict copies"}};
+  std::vector<std::string> lines;
+  for (const json::value& warning : folder.at("warnings").as_array()) lines.push_back("  " + std::string(warning.as_string()));
+  for (const auto& [member, title] : kLists) {
+    const std::uint64_t count = number_of(folder.at(member), "count");
+    if (count == 0) continue;
+    lines.push_back(fmt::format("  {} ({}):", title, fmt::group_digits(count)));
+    const json::array& first = folder.at(member).at("first").as_array();
+    const std::size_t shown = std::min(limit, first.size());
+    for (std::size_t i = 0; i < shown; ++i) {
+      const std::string path = text_of(first[i], "path"), reason = text_of(first[i], "reason");
+      lines.push_back(fmt::format("    {}{}{}", path.empty() ? "." : path, reason.empty() ? "" : ": ", reason));
+    }
+    if (count > shown) lines.push_back(fmt::format("    and {} more", fmt::group_digits(count - shown)));
+  }
+  if (text_of(folder, "state") == "held") {
+    lines.emplace_back(
+        "  Run \"gabion-sync approve-deletes\" to delete them, or \"gabion-sync reject-deletes\" to get them back.");
+  }
+  return lines;
+}
+
+std::string event_text(const json::value& event) {
+  static const std::map<std::string, std::string_view> kPhrases = {{"moved_remotely", "moved on the server"},
+                                                                   {"moved_locally", "moved here"},
+                                                                   {"deleted_remotely", "deleted on the server"},
+                                                                   {"deleted_locally", "deleted here"},
+                                                                   {"conflict", "conflict copy"}};
+  const std::string what = text_of(event, "what"), former = text_of(event, "former_path");
+  const auto phrase = kPhrases.find(what);
+  return fmt::format("{}  {}: {}{}", local_time(parse_iso_date(text_of(event, "time")).value_or(0)),
+                     phrase == kPhrases.end() ? std::string_view(what) : phrase->second, former.empty() ? "" : former + " -> ",
+                     text_of(event, "path"));
+}
+
+RunDisplay::RunDisplay(const Clock& clock) : clock_(clock), is_terminal_(can_rewrite_lines()), printed_at_(clock.now()) {}
+
+void RunDisplay::clear() {
+  if (std::exchange(has_progress_line_, false)) rewrite_line("");
+}
+
+void RunDisplay::show_progress(const json::object& status) {
+  if (!is_busy(status)) return clear();
+  if (is_terminal_) {
+    rewrite_line(progress_text(status.at("progress")));
+    has_progress_line_ = true;
+  } else if (clock_.now() - printed_at_ >= kPlainInterval && number_of(status.at("progress"), "remaining_items") > 0) {
+    print_line(progress_text(status.at("progress")));
+    printed_at_ = clock_.now();
+  }
+}
+
+void RunDisplay::show_news(const json::object& status) {
+  std::map<std::string, std::set<std::string>> current;
+  for (const json::value& folder : status.at("folders").as_array()) {
+    const std::string path = text_of(folder, "path");
+    const std::set<std::string>& before = shown_[path];
+    const std::string heading = fmt::format("{}: {}", path, text_of(folder, "message"));
+    const std::vector<std::string> details = detail_lines(folder, kPathsInNews);
+    std::set<std::string>& now = current[path];
+    if (is_busy_folder(folder)) {
+      // The lists are not complete yet. The next state at rest is news, even if it is the same as the last.
+      std::ranges::copy_if(before, std::inserter(now, now.end()), [](const std::string& line) { return line.starts_with(' '); });
+      continue;
+    }
+    now.insert(details.begin(), details.end());
+    now.insert(heading);
+    if (std::ranges::includes(before, now)) continue;
+    clear();
+    print_line(heading);
+    if (std::ranges::all_of(details, [&](const std::string& line) { return before.contains(line); })) continue;
+    for (const std::string& line : details) print_line(line);
+  }
+  shown_ = std::move(current);
+}
+
+}  // namespace gabion::sync::app

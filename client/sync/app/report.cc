@@ -1,0 +1,102 @@
+#include "client/sync/app/report.h"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "client/sync/app/terminal.h"
+#include "common/text.h"
+
+namespace gabion::sync::app {
+namespace {
+
+namespace json = boost::json;
+
+json::object problems_json(const Problems& problems) {
+  json::array first;
+  for (const Problem& problem : problems.first) first.push_back(json::object{{"path", problem.path}, {"reason", problem.reason}});
+  return {{"count", problems.count}, {"first", std::move(first)}};
+}
+
+std::string message_of(const Status& status, State state) {
+  switch (state) {
+    case State::stopped: return status.obstacle.message;
+    case State::held:
+      return fmt::format("Waiting for your decision on {}.",
+                         counted(status.held_on_server.count + status.held_locally.count, "deletion"));
+    case State::failed: return fmt::format("{} could not be synced.", counted(status.failures.count, "item"));
+    case State::scanning: return "Looking for changes.";
+    case State::syncing: return "Syncing.";
+    case State::paused: return "Paused.";
+    case State::off: return "Not syncing, as gabion-sync is not running.";
+    case State::idle:
+    case State::empty: break;
+  }
+  return "Up to date.";
+}
+
+json::array warnings_of(const Report& report) {
+  json::array warnings;
+  if (report.lost_database) {
+    warnings.emplace_back("The database was damaged and has been set aside. Both sides are merged, and nothing is deleted.");
+  }
+  if (report.polled_folders > 0) {
+    warnings.emplace_back(fmt::format("Changes in {} are noticed late. Raise fs.inotify.max_user_watches.",
+                                      counted(report.polled_folders, "folder")));
+  }
+  return warnings;
+}
+
+}  // namespace
+
+std::string_view name_of(State state) {
+  constexpr std::array<std::string_view, 9> kNames = {"stopped", "held", "failed", "scanning", "syncing",
+                                                      "paused",  "off",  "idle",   "empty"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+State state_of(const Report& report, bool is_paused, bool is_running) {
+  const Status& status = report.status;
+  if (is_paused) return State::paused;
+  if (status.phase == Phase::stopped) return State::stopped;
+  if (is_running && status.phase == Phase::scanning) return State::scanning;
+  if (is_running && status.phase == Phase::syncing) return State::syncing;
+  if (status.held_on_server.count + status.held_locally.count > 0) return State::held;
+  if (!is_running) return State::off;
+  return status.agrees() ? State::idle : State::failed;
+}
+
+json::array events_json(const std::vector<Event>& events) {
+  constexpr std::array<std::string_view, 7> kNames = {"uploaded",         "downloaded",      "moved_remotely", "moved_locally",
+                                                      "deleted_remotely", "deleted_locally", "conflict"};
+  json::array out;
+  for (const Event& event : events) {
+    const auto what = static_cast<std::size_t>(event.what);
+    if (what >= kNames.size()) continue;
+    out.push_back(json::object{
+        {"time", iso_date(event.at)}, {"what", kNames[what]}, {"path", event.path}, {"former_path", event.former_path}});
+  }
+  return out;
+}
+
+json::object folder_json(const FolderSettings& folder, const Report& report, State state) {
+  const Status& status = report.status;
+  json::object out;
+  out["path"] = folder.path;
+  out["url"] = folder.url();
+  out["state"] = name_of(state);
+  out["message"] = message_of(status, state);
+  if (state == State::stopped) out["cause"] = status.obstacle.code == Errc::denied ? "denied" : "unavailable";
+  out["warnings"] = warnings_of(report);
+  out["excluded"] = json::array(folder.excluded.begin(), folder.excluded.end());
+  out["remaining"] = json::object{{"items", status.remaining.items}, {"bytes", status.remaining.bytes}};
+  out["held_on_server"] = problems_json(status.held_on_server);
+  out["held_locally"] = problems_json(status.held_locally);
+  out["failures"] = problems_json(status.failures);
+  out["unsyncable"] = problems_json(status.unsyncable);
+  out["conflicts"] = problems_json(status.conflicts);
+  out["recent"] = events_json(report.recent);
+  return out;
+}
+
+}  // namespace gabion::sync::app

@@ -1,0 +1,240 @@
+#include "client/sync/app/worker.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "client/sync/platform/linux_files.h"
+#include "client/sync/remote/session.h"
+#include "client/sync/state/database.h"
+
+namespace gabion::sync::app {
+namespace {
+
+constexpr Duration kReportInterval = std::chrono::seconds(1);
+constexpr Duration kRetryDelay = std::chrono::seconds(2);
+constexpr Duration kRetryDelayMax = std::chrono::minutes(1);
+constexpr std::size_t kRecentEvents = 20;
+
+bool is_at_rest(Phase phase) { return phase == Phase::idle || phase == Phase::stopped; }
+
+bool is_same_server(const Result<remote::Server>& a, const Result<remote::Server>& b) {
+  if (!a || !b) return !a && !b;
+  const auto members = [](const remote::Server& s) { return std::tie(s.origin, s.access_key, s.secret_key, s.ca_file, s.proxy); };
+  return members(*a) == members(*b);
+}
+
+}  // namespace
+
+struct Worker::OpenFolder {
+  std::unique_ptr<Store> store;
+  std::unique_ptr<LinuxFiles> files;
+  RuleFilter filter;
+  std::optional<remote::Session> session;
+  std::optional<Engine> engine;
+};
+
+Worker::Worker(const Surroundings& surroundings, const Settings& settings, FolderSettings folder)
+    : surroundings_(surroundings),
+      folder_(std::move(folder)),
+      server_(settings.server(folder_)),
+      device_(device_name(settings)),
+      is_active_(surroundings.is_daemon && !folder_.paused),
+      thread_([this] { run(); }) {}
+
+Worker::~Worker() {
+  stop();
+  thread_.join();
+  for (const Task& task : take_tasks()) task.reply(Error(Errc::cancelled, "The folder was closed meanwhile. Try again."));
+}
+
+bool Worker::fits(const Settings& settings, const FolderSettings& folder) const {
+  return folder == folder_ && is_same_server(settings.server(folder), server_) && device_name(settings) == device_;
+}
+
+void Worker::stop() {
+  const std::lock_guard lock(mutex_);
+  is_stopping_ = true;
+  if (open_) open_->session->stop();
+  waker_.wake();
+}
+
+void Worker::post(Action action, Reply reply) {
+  const std::lock_guard lock(mutex_);
+  tasks_.push_back({std::move(action), std::move(reply)});
+  waker_.wake();
+}
+
+Report Worker::report() const {
+  const std::lock_guard lock(mutex_);
+  Report out = report_;
+  if (!open_) return out;
+  std::uint64_t& bytes = out.status.remaining.bytes;
+  for (const remote::Transfer& transfer : open_->session->transfers()) bytes -= std::min(bytes, transfer.done);
+  return out;
+}
+
+std::vector<Worker::Task> Worker::take_tasks() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(tasks_, {});
+}
+
+bool Worker::is_stopping() const {
+  const std::lock_guard lock(mutex_);
+  return is_stopping_;
+}
+
+std::string Worker::database_path() const { return surroundings_.profile.directory_of(folder_) + "/state.db"; }
+
+void Worker::run() {
+  Duration delay = kRetryDelay;
+  bool was_just_set_aside = false;
+  while (!is_stopping()) {
+    const TimePoint started = surroundings_.clock.now();
+    Result<> result = open();
+    if (result) result = serve();
+    close();
+    if (result) return;
+    if (surroundings_.clock.now() - started > kRetryDelayMax) delay = kRetryDelay;
+
+    if (result.error().code == Errc::corrupt && !is_active_) {
+      result = Error(Errc::corrupt, "The database is damaged. The next sync sets it aside and merges both sides.");
+    } else if (result.error().code == Errc::corrupt && !std::exchange(was_just_set_aside, true)) {
+      result = set_database_aside(database_path());
+      const std::lock_guard lock(mutex_);
+      report_ = {};
+      report_.lost_database = result.has_value();
+      if (result) continue;
+    }
+    was_just_set_aside = false;
+    wait_after(result.error(), delay);
+    delay = std::min(2 * delay, kRetryDelayMax);
+  }
+}
+
+Result<> Worker::open() {
+  const std::string directory = surroundings_.profile.directory_of(folder_);
+  if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return errno_error(errno, "Cannot create", directory);
+  auto opened = std::make_unique<OpenFolder>();
+  TRY(opened->store, open_database(database_path()));
+  opened->files = make_linux_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
+  opened->filter.set_exclusions(folder_.excluded);
+
+  remote::SessionOptions options;
+  if (server_) options.server = *server_;
+  options.disk = folder_.disk;
+  options.state_folder = directory + "/transfers";
+  options.wake = [this] { waker_.wake(); };
+  remote::Session& session =
+      opened->session.emplace(std::move(options), *opened->files, surroundings_.traffic, surroundings_.clock, surroundings_.rng);
+  if (!is_active_ || !server_) session.stop();
+  opened->engine.emplace(
+      Ports{*opened->store, *opened->files, session.feed(), session.jobs(), opened->filter, surroundings_.clock},
+      EngineOptions{.device = device_});
+  awaits_first_rest_ = true;
+  const std::lock_guard lock(mutex_);
+  open_ = std::move(opened);
+  return {};
+}
+
+void Worker::close() {
+  std::unique_ptr<OpenFolder> closing;  // is destroyed after the lock is released
+  const std::lock_guard lock(mutex_);
+  closing = std::move(open_);
+}
+
+Result<> Worker::serve() {
+  while (!is_stopping()) {
+    const Result<> readiness = load_rules();
+    run_tasks(readiness);
+    Duration limit = readiness ? Duration::max() : kRetryDelay;
+    if (readiness && is_active_) {
+      TRY(limit, open_->engine->step());
+    }
+    if (is_stopping()) break;  // the step may have failed for no other reason
+    limit = std::min(limit, publish_if_due(readiness));
+    const FolderWait folder = open_->files->tend();
+    waker_.wait(std::min(limit, folder.limit), {folder.descriptor, -1});
+  }
+  return {};
+}
+
+// Without its rules the engine must not run, as it would upload what the user has left out.
+Result<> Worker::load_rules() {
+  if (!server_) return server_.error();
+  const auto files = open_->files->read_ignore_files();
+  if (!files && files.error().code == Errc::not_found) {
+    return Error(Errc::not_found,
+                 fmt::format("{} Bring it back, or run \"gabion-sync add\" again to merge the disk into this path.",
+                             files.error().message));
+  }
+  if (!files) return Error(Errc::unavailable, files.error().message);
+  TRY(const bool changed, open_->filter.load(*files));
+  if (changed) open_->engine->refresh();
+  return surroundings_.profile.check_left_out(folder_.path, open_->filter);
+}
+
+void Worker::run_tasks(const Result<>& readiness) {
+  for (const Task& task : take_tasks()) {
+    Response response = task.action(*open_->engine);
+    publish(readiness);
+    awaits_first_rest_ = true;
+    task.reply(std::move(response));
+  }
+}
+
+Duration Worker::publish_if_due(const Result<>& readiness) {
+  const Phase phase = readiness ? open_->engine->phase() : Phase::stopped;
+  {
+    const std::lock_guard lock(mutex_);
+    const bool is_same_obstacle = readiness || readiness.error().message == report_.status.obstacle.message;
+    if (phase == report_.status.phase && is_same_obstacle && open_->engine->generation() == published_generation_) {
+      return Duration::max();
+    }
+    // Nobody is told that all is done while it is not.
+    if (is_at_rest(report_.status.phase) && !is_at_rest(phase)) report_.status.phase = phase;
+  }
+  const Duration rest = published_at_ + kReportInterval - surroundings_.clock.now();
+  const bool is_awaited = is_at_rest(phase) && std::exchange(awaits_first_rest_, false);  // by `run --once`
+  if (rest > Duration::zero() && !is_awaited) return rest;
+  publish(readiness);
+  return Duration::max();
+}
+
+void Worker::publish(const Result<>& readiness) {
+  Status status = open_->engine->status();
+  if (!readiness) {
+    status.phase = Phase::stopped;
+    status.obstacle = readiness.error();
+  }
+  std::vector<Event> recent = open_->store->events("", kRecentEvents);
+  published_generation_ = open_->engine->generation();
+  published_at_ = surroundings_.clock.now();
+  const std::lock_guard lock(mutex_);
+  report_.status = std::move(status);
+  report_.recent = std::move(recent);
+  report_.polled_folders = open_->files->polled_folders();
+  surroundings_.wake();
+}
+
+void Worker::wait_after(const Error& error, Duration delay) {
+  {
+    const std::lock_guard lock(mutex_);
+    report_.status.phase = Phase::stopped;
+    report_.status.obstacle = error;
+  }
+  surroundings_.wake();
+  const TimePoint end = surroundings_.clock.now() + delay;
+  while (!is_stopping() && surroundings_.clock.now() < end) {
+    for (const Task& task : take_tasks()) task.reply(error);
+    waker_.wait(end - surroundings_.clock.now());
+  }
+}
+
+}  // namespace gabion::sync::app

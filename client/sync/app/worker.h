@@ -1,0 +1,90 @@
+// Worker is the thread of one synced folder. It opens the folder's ports, steps the engine, and opens them again after a final
+// error. Its settings are fixed: when they change, it is replaced. Thread-safe.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "client/sync/app/control.h"
+#include "client/sync/app/report.h"
+#include "client/sync/app/waker.h"
+#include "client/sync/engine/engine.h"
+#include "client/sync/remote/traffic.h"
+#include "common/rng.h"
+
+namespace gabion::sync::app {
+
+// What all folders share. It must outlive them.
+struct Surroundings {
+  const Profile& profile;
+  const Clock& clock;
+  Rng& rng;
+  remote::Traffic& traffic;
+  bool is_daemon = false;        // otherwise requests are answered, but nothing is synced
+  std::function<void()> wake{};  // called from any thread when a report has changed
+};
+
+class Worker {
+ public:
+  using Action = std::function<Response(Engine&)>;
+
+  Worker(const Surroundings& surroundings, const Settings& settings, FolderSettings folder);
+  // Interrupts requests and transfers, and waits for the thread.
+  ~Worker();
+
+  const FolderSettings& folder() const { return folder_; }
+  bool fits(const Settings& settings, const FolderSettings& folder) const;
+  // Begins what the destructor does.
+  void stop();
+
+  // Runs `action` on the folder's thread. When `reply` is called, report() shows the effect.
+  void post(Action action, Reply reply);
+  // At most a second old. The remaining bytes do not include the part of a file that is already transferred.
+  Report report() const;
+
+ private:
+  struct OpenFolder;
+  struct Task {
+    Action action;
+    Reply reply;
+  };
+
+  void run();
+  Result<> open();
+  void close();
+  // Returns without an error when the worker is stopped.
+  Result<> serve();
+  Result<> load_rules();
+  void run_tasks(const Result<>& readiness);
+  // Returns how soon it must be called again.
+  Duration publish_if_due(const Result<>& readiness);
+  void publish(const Result<>& readiness);
+  void wait_after(const Error& error, Duration delay);
+  std::vector<Task> take_tasks();
+  bool is_stopping() const;
+  std::string database_path() const;
+
+  const Surroundings& surroundings_;
+  const FolderSettings folder_;
+  const Result<remote::Server> server_;
+  const std::string device_;
+  const bool is_active_;
+  const Waker waker_;
+
+  // What the report was made from. These belong to the folder's thread.
+  TimePoint published_at_;
+  std::uint64_t published_generation_ = 0;
+  bool awaits_first_rest_ = true;
+
+  mutable std::mutex mutex_;
+  std::unique_ptr<OpenFolder> open_;  // only the folder's thread changes it
+  std::vector<Task> tasks_;
+  Report report_;
+  bool is_stopping_ = false;
+  std::thread thread_;
+};
+
+}  // namespace gabion::sync::app

@@ -1,0 +1,96 @@
+#include <catch2/catch_test_macros.hpp>
+
+#include "client/sync/app/progress.h"
+#include "client/sync/app/settings.h"
+#include "client/sync/app/terminal.h"
+#include "client/sync/app/typed.h"
+
+using namespace gabion;
+using namespace gabion::sync::app;
+
+TEST_CASE("speeds and times are read as people type them") {
+  CHECK(*parse_rate("1.5MB") == 1'500'000);
+  CHECK(*parse_rate(" 500 kib/s ") == 512'000);
+  CHECK(*parse_rate("2M") == 2 * MiB);
+  CHECK(*parse_rate("20 Mbit/s") == 2'500'000);
+  CHECK(*parse_rate("8Mbps") == 1'000'000);
+  CHECK(*parse_rate("40960") == 40960);
+  for (const char* none : {"0", "Off", "", "0MB"}) CHECK(*parse_rate(none) == 0);
+  for (const char* bad : {"MB", "-1MB", "1,5MB", "1.2.3MB", "5", "0.0001kB", "1e9", "9999999PB", "1 MB each"})
+    CHECK(!parse_rate(bad));
+
+  CHECK(*parse_expiry("30") == 30 * 86'400);
+  CHECK(*parse_expiry("1.5 Hours") == 5400);
+  CHECK(*parse_expiry("2w") == 14 * 86'400);
+  for (const char* bad : {"", "0", "soon", "3 months", "101y"}) CHECK(!parse_expiry(bad));
+}
+
+TEST_CASE("paths are compared by whole names") {
+  CHECK(path_below("/a/b", "/a/b/c/d") == "c/d");
+  CHECK(path_below("/a/b", "/a/b") == "");
+  CHECK(path_below("/", "/a") == "a");
+  CHECK(!path_below("/a/b", "/a/bc"));
+  CHECK(!path_below("a/b", "a"));
+  CHECK(expand_home("~/x", "/home/me") == "/home/me/x");
+  CHECK(expand_home("~$report.doc", "/home/me") == "~$report.doc");
+  CHECK(*parse_relative_path("./Photos//2026/") == "Photos/2026");
+  for (const char* bad : {"", "/", "a/../..", "\xff"}) CHECK(!parse_relative_path(bad));
+}
+
+TEST_CASE("no name can control a terminal or break JSON") {
+  CHECK(printable("报告 🎉 é") == "报告 🎉 é");
+  CHECK(printable("a\x1b[2J\n\x7f\xe9\xf0\x9f") == R"(a\x1b[2J\x0a\x7f\xe9\xf0\x9f)");
+  CHECK(printable("\xc2\x9b\xe2\x80\xa8") == R"(\u009b\u2028)");
+  CHECK(json_text("\"\xe9\x7f\n报") == R"("\"\ufffd\u007f\n报")");
+}
+
+TEST_CASE("settings and keys survive being saved") {
+  Settings settings;
+  REQUIRE(settings.set_option("upload-limit", "1.5MB"));
+  REQUIRE(settings.set_option("proxy", "http://proxy:3128"));
+  const std::string id(32, 'a');
+  settings.folders.push_back({id, "/home/me/\"报告\"\n'\\", "https://host:9000", "team", true, {"a\tb", "c/[d]"}});
+  settings.keys.push_back({"https://host:9000", "", "acme/me", "LOGIN", "one"});
+  settings.keys.push_back({"https://host:9000", id, "", "OWN", "two"});
+  Settings loaded;
+  REQUIRE(parse_settings(render_settings(settings), loaded));
+  REQUIRE(parse_keys(render_keys(settings), loaded));
+  CHECK((loaded == settings));
+  CHECK(loaded.server(loaded.folders[0])->access_key == "OWN");
+  CHECK(render_settings(settings).find("LOGIN") == std::string::npos);
+}
+
+TEST_CASE("settings that were edited by hand are checked") {
+  const auto error_of = [](const std::string& text) {
+    Settings settings;
+    const Result<> parsed = parse_settings(text, settings);
+    return parsed ? "" : parsed.error().message;
+  };
+  const auto folder = [](char id, const std::string& path) {
+    return "[[folder]]\nid = '" + std::string(32, id) + "'\nurl = 'host/disk'\npath = '" + path + "'\n";
+  };
+  CHECK(error_of("\xef\xbb\xbfupload-limit = 50000\r\n" + folder('a', "/a") + folder('b', "/ab")).empty());
+  CHECK(error_of("\nproxy = ").starts_with("Line 2"));
+  CHECK(error_of("uplaod-limit = '1MB'").starts_with("There is no setting"));
+  CHECK(error_of(folder('a', "/a") + "pasued = true").ends_with("\"pasued\"."));
+  CHECK(error_of(folder('.', "/a")).starts_with("The id"));
+  CHECK(error_of(folder('a', "/a") + folder('b', "/a/b")).starts_with("The folders /a and /a/b overlap"));
+}
+
+TEST_CASE("the time left follows the recent speed") {
+  ProgressMeter meter;
+  const auto at = [](int seconds) { return TimePoint(std::chrono::seconds(seconds)); };
+  CHECK(!meter.measure({at(0), {1, 10'000}, 0, 0}).seconds_left);
+  Progress progress;
+  for (int second = 1; second <= 20; ++second)
+    progress = meter.measure({at(second), {1, 10'000 - 100U * second}, 100U * second, 0});
+  CHECK(progress.upload_rate == 100);
+  CHECK(progress.done_bytes == 2000);
+  CHECK(progress.seconds_left == 80);
+  for (int second = 21; second <= 40; ++second) progress = meter.measure({at(second), {1, 8000}, 2000, 0});
+  CHECK(!progress.seconds_left);
+
+  CHECK(meter.measure({at(41), {}, 2000, 0}).done_bytes == 0);
+  meter.measure({at(50), {300, 0}, 0, 0});
+  CHECK(meter.measure({at(51), {200, 0}, 0, 0}).seconds_left == 2);
+}
