@@ -64,6 +64,7 @@ enum class Bug {
   sync_delete_beats_edit,       // a file that one side deleted is deleted although the other side edited it
   sync_forget_sent,             // a request is not recorded before it is sent
   sync_forget_placing,          // a download is not recorded before it is moved into place
+  sync_forget_local_change,     // a file that the client removed just before a crash counts as deleted by the user
   sync_trust_own_delete,        // the client's own deletion is applied to a file that has come back
   sync_place_unflushed,         // a download is moved into place before its data is durable
   sync_commit_unflushed,        // the state is committed before the changes of the folder are durable

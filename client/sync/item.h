@@ -61,8 +61,8 @@ struct Sent {
   bool operator==(const Sent&) const = default;
 };
 
-// An intent: a download that was recorded before it was moved into the folder. If a scan finds the file, `base` is the merge
-// base.
+// An intent: a download or a new folder that was recorded before it was put in place. If a scan finds it, `base` is the merge
+// base. A file is known by its identity, and a folder by its place.
 struct Placing {
   Identity identity;
   Synced base;

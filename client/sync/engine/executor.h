@@ -53,6 +53,7 @@ class Executor {
     Op::Type type;
     Key key;
     Place target;
+    std::optional<Place> base_place;  // to put back if the change fails
   };
 
   bool is_downloaded(const Item& item) const;

@@ -14,12 +14,14 @@ Error moved_meanwhile() { return {Errc::conflict, "Its folder was moved or delet
 
 void Executor::prepare_local_change(const Op& op) {
   Item item = *op.item;
-  LocalChange change{op.type, item.key, item.local ? item.local->place : item.remote->place};
+  LocalChange change{op.type, item.key, item.local ? item.local->place : item.remote->place, std::nullopt};
   if (op.type == Op::Type::download && !planted(Bug::sync_forget_placing)) {
     const Remote& remote = *item.remote;
     const Place& place = item.synced ? item.synced->place : remote.place;
     item.placing = Placing{downloads_.at(item.key).staged.identity,
                            {place, remote.content, remote.digest, remote.attributes, remote.attributes}};
+  } else if (op.type == Op::Type::make_folder) {
+    item.placing = Placing{{}, {item.remote->place, {}, {}, {}, {}}};
   } else if (op.type == Op::Type::move_locally) {
     change.target = item.remote->place;
   } else if (op.type == Op::Type::park) {
@@ -27,8 +29,10 @@ void Executor::prepare_local_change(const Op& op) {
   } else if (op.type == Op::Type::rename_conflict) {
     change.target.name = free_name(Side::local, item, change.target.parent, conflict_label(ports_.clock.wall(), device_));
   }
-  // After a crash, these moves must not look like the user's.
-  if (op.type == Op::Type::move_locally || op.type == Op::Type::park) item.synced->place = Place();
+  // After a crash, these changes must not look like the user's.
+  if (item.synced && (op.type == Op::Type::move_locally || op.type == Op::Type::park || op.type == Op::Type::delete_locally)) {
+    change.base_place = std::exchange(item.synced->place, Place());
+  }
   if (item != *op.item) tree_.save(std::move(item));
   claimed_.insert(change.key);
   changes_.push_back(std::move(change));
@@ -46,6 +50,7 @@ void Executor::apply(const LocalChange& change) {
     if (item.local && settles_at(item.local->stamp, now) > now) item.local->digest.clear();
   } else {
     failures_.add(item, changed.error());
+    if (item.synced && change.base_place) item.synced->place = *change.base_place;
     if (changed.error().code == Errc::conflict) {
       scanner_.mark(change.target.parent);
       if (item.local) scanner_.mark(item.local->place.parent);

@@ -139,8 +139,16 @@ bool Executor::collect() {
       finish(job, *item, *std::move(done.result));
       continue;
     }
+    const bool is_repeated = failures_.find(*item).has_value();
     failures_.add(*item, done.result.error());
-    if (done.result.error().code == Errc::conflict && item->local) scanner_.mark(item->local->place.parent);
+    if (done.result.error().code != Errc::conflict || !item->local) continue;
+    scanner_.mark(item->local->place.parent);
+    if (is_repeated && job.action == Job::Action::upload) {
+      // A write through a memory mapping need not change the stamp.
+      Item unhashed = *item;
+      unhashed.local->digest.clear();
+      tree_.save(std::move(unhashed));
+    }
   }
   return changed_server;
 }

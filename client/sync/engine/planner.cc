@@ -86,7 +86,11 @@ class Planner {
   }
 
   Op only_remote(const ItemPtr& item, const Location& there) const {
-    if (there.state != State::included && there.inherited) return {Type::rest, item};
+    if (there.state != State::included && there.inherited) {
+      // A folder queues its children when it is created or bound.
+      const ItemPtr folder = tree_.get(item->remote->place.parent);
+      return {folder && folder->synced ? Type::idle : Type::rest, item};
+    }
     if (there.state == State::invalid) return {Type::unsyncable, item, nullptr, "Its name cannot be used on this computer."};
     if (there.state != State::included || !is_on_both_sides(item->remote->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::local, item->remote->place);
@@ -102,8 +106,10 @@ class Planner {
 
   Op gone_locally(const ItemPtr& item) const {
     const ItemPtr successor = tree_.at(Side::local, item->remote->place);
-    if (successor && successor->kind == item->kind && !successor->synced && !successor->remote)
-      return {Type::bind, item, successor};
+    const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote;
+    if (is_back && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
+    // The client was itself moving or removing it when it stopped.
+    if (item->synced->place.parent == 0 && !planted(Bug::sync_forget_local_change)) return {Type::unsync, item};
     if (item->kind == Kind::file) {
       return {remote_edited(*item) && !planted(Bug::sync_delete_beats_edit) ? Type::unsync : Type::delete_remotely, item};
     }

@@ -96,7 +96,7 @@ Key RemoteObserver::key_of_folder(const std::string& id) {
 }
 
 void RemoteObserver::apply(const RemoteNode& node) {
-  if (node.id.empty() || node.id == kRootId) return;
+  if (node.id.empty() || node.id == kRootId || (node.parent.empty() && !node.deleted)) return;
   const Key parent = node.deleted ? 0 : key_of_folder(node.parent);
   const ItemPtr known = tree_.store().with_id(node.id);
   Item item = known ? *known : Item();
@@ -107,7 +107,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
       tree_.store().record({clock_.wall(), Event::What::deleted_remotely, tree_.shown_path(item), {}});
       guard_.count_deletion();
       // If the file has come back meanwhile, it is uploaded again.
-      if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
+      if (item.kind == Kind::file && !planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
     item.remote.reset();
     item.sent.clear();

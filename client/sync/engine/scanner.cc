@@ -28,8 +28,11 @@ void set_stamp(Local& local, const Stamp& stamp) {
 }  // namespace
 
 Scanner::Scanner(Tree& tree, Files& files, const Clock& clock) : tree_(tree), files_(files), clock_(clock) {
-  for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX))
-    placing_[item->placing->identity.inode] = item->key;
+  for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
+    const Placing& intent = *item->placing;
+    if (item->kind == Kind::folder) placed_folders_[{intent.base.place.parent, intent.base.place.name}] = item->key;
+    if (item->kind == Kind::file) placed_files_[intent.identity.inode] = item->key;
+  }
   round_began_ = round_ended_ = clock_.now();
   mark_everything();
 }
@@ -148,6 +151,8 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
       return true;
     }
     if (child->local->stamp != entry->stamp) written.emplace_back(child->key, &*entry);
+    // Without inode numbers, another folder of the same name cannot be told from this one.
+    if (child->kind == Kind::folder && entry->stamp.identity.inode == 0) listed_.erase(child->key);
     if (child->kind == Kind::folder) visit(child->key);
     ++entry;
     return true;
@@ -184,13 +189,25 @@ ItemPtr Scanner::find_moved(const Entry& entry) const {
   return nullptr;
 }
 
+ItemPtr Scanner::find_placed(Key folder, const Entry& entry) const {
+  ItemPtr item;
+  if (entry.kind == Kind::folder && !placed_folders_.empty() && !find_moved(entry)) {
+    if (const auto found = placed_folders_.find({folder, entry.name}); found != placed_folders_.end())
+      item = tree_.get(found->second);
+  } else if (entry.kind == Kind::file && entry.stamp.identity.inode != 0) {
+    if (const auto found = placed_files_.find(entry.stamp.identity.inode); found != placed_files_.end())
+      item = tree_.get(found->second);
+  }
+  const bool matches = item && item->placing && (entry.kind == Kind::folder || item->placing->identity == entry.stamp.identity);
+  return matches ? item : nullptr;
+}
+
 void Scanner::attach(Key folder, const Entry& entry) {
   Item item;
-  const auto placed = placing_.find(entry.stamp.identity.inode);
-  const ItemPtr download = placed == placing_.end() || placed->first == 0 ? nullptr : tree_.get(placed->second);
-  if (download && download->placing && download->placing->identity == entry.stamp.identity && entry.kind == Kind::file) {
-    item = *download;
+  if (const ItemPtr placed = find_placed(folder, entry)) {
+    item = *placed;
     item.synced = std::exchange(item.placing, std::nullopt)->base;
+    tree_.wake_children(Side::remote, item.key);
   } else if (const ItemPtr moved = find_moved(entry)) {
     if (tree_.is_within(Side::local, folder, moved->key)) {
       // The folder now contains its former ancestor, so what the tree has above it is out of date.
@@ -232,15 +249,7 @@ Result<> Scanner::end_round() {
     is_complete_ = false;
     for (ItemPtr above = folder; above && above->local; above = tree_.get(above->local->place.parent)) mark(above->key);
   }
-  if (is_complete_) {
-    for (const auto& [inode, key] : std::exchange(placing_, {})) {
-      const ItemPtr unplaced = tree_.get(key);
-      if (!unplaced || !unplaced->placing) continue;
-      Item item = *unplaced;
-      item.placing.reset();
-      tree_.save(std::move(item));
-    }
-  }
+  if (is_complete_) drop_intents();
 
   std::vector<Key> keys = tree_.children(Side::local, kMissing);
   const auto earlier = std::exchange(missing_, {});
@@ -263,6 +272,18 @@ Result<> Scanner::end_round() {
   reads_everything_ = false;
   ++rounds_;
   return {};
+}
+
+// What a scan of everything has not found was never put in place.
+void Scanner::drop_intents() {
+  if (placed_files_.empty() && placed_folders_.empty()) return;
+  placed_files_.clear();
+  placed_folders_.clear();
+  for (const ItemPtr& unplaced : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
+    Item item = *unplaced;
+    item.placing.reset();
+    tree_.save(std::move(item));
+  }
 }
 
 bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {

@@ -43,11 +43,13 @@ class Scanner {
   void classify(const std::string& folder, std::vector<Entry>& entries) const;
   void reconcile(Key folder, const std::vector<Entry>& entries);
   void attach(Key folder, const Entry& entry);
+  ItemPtr find_placed(Key folder, const Entry& entry) const;
   ItemPtr find_moved(const Entry& entry) const;
   void set_missing(Key key);
   void visit(Key folder);
   bool resume_postponed();
   Result<> end_round();
+  void drop_intents();
   // Returns false if nothing has taken the place of the missing item. Adds the items that become missing by that.
   bool rebind(const Item& item, std::vector<Key>& missing);
 
@@ -61,7 +63,9 @@ class Scanner {
   std::map<Key, std::string> unreadable_;
   std::unordered_map<Key, TimePoint> missing_;  // since when
   TimePoint first_missing_;
-  std::map<std::uint64_t, Key> placing_;  // by inode; left by an earlier process
+  // The intents that an earlier process has left.
+  std::map<std::uint64_t, Key> placed_files_;  // by inode
+  std::map<std::pair<Key, std::string>, Key> placed_folders_;
 
   std::uint64_t rounds_ = 0;
   bool is_in_round_ = false;

@@ -1,0 +1,132 @@
+// What the random runs do not reach: a server that lies, and what the engine tells the user.
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/matchers/catch_matchers_string.hpp>
+
+#include "tests/sim/sync/sim_client.h"
+
+namespace gabion::sync::sim {
+namespace {
+
+using Catch::Matchers::ContainsSubstring;
+
+struct OneClient {
+  explicit OneClient(std::uint64_t seed = 1, std::uint64_t deletes_max = 100)
+      : environment(seed), server(environment), client(environment, server, {"laptop", deletes_max, 1000}) {}
+
+  Status sync() {
+    client.step();
+    for (int steps = 0; client.engine().phase() != Phase::idle || client.is_woken(); ++steps) {
+      REQUIRE(steps < 5000);
+      if (!client.is_woken()) environment.elapsed = std::max(environment.elapsed, client.due_at.time_since_epoch());
+      client.step();
+    }
+    return client.engine().status();
+  }
+
+  Number local(std::string_view path) { return client.folder.nodes.resolve(path)->number; }
+
+  Environment environment;
+  SimServer server;
+  SimClient client;
+};
+
+}  // namespace
+
+TEST_CASE("a feed with bad names, cycles, orphans and duplicates never leads outside the folder or into an endless loop") {
+  const std::vector<std::string> names = {
+      "a", "b", "..", ".", "", "a/b", "/etc", ".gabion", std::string("x\0y", 3), "\xFF", std::string(300, 'n')};
+  const std::vector<std::string> ids = {"root", "p", "q", "r", "s", "t", ""};
+  for (std::uint64_t seed = 0; seed < 1000; ++seed) {
+    INFO("seed " << seed);
+    OneClient world(seed);
+    const auto any = [&](const std::vector<std::string>& texts) { return texts[world.environment.below(texts.size())]; };
+    world.client.folder.create(kTop, "mine", Kind::file, 1);
+    world.sync();
+    for (int i = 0; i < 12; ++i) {
+      const Kind kind = world.environment.chance(80) ? Kind::folder : Kind::file;
+      const std::string name = world.environment.chance(60) ? names[world.environment.below(2)] : any(names);
+      world.server.announce({any(ids), any(ids), name, kind, world.environment.chance(15), std::to_string(i), "c", "", 1, {}});
+      if (world.environment.chance(40)) world.sync();
+    }
+    world.sync();
+    REQUIRE(world.client.folder.nodes.resolve("mine") != nullptr);
+    REQUIRE(world.client.folder.nodes.resolve(kPrivateFolder) == nullptr);
+  }
+}
+
+TEST_CASE("deletions that arrive slowly are held once they add up, and time does not release them") {
+  OneClient world(1, 3);
+  for (int i = 1; i <= 8; ++i) world.client.folder.create(kTop, std::to_string(i), Kind::file, i);
+  REQUIRE(world.sync().agrees());
+  for (int i = 1; i <= 5; ++i) {
+    world.client.folder.remove(world.local(std::to_string(i)));
+    CHECK(world.sync().held_on_server.count == static_cast<std::uint64_t>(std::max(i - 3, 0)));
+  }
+  world.environment.elapsed += std::chrono::hours(24);
+  world.client.kill();
+  CHECK(world.sync().held_on_server.count == 2);
+  CHECK_THAT(world.client.engine().explain("4").state, ContainsSubstring("waits for approval"));
+
+  // The command may come from another process than the next run.
+  world.client.kill();
+  REQUIRE(world.client.engine().approve_deletes());
+  world.client.kill();
+  CHECK(world.sync().agrees());
+  CHECK(world.server.deletions == 5);
+}
+
+TEST_CASE("the status lists conflict copies and what cannot be synced, with the reason") {
+  OneClient world;
+  world.client.folder.create(kTop, "report.txt", Kind::file, 1);
+  world.server.create(kTop, "report.txt", Kind::file, 2);
+  world.client.folder.create(kTop, "caf\xE9", Kind::file, 3);
+  world.client.folder.create(kTop, "link", Kind::other, 0);
+  std::string deep;
+  for (char letter = 'a'; letter < 'f'; ++letter) {
+    world.client.folder.create(deep.empty() ? kTop : world.local(deep), std::string(250, letter), Kind::folder, 0);
+    deep = join_path(deep, std::string(250, letter));
+  }
+  const Status status = world.sync();
+  CHECK(status.agrees());
+  REQUIRE(status.conflicts.count == 1);
+  CHECK(status.conflicts.first[0].path.starts_with("report (conflict 2027-01-15 "));
+  CHECK(status.conflicts.first[0].path.ends_with(" laptop).txt"));
+  std::map<std::string, std::string> reasons;
+  for (const Problem& problem : status.unsyncable.first) reasons[problem.path] = problem.reason;
+  CHECK(reasons.size() == 3);
+  CHECK_THAT(reasons["caf\xE9"], ContainsSubstring("UTF-8"));
+  CHECK_THAT(reasons["link"], ContainsSubstring("symbolic link"));
+  CHECK_THAT(reasons[deep], ContainsSubstring("1,024 bytes"));
+  CHECK(world.client.engine().explain("report.txt").state == "It is in sync.");
+  CHECK_THAT(world.client.engine().explain("link/below").state, ContainsSubstring("symbolic link"));
+}
+
+TEST_CASE("a file that is written all the time is reported, and the rest is synced") {
+  OneClient world;
+  world.client.folder.create(kTop, "log", Kind::file, 1);
+  world.client.folder.create(kTop, "other", Kind::file, 2);
+  for (Token token = 3; token < 400; ++token) {
+    world.environment.elapsed += std::chrono::milliseconds(50);
+    world.client.folder.write(world.local("log"), token, Replica::How::in_place);
+    world.client.step();
+  }
+  const Status status = world.client.engine().status();
+  REQUIRE(status.failures.count == 1);
+  CHECK(status.failures.first[0].path == "log");
+  CHECK(world.server.nodes.resolve("other") != nullptr);
+  world.environment.elapsed += std::chrono::seconds(15);
+  CHECK(world.sync().agrees());
+  CHECK(world.server.nodes.resolve("log")->token == 399);
+}
+
+TEST_CASE("a labelled name is valid whatever its length") {
+  std::string name;
+  while (name.size() < 248) name += "\xE6\x96\x87";
+  const std::string copy = labelled_name(name + ".docx", false, conflict_label(1'800'000'000'000'000, "a/b"));
+  CHECK(is_valid_name(copy));
+  CHECK(copy.ends_with("\xE6\x96\x87 (conflict 2027-01-15 080000 a_b).docx"));
+  CHECK(labelled_name(".profile", false, "x") == ".profile (x)");
+  CHECK(labelled_name("v1.2", true, "x") == "v1.2 (x)");
+}
+
+}  // namespace gabion::sync::sim

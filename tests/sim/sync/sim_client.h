@@ -1,0 +1,163 @@
+// One computer: the real engine between a simulated folder, store and network. Requests fail, lose their response, or arrive
+// late.
+#pragma once
+
+#include <fmt/format.h>
+
+#include "client/sync/engine/engine.h"
+#include "tests/sim/sync/memory_store.h"
+#include "tests/sim/sync/sim_folder.h"
+#include "tests/sim/sync/sim_server.h"
+
+namespace gabion::sync::sim {
+
+class SimClient final : public Feed, public Jobs, public Filter {
+ public:
+  SimClient(Environment& environment, SimServer& server, EngineOptions options)
+      : folder(environment), store(environment), environment_(environment), server_(server), options_(std::move(options)) {}
+
+  Engine& engine() {
+    if (!engine_) engine_.emplace(Ports{store, folder, *this, *this, *this, environment_}, options_);
+    return *engine_;
+  }
+
+  void step() {
+    try {
+      due_at = environment_.now() + engine().step().value();
+    } catch (const Crash&) {
+      kill();
+      if (environment_.chance(40)) folder.cut_power();
+    }
+  }
+
+  void kill() {
+    if (environment_.trace) environment_.trace(options_.device + " ends");
+    for (Job& job : std::exchange(queued_, {})) {
+      if (environment_.chance(50)) send_late(std::move(job));
+    }
+    engine_.reset();
+    store.roll_back();
+    folder.end_process();
+    due_at = {};
+  }
+
+  // A request whose sender has given up reaches the server now, or never.
+  void deliver_late_requests() {
+    for (const auto& [job, token] : std::exchange(late_, {})) {
+      if (environment_.chance(70)) trace(job, server_.apply(job, token), "late ");
+    }
+  }
+
+  // Whether a port would wake the engine.
+  bool is_woken() const {
+    return !engine_ || !queued_.empty() ||
+           (engine_->phase() != Phase::stopped && (folder.has_events() || cursor_ != server_.head()));
+  }
+
+  Result<ListingPage> list(const std::string& page) override {
+    TRY_OK(connect());
+    return server_.list(page);
+  }
+  Result<FeedPage> changes(const std::string& cursor) override {
+    TRY_OK(connect());
+    FeedPage page = server_.changes(cursor);
+    cursor_ = page.cursor;
+    return page;
+  }
+  bool has_news(const std::string& cursor) override {
+    return !environment_.chance(2 * environment_.faults.network) && cursor != server_.head();
+  }
+  std::string new_id() override { return server_.new_id(); }
+
+  void start(std::vector<Job> jobs) override {
+    for (Job& job : jobs) {
+      require(std::ranges::find(queued_, job.key, &Job::key) == queued_.end(), "an item has one job at a time");
+      queued_.push_back(std::move(job));
+      std::swap(queued_.back(), queued_[environment_.below(queued_.size())]);
+    }
+    environment_.interrupt();
+  }
+  void cancel(Key) override {}
+  std::vector<FinishedJob> take_finished() override {
+    std::vector<FinishedJob> finished;
+    while (!queued_.empty() && !environment_.chance(10)) {
+      environment_.interrupt();
+      const Job job = std::move(queued_.back());
+      queued_.pop_back();
+      finished.push_back({job.key, run(job)});
+      trace(job, finished.back().result, "");
+    }
+    return finished;
+  }
+
+  Verdict judge(std::string_view path, bool) const override {
+    if (!ignored_name.empty() && path.substr(path.rfind('/') + 1) == ignored_name) return Verdict::ignored;
+    return std::ranges::find(excluded, path) == excluded.end() ? Verdict::included : Verdict::excluded;
+  }
+  const std::vector<std::string>& exclusions() const override { return excluded; }
+
+  SimFolder folder;
+  MemoryStore store;
+  std::string ignored_name;
+  std::vector<std::string> excluded;
+  TimePoint due_at;
+
+ private:
+  Result<> connect() {
+    environment_.interrupt();
+    if (environment_.chance(environment_.faults.network / 2)) return Error(Errc::unavailable, "no connection");
+    return {};
+  }
+
+  Result<Token> read(const Job& job) {
+    if (job.action != Job::Action::upload && job.action != Job::Action::hash) return 0;
+    TRY(const Token token, folder.read(job.file));
+    if (job.action == Job::Action::upload && std::to_string(token) != job.digest) return Error(Errc::conflict, "other content");
+    return token;
+  }
+
+  void send_late(Job job) {
+    if (job.action == Job::Action::hash || job.action == Job::Action::download) return;
+    if (const Result<Token> token = read(job)) late_.emplace_back(std::move(job), *token);
+  }
+
+  Result<JobOutput> run(const Job& job) {
+    TRY(const Token token, read(job));
+    if (job.action == Job::Action::hash) return JobOutput{std::to_string(token), {}};
+    const Error lost(Errc::unknown_outcome, "no response");
+    if (environment_.chance(environment_.faults.network)) {
+      send_late(job);
+      return lost;
+    }
+    if (job.action == Job::Action::download) {
+      const Node* node = server_.download(job);
+      if (node == nullptr) return Error(Errc::conflict, "gone");
+      TRY(Staged staged, folder.download(*node));
+      return JobOutput{std::to_string(node->token), std::move(staged)};
+    }
+    if (job.action == Job::Action::upload && environment_.chance(environment_.faults.full))
+      return Error(Errc::exhausted, "quota");
+    deliver_late_requests();
+    Result<JobOutput> result = server_.apply(job, token);
+    if (environment_.chance(environment_.faults.network)) return lost;
+    return result;
+  }
+
+  void trace(const Job& job, const Result<JobOutput>& result, std::string_view note) const {
+    if (!environment_.trace) return;
+    constexpr std::array kActions = {"hash", "download", "make folder", "upload", "move", "remove"};
+    environment_.trace(fmt::format("{} {}{} {} [{}] {} {}: {}", options_.device, note,
+                                   kActions.at(static_cast<std::size_t>(job.action)), job.file.path, job.node, job.path,
+                                   job.digest, result ? "done" : result.error().message));
+  }
+
+  Environment& environment_;
+  SimServer& server_;
+  EngineOptions options_;
+  std::optional<Engine> engine_;
+  std::vector<Job> queued_;
+  std::vector<std::pair<Job, Token>> late_;
+  std::string cursor_;
+};
+
+}  // namespace gabion::sync::sim

@@ -1,0 +1,181 @@
+// A disk on the server: conditional changes, a change feed that can expire, a trash, and restores from a snapshot.
+#pragma once
+
+#include "client/sync/feed.h"
+#include "client/sync/jobs.h"
+#include "tests/sim/sync/model.h"
+
+namespace gabion::sync::sim {
+
+class SimServer final : public Replica {
+ public:
+  explicit SimServer(Environment& environment) : environment_(environment) { nodes.all.front().id = kRootId; }
+
+  void create(Number parent, const std::string& name, Kind kind, Token token) override {
+    Node& node = add(new_id(), parent, name, kind);
+    if (kind == Kind::file) set_user_content(node, token);
+    publish(node);
+  }
+  void write(Number file, Token token, How) override {
+    set_user_content(*nodes.find(file), token);
+    publish(*nodes.find(file));
+  }
+  void set_attributes(Number file, Attributes attributes) override {
+    Node& node = *nodes.find(file);
+    node.stamp.attributes = attributes;
+    node.content = sequence_ + 1;
+    publish(node);
+  }
+  void move(Number number, Number parent, const std::string& name) override {
+    Node& node = *nodes.find(number);
+    node.parent = parent;
+    node.name = name;
+    publish(node);
+  }
+  void remove(Number number) override {
+    trash_.push_back(*nodes.find(number));
+    feed_.push_back(describe(trash_.back()));
+    feed_.back().deleted = true;
+    nodes.erase(number);
+  }
+  // Returns the token of what came back from the trash.
+  Token undelete() {
+    if (trash_.empty()) return 0;
+    Node node = trash_[environment_.below(trash_.size())];
+    if (!nodes.find(node.parent) || nodes.at(node.parent, node.name) || with_id(node.id)) return 0;
+    publish(nodes.all.emplace_back(std::move(node)));
+    return nodes.all.back().token;
+  }
+
+  // The request of a client, with the content that it has read.
+  Result<JobOutput> apply(const Job& job, Token token) {
+    const Error refused(Errc::conflict, "refused");
+    Node* node = with_id(job.node);
+    const Node* parent = with_id(job.parent);
+    const bool creates = job.revision.empty();
+    if (creates ? node != nullptr : node == nullptr || (job.revision != "*" && job.revision != std::to_string(node->revision))) {
+      return refused;
+    }
+    if (creates || job.action == Job::Action::move) {
+      if (!parent || nodes.at(parent->number, job.name) || (node && nodes.is_within(parent->number, node->number)))
+        return refused;
+    }
+    if (job.action == Job::Action::move) {
+      move(node->number, parent->number, job.name);
+    } else if (job.action == Job::Action::remove) {
+      if (nodes.has_children(node->number)) return refused;
+      Node& folder = *nodes.find(node->parent);
+      const Number above = folder.number;
+      remove(node->number);
+      ++deletions;
+      // An implied folder becomes explicit when the disk API removes its last child.
+      if (above != kTop && !nodes.has_children(above) && environment_.chance(30)) publish(*nodes.find(above));
+    } else {
+      if (creates) node = &add(job.node, parent->number, job.name, job.file.kind);
+      if (node->kind == Kind::file) {
+        set_content(*node, token, job.file.stamp.size, job.file.stamp.attributes);
+        ++transfers;
+      }
+      publish(*node);
+    }
+    return JobOutput();
+  }
+
+  const Node* download(const Job& job) {
+    const Node* node = nodes.resolve(job.path);
+    ++transfers;
+    return node != nullptr && node->id == job.node && std::to_string(node->content) == job.content ? node : nullptr;
+  }
+
+  ListingPage list(const std::string& after) {
+    std::vector<const Node*> sorted;
+    for (const Node& node : nodes.all) {
+      if (node.number != kTop && node.id > after) sorted.push_back(&node);
+    }
+    std::ranges::sort(sorted, {}, &Node::id);
+    ListingPage page{{}, {}, head()};
+    const std::size_t count = std::min(sorted.size(), 1 + environment_.below(6));
+    page.nodes.reserve(count);
+    for (std::size_t i = 0; i < count; ++i) page.nodes.push_back(describe(*sorted[i]));
+    if (count < sorted.size()) page.next = page.nodes.back().id;
+    return page;
+  }
+
+  FeedPage changes(const std::string& cursor) {
+    FeedPage page;
+    const std::size_t position = std::stoul(cursor);
+    if (position / kEpoch != epoch_) page.refusal = FeedPage::Refusal::foreign;
+    if (position / kEpoch == epoch_ && position % kEpoch < trimmed_) page.refusal = FeedPage::Refusal::expired;
+    if (page.refusal != FeedPage::Refusal::none) return page;
+    const std::size_t end = std::min(feed_.size(), position % kEpoch + 1 + environment_.below(12));
+    page.changes.assign(feed_.begin() + static_cast<std::ptrdiff_t>(position % kEpoch),
+                        feed_.begin() + static_cast<std::ptrdiff_t>(end));
+    page.cursor = std::to_string(epoch_ * kEpoch + end);
+    page.more = end < feed_.size();
+    return page;
+  }
+
+  std::string head() const { return std::to_string(epoch_ * kEpoch + feed_.size()); }
+  std::string new_id() { return std::to_string(environment_.below(10)) + std::to_string(++numbers_); }
+  // Tells the clients something that is not true.
+  void announce(RemoteNode node) { feed_.push_back(std::move(node)); }
+  void trim_feed() { trimmed_ = feed_.size(); }
+  void restore(const Nodes& snapshot) {
+    nodes = snapshot;
+    trash_.clear();
+    ++epoch_;
+  }
+
+  int deletions = 0;  // by clients
+  int transfers = 0;
+
+ private:
+  static constexpr std::size_t kEpoch = 100000;
+
+  Node* with_id(const std::string& id) {
+    const auto found = std::ranges::find(nodes.all, id, &Node::id);
+    return found == nodes.all.end() ? nullptr : &*found;
+  }
+  Node& add(const std::string& id, Number parent, const std::string& name, Kind kind) {
+    return nodes.all.emplace_back(Node{++numbers_, parent, name, kind, 0, {}, id});
+  }
+  void set_content(Node& node, Token token, std::uint64_t size, Attributes attributes) const {
+    node.token = token;
+    node.stamp.size = size;
+    node.stamp.attributes = attributes;
+    node.content = sequence_ + 1;
+    node.has_digest = true;
+  }
+  void set_user_content(Node& node, Token token) {
+    const bool keeps_size = node.token != 0 && environment_.chance(50);
+    set_content(node, token, keeps_size ? node.stamp.size : static_cast<std::uint64_t>(token),
+                {environment_.wall_ns() + 1, false});
+    node.has_digest = environment_.chance(50);
+  }
+  RemoteNode describe(const Node& node) {
+    return {node.id,
+            nodes.find(node.parent)->id,
+            node.name,
+            node.kind,
+            false,
+            std::to_string(node.revision),
+            std::to_string(node.content),
+            node.has_digest ? std::to_string(node.token) : "",
+            node.stamp.size,
+            node.stamp.attributes};
+  }
+  void publish(Node& node) {
+    node.revision = ++sequence_;
+    feed_.push_back(describe(node));
+  }
+
+  Environment& environment_;
+  std::vector<RemoteNode> feed_;
+  std::vector<Node> trash_;
+  std::size_t epoch_ = 0;
+  std::size_t trimmed_ = 0;
+  int sequence_ = 0;
+  Number numbers_ = 0;
+};
+
+}  // namespace gabion::sync::sim

@@ -1,0 +1,469 @@
+#include "tests/sim/sync/sync_simulation.h"
+
+#include <fmt/format.h>
+
+#include <deque>
+
+#include "tests/sim/sync/sim_client.h"
+
+namespace gabion::sync::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int kPhases = 3;
+constexpr int kStepsMax = 3000;
+constexpr std::uint64_t kGuardedDeletes = 3;
+
+// f: new file, d: new folder, e: edit, s: save by rename, t: edit that keeps the time, x: chmod and touch, m: move, w: swap two
+// names, o: move over another file, r: remove, u: restore from the server's trash. Each run draws one mix.
+constexpr std::array<std::string_view, 6> kMixes = {"ffffdddeeesstxmmmmmrrwou", "ffssssssssmmmmmmww", "ffeeesssswwwwwwrrt",
+                                                    "dddmmmmmmmmmmwwwf",        "fffdddrrrmmmeuo",    "ffeeesst"};
+enum class Accident {
+  unreadable,
+  unmounted,
+  lost_state,
+  expired_cursor,
+  restored_server,
+  restored_folder,
+  ignored,
+  excluded,
+  linked
+};
+
+class World {
+ public:
+  World(std::uint64_t seed, bool trace)
+      : environment_(seed), server_(environment_), mix_(kMixes.at(environment_.below(kMixes.size()))) {
+    if (trace) environment_.trace = [](const std::string& line) { fmt::print("{}\n", line); };
+
+    is_guarded_ = environment_.chance(15);
+    for (std::uint64_t i = 0; i <= seed % 3; ++i) {
+      const std::size_t page_size = environment_.chance(30) ? 1 + environment_.below(3) : 1000;
+      clients_.emplace_back(environment_, server_,
+                            EngineOptions{std::string(1, "ABC"[i]), is_guarded_ ? kGuardedDeletes : 100, page_size});
+      may_duplicate_ |= !clients_.back().folder.has_inodes;
+    }
+  }
+
+  void run() {
+    // A first sync of one side's files, or of files that are on several sides.
+    Replica& first = any_replica();
+    for (std::size_t i = environment_.below(7); i > 0; --i) act(environment_.chance(90) ? first : any_replica(), "fffdd");
+    if (environment_.chance(30)) choose_faults();
+    settle();
+    check_agreement();
+    const Nodes old_server = server_.nodes;
+    const Nodes old_folder = clients_.front().folder.nodes;
+    for (int phase = 0; phase < kPhases; ++phase) {
+      choose_faults();
+      const std::size_t kind = environment_.below(100);
+      if (kind < 15 && phase > 0) {
+        have_accident(old_server, old_folder);
+      } else if (kind < 50 && is_guarded_ && server_.nodes.all.size() > kGuardedDeletes + 1) {
+        delete_everything();
+      } else if (kind < 45) {
+        change_one_side();
+      } else {
+        change_all_sides();
+        settle();
+      }
+      check_agreement();
+    }
+  }
+
+ private:
+  void note(std::string_view text) const {
+    if (environment_.trace) environment_.trace(std::string(text));
+  }
+
+  void show() {
+    if (!environment_.trace) return;
+    for (std::size_t i = 0; i <= clients_.size(); ++i) {
+      std::string line = i == 0 ? "    server:" : fmt::format("    {}:", "ABC"[i - 1]);
+      for (const auto& [path, leaf] : (i == 0 ? server_.nodes : clients_[i - 1].folder.nodes).picture()) {
+        line +=
+            leaf.kind == Kind::file ? fmt::format(" {}={}{}", path, leaf.token, leaf.executable ? "x" : "") : " " + path + "/";
+      }
+      if (line != std::exchange(shown_[i], line)) note(line);
+    }
+  }
+
+  Replica& any_replica() {
+    const std::size_t side = environment_.below(clients_.size() + 1);
+    if (side == 0) return server_;
+    return clients_[side - 1].folder;
+  }
+
+  void choose_faults() {
+    Environment::Faults& faults = environment_.faults = {};
+    if (environment_.chance(50)) {
+      faults.crash = environment_.chance(50) ? 3 : 12;
+      faults.crashes = 1 + static_cast<int>(environment_.below(5));
+    }
+    if (environment_.chance(35)) faults.network = environment_.chance(50) ? 10 : 30;
+    if (environment_.chance(20)) faults.lost_event = 40;
+    if (environment_.chance(10)) faults.full = 30;
+  }
+
+  // Returns the action that it tried.
+  char act(Replica& side, std::string_view actions) {
+    const char action = actions[environment_.below(actions.size())];
+    Nodes& nodes = side.nodes;
+    const auto pick = [&](Kind kind) {
+      const std::size_t start = environment_.below(nodes.all.size());
+      for (std::size_t i = 0; i < nodes.all.size(); ++i) {
+        if (const Node& node = nodes.all[(start + i) % nodes.all.size()]; node.kind == kind) return node.number;
+      }
+      return kNone;
+    };
+    const Number folder = pick(Kind::folder);
+    const Number file = pick(Kind::file);
+    const Node node = nodes.all[environment_.below(nodes.all.size())];
+    const std::string name(1, "abcd"[environment_.below(4)]);
+    if (const auto* local = dynamic_cast<SimFolder*>(&side); local && (!local->is_mounted || local->unreadable != kNone))
+      return ' ';
+
+    if ((action == 'f' || action == 'd') && !nodes.at(folder, name)) {
+      side.create(folder, name, action == 'f' ? Kind::file : Kind::folder, action == 'f' ? new_token() : 0);
+    } else if ((action == 'e' || action == 's' || action == 't') && file != kNone) {
+      alive_.erase(nodes.find(file)->token);
+      using How = Replica::How;
+      side.write(file, new_token(), action == 'e' ? How::in_place : action == 's' ? How::by_rename : How::keeping_time);
+    } else if (action == 'x' && file != kNone) {
+      side.set_attributes(file, {environment_.wall_ns() + 1, !nodes.find(file)->stamp.attributes.executable});
+      written_.insert(nodes.find(file)->token);
+    } else if (action == 'u' && &side == &server_) {
+      may_be_twice_.insert(server_.undelete());
+    } else if (node.number != kTop && node.kind != Kind::other) {
+      rearrange(side, action, node, {folder, file, name});
+    }
+    if (environment_.trace) note(fmt::format("user: {}", action));
+    show();
+    return action;
+  }
+
+  struct Choice {
+    Number folder;
+    Number file;
+    std::string name;
+  };
+
+  void rearrange(Replica& side, char action, const Node& node, const Choice& choice) {
+    Nodes& nodes = side.nodes;
+    if (action == 'm' && !nodes.at(choice.folder, choice.name) && !nodes.is_within(choice.folder, node.number)) {
+      side.move(node.number, choice.folder, choice.name);
+    } else if (const Node* sibling = nodes.at(node.parent, choice.name);
+               action == 'w' && sibling && sibling->number != node.number) {
+      const Number other = sibling->number;
+      side.move(node.number, node.parent, "swapping");
+      side.move(other, node.parent, node.name);
+      side.move(node.number, node.parent, choice.name);
+    } else if (action == 'o' && node.kind == Kind::file && choice.file != node.number) {
+      const Node replaced = *nodes.find(choice.file);
+      remove_tree(side, replaced.number);
+      side.move(node.number, replaced.parent, replaced.name);
+    } else if (action == 'r') {
+      remove_tree(side, node.number);
+    }
+  }
+
+  void remove_tree(Replica& side, Number number) {
+    while (side.nodes.has_children(number)) remove_tree(side, std::ranges::find(side.nodes.all, number, &Node::parent)->number);
+    alive_.erase(side.nodes.find(number)->token);
+    if (number != kTop) side.remove(number);
+  }
+
+  Token new_token() {
+    alive_.insert(++tokens_);
+    written_.insert(tokens_);
+    return tokens_;
+  }
+
+  // Steps a client that has a reason to, or else lets the time pass until one has.
+  void step() {
+    SimClient* next = nullptr;
+    const std::size_t start = environment_.below(clients_.size());
+    for (std::size_t i = 0; i < clients_.size() && next == nullptr; ++i) {
+      SimClient& client = clients_[(start + i) % clients_.size()];
+      if (client.due_at <= environment_.now() || client.is_woken()) next = &client;
+    }
+    if (next == nullptr) {
+      next = &*std::ranges::min_element(clients_, {}, &SimClient::due_at);
+      environment_.elapsed = next->due_at.time_since_epoch();
+    }
+    if (environment_.chance(50)) environment_.elapsed += environment_.chance(50) ? 100ms : 800ms;
+    if (environment_.chance(5)) next->deliver_late_requests();
+    next->step();
+    show();
+  }
+
+  bool is_everybody_idle() {
+    return std::ranges::all_of(clients_, [](SimClient& client) {
+      const Phase phase = client.engine().phase();
+      return (phase == Phase::idle || (phase == Phase::stopped && !client.folder.is_mounted)) && !client.is_woken();
+    });
+  }
+
+  void run_until_idle() {
+    for (int steps = 0; !is_everybody_idle(); ++steps) {
+      require(steps < kStepsMax, "I12: the clients never come to rest");
+      step();
+    }
+  }
+
+  // With the faults at first, and then without, until every client says that both sides agree.
+  void settle() {
+    for (int steps = 0; steps < 150 && !is_everybody_idle(); ++steps) step();
+    end_faults();
+    for (int round = 0;; ++round) {
+      run_until_idle();
+      bool agrees = true;
+      for (SimClient& client : clients_) {
+        const Status status = client.engine().status();
+        if (status.agrees()) continue;
+        agrees = false;
+        if (!status.failures.first.empty())
+          note(status.failures.first.front().path + ": " + status.failures.first.front().reason);
+        client.engine().approve_deletes().value();
+        client.due_at = {};
+      }
+      if (agrees) return;
+      require(round < 50, "I13: an item is never synced");
+      environment_.elapsed += 5min;
+      for (SimClient& client : clients_) client.step();
+    }
+  }
+
+  void end_faults() {
+    note("faults end");
+    environment_.faults = {};
+    for (SimClient& client : clients_) {
+      client.deliver_late_requests();
+      client.folder.report_lost_events();
+    }
+  }
+
+  void change_all_sides() {
+    note("== all sides");
+    for (std::size_t i = 1 + environment_.below(12); i > 0; --i) {
+      act(any_replica(), mix_);
+      for (std::size_t steps = environment_.chance(25) ? environment_.below(8) : 0; steps > 0; --steps) step();
+    }
+
+    may_duplicate_ |= environment_.faults.lost_event > 0;
+    if (environment_.chance(60)) interfere(1 + environment_.below(8), [this] { act(any_replica(), mix_); });
+  }
+
+  // Lets users act in the middle of what the clients do.
+  void interfere(std::size_t times, std::function<void()> action) {
+    environment_.faults.interference = 10;
+    environment_.user = [times, action = std::move(action)]() mutable {
+      if (times == 0) return;
+      --times;
+      action();
+    };
+  }
+
+  std::set<std::string> server_ids() const {
+    std::set<std::string> ids;
+    for (const Node& node : server_.nodes.all) ids.insert(node.id);
+    return ids;
+  }
+
+  void change_one_side() {
+    note("== one side");
+    Replica& side = any_replica();
+    const std::string_view actions = environment_.chance(70) ? mix_ : environment_.chance(50) ? "mmw" : "es";
+    const bool tracks_moves = environment_.faults.lost_event == 0 && !may_duplicate_;
+    // Without inode numbers, a file that has a temporary name during a crash keeps that name.
+    if (std::ranges::any_of(clients_, [](const SimClient& client) { return !client.folder.has_inodes; }))
+      environment_.faults.crashes = 0;
+    const std::set<std::string> ids = server_ids();
+    const int transfers = server_.transfers;
+    written_.clear();
+    std::string done;
+    for (std::size_t i = 1 + environment_.below(7); i > 0; --i) done.push_back(act(side, actions));
+    Picture wanted = side.nodes.picture();
+    if (environment_.chance(50)) {
+      interfere(1, [&] {
+        done.push_back(act(side, actions));
+        wanted = side.nodes.picture();
+      });
+    }
+    settle();
+    require(server_.nodes.picture() == wanted, "I3: changes on one side arrive exactly");
+    if (done.find_first_not_of("est") == std::string::npos) require(server_ids() == ids, "I9: a saved file keeps its history");
+    if (done.find_first_not_of("mw") == std::string::npos && tracks_moves) {
+      require(server_ids() == ids && server_.transfers == transfers, "I9: a move keeps the node and transfers nothing");
+    }
+    check_times();
+  }
+
+  void check_times() {
+    for (const Node& remote : server_.nodes.all) {
+      if (!written_.contains(remote.token)) continue;
+      for (SimClient& client : clients_) {
+        const Node& local = *client.folder.nodes.resolve(server_.nodes.path(remote));
+        const std::int64_t behind = remote.stamp.attributes.mtime_ns - local.stamp.attributes.mtime_ns;
+        require(behind >= 0 && behind < (client.folder.is_coarse ? 2'000'000'000 : 1), "I3: modification times travel");
+      }
+    }
+  }
+
+  int deletions() {
+    int count = server_.deletions;
+    for (const SimClient& client : clients_) count += client.folder.deletions;
+    return count;
+  }
+
+  void delete_everything() {
+    note("== mass deletion");
+    const Picture before = server_.nodes.picture();
+    const std::set<Token> alive = alive_;
+    const int deleted = deletions();
+    Replica& side = any_replica();
+    environment_.faults.lost_event = 0;
+    remove_tree(side, kTop);
+    for (int steps = 0; steps < 100 && !is_everybody_idle(); ++steps) step();
+    end_faults();
+    run_until_idle();
+    require(deletions() == deleted, "I7: a mass deletion waits for approval");
+    if (environment_.chance(50)) {
+      settle();
+      return require(server_.nodes.picture().empty(), "I7: approved deletions are carried out");
+    }
+    for (SimClient& client : clients_) client.engine().reject_deletes().value();
+    settle();
+    alive_ = alive;
+    require(server_.nodes.picture() == before, "I7: rejected deletions are undone");
+  }
+
+  void have_accident(const Nodes& old_server, const Nodes& old_folder) {
+    const auto accident = static_cast<Accident>(environment_.below(9));
+    if (environment_.trace) note(fmt::format("== accident {}", static_cast<int>(accident)));
+    SimClient& client = clients_.front();
+    const Node victim = client.folder.nodes.all[environment_.below(client.folder.nodes.all.size())];
+    const Picture before = server_.nodes.picture();
+    const int server_deletions = server_.deletions;
+    const int local_deletions = client.folder.deletions;
+    // Otherwise users go on changing things.
+    const bool is_calm = environment_.chance(50);
+    const bool goes_back = accident == Accident::restored_server || accident == Accident::restored_folder;
+    may_duplicate_ |= !is_calm || goes_back || accident == Accident::expired_cursor;
+
+    begin_accident(accident, victim, accident == Accident::restored_server ? old_server : old_folder);
+    if (!is_calm) change_all_sides();
+    for (std::size_t steps = 5 + environment_.below(60); steps > 0 && !is_everybody_idle(); --steps) step();
+    if (is_calm && accident == Accident::excluded && victim.number != kTop) {
+      end_faults();
+      settle();
+      require(!client.folder.nodes.resolve(client.excluded.front()), "I10: an excluded folder leaves the computer");
+    }
+    end_accident(accident);
+    settle();
+    if (!is_calm) return;
+    require(server_.deletions == server_deletions, "I6: what is unknown is not deleted on the server");
+    require(client.folder.deletions == local_deletions || accident == Accident::excluded,
+            "I6: what is unknown is not deleted here");
+    require(goes_back || accident == Accident::expired_cursor || server_.nodes.picture() == before,
+            "I6: an accident changes nothing");
+  }
+
+  void begin_accident(Accident accident, const Node& victim, const Nodes& snapshot) {
+    SimClient& client = clients_.front();
+    SimFolder& folder = client.folder;
+    if (accident == Accident::unreadable && victim.kind == Kind::folder) folder.unreadable = victim.number;
+    if (accident == Accident::unmounted) folder.is_mounted = false;
+    if (accident == Accident::restored_server) server_.restore(snapshot);
+    if (accident == Accident::restored_folder) folder.replace_with_copy(snapshot);
+    if (accident == Accident::ignored) client.ignored_name = victim.name;
+    if (accident == Accident::excluded && victim.number != kTop) client.excluded = {folder.nodes.path(victim)};
+    if (accident == Accident::lost_state) {
+      client.kill();
+      client.store.lose();
+    }
+    if (accident == Accident::expired_cursor) {
+      for (SimClient& each : clients_) each.kill();
+      for (int i = 0; i < 3; ++i) act(server_, "fer");
+      server_.trim_feed();
+    }
+    if (accident == Accident::linked && victim.number != kTop) {
+      // The user moves it out of the folder, and leaves a symbolic link.
+      const std::set<Token> alive = alive_;
+      remove_tree(folder, victim.number);
+      alive_ = alive;
+      folder.create(victim.parent, victim.name, Kind::other, 0);
+      environment_.faults.lost_event = 0;
+      folder.report_lost_events();
+      run_until_idle();
+    }
+    client.engine().refresh();
+    client.due_at = {};
+  }
+
+  void end_accident(Accident accident) {
+    note("the accident ends");
+    SimClient& client = clients_.front();
+    SimFolder& folder = client.folder;
+    if (accident == Accident::linked) {
+      end_faults();
+      run_until_idle();
+      while (std::ranges::count(folder.nodes.all, Kind::other, &Node::kind) > 0) {
+        folder.remove(std::ranges::find(folder.nodes.all, Kind::other, &Node::kind)->number);
+      }
+    }
+    folder.unreadable = kNone;
+    folder.is_mounted = true;
+    client.ignored_name.clear();
+    client.excluded.clear();
+    client.engine().refresh();
+    client.due_at = {};
+  }
+
+  void check_agreement() {
+    const Picture picture = server_.nodes.picture();
+    for (SimClient& client : clients_) {
+      require(client.folder.nodes.picture() == picture, "I12: all sides end up the same");
+      require(client.store.size_of(Queue::placing).items == 0, "I12: no intent is left");
+    }
+    std::set<Token> found;
+    for (const auto& [path, leaf] : picture) {
+      if (leaf.kind != Kind::file) continue;
+      require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
+      require(found.insert(leaf.token).second || may_duplicate_ || may_be_twice_.contains(leaf.token),
+              "I2: no version is there twice");
+    }
+    for (const Token token : alive_) {
+      if (!found.contains(token)) note(fmt::format("{} is lost", token));
+      require(found.contains(token), "I1: no version is lost");
+    }
+  }
+
+  Environment environment_;
+  SimServer server_;
+  std::deque<SimClient> clients_;
+  std::string_view mix_;
+  bool is_guarded_ = false;
+
+  Token tokens_ = 0;
+  std::set<Token> alive_;  // written, and neither overwritten nor deleted by a user who had it
+  std::set<Token> written_;
+  std::set<Token> may_be_twice_;
+  // Without a merge base, inode numbers or events, a file that was moved on two sides is kept in both places.
+  bool may_duplicate_ = false;
+  std::array<std::string, 4> shown_;
+};
+
+}  // namespace
+
+std::string simulate(std::uint64_t seed, bool trace) {
+  try {
+    World(seed, trace).run();
+  } catch (const Violation& violation) {
+    return violation.what();
+  }
+  return {};
+}
+
+}  // namespace gabion::sync::sim
