@@ -170,6 +170,8 @@ async function corsAndPolicyEditsKeepEverythingElse() {
   await s3("PUT", "site?policy", JSON.stringify(policy));
   await page.getByRole("link", { name: "Access" }).click();
   await press(card(page, "Bucket policy"), "Edit");
+  await field(page, "Template").selectOption("requireTls");
+  await refused(page, "Press “Add to policy” first");
   await addStatement(page, "Everyone may download (public)", { "Folder (optional)": "/pub*/" });
   await addStatement(page, "A user may read and write", { "User name or ARN": "auditor", "Folder (optional)": "inbox" });
   await inspect(page, "tenant-policy-editor");
@@ -256,9 +258,13 @@ async function policiesReachUsersThroughGroups() {
   const page = await open(given.manager, "/tenant/policies");
   await press(page, "Create policy");
   await fill(page, { Name: "reports", "Description (optional)": HOSTILE_NAMES[1] });
+  const long =
+    '{"Effect":"Deny","Action":"s3:PutObject","Resource":"*","Condition":{"StringEquals":{"s3:versionid":9007199254740993}}}';
+  await fill(page, { "Policy document (JSON)": `\ufeff{"Statement":\r\n${long}}` });
   await addStatement(page, "Read a bucket", { Bucket: "finance", "Folder (optional)": "2026" });
   await submit(page);
   await shows(page, HOSTILE_NAMES[1]);
+  await shows(page, "9007199254740993");
   await go(page, "/tenant/groups");
   await press(page, "Create group");
   await fill(page, { Name: "readers" });
@@ -343,7 +349,7 @@ async function usageAndTheBillShowWhatWasStored() {
   await go(page, "/tenant/bill?tenant=acme");
   await shows(page, "Issued by Example <b>Hosting</b>");
   const row = page.getByRole("row", { name: /metered Writes/ }).getByRole("cell");
-  assert.deepEqual(await row.allTextContents(), ["metered", "Writes and listings", "2", "5.00 per 1,000", "0.01"]);
+  assert.deepEqual(await row.allTextContents(), ["metered", "Writes and listings", "2", "5.00 per 1,000", "0.010000"]);
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download CSV")]);
   assert.match(readFileSync(await download.path(), "utf8"), /^0\.010000,acme,acme,EUR,.*,metered,.*requests-write\r$/m);
 }

@@ -1,13 +1,11 @@
 // Policies are edited as text, so that nothing in them is lost. Templates append statements to that text.
 import { Plus } from "lucide";
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Button, FormDialog, Select, TextArea, TextField, common, messageOf, openDialog, toast } from "../kit";
 import { type Inputs, TEMPLATES, TEMPLATES_OF } from "./policy_templates";
 import { useDraft } from "./shared";
 import { t } from "./texts";
-
-type Kind = keyof typeof TEMPLATES_OF;
 
 function parsePolicy(text: string): { Statement: unknown } {
   let policy: unknown;
@@ -34,49 +32,52 @@ export const PolicyText = ({ text }: { text: string }) => (
   </pre>
 );
 
-interface EditorProps {
-  kind: Kind;
-  /** The bucket of a bucket policy. */
-  bucket?: string;
-  value: string;
-  onChange: (text: string) => void;
+/** Numbers that JavaScript would round become strings, which mean the same in a policy. */
+function withStatements(text: string, statements: object[]): string {
+  const exact = text.replace(/"(?:\\.|[^"\\])*"|(-?\d[\d.eE+-]*)/g, (token, number?: string) =>
+    number && String(Number(number)) !== number ? `"${number}"` : token,
+  );
+  const policy = text.trim() ? parsePolicy(exact) : { Version: "2012-10-17", Statement: [] };
+  return JSON.stringify({ ...policy, Statement: [policy.Statement, statements].flat() }, null, 2);
 }
 
-function PolicyEditor({ kind, bucket = "", value, onChange }: EditorProps) {
-  const [chosen, setChosen] = useState<keyof typeof TEMPLATES>(TEMPLATES_OF[kind][0]);
+type Template = keyof typeof TEMPLATES;
+
+function TemplateFields({
+  template,
+  bucket,
+  onAdd,
+}: {
+  template: Template;
+  bucket: string;
+  onAdd: (statements: object[]) => void;
+}) {
   const [given, bind] = useDraft<Inputs>({ bucket, folder: "", user: "", provider: "", client: "" });
-  const { inputs, statements } = TEMPLATES[chosen];
-  const append = () => {
+  const { inputs, statements } = TEMPLATES[template];
+  const add = () => {
     const trimmed = Object.fromEntries(Object.entries(given).map(([name, text]) => [name, text.trim()])) as Inputs;
     const missing = inputs.find((input) => input !== "folder" && !trimmed[input]);
     if (missing) throw new Error(t("fillIn", { label: t(missing) }));
-    const policy = value.trim() ? parsePolicy(value) : { Version: "2012-10-17", Statement: [] };
-    onChange(JSON.stringify({ ...policy, Statement: [policy.Statement, statements(trimmed)].flat() }, null, 2));
+    onAdd(statements(trimmed));
   };
   return (
-    <>
-      <div class="tenant-fields">
-        <Select
-          label={t("template")}
-          options={TEMPLATES_OF[kind].map((name) => [name, t(name)])}
-          value={chosen}
-          onChange={setChosen}
-        />
-        {inputs.map((input) => (
-          <TextField key={input} label={t(input)} {...bind(input)} />
-        ))}
-        <Button icon={Plus} onClick={append}>
-          {t("addStatement")}
-        </Button>
-      </div>
-      <TextArea label={t("document")} rows={14} placeholder={t("noStatement")} value={value} onChange={onChange} />
-    </>
+    <div class="tenant-fields">
+      {inputs.map((input) => (
+        <TextField key={input} label={t(input)} {...bind(input)} />
+      ))}
+      <Button icon={Plus} onClick={add}>
+        {t("addStatement")}
+      </Button>
+    </div>
   );
 }
 
-interface PolicyDialogProps extends Pick<EditorProps, "kind" | "bucket"> {
+interface PolicyDialogProps {
   title: string;
   submit: string;
+  kind: keyof typeof TEMPLATES_OF;
+  /** The bucket of a bucket policy. */
+  bucket?: string;
   initial?: string;
   save: (document: string) => Promise<unknown>;
   onClose: () => void;
@@ -84,16 +85,35 @@ interface PolicyDialogProps extends Pick<EditorProps, "kind" | "bucket"> {
   children?: ComponentChildren;
 }
 
-export function PolicyDialog({ title, submit, kind, bucket, initial = "", save, onClose, children }: PolicyDialogProps) {
+export function PolicyDialog({ title, submit, kind, bucket = "", initial = "", save, onClose, children }: PolicyDialogProps) {
   const [text, setText] = useState(() => indented(initial));
+  const [template, setTemplate] = useState<Template | "">("");
+  const editor = useRef<HTMLDivElement>(null);
+  const add = (statements: object[]) => {
+    setText(withStatements(text, statements));
+    setTemplate("");
+    const area = editor.current!.querySelector("textarea")!;
+    area.focus();
+    requestAnimationFrame(() => area.scrollTo(0, area.scrollHeight));
+  };
   const check = async () => {
+    if (template) throw new Error(t("notAdded"));
     parsePolicy(text);
     await save(text.trim());
   };
   return (
     <FormDialog size="wide" {...{ title, submit, onClose }} onSubmit={check}>
       {children}
-      <PolicyEditor {...{ kind, bucket }} value={text} onChange={setText} />
+      <Select
+        label={t("template")}
+        options={[["", t("noTemplate")], ...TEMPLATES_OF[kind].map((name) => [name, t(name)] as const)]}
+        value={template}
+        onChange={setTemplate}
+      />
+      {template && <TemplateFields {...{ template, bucket }} onAdd={add} />}
+      <div ref={editor}>
+        <TextArea label={t("document")} rows={12} placeholder={t("noStatement")} value={text} onChange={setText} />
+      </div>
     </FormDialog>
   );
 }

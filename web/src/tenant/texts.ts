@@ -40,6 +40,8 @@ export const t = defineTexts({
   notPolicy: ["A policy is a JSON object with a Statement.", "策略必须是包含 Statement 的 JSON 对象。"],
   noStatement: ["Add a statement from a template, or paste a policy.", "请从模板添加一条语句，或粘贴一份策略。"],
   template: ["Template", "模板"],
+  noTemplate: ["Choose one to add a statement…", "选择模板以添加语句…"],
+  notAdded: ["Press “Add to policy” first, or choose no template.", "请先点击“添加到策略”，或取消选择模板。"],
   addStatement: ["Add to policy", "添加到策略"],
   fillIn: ["Fill in “{label}” first.", "请先填写“{label}”。"],
   bucket: ["Bucket", "存储桶"],

@@ -21,7 +21,7 @@ export const t = defineTexts({
   general: ["General", "常规"],
   access: ["Access", "访问权限"],
   lifecycle: ["Lifecycle", "生命周期"],
-  cors: ["CORS", "跨域（CORS）"],
+  cors: ["CORS", "跨域"],
   quota: ["Quota", "配额"],
   connect: ["Connect an S3 client", "连接 S3 客户端"],
   endpoint: ["Endpoint", "访问地址"],

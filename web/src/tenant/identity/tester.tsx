@@ -89,12 +89,12 @@ export function Tester({ arn, document }: { arn?: string; document?: string }) {
     <>
       <Card title={t(document ? "testPolicy" : "testHolder")} subtitle={t("testerHint")}>
         <Form submit={t("test")} onSubmit={test}>
-          {!arn && !document && <Who {...bind("who")} />}
           <div class="columns">
+            {!arn && !document && <Who {...bind("who")} />}
             <TextField label={t("actions")} hint={t("actionsHint")} required {...bind("actions")} />
             <TextField label={t("resource")} hint={t("resourceHint")} required {...bind("resource")} />
+            <TextArea label={t("context")} hint={t("contextHint")} rows={1} {...bind("context")} />
           </div>
-          <TextArea label={t("context")} hint={t("contextHint")} rows={2} {...bind("context")} />
         </Form>
       </Card>
       <div aria-live="polite">{answer?.to === question && <Decisions results={answer.results} />}</div>

@@ -20,8 +20,8 @@ const ITEMS = new Map<string, "reads" | "writes" | "deletes" | "bytesIn" | "byte
 ]);
 
 /** Bills count millionths, which matter for small amounts. */
-const formatAmount = (amount: number, digits = 6) =>
-  amount.toLocaleString(language.value, { minimumFractionDigits: 2, maximumFractionDigits: digits });
+const formatAmount = (amount: number, most: number, least = 2) =>
+  amount.toLocaleString(language.value, { minimumFractionDigits: least, maximumFractionDigits: most });
 
 function itemOf({ item }: Charge): string {
   const known = ITEMS.get(item);
@@ -38,6 +38,7 @@ function quantityOf(charge: Charge): string {
 
 function Charges({ bill }: { bill: Admin.Bill }) {
   const { items, currency } = bill;
+  const rows = items.toSorted((a, b) => a.bucket.localeCompare(b.bucket));
   const money = (amount: number) => `${formatAmount(amount, amount < 1 ? 6 : 2)} ${currency}`;
   const costOf = (kind: string) => items.reduce((sum, { item, cost }) => sum + (item.startsWith(kind) ? Number(cost) : 0), 0);
   const priceOf = (charge: Charge) =>
@@ -55,8 +56,8 @@ function Charges({ bill }: { bill: Admin.Bill }) {
       <Card title={t("charges")} subtitle={t("issuedBy", { issuer: bill.issuer })}>
         <Table
           label={t("charges")}
-          rows={items}
-          rowKey={(charge) => `${charge.bucket}/${charge.item}/${charge.quantity}/${charge.price}`}
+          rows={rows}
+          rowKey={(charge) => rows.indexOf(charge)}
           columns={[
             {
               title: t("bucket"),
@@ -65,7 +66,7 @@ function Charges({ bill }: { bill: Admin.Bill }) {
             { title: t("item"), cell: itemOf },
             { title: t("quantity"), kind: "number", optional: true, cell: quantityOf },
             { title: t("price"), kind: "number", optional: true, cell: priceOf },
-            { title: `${t("cost")} (${currency})`, kind: "number", cell: ({ cost }) => formatAmount(Number(cost)) },
+            { title: `${t("cost")} (${currency})`, kind: "number", cell: ({ cost }) => formatAmount(Number(cost), 6, 6) },
           ]}
           empty={<Empty icon={Receipt} title={t("noCharges")} />}
         />

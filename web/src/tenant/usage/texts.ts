@@ -18,7 +18,7 @@ export const t = defineTexts({
   bytes: ["Stored", "已存储"],
   storedHint: ["With old versions and the trash", "含历史版本和回收站"],
   objects: ["Objects", "对象数"],
-  requests: ["Requests", "请求数"],
+  requests: ["Requests", "请求"],
   reads: ["Reads", "读取"],
   writes: ["Writes and listings", "写入和列举"],
   deletes: ["Deletes", "删除"],
