@@ -87,8 +87,7 @@ def reconcile(admin, sent):
 
 
 def bill(server, admin, sent):
-    prices = server.directory / "prices.toml"
-    prices.write_text(PRICES)
+    prices = server.directory.parent / "prices.toml"
     month = datetime.now(timezone.utc).strftime("%Y-%m")
     made = json.loads(admin.run("--json", "bill", "acme", "--month", month, "--prices", str(prices)))
     items = {(item["bucket"], item["item"]): item for item in made["items"]}
@@ -98,6 +97,13 @@ def bill(server, admin, sent):
     check_equal(len(rows), len(made["items"]), "rows of FOCUS")
     check(all(row["ServiceCategory"] == "Storage" and row["BillingCurrency"] == "EUR" for row in rows), f"FOCUS: {rows[0]}")
     admin.run("bill", "acme", "--month", "2026", "--prices", str(prices), code=2)
+    served = json.loads(admin.run("--json", "bill", "acme", "--month", month))
+    for one in (made, served):  # storage grows between two requests
+        one["counted"] = [item for item in one["items"] if not item["item"].startswith("storage")]
+    check_equal(served["counted"], made["counted"], "the charges by the server's price list")
+    check(float(served["total"]) >= float(made["total"]) > 0, f"the totals: {served['total']} after {made['total']}")
+    served_rows = list(csv.DictReader(io.StringIO(admin.run("bill", "acme", "--month", month, "--csv"))))
+    check_equal([row["SkuId"] for row in served_rows], [row["SkuId"] for row in rows], "the server's rows of FOCUS")
 
 
 def who_may_ask(server, root):
@@ -105,6 +111,8 @@ def who_may_ask(server, root):
     check(usage(own)[1] is not None, "the root of a tenant sees what it has used")
     for others in ([], ["default"]):
         own.run("usage", *others, code=3)
+    own.run("bill", "acme", "--month", "2026-01")
+    own.run("bill", "default", "--month", "2026-01", code=3)
 
 
 def no_trace_of_others(server, admin):
@@ -118,8 +126,20 @@ def no_trace_of_others(server, admin):
         check_equal(json.loads(admin.run("--json", "usage", tenant))["items"], [], f"the usage of who asked for {bucket}")
 
 
+def without_usable_prices(server, admin, prices):
+    server.stop()
+    prices.write_text(PRICES + "up = 1\n")
+    check(server.start(wait=False).wait_exit() != 0, "a node with a wrong price list does not start")
+    server.wait_log(f"usage.prices: {prices}: traffic.up: unknown price item")
+    server.arguments = []
+    server.start()
+    admin.run("bill", "acme", "--month", "2026-01", code=4)
+
+
 def body(directory):
-    with Server(directory / "server", drives=1) as server:
+    prices = directory / "prices.toml"
+    prices.write_text(PRICES)
+    with Server(directory / "server", drives=1, arguments=["--usage-prices", str(prices)]) as server:
         admin = Admin(server, ROOT)
         root = admin.key("tenant", "create", "acme")
         s3 = client(server, root)
@@ -156,6 +176,7 @@ def body(directory):
         no_trace_of_others(server, admin)
         listed = admin.run("usage", "--by", "hour", "--from", "2d", "--csv").splitlines()
         check_equal(listed[0], "from,to,tenant,bucket,measure,storage_class,quantity,unit", "the columns")
+        without_usable_prices(server, admin, prices)
         say("bill and CSV")
 
 

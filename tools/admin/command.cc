@@ -439,7 +439,7 @@ void Builder::usage() {
                         [given = given_](Session& session) { return show_bill(session, given->bill); });
   bill->add_option("TENANT", given_->bill.tenant, "tenant name")->required();
   bill->add_option("--month", given_->bill.month, "month, e.g. 2026-12")->required();
-  bill->add_option("--prices", given_->bill.prices, "price list file")->required();
+  bill->add_option("--prices", given_->bill.prices, "price list file (default: the server's usage.prices)");
   bill->add_flag("--csv", given_->bill.csv, "print CSV with FOCUS columns");
 }
 

@@ -2,16 +2,18 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
-#include <iterator>
+#include <vector>
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "tools/admin/bill.h"
+#include "gateway/billing/bill.h"
 #include "tools/admin/when.h"
 
 namespace gabion::admin {
 namespace {
+
+namespace billing = gateway::billing;
+using billing::csv_line;
 
 std::string usage_path(const std::string& tenant) {
   return tenant.empty() ? "usage" : fmt::format("tenants/{}/usage", percent_encode(tenant, Slash::encode));
@@ -66,51 +68,33 @@ Table table_of(const Session& session, const boost::json::object& report) {
   return table;
 }
 
-Result<std::string> content_of(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return Error(Errc::not_found, fmt::format("{} cannot be read", path));
-  return std::string((std::istreambuf_iterator<char>(in)), {});
-}
-
-Table table_of(const Bill& bill) {
+// Of a document of the kind Bill.
+Table bill_table(const boost::json::object& bill) {
   Table table({"BUCKET", "ITEM", "QUANTITY", "UNIT", "PRICE", "COST"});
-  for (const Charge& charge : bill.charges) {
-    table.add({or_dash(charge.bucket), charge.sku, fmt::format("{:.6f}", charge.quantity), charge.unit,
-               fmt::format("{:.6g}", charge.unit_price), money(charge.cost)});
-  }
-  table.add({"TOTAL", "", "", "", bill.currency, money(bill.total())});
+  for_each_use(bill, [&table](const boost::json::object& item) {
+    table.add({or_dash(text_of(item, "bucket")), text_of(item, "item"), fmt::format("{:.6f}", real_of(item, "quantity")),
+               text_of(item, "unit"), fmt::format("{:.6g}", real_of(item, "price")), text_of(item, "cost")});
+  });
+  table.add({"TOTAL", "", "", "", text_of(bill, "currency"), text_of(bill, "total")});
   return table;
 }
 
-boost::json::object json_of(const Bill& bill) {
-  boost::json::object out;
-  out["apiVersion"] = "gabion.admin/v1";
-  out["kind"] = "Bill";
-  out["tenant"] = bill.tenant;
-  out["from"] = iso_date(bill.month.begins);
-  out["to"] = iso_date(bill.month.ends);
-  out["currency"] = bill.currency;
-  out["issuer"] = bill.issuer;
-  auto& items = out["items"].emplace_array();
-  for (const Charge& charge : bill.charges) {
-    boost::json::object item;
-    item["bucket"] = charge.bucket;
-    item["item"] = charge.sku;
-    item["quantity"] = charge.quantity;
-    item["unit"] = charge.unit;
-    item["price"] = charge.unit_price;
-    item["cost"] = money(charge.cost);
-    items.push_back(std::move(item));
-  }
-  out["total"] = money(bill.total());
+std::vector<billing::Use> billed_uses(const boost::json::object& report) {
+  std::vector<billing::Use> out;
+  for_each_use(report, [&out](const boost::json::object& use) {
+    out.push_back({text_of(use, "bucket"), {}, number_of(use, "reads"), number_of(use, "writes"), number_of(use, "deletes"),
+                   number_of(use, "bytesIn"), number_of(use, "bytesOut")});
+    for (const auto& entry : list_of(use, "storage")) {
+      out.back().byte_hours.emplace_back(text_of(entry.as_object(), "class"), real_of(entry.as_object(), "byteHours"));
+    }
+  });
   return out;
 }
 
-Result<Prices> prices_in(const std::string& file) {
-  TRY(const std::string text, content_of(file));
-  auto prices = parse_prices(text);
-  if (!prices) return Error(Errc::invalid, fmt::format("{}: {}", file, prices.error().message));
-  return prices;
+int print_bill(Session& session, const Answer& bill, const BillChoice& choice, billing::Month month) {
+  if (bill.exit == Exit::ok && session.clock.wall() < month.ends) session.note("the month is not over yet\n");
+  if (choice.csv) return session.show(bill, [](const auto& body) { return text_of(body, "csv"); });
+  return session.show_table(bill, bill_table);
 }
 
 }  // namespace
@@ -130,22 +114,27 @@ int show_usage(Session& session, const UsageChoice& choice) {
 }
 
 int show_bill(Session& session, const BillChoice& choice) {
-  const auto month = parse_month(choice.month);
+  const auto month = billing::parse_month(choice.month);
   if (!month) return session.fail(Exit::usage, month.error().message);
-  const auto prices = prices_in(choice.prices);
-  if (!prices) return session.fail(Exit::usage, prices.error().message);
   boost::json::object question;
+  if (choice.prices.empty()) {
+    question["month"] = choice.month;
+    question["csv"] = choice.csv;
+    const std::string path = fmt::format("tenants/{}/bill", percent_encode(choice.tenant, Slash::encode));
+    return print_bill(session, session.client.post(path, question), choice, *month);
+  }
+  const auto prices = billing::read_prices(choice.prices);
+  if (!prices) return session.fail(Exit::usage, prices.error().message);
   question["from"] = iso_date(month->begins);
   question["to"] = iso_date(month->ends);
   const Answer answer = session.client.post(usage_path(choice.tenant), question);
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const auto bill = make_bill(choice.tenant, *month, answer.body, *prices);
+  const auto bill = billing::make_bill(choice.tenant, *month, billed_uses(answer.body), *prices);
   if (!bill) return session.fail(Exit::usage, bill.error().message);
-  if (session.clock.wall() < month->ends) session.note("the month is not over yet\n");
   Answer made;
-  made.body = json_of(*bill);
-  if (choice.csv) return session.show(made, [&](const auto&) { return focus_csv(*bill); });
-  return session.show_table(made, [&](const auto&) { return table_of(*bill); });
+  made.body = billing::bill_json(*bill);
+  if (choice.csv) made.body["csv"] = billing::focus_csv(*bill);
+  return print_bill(session, made, choice, *month);
 }
 
 }  // namespace gabion::admin

@@ -19,7 +19,7 @@ int show_usage(Session& session, const UsageChoice& choice);
 struct BillChoice {
   std::string tenant;
   std::string month;   // "2026-12"
-  std::string prices;  // file
+  std::string prices;  // file; empty: the server's price list
   bool csv = false;    // in the columns of FOCUS
 };
 int show_bill(Session& session, const BillChoice& choice);

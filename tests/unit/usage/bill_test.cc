@@ -1,7 +1,6 @@
 // Bills: what was used times a price list, and the columns of FOCUS.
-#include "tools/admin/bill.h"
+#include "gateway/billing/bill.h"
 
-#include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/text.h"
@@ -9,7 +8,7 @@
 namespace gabion::test {
 namespace {
 
-using namespace admin;
+using namespace gateway::billing;
 
 constexpr const char* kPrices = R"(
 currency = "EUR"
@@ -24,17 +23,13 @@ write = 0.005
 out = 0.09
 )";
 
-// In December, which has 744 hours: 8 and 4 GB all the time.
-constexpr const char* kUsage = R"({"items":[
-  {"tenant":"acme","bucket":"a","storage":[{"class":"STANDARD","byteHours":5.952e12}],"reads":2000,"writes":100,"deletes":7,
-   "bytesIn":5,"bytesOut":2500000000},
-  {"tenant":"acme","bucket":"b \"x\"",
-   "storage":[{"class":"STANDARD","byteHours":2.976e12},{"class":"GLACIER","byteHours":7.44e11}]},
-  {"tenant":"acme","reads":1000}]})";
-
-Result<Bill> bill_of(const char* prices, const char* usage = kUsage) {
+Result<Bill> bill_of(const char* prices) {
+  // In December, which has 744 hours: 8 and 4 GB all the time.
+  const std::vector<Use> uses = {{"a", {{"STANDARD", 5.952e12}}, 2000, 100, 7, 5, 2'500'000'000},
+                                 {"b \"x\"", {{"STANDARD", 2.976e12}, {"GLACIER", 7.44e11}}},
+                                 {"", {}, 1000}};
   TRY(const Prices list, parse_prices(prices));
-  return make_bill("acme", parse_month("2026-12").value(), boost::json::parse(usage).as_object(), list);
+  return make_bill("acme", parse_month("2026-12").value(), uses, list);
 }
 
 }  // namespace
@@ -109,6 +104,10 @@ TEST_CASE("a bill has all mandatory columns of FOCUS 1.2") {
   CHECK(lines[1].starts_with("0.160000,acme,acme,EUR,2027-01-01T00:00:00Z,2026-12-01T00:00:00Z,Usage,,"));
   CHECK(lines[1].find("\"Example, Inc.\"") != std::string::npos);
   CHECK(lines[5].find("\"b \"\"x\"\"\"") != std::string::npos);
+}
+
+TEST_CASE("a name in CSV is not a formula") {
+  CHECK(csv_line({"=1+1", "@a,b", "-x", "a=b", "", "0.5"}) == "'=1+1,\"'@a,b\",'-x,a=b,,0.5\r\n");
 }
 
 }  // namespace gabion::test

@@ -1,4 +1,4 @@
-#include "tools/admin/bill.h"
+#include "gateway/billing/bill.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,8 @@
 
 #include "common/calendar.h"
 #include "common/text.h"
-#include "tools/admin/session.h"
 
-namespace gabion::admin {
+namespace gabion::gateway::billing {
 namespace {
 
 constexpr double kGigabyte = 1e9;
@@ -67,7 +66,7 @@ std::int64_t Bill::total() const {
                          [](std::int64_t sum, const Charge& charge) { return sum + charge.cost; });
 }
 
-Result<Bill> make_bill(const std::string& tenant, Month month, const boost::json::object& usage, const Prices& prices) {
+Result<Bill> make_bill(const std::string& tenant, Month month, const std::vector<Use>& uses, const Prices& prices) {
   Bill bill{tenant, month, prices.currency, prices.issuer, {}};
   const double byte_hours = kGigabyte * static_cast<double>((month.ends - month.begins) / kHour);
   std::map<std::string, Priced> storage;
@@ -79,22 +78,44 @@ Result<Bill> make_bill(const std::string& tenant, Month month, const boost::json
                       {prices.erase, "requests-delete", "1000 Requests", "Requests", kRequestsPriced},
                       {prices.in, "traffic-in", "GB", "B", kGigabyte},
                       {prices.out, "traffic-out", "GB", "B", kGigabyte}};
-  static constexpr std::string_view kCounts[] = {"reads", "writes", "deletes", "bytesIn", "bytesOut"};
-  for (const auto& item : list_of(usage, "items")) {
-    if (!item.is_object()) continue;
-    const auto& use = item.get_object();
-    const std::string bucket = text_of(use, "bucket");
-    for (const auto& entry : list_of(use, "storage")) {
-      const auto& used = entry.as_object();
-      const auto priced = storage.find(text_of(used, "class"));
+  for (const Use& use : uses) {
+    for (const auto& [storage_class, used] : use.byte_hours) {
+      const auto priced = storage.find(storage_class);
       if (priced == storage.end()) {
-        return Error(Errc::invalid, fmt::format("the price list has no price for storage class {}", text_of(used, "class")));
+        return Error(Errc::invalid, fmt::format("the price list has no price for storage class {}", storage_class));
       }
-      charge(bill.charges, priced->second, bucket, real_of(used, "byteHours"));
+      charge(bill.charges, priced->second, use.bucket, used);
     }
-    for (std::size_t i = 0; i < std::size(counted); ++i) charge(bill.charges, counted[i], bucket, real_of(use, kCounts[i]));
+    const std::uint64_t counts[] = {use.reads, use.writes, use.deletes, use.bytes_in, use.bytes_out};
+    for (std::size_t i = 0; i < std::size(counted); ++i) {
+      charge(bill.charges, counted[i], use.bucket, static_cast<double>(counts[i]));
+    }
   }
   return bill;
+}
+
+boost::json::object bill_json(const Bill& bill) {
+  boost::json::object out;
+  out["apiVersion"] = "gabion.admin/v1";
+  out["kind"] = "Bill";
+  out["tenant"] = bill.tenant;
+  out["from"] = iso_date(bill.month.begins);
+  out["to"] = iso_date(bill.month.ends);
+  out["currency"] = bill.currency;
+  out["issuer"] = bill.issuer;
+  auto& items = out["items"].emplace_array();
+  for (const Charge& charge : bill.charges) {
+    boost::json::object item;
+    item["bucket"] = charge.bucket;
+    item["item"] = charge.sku;
+    item["quantity"] = charge.quantity;
+    item["unit"] = charge.unit;
+    item["price"] = charge.unit_price;
+    item["cost"] = money(charge.cost);
+    items.push_back(std::move(item));
+  }
+  out["total"] = money(bill.total());
+  return out;
 }
 
 std::string money(std::int64_t millionths) {
@@ -104,8 +125,9 @@ std::string money(std::int64_t millionths) {
 
 std::string csv_line(const std::vector<std::string>& fields) {
   std::string out;
-  for (const std::string& field : fields) {
-    if (&field != &fields.front()) out += ',';
+  for (const std::string& given : fields) {
+    if (&given != &fields.front()) out += ',';
+    const std::string field = given.find_first_of("=+-@\t\r") == 0 ? "'" + given : given;
     if (field.find_first_of(",\"\r\n") == field.npos) {
       out += field;
       continue;
@@ -177,4 +199,4 @@ std::string focus_csv(const Bill& bill) {
   return out;
 }
 
-}  // namespace gabion::admin
+}  // namespace gabion::gateway::billing

@@ -1,11 +1,12 @@
-#include "tools/admin/prices.h"
+#include "gateway/billing/prices.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <fstream>
 #include <toml++/toml.h>
 
-namespace gabion::admin {
+namespace gabion::gateway::billing {
 namespace {
 
 Error wrong(std::string_view name, std::string_view why) { return {Errc::invalid, fmt::format("{}: {}", name, why)}; }
@@ -92,4 +93,17 @@ Result<Prices> parse_prices(std::string_view text) {
   return prices;
 }
 
-}  // namespace gabion::admin
+Result<Prices> read_prices(const std::string& file) {
+  constexpr std::streamsize kBytesMax = 1 << 20;
+  std::ifstream in(file, std::ios::binary);
+  std::string text(kBytesMax + 1, '\0');
+  if (in) in.read(text.data(), kBytesMax + 1);
+  if (!in.is_open() || in.bad()) return Error(Errc::not_found, fmt::format("{} cannot be read", file));
+  if (in.gcount() > kBytesMax) return wrong(file, "a price list has at most 1 MiB");
+  text.resize(static_cast<std::size_t>(in.gcount()));
+  auto prices = parse_prices(text);
+  if (!prices) return wrong(file, prices.error().message);
+  return prices;
+}
+
+}  // namespace gabion::gateway::billing

@@ -25,7 +25,7 @@
 
 #include "common/result.h"
 
-namespace gabion::admin {
+namespace gabion::gateway::billing {
 
 struct Tier {
   double up_to = std::numeric_limits<double>::infinity();
@@ -41,5 +41,7 @@ struct Prices {
 };
 
 Result<Prices> parse_prices(std::string_view toml);
+// Reads a file of at most 1 MiB. Errors name the file. Blocks.
+Result<Prices> read_prices(const std::string& file);
 
-}  // namespace gabion::admin
+}  // namespace gabion::gateway::billing

@@ -1,4 +1,4 @@
-// A bill: what a tenant has used in a month, as the admin API tells it, times a price list. Pure.
+// A bill: what a tenant has used in a month, times a price list. Pure.
 //
 // As CSV it has the columns of FOCUS, the FinOps Open Cost and Usage Specification, version 1.2: all that are mandatory, and
 // those of the others that apply. Source: https://focus.finops.org/focus-specification/v1-2/
@@ -7,17 +7,25 @@
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/clock.h"
-#include "tools/admin/prices.h"
+#include "gateway/billing/prices.h"
 
-namespace gabion::admin {
+namespace gabion::gateway::billing {
 
 struct Month {
   WallMicros begins = 0, ends = 0;
 };
 Result<Month> parse_month(const std::string& text);  // "2026-12", UTC
+
+// What one bucket used in the month.
+struct Use {
+  std::string bucket;                                      // empty: requests that concern no bucket
+  std::vector<std::pair<std::string, double>> byte_hours;  // by storage class
+  std::uint64_t reads = 0, writes = 0, deletes = 0, bytes_in = 0, bytes_out = 0;
+};
 
 struct Charge {
   std::string bucket;      // empty: none
@@ -38,12 +46,14 @@ struct Bill {
   std::int64_t total() const;
 };
 
-// `usage` is a UsageReport of the month. invalid: something has no price.
-Result<Bill> make_bill(const std::string& tenant, Month month, const boost::json::object& usage, const Prices& prices);
+// invalid: something has no price.
+Result<Bill> make_bill(const std::string& tenant, Month month, const std::vector<Use>& uses, const Prices& prices);
+// The admin API's document of the kind Bill.
+boost::json::object bill_json(const Bill& bill);
 
 std::string money(std::int64_t millionths);  // "12.345600"
 std::string focus_csv(const Bill& bill);
-// One line of CSV (RFC 4180).
+// One line of CSV (RFC 4180). A field that a spreadsheet would run as a formula gets a leading apostrophe.
 std::string csv_line(const std::vector<std::string>& fields);
 
-}  // namespace gabion::admin
+}  // namespace gabion::gateway::billing
