@@ -9,5 +9,5 @@ gabion_component(serve FOLDERS . cluster config keys tls tls/acme
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
 gabion_component(serve_admin FOLDERS admin
   LINK common gateway_data gateway_upkeep pki rpc ring metadata_cluster metadata_records gateway_audit gateway_http
-  gateway_console gateway_disk gateway_iam gateway_limits gateway_s3 gateway_usage maintenance Boost::json)
+  gateway_billing gateway_disk gateway_iam gateway_iam_api gateway_limits gateway_s3 gateway_usage maintenance Boost::json)
 target_compile_definitions(serve_admin PUBLIC GABION_VERSION="${PROJECT_VERSION}")

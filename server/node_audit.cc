@@ -10,7 +10,7 @@
 #include "common/net/tls.h"
 #include "common/net/udp.h"
 #include "common/text.h"
-#include "server/admin/admin_json.h"
+#include "server/admin/audit_documents.h"
 #include "server/admin/json_texts.h"
 #include "server/config/authorization_file.h"
 
@@ -74,9 +74,9 @@ struct Selection {
 
 Result<Selection> selection_in(const boost::json::object& question) {
   Selection out;
-  out.tenant = text_or_none(question, "tenant");
+  TRY(out.tenant, text_in(question, "tenant"));
   for (const auto& [name, into] : {std::pair("since", &out.since), std::pair("until", &out.until)}) {
-    const std::string text = text_or_none(question, name);
+    TRY(const std::string text, text_in(question, name));
     if (text.empty()) continue;
     *into = parse_iso_date(text);
     if (!*into) return Error(Errc::invalid, fmt::format("\"{}\" must be a time such as 2026-12-18T21:15:44Z", name));
@@ -85,30 +85,29 @@ Result<Selection> selection_in(const boost::json::object& question) {
 }
 
 boost::json::object page_json(const audit::Page& page, const Selection& wanted) {
-  boost::json::object out = document("AuditRecords");
-  auto& lines = out["lines"].emplace_array();
+  doc::AuditRecords out;
   bool more = !page.lines.empty();
   for (const std::string_view line : split(page.lines, '\n')) {
     const auto record = audit::parse_record(line);
     if (line.empty() || (record ? !wanted.has(*record, line) : !wanted.all())) continue;
-    lines.emplace_back(line);
+    out.lines.emplace_back(line);
   }
   // Records are in the order of their times, unless the clock was set: a page that begins too late is behind the last one.
   const auto first = audit::parse_record(std::string_view(page.lines).substr(0, page.lines.find('\n')));
   if (wanted.until && first && first->place.time >= *wanted.until) more = false;
-  out["next"] = to_text(page.next);
-  out["more"] = more;
-  return out;
+  out.next = to_text(page.next);
+  out.more = more;
+  return doc::write(out);
 }
 
 }  // namespace
 
 task<Result<boost::json::object>> answer_without_log(NodeId self, boost::json::object question) {
   if (question.contains("cursor")) co_return Error(Errc::denied, fmt::format("{} has no audit log", to_string(self)));
-  boost::json::object out = document("AuditLog");
-  out["node"] = to_string(self);
-  out["state"] = "off";
-  co_return out;
+  doc::AuditLog out;
+  out.node = to_string(self);
+  out.state = doc::AuditState::off;
+  co_return doc::write(out);
 }
 
 Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
@@ -206,30 +205,30 @@ void NodeAudit::register_metrics() {
 
 boost::json::object NodeAudit::status() const {
   const audit::LogStatus log = log_->status();
-  boost::json::object out = document("AuditLog");
-  out["node"] = to_string(options_.self);
-  out["state"] = log.works ? "on" : "failing";
-  out["onFailure"] = options_.config.audit_on_failure;
-  out["records"] = log.records;
-  out["lost"] = log.lost;
-  out["last"] = log.last;
-  out["publicKey"] = key_.public_key();
-  out["checkpoint"] = log.checkpoint;
-  auto& receivers = out["receivers"].emplace_array();
+  doc::AuditLog out;
+  out.node = to_string(options_.self);
+  out.state = log.works ? doc::AuditState::on : doc::AuditState::failing;
+  out.on_failure = options_.config.audit_on_failure;
+  out.records = log.records;
+  out.lost = log.lost;
+  out.last = log.last;
+  out.public_key = key_.public_key();
+  out.checkpoint = log.checkpoint;
+  auto& receivers = out.receivers.emplace();
   for (const auto& shipper : shippers_) {
-    boost::json::object receiver;
-    receiver["name"] = shipper->name();
-    receiver["state"] = shipper->works() ? "up" : "failing";
-    receiver["unsentBytes"] = log_->bytes_behind(shipper->position());
+    doc::AuditReceiver receiver;
+    receiver.name = shipper->name();
+    receiver.state = shipper->works() ? doc::ReceiverState::up : doc::ReceiverState::failing;
+    receiver.unsent_bytes = log_->bytes_behind(shipper->position());
     receivers.push_back(std::move(receiver));
   }
-  return out;
+  return doc::write(out);
 }
 
 task<Result<boost::json::object>> NodeAudit::answer(Context, boost::json::object question) {
   if (!question.contains("cursor")) co_return status();
   CO_TRY(const Selection wanted, selection_in(question));
-  const std::string text = text_or_none(question, "cursor");
+  CO_TRY(const std::string text, text_in(question, "cursor"));
   const auto cursor = text.empty() ? log_->find(wanted.since.value_or(0)) : audit::parse_cursor(text);
   if (!cursor) co_return Error(Errc::invalid, "\"cursor\" must be the \"next\" value of a previous response");
   auto read = [this, from = *cursor] { return log_->read(from, kPageBytes); };

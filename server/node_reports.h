@@ -2,6 +2,7 @@
 // It has a thread for that, which gives way to all other. Everything handed in outlives it.
 #pragma once
 
+#include "common/ids.h"
 #include "gateway/reports/inventories.h"
 #include "gateway/reports/log_carrier.h"
 #include "gateway/reports/log_keeper.h"

@@ -13,7 +13,7 @@
 #include "gateway/s3/respond.h"
 #include "server/admin/admin_front.h"
 #include "server/admin/admin_handler.h"
-#include "server/admin/admin_json.h"
+#include "server/admin/key_documents.h"
 #include "server/cluster/joining.h"
 #include "server/config/addresses.h"
 #include "server/config/http_options.h"
@@ -61,7 +61,7 @@ class Unsealing final : public AdminAnswers {
     if (!keys) co_return admin_error(keys.error());
     give(*std::move(keys));
     AdminAnswer answer;
-    answer.body = boost::json::serialize(document("Unsealed"));
+    answer.body = boost::json::serialize(doc::write(doc::Unsealed()));
     co_return answer;
   }
 

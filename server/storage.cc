@@ -77,7 +77,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   maintenance_ = std::make_unique<NodeMaintenance>(NodeMaintenance::Needs{
       config_, self(), *metadata_, metadata(), *keys_, version_ids_, clock_, rng_, moving_.executor(), background_.executor(),
       accounts_thread_.executor(), [this]() -> ClusterDuties& { return *duties_; }});
-  open_administration();
+  TRY_OK(open_administration());
   layout_ = std::make_unique<ClusterLayout>(*port_, drives_, self(), clock_);
   duties_ = std::make_unique<ClusterDuties>(
       ClusterDuties::Options{self(), config_, *metadata_, *port_, *layout_, drives_, clock_, rng_,
@@ -311,6 +311,7 @@ void Storage::start() {
   // They remove what is over, and write down when.
   maintenance_->start_timed();
   tenancy_->bookkeeper().start(background_.executor());
+  administration_->traffic().start(background_.executor(), registry_);
   started_ = true;
 }
 
@@ -323,6 +324,7 @@ void Storage::stop() {
   }
   stopping_ = true;
   membership_changed_.set();
+  block_on(executor, administration_->traffic().stop());
   // Together: where the metadata is out of reach, each may take its whole patience, and those not told yet would begin again.
   Gate needing_the_lead, moving_data;
   tenancy_->begin_stop(executor, needing_the_lead);

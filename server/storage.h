@@ -63,6 +63,7 @@ class Storage {
   Tenancy& tenancy() { return *tenancy_; }
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
   gateway::http::Handler& administration() { return administration_->http(); }
+  AdminAnswers& admin_api() { return administration_->api(); }
   void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
     administration_->serve_disks(layer, links);
   }
@@ -93,7 +94,7 @@ class Storage {
   void open_data_path();
   void register_metrics();
 
-  void open_administration();
+  Result<void> open_administration();
   void open_rotation();
   // Where this node finds them at its next start. On the background executor.
   task<Result<void>> keep_master_keys(std::vector<SecretKey> keys);

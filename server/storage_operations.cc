@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "gateway/billing/prices.h"
 #include "metadata/cluster/edit_state.h"
 #include "server/cluster/authority_change.h"
 #include "server/cluster/cluster_setup.h"
@@ -19,8 +20,13 @@ constexpr std::uint64_t kAssumedRate = 64 * MiB;  // of a node without a limit, 
 
 }  // namespace
 
-void Storage::open_administration() {
+Result<void> Storage::open_administration() {
   Administration::Options administration;
+  if (!config_.usage_prices.empty()) {
+    auto prices = gateway::billing::read_prices(config_.usage_prices);
+    if (!prices) return Error(Errc::invalid, "usage.prices: " + prices.error().message);
+    administration.prices = *std::move(prices);
+  }
   ClusterControlOptions& options = administration.control;
   options.self = [this] { return self(); };
   options.leader = [this] { return metadata_->leader(); };
@@ -62,6 +68,7 @@ void Storage::open_administration() {
   administration.books = [this] { return started_ ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
   port_->router().add({rpc::Method::admin}, *administration_);
+  return {};
 }
 
 task<Result<void>> Storage::init(std::string listen) {

@@ -43,17 +43,11 @@ Result<std::string> needed_text_in(const object& body, std::string_view name) {
   return text;
 }
 
-template <class Items, class Write>
-object list_of(std::string_view kind, const Items& items, Write write) {
-  object out = document(kind);
-  auto& list = out["items"].emplace_array();
-  for (const auto& item : items) list.push_back(write(item));
-  return out;
-}
-
-object document_of(std::string_view kind, object content) {
-  object out = document(kind);
-  for (auto& member : content) out[member.key()] = std::move(member.value());
+template <class List, class Items, class Write>
+List list_of(const Items& items, Write write) {
+  List out;
+  out.items.reserve(items.size());
+  for (const auto& item : items) out.items.push_back(write(item));
   return out;
 }
 
@@ -61,12 +55,13 @@ object document_of(std::string_view kind, object content) {
 
 task<Result<object>> show_tenant(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
-  co_return document_of("Tenant", tenant_json(*tenant));
+  co_return doc::write(tenant_json(*tenant));
 }
 
 task<Result<object>> list_tenants(AccountsCall& call) {
   CO_TRY(const auto tenants, co_await call.accounts.tenants(call.ctx));
-  co_return list_of("TenantList", tenants, [](const iam::TenantPtr& tenant) { return tenant_json(*tenant); });
+  const auto write = [](const iam::TenantPtr& tenant) { return tenant_json(*tenant); };
+  co_return doc::write(list_of<doc::TenantList>(tenants, write));
 }
 
 task<Result<object>> create_tenant(AccountsCall& call) {
@@ -75,7 +70,7 @@ task<Result<object>> create_tenant(AccountsCall& call) {
   CO_TRY(more.names_of, text_in(call.body, "shareNamesWith"));
   CO_TRY(more.email, text_in(call.body, "email"));
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_tenant(call.ctx, call.by(), name, more));
-  co_return document_of("NewKey", new_key_json(key, name));
+  co_return doc::write(new_key_json(key, name));
 }
 
 task<Result<object>> change_tenant(AccountsCall& call) {
@@ -109,12 +104,8 @@ task<Result<object>> set_default_class(AccountsCall& call) {
   co_return co_await show_tenant(call);
 }
 
-object changed_entity(std::string_view how, const std::string& name) {
-  object out = document(how);
-  out["name"] = name;
-  return out;
-}
-object deleted(const std::string& name) { return changed_entity("Deleted", name); }
+object created(const std::string& name) { return doc::write(doc::Created{name}); }
+object deleted(const std::string& name) { return doc::write(doc::Deleted{name}); }
 
 task<Result<object>> delete_tenant(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_tenant(call.ctx, call.by(), call.names[0]));
@@ -125,14 +116,15 @@ task<Result<object>> delete_tenant(AccountsCall& call) {
 
 task<Result<object>> list_users(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
-  co_return list_of("UserList", tenant->data().users.all(), [&](const auto& user) { return user_json(*tenant, *user.second); });
+  const auto write = [&](const auto& user) { return user_json(*tenant, *user.second); };
+  co_return doc::write(list_of<doc::UserList>(tenant->data().users.all(), write));
 }
 
 task<Result<object>> show_user(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   const iam::User* const user = tenant->data().users.find(call.names[1]);
   if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", call.names[1]));
-  co_return document_of("User", user_json(*tenant, *user));
+  co_return doc::write(user_json(*tenant, *user));
 }
 
 task<Result<object>> create_user(AccountsCall& call) {
@@ -157,10 +149,10 @@ task<Result<object>> disable_user(AccountsCall& call) {
 
 task<Result<object>> give_password(AccountsCall& call) {
   CO_TRY(std::string password, co_await call.accounts.give_password(call.ctx, call.actor(), call.names[1]));
-  object out = document("NewPassword");
-  out["user"] = call.names[1];
-  out["password"] = std::move(password);
-  co_return out;
+  doc::NewPassword out;
+  out.user = call.names[1];
+  out.password = std::move(password);
+  co_return doc::write(out);
 }
 
 task<Result<object>> delete_user(AccountsCall& call) {
@@ -173,13 +165,13 @@ task<Result<object>> delete_user(AccountsCall& call) {
 task<Result<object>> list_user_groups(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   const auto write = [&](const auto& group) { return user_group_json(*tenant, *group.second); };
-  co_return list_of("GroupList", tenant->data().groups.all(), write);
+  co_return doc::write(list_of<doc::GroupList>(tenant->data().groups.all(), write));
 }
 
 task<Result<object>> create_user_group(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
   CO_CHECK(co_await call.accounts.create_group(call.ctx, call.actor(), iam::NewEntity(name)));
-  co_return changed_entity("Created", name);
+  co_return created(name);
 }
 task<Result<object>> delete_user_group(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_group(call.ctx, call.actor(), call.names[1]));
@@ -199,14 +191,15 @@ task<Result<object>> leave_user_group(AccountsCall& call) {
 
 task<Result<object>> list_roles(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
-  co_return list_of("RoleList", tenant->data().roles.all(), [&](const auto& role) { return role_json(*tenant, *role.second); });
+  const auto write = [&](const auto& role) { return role_json(*tenant, *role.second); };
+  co_return doc::write(list_of<doc::RoleList>(tenant->data().roles.all(), write));
 }
 
 task<Result<object>> show_role(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   const iam::Role* const role = tenant->data().roles.find(call.names[1]);
   if (role == nullptr) co_return Error(Errc::not_found, fmt::format("there is no role named '{}'", call.names[1]));
-  co_return document_of("Role", role_json(*tenant, *role));
+  co_return doc::write(role_json(*tenant, *role));
 }
 
 task<Result<object>> create_role(AccountsCall& call) {
@@ -231,38 +224,36 @@ task<Result<object>> revoke_role(AccountsCall& call) {
 
 task<Result<object>> list_access_keys(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
-  object out = document("KeyList");
-  auto& items = out["items"].emplace_array();
+  doc::KeyList out;
   const auto add = [&](const auto& keys, const std::string& owner) {
-    for (const iam::AccessKey& key : keys) items.push_back(key_json(key, owner, call.directory.last_use(key.id())));
+    for (const iam::AccessKey& key : keys) out.items.push_back(key_json(key, owner, call.directory.last_use(key.id())));
   };
   add(tenant->data().tenant.keys(), "");
   for (const auto& [name, user] : tenant->data().users.all()) add(user->keys(), user->name());
-  co_return out;
+  co_return doc::write(out);
 }
 
 task<Result<object>> create_access_key(AccountsCall& call) {
   CO_TRY(const std::string user, text_in(call.body, "user"));
-  const auto* root = call.body.if_contains("root");
-  const bool of_root = root != nullptr && root->is_bool() && root->get_bool();
+  CO_TRY(const bool of_root, flag_in(call.body, "root"));
   if (user.empty() != of_root) co_return Error(Errc::invalid, "specify the key's owner: \"user\" with a name, or \"root\": true");
   CO_TRY(const std::string policy, text_in(call.body, "policy"));
   CO_TRY(const std::string description, text_in(call.body, "description"));
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_key(call.ctx, call.actor(), user, policy, description));
-  co_return document_of("NewKey", new_key_json(key, call.names[0]));
+  co_return doc::write(new_key_json(key, call.names[0]));
 }
 
 task<Result<object>> renew_key(AccountsCall& call) {
   CO_TRY(const iam::NewKey key, co_await call.accounts.renew_key(call.ctx, call.actor(), call.names[1]));
-  co_return document_of("NewKey", new_key_json(key, call.names[0]));
+  co_return doc::write(new_key_json(key, call.names[0]));
 }
 
 task<Result<object>> enable(AccountsCall& call, bool enabled) {
   CO_CHECK(co_await call.accounts.enable_key(call.ctx, call.actor(), call.names[1], enabled));
-  object out = document("Key");
-  out["accessKey"] = call.names[1];
-  out["state"] = enabled ? "enabled" : "disabled";
-  co_return out;
+  doc::Key out;
+  out.access_key = call.names[1];
+  out.state = enabled ? doc::Enablement::enabled : doc::Enablement::disabled;
+  co_return doc::write(out);
 }
 task<Result<object>> enable_access_key(AccountsCall& call) { return enable(call, true); }
 task<Result<object>> disable_access_key(AccountsCall& call) { return enable(call, false); }
@@ -285,21 +276,21 @@ Result<std::string> arn_of(const iam::TenantView& tenant, const std::string& nam
 
 task<Result<object>> list_policies(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
-  object out = list_of("PolicyList", tenant->data().policies.all(),
-                       [&](const auto& policy) { return policy_json(*tenant, *policy.second, Document::without); });
+  const auto write = [&](const auto& policy) { return policy_json(*tenant, *policy.second, Document::without); };
+  auto out = list_of<doc::PolicyList>(tenant->data().policies.all(), write);
   for (const iam::BuiltinPolicy& policy : iam::builtin_policies()) {
     const std::string arn = std::string(iam::kBuiltinPrefix).append(policy.name);
-    out["items"].get_array().push_back(builtin_json(*tenant, arn, Document::without));
+    out.items.push_back(builtin_json(*tenant, arn, Document::without));
   }
-  co_return out;
+  co_return doc::write(out);
 }
 
 task<Result<object>> show_policy(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   CO_TRY(const std::string arn, arn_of(*tenant, call.names[1]));
   const iam::ManagedPolicy* const own = iam::find_policy(tenant->data(), arn);
-  co_return document_of("Policy", own != nullptr ? policy_json(*tenant, *own, Document::with)
-                                                 : builtin_json(*tenant, arn, Document::with));
+  co_return doc::write(own != nullptr ? policy_json(*tenant, *own, Document::with)
+                                      : builtin_json(*tenant, arn, Document::with));
 }
 
 task<Result<object>> create_policy(AccountsCall& call) {
@@ -343,7 +334,7 @@ task<Result<object>> put_inline_policy(AccountsCall& call) {
   CO_TRY(const iam::Holder holder, holder_in(call.body));
   CO_TRY(const std::string text, needed_text_in(call.body, "document"));
   CO_CHECK(co_await call.accounts.put_inline_policy(call.ctx, call.actor(), holder, call.names[1], text));
-  co_return changed_entity("Created", call.names[1]);
+  co_return created(call.names[1]);
 }
 task<Result<object>> delete_inline_policy(AccountsCall& call) {
   CO_TRY(const iam::Holder holder, holder_in(call.body));
@@ -367,7 +358,7 @@ task<Result<object>> test_policies(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
   const iam::User* const user = tenant->data().users.find(name);
   if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
-  object out = document("PolicyTest");
+  doc::PolicyTest out;
   const iam::IdentityPtr identity = tenant->identity(user->id());
   policy::Decision decision = policy::Decision::denied;
   if (identity) {
@@ -381,26 +372,26 @@ task<Result<object>> test_policies(AccountsCall& call) {
     decision = policy::decide({action, resource, caller, facts}, rights, nullptr, policy::Side::own_account);
   }
   const bool allowed = decision == policy::Decision::allowed;
-  out["allowed"] = allowed;
-  if (!allowed) out["reason"] = identity ? policy::reason(decision) : "the user or the tenant is disabled";
-  co_return out;
+  out.allowed = allowed;
+  if (!allowed) out.reason = identity ? policy::reason(decision) : "the user or the tenant is disabled";
+  co_return doc::write(out);
 }
 
 // --- Limits ---
 
 task<Result<object>> list_limits(AccountsCall& call) {
   CO_TRY(const auto tenant, co_await call.tenant());
-  object out = document("LimitList");
+  doc::LimitList out;
   if (call.limiter == nullptr) {
     const gateway::limits::Subjects subjects({tenant}, {});
-    out["items"] = limits_json(*tenant, subjects);
-    co_return out;
+    out.items = limits_json(*tenant, subjects);
+    co_return doc::write(out);
   }
   const auto subjects = call.limiter->subjects();
   // Where not every group of the metadata answers, the last numbers have to do.
   if (!subjects->with_quota().empty()) (void)co_await call.limiter->read();
-  out["items"] = limits_json(*tenant, *subjects);
-  co_return out;
+  out.items = limits_json(*tenant, *subjects);
+  co_return doc::write(out);
 }
 
 task<Result<object>> set_limits(AccountsCall& call) {
@@ -412,57 +403,86 @@ task<Result<object>> set_limits(AccountsCall& call) {
 // --- Which request is which operation ---
 
 struct AccountsRoute {
-  std::string_view method;
-  std::string_view path;  // after the prefix; '*' stands for one part
+  AdminOperation operation;
   task<Result<object>> (*run)(AccountsCall&);
 };
 
 constexpr std::array kAccountsRoutes = {
-    AccountsRoute{"GET", "tenants", list_tenants},
-    AccountsRoute{"POST", "tenants", create_tenant},
-    AccountsRoute{"GET", "tenants/*", show_tenant},
-    AccountsRoute{"POST", "tenants/*/change", change_tenant},
-    AccountsRoute{"POST", "tenants/*/suspend", suspend_tenant},
-    AccountsRoute{"POST", "tenants/*/resume", resume_tenant},
-    AccountsRoute{"POST", "tenants/*/class", set_default_class},
-    AccountsRoute{"POST", "tenants/*/delete", delete_tenant},
-    AccountsRoute{"GET", "tenants/*/users", list_users},
-    AccountsRoute{"POST", "tenants/*/users", create_user},
-    AccountsRoute{"GET", "tenants/*/users/*", show_user},
-    AccountsRoute{"POST", "tenants/*/users/*/enable", enable_user},
-    AccountsRoute{"POST", "tenants/*/users/*/disable", disable_user},
-    AccountsRoute{"POST", "tenants/*/users/*/passwd", give_password},
-    AccountsRoute{"POST", "tenants/*/users/*/delete", delete_user},
-    AccountsRoute{"POST", "tenants/*/users/*/groups/*/add", join_user_group},
-    AccountsRoute{"POST", "tenants/*/users/*/groups/*/remove", leave_user_group},
-    AccountsRoute{"GET", "tenants/*/groups", list_user_groups},
-    AccountsRoute{"POST", "tenants/*/groups", create_user_group},
-    AccountsRoute{"POST", "tenants/*/groups/*/delete", delete_user_group},
-    AccountsRoute{"GET", "tenants/*/roles", list_roles},
-    AccountsRoute{"POST", "tenants/*/roles", create_role},
-    AccountsRoute{"GET", "tenants/*/roles/*", show_role},
-    AccountsRoute{"POST", "tenants/*/roles/*/revoke", revoke_role},
-    AccountsRoute{"POST", "tenants/*/roles/*/delete", delete_role},
-    AccountsRoute{"GET", "tenants/*/keys", list_access_keys},
-    AccountsRoute{"POST", "tenants/*/keys", create_access_key},
-    AccountsRoute{"POST", "tenants/*/keys/*/rotate", renew_key},
-    AccountsRoute{"POST", "tenants/*/keys/*/enable", enable_access_key},
-    AccountsRoute{"POST", "tenants/*/keys/*/disable", disable_access_key},
-    AccountsRoute{"POST", "tenants/*/keys/*/delete", delete_key},
-    AccountsRoute{"GET", "tenants/*/policies", list_policies},
-    AccountsRoute{"POST", "tenants/*/policies", create_policy},
-    AccountsRoute{"GET", "tenants/*/policies/*", show_policy},
-    AccountsRoute{"POST", "tenants/*/policies/*/attach", attach_policy},
-    AccountsRoute{"POST", "tenants/*/policies/*/detach", detach_policy},
-    AccountsRoute{"POST", "tenants/*/policies/*/put-inline", put_inline_policy},
-    AccountsRoute{"POST", "tenants/*/policies/*/delete-inline", delete_inline_policy},
-    AccountsRoute{"POST", "tenants/*/policies/*/delete", delete_policy},
-    AccountsRoute{"POST", "tenants/*/policy-test", test_policies},
-    AccountsRoute{"GET", "tenants/*/limits", list_limits},
-    AccountsRoute{"POST", "tenants/*/limits", set_limits},
+    AccountsRoute{http_get<doc::TenantList>("tenants", "ListTenants", "All tenants."), list_tenants},
+    AccountsRoute{http_post<doc::NewKey, doc::TenantRequest>("tenants", "CreateTenant",
+                  "Create a tenant and the access key of its root user."), create_tenant},
+    AccountsRoute{http_get<doc::Tenant>("tenants/{tenant}", "GetTenant", "One tenant."), show_tenant},
+    AccountsRoute{http_post<doc::Tenant, doc::TenantChange>("tenants/{tenant}/change", "ChangeTenant",
+                  "Change a tenant's settings."), change_tenant},
+    AccountsRoute{http_post<doc::Tenant>("tenants/{tenant}/suspend", "SuspendTenant",
+                  "Deny a tenant's users and all access to its buckets."), suspend_tenant},
+    AccountsRoute{http_post<doc::Tenant>("tenants/{tenant}/resume", "ResumeTenant", "End a suspension."), resume_tenant},
+    AccountsRoute{http_post<doc::Tenant, doc::DefaultClass>("tenants/{tenant}/class", "SetDefaultClass",
+                  "Set a tenant's default storage class."), set_default_class},
+    AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/delete", "DeleteTenant",
+                  "Delete a tenant that has no buckets."), delete_tenant},
+    AccountsRoute{http_get<doc::UserList>("tenants/{tenant}/users", "ListUsers", "A tenant's users."), list_users},
+    AccountsRoute{http_post<doc::User, doc::UserRequest>("tenants/{tenant}/users", "CreateUser", "Create a user."), create_user},
+    AccountsRoute{http_get<doc::User>("tenants/{tenant}/users/{user}", "GetUser", "One user."), show_user},
+    AccountsRoute{http_post<doc::User>("tenants/{tenant}/users/{user}/enable", "EnableUser", "Enable a user."), enable_user},
+    AccountsRoute{http_post<doc::User>("tenants/{tenant}/users/{user}/disable", "DisableUser", "Disable a user."), disable_user},
+    AccountsRoute{http_post<doc::NewPassword>("tenants/{tenant}/users/{user}/passwd", "ResetPassword",
+                  "Set a random password that the user must change."), give_password},
+    AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/users/{user}/delete", "DeleteUser",
+                  "Delete a user with its keys and inline policies."), delete_user},
+    AccountsRoute{http_post<doc::User>("tenants/{tenant}/users/{user}/groups/{group}/add", "AddToGroup",
+                  "Add a user to a group."), join_user_group},
+    AccountsRoute{http_post<doc::User>("tenants/{tenant}/users/{user}/groups/{group}/remove", "RemoveFromGroup",
+                  "Remove a user from a group."), leave_user_group},
+    AccountsRoute{http_get<doc::GroupList>("tenants/{tenant}/groups", "ListGroups", "A tenant's groups."), list_user_groups},
+    AccountsRoute{http_post<doc::Created, doc::GroupRequest>("tenants/{tenant}/groups", "CreateGroup",
+                  "Create a group."), create_user_group},
+    AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/groups/{group}/delete", "DeleteGroup",
+                  "Delete a group."), delete_user_group},
+    AccountsRoute{http_get<doc::RoleList>("tenants/{tenant}/roles", "ListRoles", "A tenant's roles."), list_roles},
+    AccountsRoute{http_post<doc::Role, doc::RoleRequest>("tenants/{tenant}/roles", "CreateRole", "Create a role."), create_role},
+    AccountsRoute{http_get<doc::Role>("tenants/{tenant}/roles/{role}", "GetRole", "One role."), show_role},
+    AccountsRoute{http_post<doc::Role>("tenants/{tenant}/roles/{role}/revoke", "RevokeSessions",
+                  "End all sessions of a role."), revoke_role},
+    AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/roles/{role}/delete", "DeleteRole", "Delete a role."), delete_role},
+    AccountsRoute{http_get<doc::KeyList>("tenants/{tenant}/keys", "ListKeys",
+                  "A tenant's access keys, without secrets."), list_access_keys},
+    AccountsRoute{http_post<doc::NewKey, doc::KeyRequest>("tenants/{tenant}/keys", "CreateKey",
+                  "Create an access key for a user or the root."), create_access_key},
+    AccountsRoute{http_post<doc::NewKey>("tenants/{tenant}/keys/{key}/rotate", "RotateKey",
+                  "Create a replacement key; the old one stays valid."), renew_key},
+    AccountsRoute{http_post<doc::Key>("tenants/{tenant}/keys/{key}/enable", "EnableKey",
+                  "Enable an access key."), enable_access_key},
+    AccountsRoute{http_post<doc::Key>("tenants/{tenant}/keys/{key}/disable", "DisableKey",
+                  "Disable an access key."), disable_access_key},
+    AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/keys/{key}/delete", "DeleteKey",
+                  "Delete an access key."), delete_key},
+    AccountsRoute{http_get<doc::PolicyList>("tenants/{tenant}/policies", "ListPolicies",
+                  "A tenant's policies and the built-in ones."), list_policies},
+    AccountsRoute{http_post<doc::Policy, doc::PolicyRequest>("tenants/{tenant}/policies", "CreatePolicy",
+                  "Create a policy."), create_policy},
+    AccountsRoute{http_get<doc::Policy>("tenants/{tenant}/policies/{policy}", "GetPolicy",
+                  "One policy with its document."), show_policy},
+    AccountsRoute{http_post<doc::Policy, doc::Holder>("tenants/{tenant}/policies/{policy}/attach", "AttachPolicy",
+                  "Attach a policy to a user, group or role."), attach_policy},
+    AccountsRoute{http_post<doc::Policy, doc::Holder>("tenants/{tenant}/policies/{policy}/detach", "DetachPolicy",
+                  "Detach a policy."), detach_policy},
+    AccountsRoute{http_post<doc::Created, doc::InlinePolicy>("tenants/{tenant}/policies/{policy}/put-inline", "PutInlinePolicy",
+                  "Create or replace an inline policy."), put_inline_policy},
+    AccountsRoute{http_post<doc::Deleted, doc::Holder>("tenants/{tenant}/policies/{policy}/delete-inline", "DeleteInlinePolicy",
+                  "Delete an inline policy."), delete_inline_policy},
+    AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/policies/{policy}/delete", "DeletePolicy",
+                  "Delete a policy."), delete_policy},
+    AccountsRoute{http_post<doc::PolicyTest, doc::PolicyQuery>("tenants/{tenant}/policy-test", "TestPolicies",
+                  "Whether a user's policies allow an action."), test_policies},
+    AccountsRoute{http_get<doc::LimitList>("tenants/{tenant}/limits", "ListLimits", "Quotas and rate limits."), list_limits},
+    AccountsRoute{http_post<doc::LimitList, doc::LimitsRequest>("tenants/{tenant}/limits", "SetLimits",
+                  "Change the limits of a tenant, user or bucket."), set_limits},
 };
 
 }  // namespace
+
+std::vector<AdminOperation> AccountsApi::operations() { return operations_of(kAccountsRoutes); }
 
 bool AccountsApi::serves(std::string_view path) {
   if (!path.starts_with(kAdminPrefix)) return false;
@@ -472,22 +492,14 @@ bool AccountsApi::serves(std::string_view path) {
 
 bool AccountsApi::is_open_to(const iam::Identity& who, std::string_view path) {
   if (who.kind != iam::Identity::Kind::root || !who.session.empty() || !serves(path)) return false;
-  const auto names = match_path("tenants/*/limits", path.substr(kAdminPrefix.size()));
+  const auto names = match_path("tenants/{tenant}/limits", path.substr(kAdminPrefix.size()));
   return names && names->front() == who.tenant;
 }
 
 task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::string path, object body, iam::IdentityPtr by) {
-  bool other_method = false;
-  for (const AccountsRoute& route : kAccountsRoutes) {
-    auto names = match_path(route.path, std::string_view(path).substr(kAdminPrefix.size()));
-    if (!names) continue;
-    other_method = route.method != method;
-    if (other_method) continue;
-    AccountsCall call{accounts_, directory_, ctx, *std::move(names), std::move(body), std::move(by), limiter_};
-    co_return co_await route.run(call);
-  }
-  if (other_method) co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
-  co_return Error(Errc::not_found, fmt::format("there is no {}", path));
+  CO_TRY(auto found, find_route(kAccountsRoutes, method, path));
+  AccountsCall call{accounts_, directory_, ctx, std::move(found.names), std::move(body), std::move(by), limiter_};
+  co_return co_await found.route->run(call);
 }
 
 }  // namespace gabion::serve

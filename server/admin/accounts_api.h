@@ -8,6 +8,7 @@
 
 #include "gateway/iam/accounts.h"
 #include "gateway/limits/limiter.h"
+#include "server/admin/operation.h"
 
 namespace gabion::serve {
 
@@ -18,6 +19,7 @@ class AccountsApi {
                        gateway::limits::Limiter* limiter = nullptr)
       : accounts_(accounts), directory_(directory), limiter_(limiter) {}
 
+  static std::vector<AdminOperation> operations();
   static bool serves(std::string_view path);
   // What the root user of any tenant may ask for and change: the limits in his own.
   static bool is_open_to(const gateway::iam::Identity& who, std::string_view path);

@@ -13,6 +13,8 @@
 #include "server/admin/cluster_api.h"
 #include "server/admin/disks_api.h"
 #include "server/admin/keys_api.h"
+#include "server/admin/openapi.h"
+#include "server/admin/traffic_api.h"
 #include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
 
@@ -20,8 +22,6 @@ namespace gabion::serve {
 namespace {
 
 using boost::json::object;
-
-constexpr std::string_view kPrefix = "/admin/v1/";
 
 AdminAnswer answer_with(object body) {
   AdminAnswer answer;
@@ -31,16 +31,6 @@ AdminAnswer answer_with(object body) {
     std::replace_if(answer.body.begin(), answer.body.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; }, '?');
   }
   return answer;
-}
-
-// The part that '*' stands for, or an empty text; nullopt when the path is another.
-std::optional<std::string_view> match(std::string_view pattern, std::string_view path) {
-  const auto star = pattern.find('*');
-  if (star == pattern.npos) return pattern == path ? std::optional<std::string_view>("") : std::nullopt;
-  const std::string_view before = pattern.substr(0, star), after = pattern.substr(star + 1);
-  if (path.size() <= before.size() + after.size() || !path.starts_with(before) || !path.ends_with(after)) return std::nullopt;
-  const std::string_view part = path.substr(before.size(), path.size() - before.size() - after.size());
-  return part.find('/') == part.npos ? std::optional(part) : std::nullopt;
 }
 
 Result<object> body_of(const AdminRequest& request) {
@@ -64,25 +54,12 @@ struct Routed {
 };
 
 Result<Routed> route(const AdminRequest& request) {
-  const std::string_view path = request.path;
-  const Error unknown(Errc::not_found, fmt::format("there is no {}", path));
-  if (!path.starts_with(kPrefix)) return unknown;
-  bool other_method = false;
-  for (const ClusterRoute& candidate : cluster_routes()) {
-    const auto part = match(candidate.path, path.substr(kPrefix.size()));
-    if (!part) continue;
-    if (candidate.method != request.method) {
-      other_method = true;
-      continue;
-    }
-    Routed routed;
-    routed.route = &candidate;
-    routed.call.argument = *part;
-    TRY(routed.call.body, body_of(request));
-    return routed;
-  }
-  if (other_method) return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", request.method, path));
-  return unknown;
+  TRY(const auto found, find_route(cluster_routes(), request.method, request.path));
+  Routed routed;
+  routed.route = found.route;
+  if (!found.names.empty()) routed.call.argument = found.names.front();
+  TRY(routed.call.body, body_of(request));
+  return routed;
 }
 
 struct Named {
@@ -110,17 +87,20 @@ Named named(Errc code) {
 
 AdminAnswer admin_error(const Error& error) {
   const Named name = named(error.code);
-  object detail;
-  detail["code"] = name.code;
-  detail["message"] = error.message;
-  object out = document("Error");
-  out["error"] = std::move(detail);
-  AdminAnswer answer = answer_with(std::move(out));
+  AdminAnswer answer = answer_with(doc::write(doc::Error{{std::string(name.code), error.message}}));
   answer.status = name.status;
   return answer;
 }
 
 task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
+  if (request.path == kOpenApiPath) {
+    if (request.method == "GET") co_return answer_with(describe_admin_api());
+    co_return admin_error(Error(Errc::invalid, fmt::format("method {} is not allowed for {}", request.method, request.path)));
+  }
+  if (traffic_ != nullptr && TrafficApi::serves(request.path)) {
+    auto done = co_await answer_at_this_node(*traffic_, ctx, std::move(request));
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
   if (usage_ != nullptr && UsageApi::tenant_of(request.path)) {
     auto done = co_await answer_at_this_node(*usage_, ctx, std::move(request));
     co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
@@ -143,7 +123,8 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
   }
   auto routed = route(request);
   if (!routed) co_return admin_error(routed.error());
-  if (routed->route->between_nodes) co_return admin_error(Error(Errc::not_found, fmt::format("there is no {}", request.path)));
+  const bool between_nodes = routed->route->operation.response == nullptr;
+  if (between_nodes) co_return admin_error(Error(Errc::not_found, fmt::format("there is no {}", request.path)));
   const NodeId node = control_.leader();
   if (node == control_.self()) co_return co_await answer_here(ctx, std::move(request));
   if (node == NodeId{}) {
@@ -156,6 +137,11 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
 }
 
 task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {
+  if (traffic_ != nullptr && request.path == TrafficApi::kOwnPath) {
+    const auto body = body_of(request);
+    auto rates = body ? traffic_->answer_node(*body) : body;
+    co_return rates ? answer_with(*std::move(rates)) : admin_error(rates.error());
+  }
   auto routed = route(request);
   if (!routed) co_return admin_error(routed.error());
   auto done = co_await routed->route->run(control_, ctx, std::move(routed->call));

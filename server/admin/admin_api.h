@@ -104,6 +104,7 @@ class AccountsApi;
 class DisksApi;
 class UsageApi;
 class KeysApi;
+class TrafficApi;
 class UpgradeApi;
 
 // Whoever answers operators. Thread-safe.
@@ -124,6 +125,7 @@ class AdminApi final : public AdminAnswers {
 
   // Before the first request. Without it there are no routes of disks.
   void serve_disks(DisksApi& disks) { disks_ = &disks; }
+  void serve_traffic(TrafficApi& traffic) { traffic_ = &traffic; }
 
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;
   // For a request that another node has sent here: it is not sent on, and may be one that only nodes ask each other.
@@ -137,6 +139,7 @@ class AdminApi final : public AdminAnswers {
   KeysApi* const keys_;
   UpgradeApi* const upgrade_;
   DisksApi* disks_ = nullptr;
+  TrafficApi* traffic_ = nullptr;
 };
 
 }  // namespace gabion::serve

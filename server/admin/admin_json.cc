@@ -4,82 +4,28 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 
 #include "common/text.h"
 #include "server/admin/cluster_health.h"
 #include "server/admin/data_health.h"
+#include "server/admin/json_texts.h"
 #include "server/admin/node_health.h"
 #include "server/admin/voters.h"
 
 namespace gabion::serve {
 namespace {
 
-using boost::json::array;
 using boost::json::object;
 
-struct NamedKind {
-  std::string_view name;
-  ChangeKind kind;
-};
-constexpr std::array kChanges = {
-    NamedKind{"drain-node", ChangeKind::drain_node},     NamedKind{"undrain-node", ChangeKind::undrain_node},
-    NamedKind{"remove-node", ChangeKind::remove_node},   NamedKind{"drain-drive", ChangeKind::drain_drive},
-    NamedKind{"undrain-drive", ChangeKind::undrain_drive}, NamedKind{"remove-drive", ChangeKind::remove_drive},
-    NamedKind{"add-drive", ChangeKind::add_drive},       NamedKind{"replace-drive", ChangeKind::replace_drive},
-    NamedKind{"rebalance", ChangeKind::rebalance},       NamedKind{"give-up-node", ChangeKind::give_up_node},
-    NamedKind{"set-class", ChangeKind::set_class},       NamedKind{"remove-class", ChangeKind::remove_class},
-};
-
 template <class Item>
-std::string_view state_of(const Item& item) {
-  if (item.out) return "out";
-  if (!item.up) return "down";
-  return item.draining ? "draining" : "up";
-}
-
-std::string_view to_string(JobState state) {
-  switch (state) {
-    case JobState::running: return "running";
-    case JobState::paused: return "paused";
-    case JobState::done: return "done";
-    case JobState::cancelled: return "cancelled";
-  }
-  return "";
-}
-
-std::string_view to_string(JobKind kind) {
-  switch (kind) {
-    case JobKind::rebalance: return "rebalance";
-    case JobKind::scrub: return "scrub";
-    case JobKind::reencode: return "reencode";
-    case JobKind::orphans: return "orphans";
-  }
-  return "";
-}
-
-std::string_view to_string(RaftRole role) {
-  switch (role) {
-    case RaftRole::voter: return "voter";
-    case RaftRole::standby: return "standby";
-    case RaftRole::spare: return "spare";
-  }
-  return "";
-}
-
-std::string_view to_string(Health health) {
-  switch (health) {
-    case Health::ok: return "ok";
-    case Health::warn: return "warn";
-    case Health::error: return "error";
-  }
-  return "";
+doc::Presence state_of(const Item& item) {
+  if (item.out) return doc::Presence::out;
+  if (!item.up) return doc::Presence::down;
+  return item.draining ? doc::Presence::draining : doc::Presence::up;
 }
 
 // What nobody has told yet is null, not 0.
-boost::json::value figure(bool known, std::uint64_t number) {
-  return known ? boost::json::value(number) : boost::json::value(nullptr);
-}
+doc::Nullable<std::uint64_t> figure(bool known, std::uint64_t number) { return {known ? std::optional(number) : std::nullopt}; }
 
 struct Space {
   std::uint64_t drives = 0, drives_up = 0, capacity = 0, used = 0, available = 0;
@@ -106,36 +52,36 @@ std::uint64_t usable(const ClusterView& view, std::uint64_t raw) {
   return width == 0 ? raw : raw / width * view.data_shards;
 }
 
-object space_json(const ClusterView& view, const Space& space) {
-  object out;
-  out["rawBytes"] = figure(space.known, space.capacity);
-  out["usedBytes"] = figure(space.known, space.used);
-  out["availableBytes"] = figure(space.known, space.available);
-  out["usableBytes"] = figure(space.known, usable(view, space.capacity));
-  out["usableAvailableBytes"] = figure(space.known, usable(view, space.available));
+doc::Space space_json(const ClusterView& view, const Space& space) {
+  doc::Space out;
+  out.raw_bytes = figure(space.known, space.capacity);
+  out.used_bytes = figure(space.known, space.used);
+  out.available_bytes = figure(space.known, space.available);
+  out.usable_bytes = figure(space.known, usable(view, space.capacity));
+  out.usable_available_bytes = figure(space.known, usable(view, space.available));
   return out;
 }
 
 // What an operator should know, and what does not change the health.
-array notices_json(const ClusterView& view) {
-  array out;
+std::vector<doc::Notice> notices_json(const ClusterView& view) {
+  std::vector<doc::Notice> out;
   for (const SharedDevice& shared : shared_devices(view)) {
-    object item;
-    item["code"] = "SHARED_DEVICE";
-    item["message"] = fmt::format("{} drives are on the same device ({}) and fail together: {}", shared.drives.size(),
+    doc::Notice item;
+    item.code = "SHARED_DEVICE";
+    item.message = fmt::format("{} drives are on the same device ({}) and fail together: {}", shared.drives.size(),
                                   shared.device, fmt::join(shared.drives, ", "));
-    item["drives"] = array(shared.drives.begin(), shared.drives.end());
+    item.drives = shared.drives;
     out.push_back(std::move(item));
   }
   return out;
 }
 
-object layout_json(const LayoutView& layout) {
-  object out;
-  out["drives"] = layout.drives;
-  out["capacityBytes"] = layout.capacity;
-  out["imbalance"] = layout.imbalance;
-  out["crowdedRows"] = layout.crowded_rows;
+doc::Layout layout_json(const LayoutView& layout) {
+  doc::Layout out;
+  out.drives = layout.drives;
+  out.capacity_bytes = layout.capacity;
+  out.imbalance = layout.imbalance;
+  out.crowded_rows = layout.crowded_rows;
   return out;
 }
 
@@ -158,19 +104,12 @@ bool names_drive(ChangeKind kind) {
 
 }  // namespace
 
-object document(std::string_view kind) {
-  object out;
-  out["apiVersion"] = kApiVersion;
-  out["kind"] = kind;
-  return out;
-}
-
 object cluster_json(const ClusterView& view) {
-  object out = document("ClusterStatus");
-  out["cluster"] = view.id.to_hex();
-  out["version"] = view.version;
-  out["clustered"] = view.clustered;
-  out["leader"] = view.leader == NodeId{} ? "" : gabion::to_string(view.leader);
+  doc::ClusterStatus out;
+  out.cluster = view.id.to_hex();
+  out.version = view.version;
+  out.clustered = view.clustered;
+  out.leader = view.leader == NodeId{} ? "" : gabion::to_string(view.leader);
   std::uint64_t nodes = 0, nodes_up = 0;
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;
@@ -178,225 +117,194 @@ object cluster_json(const ClusterView& view) {
     nodes_up += node.up ? 1 : 0;
   }
   const Space space = space_of(view, NodeId{});
-  out["nodes"] = nodes;
-  out["nodesUp"] = nodes_up;
-  out["drives"] = space.drives;
-  out["drivesUp"] = space.drives_up;
+  out.nodes = nodes;
+  out.nodes_up = nodes_up;
+  out.drives = space.drives;
+  out.drives_up = space.drives_up;
   const VoterCount voters = count_voters(view);
-  out["metadataMembers"] = voters.all;
-  out["metadataMembersUp"] = voters.up;
-  out["groups"] = view.groups.size();
-  out["groupsLed"] = std::count_if(view.groups.begin(), view.groups.end(), [](const auto& g) { return g.leader != NodeId{}; });
-  out["storageClass"] = fmt::format("{}+{}", view.data_shards, view.parity_shards);
-  out["ringEpoch"] = view.ring.epoch;
-  out["buckets"] = view.buckets;
-  out["objects"] = view.objects;
-  out["repairWaitingBlocks"] = view.repair.waiting_blocks;
-  out["capacity"] = space_json(view, space);
-  out["redundancy"] = redundancy_json(view);
+  out.metadata_members = voters.all;
+  out.metadata_members_up = voters.up;
+  out.groups = view.groups.size();
+  for (const RaftGroupView& group : view.groups) out.groups_led += group.leader != NodeId{} ? 1 : 0;
+  out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
+  out.ring_epoch = view.ring.epoch;
+  out.buckets = view.buckets;
+  out.objects = view.objects;
+  out.repair_waiting_blocks = view.repair.waiting_blocks;
+  out.capacity = space_json(view, space);
+  out.redundancy = redundancy_json(view);
   if (view.authority.expires != 0) {
-    object& authority = out["authority"].emplace_object();
-    authority["expires"] = iso_date(view.authority.expires);
-    authority["changing"] = view.authority.changing;
-    array& waits_for = authority["waitsFor"].emplace_array();
-    for (const NodeId node : view.authority.waits_for) waits_for.push_back(boost::json::string(gabion::to_string(node)));
+    doc::Authority& authority = out.authority.emplace();
+    authority.expires = doc::Time{view.authority.expires};
+    authority.changing = view.authority.changing;
+    for (const NodeId node : view.authority.waits_for) authority.waits_for.push_back(gabion::to_string(node));
   }
   const auto found = problems(view);
-  out["health"] = to_string(health(found));
-  array& list = out["problems"].emplace_array();
-  for (const Problem& problem : found) {
-    object item;
-    item["severity"] = to_string(problem.severity);
-    item["code"] = problem.code;
-    item["message"] = problem.message;
-    item["action"] = problem.action;
-    list.push_back(std::move(item));
-  }
-  out["notices"] = notices_json(view);
-  array& jobs = out["jobs"].emplace_array();
+  out.health = health(found);
+  for (const Problem& problem : found) out.problems.push_back({problem.severity, problem.code, problem.message, problem.action});
+  out.notices = notices_json(view);
   for (const JobView& job : view.jobs) {
-    if (job.state == JobState::running || job.state == JobState::paused) jobs.push_back(job_json(job));
+    if (job.state == JobState::running || job.state == JobState::paused) out.jobs.push_back(job_json(job));
   }
-  return out;
+  return doc::write(out);
 }
 
-object node_json(const ClusterView& view, const NodeView& node) {
-  object out;
-  out["name"] = gabion::to_string(node.id);
-  out["state"] = state_of(node);
-  out["leader"] = node.id == view.leader;
-  array& roles = out["roles"].emplace_array();
-  if (node.gateway) roles.emplace_back("gateway");
-  if (node.metadata) roles.emplace_back("metadata");
-  if (node.chunkserver) roles.emplace_back("chunkserver");
-  array& domain = out["domain"].emplace_array();
-  for (const std::string& level : node.domain) domain.emplace_back(level);
-  out["address"] = node.address;
-  out["s3Endpoint"] = node.s3_endpoint;
-  out["adminEndpoint"] = node.admin_endpoint;
-  out["downSeconds"] = node.up ? 0 : node.down_seconds;
+doc::Node node_json(const ClusterView& view, const NodeView& node) {
+  doc::Node out;
+  out.name = gabion::to_string(node.id);
+  out.state = state_of(node);
+  out.leader = node.id == view.leader;
+  if (node.gateway) out.roles.push_back(doc::NodeRole::gateway);
+  if (node.metadata) out.roles.push_back(doc::NodeRole::metadata);
+  if (node.chunkserver) out.roles.push_back(doc::NodeRole::chunkserver);
+  out.domain = node.domain;
+  out.address = node.address;
+  out.s3_endpoint = node.s3_endpoint;
+  out.admin_endpoint = node.admin_endpoint;
+  out.down_seconds = node.up ? 0 : node.down_seconds;
   const Space space = space_of(view, node.id);
-  out["drives"] = space.drives;
-  out["drivesUp"] = space.drives_up;
-  out["capacityBytes"] = figure(space.known, space.capacity);
-  out["usedBytes"] = figure(space.known, space.used);
+  out.drives = space.drives;
+  out.drives_up = space.drives_up;
+  out.capacity_bytes = figure(space.known, space.capacity);
+  out.used_bytes = figure(space.known, space.used);
   return out;
 }
 
-object drive_json(const ClusterView& view, const DriveView& drive) {
-  object out;
-  out["name"] = drive.name;
-  out["id"] = drive.id.to_hex();
-  out["state"] = state_of(drive);
-  out["node"] = gabion::to_string(drive.node);
-  out["path"] = drive.path;
-  out["capacityBytes"] = figure(drive.known(), drive.capacity);
-  out["usedBytes"] = figure(drive.known(), drive.used);
-  out["availableBytes"] = figure(drive.known(), drive.available);
-  out["shards"] = figure(drive.known(), drive.shards);
+doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
+  doc::Drive out;
+  out.name = drive.name;
+  out.id = drive.id.to_hex();
+  out.state = state_of(drive);
+  out.node = gabion::to_string(drive.node);
+  out.path = drive.path;
+  out.capacity_bytes = figure(drive.known(), drive.capacity);
+  out.used_bytes = figure(drive.known(), drive.used);
+  out.available_bytes = figure(drive.known(), drive.available);
+  out.shards = figure(drive.known(), drive.shards);
   if (drive.garbage_since != 0) {  // the oldest that was removed and is not erased yet
-    out["oldestRemoved"] = iso_date(drive.garbage_since);
-    out["erasedBy"] = iso_date(drive.erase_by);
+    out.oldest_removed = doc::Time{drive.garbage_since};
+    out.erased_by = doc::Time{drive.erase_by};
   }
-  out["weight"] = drive.weight;
-  out["places"] = drive.places;
-  out["full"] = drive.full;
-  out["device"] = drive.device;
-  out["sharedDevice"] = shares_device(view, drive);
+  out.weight = drive.weight;
+  out.places = drive.places;
+  out.full = drive.full;
+  out.device = drive.device;
+  out.shared_device = shares_device(view, drive);
   return out;
 }
 
 object ring_json(const ClusterView& view) {
-  object out = document("Ring");
-  out["epoch"] = view.ring.epoch;
-  out["partitions"] = view.ring.partitions;
-  out["width"] = view.ring.width;
-  out["imbalance"] = view.ring.imbalance;
-  out["crowdedRows"] = view.ring.crowded_rows;
-  array& previous = out["previousEpochs"].emplace_array();
-  for (const std::uint64_t epoch : view.ring.previous_epochs) previous.emplace_back(epoch);
-  array& drives = out["drives"].emplace_array();
+  doc::Ring out;
+  out.epoch = view.ring.epoch;
+  out.partitions = view.ring.partitions;
+  out.width = view.ring.width;
+  out.imbalance = view.ring.imbalance;
+  out.crowded_rows = view.ring.crowded_rows;
+  out.previous_epochs = view.ring.previous_epochs;
   for (const DriveView& drive : view.drives) {
-    if (!drive.out || drive.places != 0) drives.push_back(drive_json(view, drive));
+    if (!drive.out || drive.places != 0) out.drives.push_back(drive_json(view, drive));
   }
-  return out;
+  return doc::write(out);
 }
 
 object capacity_json(const ClusterView& view) {
-  object out = document("Capacity");
-  out["storageClass"] = fmt::format("{}+{}", view.data_shards, view.parity_shards);
-  out["total"] = space_json(view, space_of(view, NodeId{}));
-  array& deduplicated = out["deduplicated"].emplace_array();
+  doc::Capacity out;
+  out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
+  out.total = space_json(view, space_of(view, NodeId{}));
   for (const DeduplicatedView& of : view.deduplicated) {
-    deduplicated.push_back({{"tenant", of.tenant}, {"storedBytes", of.stored}, {"savedBytes", of.saved}});
+    out.deduplicated.push_back({of.tenant, of.stored, of.saved});
   }
-  array& nodes = out["nodes"].emplace_array();
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;
     const Space space = space_of(view, node.id);
-    object item = space_json(view, space);
-    item["name"] = gabion::to_string(node.id);
-    item["drives"] = space.drives;
-    nodes.push_back(std::move(item));
+    out.nodes.push_back({space_json(view, space), gabion::to_string(node.id), space.drives});
   }
-  return out;
+  return doc::write(out);
 }
 
 object classes_json(const std::vector<ClassView>& classes) {
-  object out = document("StorageClassList");
-  array& items = out["items"].emplace_array();
+  doc::StorageClassList out;
   for (const ClassView& known : classes) {
-    object item;
-    item["name"] = known.name;
-    item["code"] = fmt::format("{}+{}", known.data_shards, known.parity_shards);
-    item["objects"] = known.objects;
-    item["bytes"] = known.bytes;
-    item["availableBytes"] = known.available;
-    items.push_back(std::move(item));
+    doc::StorageClass& item = out.items.emplace_back();
+    item.name = known.name;
+    item.code = fmt::format("{}+{}", known.data_shards, known.parity_shards);
+    item.objects = known.objects;
+    item.bytes = known.bytes;
+    item.available_bytes = known.available;
   }
-  return out;
+  return doc::write(out);
 }
 
 object repair_json(const ClusterView& view) {
-  object out = document("RepairStatus");
-  out["waitingBlocks"] = view.repair.waiting_blocks;
-  out["paused"] = view.repair.paused;
-  out["bytesPerSecond"] = view.repair.bytes_per_second;
-  array& jobs = out["jobs"].emplace_array();
+  doc::RepairStatus out;
+  out.waiting_blocks = view.repair.waiting_blocks;
+  out.paused = view.repair.paused;
+  out.bytes_per_second = view.repair.bytes_per_second;
   for (const JobView& job : view.jobs) {
     const bool open = job.state == JobState::running || job.state == JobState::paused;
-    if (job.kind == JobKind::rebalance && open) jobs.push_back(job_json(job));
+    if (job.kind == JobKind::rebalance && open) out.jobs.push_back(job_json(job));
   }
-  return out;
+  return doc::write(out);
 }
 
-object job_json(const JobView& job) {
-  object out;
-  out["name"] = fmt::format("J-{}", job.id);
-  out["type"] = to_string(job.kind);
-  out["state"] = to_string(job.state);
-  out["reason"] = job.reason;
-  if (job.next != 0) out["next"] = fmt::format("J-{}", job.next);
-  out["started"] = iso_date(job.started);
-  if (job.finished != 0) out["finished"] = iso_date(job.finished);
-  out["blocksDone"] = job.blocks_done;
-  out["blocksTotal"] = job.blocks_total;
-  out["bytesMoved"] = job.bytes_moved;
-  out["failedBlocks"] = job.failed_blocks;
-  if (job.kind == JobKind::scrub) out["deep"] = job.deep;
-  if (job.findings) out["findings"] = findings_json(*job.findings);
-  out["bytesPerSecond"] = job.bytes_per_second;
+doc::Job job_json(const JobView& job) {
+  doc::Job out;
+  out.name = fmt::format("J-{}", job.id);
+  out.type = job.kind;
+  out.state = job.state;
+  out.reason = job.reason;
+  if (job.next != 0) out.next = fmt::format("J-{}", job.next);
+  out.started = doc::Time{job.started};
+  if (job.finished != 0) out.finished = doc::Time{job.finished};
+  out.blocks_done = job.blocks_done;
+  out.blocks_total = job.blocks_total;
+  out.bytes_moved = job.bytes_moved;
+  out.failed_blocks = job.failed_blocks;
+  if (job.kind == JobKind::scrub) out.deep = job.deep;
+  if (job.findings) out.findings = findings_json(*job.findings);
+  out.bytes_per_second = job.bytes_per_second;
   const bool done = job.state == JobState::done;
-  out["fraction"] = done ? 1.0 : job.fraction;
-  if (job.seconds_left && !done) out["secondsLeft"] = *job.seconds_left;
-  array& workers = out["workers"].emplace_array();
-  for (const WorkerView& worker : job.workers) {
-    object item;
-    item["node"] = gabion::to_string(worker.node);
-    item["finished"] = worker.finished;
-    workers.push_back(std::move(item));
-  }
+  out.fraction = done ? 1.0 : job.fraction;
+  if (job.seconds_left && !done) out.seconds_left = *job.seconds_left;
+  for (const WorkerView& worker : job.workers) out.workers.push_back({gabion::to_string(worker.node), worker.finished});
   return out;
 }
 
-object raft_json(const RaftGroupView& group) {
-  object out;
-  out["group"] = group.group;
-  out["leader"] = group.leader == NodeId{} ? "" : gabion::to_string(group.leader);
-  out["term"] = group.term;
-  out["lastIndex"] = group.last_index;
-  out["committed"] = group.committed;
-  out["applied"] = group.applied;
-  array& members = out["members"].emplace_array();
+doc::RaftGroup raft_json(const RaftGroupView& group) {
+  doc::RaftGroup out;
+  out.group = group.group;
+  out.leader = group.leader == NodeId{} ? "" : gabion::to_string(group.leader);
+  out.term = group.term;
+  out.last_index = group.last_index;
+  out.committed = group.committed;
+  out.applied = group.applied;
   for (const RaftMemberView& member : group.members) {
-    object item;
-    item["node"] = gabion::to_string(member.node);
-    item["role"] = to_string(member.role);
-    item["leader"] = member.node == group.leader;
+    doc::RaftMember& item = out.members.emplace_back();
+    item.node = gabion::to_string(member.node);
+    item.role = member.role;
+    item.leader = member.node == group.leader;
     if (member.matched) {
-      item["matched"] = *member.matched;
-      item["behind"] = group.last_index - std::min(group.last_index, *member.matched);
+      item.matched = *member.matched;
+      item.behind = group.last_index - std::min(group.last_index, *member.matched);
     }
-    members.push_back(std::move(item));
   }
   return out;
 }
 
 object plan_json(const Plan& plan) {
-  object out = document("Plan");
-  out["id"] = plan.id;
-  out["summary"] = plan.summary;
-  out["changesNothing"] = plan.changes_nothing;
-  out["before"] = layout_json(plan.before);
-  out["after"] = layout_json(plan.after);
-  out["placesTotal"] = plan.places_total;
-  out["placesMoved"] = plan.places_moved;
-  out["placesMinimum"] = plan.places_minimum;
-  out["bytesToMove"] = plan.bytes_to_move;
-  out["seconds"] = plan.seconds;
-  array& warnings = out["warnings"].emplace_array();
-  for (const std::string& warning : plan.warnings) warnings.emplace_back(warning);
-  return out;
+  doc::Plan out;
+  out.id = plan.id;
+  out.summary = plan.summary;
+  out.changes_nothing = plan.changes_nothing;
+  out.before = layout_json(plan.before);
+  out.after = layout_json(plan.after);
+  out.places_total = plan.places_total;
+  out.places_moved = plan.places_moved;
+  out.places_minimum = plan.places_minimum;
+  out.bytes_to_move = plan.bytes_to_move;
+  out.seconds = plan.seconds;
+  out.warnings = plan.warnings;
+  return doc::write(out);
 }
 
 Result<NodeId> node_of(std::string_view name) {
@@ -415,18 +323,15 @@ Result<std::uint64_t> job_of(std::string_view name) {
 
 Result<Change> change_of(const object& request) {
   TRY(const std::string kind, text_of(request, "kind"));
-  const auto known = std::find_if(kChanges.begin(), kChanges.end(), [&](const NamedKind& k) { return k.name == kind; });
-  if (known == kChanges.end()) return Error(Errc::invalid, fmt::format("unknown change type '{}'", kind));
+  const auto known = doc::enumerator_named<ChangeKind>(kind);
+  if (!known) return Error(Errc::invalid, fmt::format("unknown change type '{}'", kind));
   Change change;
-  change.kind = known->kind;
+  change.kind = *known;
   if (names_node(change.kind)) {
     TRY(const std::string node, text_of(request, "node"));
     TRY(change.node, node_of(node));
   }
-  if (const auto* allow = request.if_contains("allowFewerVoters")) {
-    if (!allow->is_bool()) return Error(Errc::invalid, "\"allowFewerVoters\" must be true or false");
-    change.allow_fewer_voters = allow->get_bool();
-  }
+  TRY(change.allow_fewer_voters, flag_in(request, "allowFewerVoters"));
   if (names_drive(change.kind)) {
     TRY(change.drive, text_of(request, "drive"));
   }

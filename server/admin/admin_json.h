@@ -6,24 +6,20 @@
 #include <string_view>
 
 #include "common/result.h"
-#include "server/admin/cluster_view.h"
+#include "server/admin/cluster_documents.h"
+#include "server/admin/group_documents.h"
 
 namespace gabion::serve {
 
-inline constexpr std::string_view kApiVersion = "gabion.admin/v1";
-
-// {"apiVersion":..., "kind":kind}, to be filled.
-boost::json::object document(std::string_view kind);
-
 boost::json::object cluster_json(const ClusterView& view);
-boost::json::object node_json(const ClusterView& view, const NodeView& node);
-boost::json::object drive_json(const ClusterView& view, const DriveView& drive);
+doc::Node node_json(const ClusterView& view, const NodeView& node);
+doc::Drive drive_json(const ClusterView& view, const DriveView& drive);
 boost::json::object ring_json(const ClusterView& view);
 boost::json::object capacity_json(const ClusterView& view);
 boost::json::object classes_json(const std::vector<ClassView>& classes);
 boost::json::object repair_json(const ClusterView& view);
-boost::json::object job_json(const JobView& job);
-boost::json::object raft_json(const RaftGroupView& group);
+doc::Job job_json(const JobView& job);
+doc::RaftGroup raft_json(const RaftGroupView& group);
 boost::json::object plan_json(const Plan& plan);
 
 // invalid, naming what is wrong.

@@ -28,12 +28,15 @@ ClusterControlOptions Administration::with_ask(ClusterControlOptions options, As
 Administration::Administration(Options options)
     : control_(with_ask(options.control, ask_through(options.peers, options.control.clock))),
       accounts_(*options.accounts, *options.directory, options.limiter),
-      usage_(*options.control.metadata, std::move(options.books), *options.control.clock),
+      usage_(*options.control.metadata, std::move(options.books), std::move(options.prices), *options.control.clock),
       keys_(options.keys),
       upgrade_(*options.control.metadata, control_, ask_through(options.peers, options.control.clock), *options.control.clock),
+      traffic_(*options.control.metadata, control_, ask_through(options.peers, options.control.clock), *options.control.clock),
       disk_parts_{options.control.metadata, options.accounts, options.directory},
       api_(control_, ask_through(options.peers, options.control.clock), &accounts_, &usage_, &keys_, &upgrade_),
-      front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {}
+      front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {
+  api_.serve_traffic(traffic_);
+}
 
 void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
   disk_parts_.layer = &layer;

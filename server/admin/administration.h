@@ -10,6 +10,7 @@
 #include "server/admin/cluster_control.h"
 #include "server/admin/disks_api.h"
 #include "server/admin/keys_api.h"
+#include "server/admin/traffic_api.h"
 #include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
 
@@ -27,12 +28,15 @@ class Administration final : public rpc::Handler {
     std::string region;
     gateway::audit::Trail* audit = nullptr;  // nullptr: there is none
     UsageApi::FindBooks books;
+    std::optional<gateway::billing::Prices> prices;
   };
   explicit Administration(Options options);
 
   // Adds the routes of disks, before the first request. Both must outlive the requests.
   void serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links);
 
+  TrafficApi& traffic() { return traffic_; }
+  AdminAnswers& api() { return api_; }
   gateway::http::Handler& http() { return front_; }
   // Method::admin.
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
@@ -46,6 +50,7 @@ class Administration final : public rpc::Handler {
   UsageApi usage_;
   KeysApi keys_;
   UpgradeApi upgrade_;
+  TrafficApi traffic_;
   DisksApi::Parts disk_parts_;
   std::optional<DisksApi> disks_;
   AdminApi api_;

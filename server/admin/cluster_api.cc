@@ -9,7 +9,9 @@
 #include "common/bytes.h"
 #include "common/text.h"
 #include "server/admin/admin_json.h"
+#include "server/admin/audit_documents.h"
 #include "server/admin/cluster_health.h"
+#include "server/admin/key_documents.h"
 #include "server/admin/ok_to_stop.h"
 #include "server/admin/range_json.h"
 #include "server/admin/upgrade_api.h"
@@ -56,11 +58,11 @@ task<Result<object>> grant_join(ClusterControl& control, Context ctx, Call call)
   CO_TRY(const std::uint64_t seconds, number_in(call.body, "validSeconds", kJoinSecondsDefault, kJoinSecondsMax));
   if (seconds == 0) co_return Error(Errc::invalid, "\"validSeconds\" must not be 0");
   CO_TRY(const JoinGrant grant, co_await control.grant_join(ctx, std::chrono::seconds(seconds)));
-  object out = document("JoinGrant");
-  out["join"] = grant.address;
-  out["token"] = grant.token;
-  out["expires"] = iso_date(grant.expires);
-  co_return out;
+  doc::JoinGrant out;
+  out.join = grant.address;
+  out.token = grant.token;
+  out.expires = doc::Time{grant.expires};
+  co_return doc::write(out);
 }
 
 task<Result<object>> replace_authority(ClusterControl& control, Context ctx, Call call) {
@@ -88,10 +90,9 @@ task<Result<object>> tell_master_key(ClusterControl& control, Context ctx, Call 
 
 task<Result<object>> nodes(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
-  object out = document("NodeList");
-  auto& items = out["items"].emplace_array();
-  for (const NodeView& node : view.nodes) items.push_back(node_json(view, node));
-  co_return out;
+  doc::NodeList out;
+  for (const NodeView& node : view.nodes) out.items.push_back(node_json(view, node));
+  co_return doc::write(out);
 }
 
 Result<std::vector<NodeId>> nodes_in(const object& body, const ClusterView& view) {
@@ -114,21 +115,18 @@ task<Result<object>> ok_to_stop(ClusterControl& control, Context ctx, Call call)
   CO_TRY(const ClusterView view, co_await control.confirmed_view(ctx));
   CO_TRY(const std::vector<NodeId> stopping, nodes_in(call.body, view));
   const std::vector<StopObstacle> obstacles = stop_obstacles(view, stopping);
-  object out = document("StopCheck");
-  out["ok"] = obstacles.empty();
-  auto& names = out["nodes"].emplace_array();
-  for (const NodeId node : stopping) names.emplace_back(to_string(node));
-  auto& reasons = out["reasons"].emplace_array();
-  for (const StopObstacle& found : obstacles) reasons.push_back(object{{"code", found.code}, {"message", found.message}});
-  co_return out;
+  doc::StopCheck out;
+  out.ok = obstacles.empty();
+  for (const NodeId node : stopping) out.nodes.push_back(to_string(node));
+  for (const StopObstacle& found : obstacles) out.reasons.push_back({found.code, found.message});
+  co_return doc::write(out);
 }
 
 task<Result<object>> drives(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
-  object out = document("DriveList");
-  auto& items = out["items"].emplace_array();
-  for (const DriveView& drive : view.drives) items.push_back(drive_json(view, drive));
-  co_return out;
+  doc::DriveList out;
+  for (const DriveView& drive : view.drives) out.items.push_back(drive_json(view, drive));
+  co_return doc::write(out);
 }
 
 task<Result<object>> tell_ring(ClusterControl& control, Context ctx, Call) {
@@ -169,18 +167,11 @@ task<Result<object>> set_repair(ClusterControl& control, Context ctx, Call call)
   co_return co_await repair(control, ctx, std::move(call));
 }
 
-object job_document(const JobView& job) {
-  object out = document("Job");
-  for (auto& member : job_json(job)) out[member.key()] = std::move(member.value());
-  return out;
-}
-
 task<Result<object>> jobs(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
-  object out = document("JobList");
-  auto& items = out["items"].emplace_array();
-  for (const JobView& job : view.jobs) items.push_back(job_json(job));
-  co_return out;
+  doc::JobList out;
+  for (const JobView& job : view.jobs) out.items.push_back(job_json(job));
+  co_return doc::write(out);
 }
 
 task<Result<object>> job(ClusterControl& control, Context ctx, Call call) {
@@ -188,7 +179,7 @@ task<Result<object>> job(ClusterControl& control, Context ctx, Call call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   const auto found = std::find_if(view.jobs.begin(), view.jobs.end(), [&](const JobView& j) { return j.id == id; });
   if (found == view.jobs.end()) co_return Error(Errc::not_found, fmt::format("there is no job J-{}", id));
-  co_return job_document(*found);
+  co_return doc::write(job_json(*found));
 }
 
 task<Result<object>> act_on_job(ClusterControl& control, Context ctx, Call call, JobAction action) {
@@ -206,12 +197,13 @@ task<Result<object>> cancel_job(ClusterControl& control, Context ctx, Call call)
   return act_on_job(control, ctx, std::move(call), JobAction::cancel);
 }
 
-task<Result<object>> last_job(ClusterControl& control, Context ctx, JobKind kind, const char* what) {
+template <class Status>
+task<Result<object>> last_job(ClusterControl& control, Context ctx, JobKind kind) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
-  object out = document(what);
+  Status out;
   const auto last = std::find_if(view.jobs.rbegin(), view.jobs.rend(), [&](const JobView& j) { return j.kind == kind; });
-  if (last != view.jobs.rend()) out["job"] = job_json(*last);
-  co_return out;
+  if (last != view.jobs.rend()) out.job = job_json(*last);
+  co_return doc::write(out);
 }
 task<Result<object>> start_job(ClusterControl& control, Context ctx, Call call, JobKind kind) {
   CO_TRY(const std::uint64_t id, co_await control.start_job(ctx, kind));
@@ -220,7 +212,7 @@ task<Result<object>> start_job(ClusterControl& control, Context ctx, Call call, 
 }
 
 task<Result<object>> scrub(ClusterControl& control, Context ctx, Call) {
-  return last_job(control, ctx, JobKind::scrub, "ScrubStatus");
+  return last_job<doc::ScrubStatus>(control, ctx, JobKind::scrub);
 }
 task<Result<object>> start_scrub(ClusterControl& control, Context ctx, Call call) {
   return start_job(control, ctx, std::move(call), JobKind::scrub);
@@ -235,7 +227,7 @@ task<Result<object>> lost_objects(ClusterControl& control, Context ctx, Call cal
   return control.lost_objects(ctx, std::move(call.argument));
 }
 task<Result<object>> orphans(ClusterControl& control, Context ctx, Call) {
-  return last_job(control, ctx, JobKind::orphans, "OrphansStatus");
+  return last_job<doc::OrphansStatus>(control, ctx, JobKind::orphans);
 }
 task<Result<object>> start_orphans(ClusterControl& control, Context ctx, Call call) {
   return start_job(control, ctx, std::move(call), JobKind::orphans);
@@ -258,18 +250,17 @@ task<Result<object>> apply(ClusterControl& control, Context ctx, Call call) {
   const auto* id = call.body.if_contains("planId");
   if (id == nullptr || !id->is_string()) co_return Error(Errc::invalid, "\"planId\" must be the id of a plan of this change");
   CO_TRY(const Applied applied, co_await control.apply(ctx, std::move(change), std::string(id->get_string())));
-  object out = document("Applied");
-  out["version"] = applied.version;
-  if (applied.job) out["job"] = fmt::format("J-{}", *applied.job);
-  co_return out;
+  doc::Applied out;
+  out.version = applied.version;
+  if (applied.job) out.job = fmt::format("J-{}", *applied.job);
+  co_return doc::write(out);
 }
 
 task<Result<object>> tell_raft(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const auto groups, co_await control.raft(ctx));
-  object out = document("RaftStatus");
-  auto& items = out["items"].emplace_array();
-  for (const RaftGroupView& group : groups) items.push_back(raft_json(group));
-  co_return out;
+  doc::RaftStatus out;
+  for (const RaftGroupView& group : groups) out.items.push_back(raft_json(group));
+  co_return doc::write(out);
 }
 
 struct Handover {
@@ -286,10 +277,10 @@ Result<Handover> handover_in(const object& body) {
 }
 
 object transferred(const Handover& done) {
-  object out = document("Transferred");
-  out["group"] = done.group;
-  out["leader"] = to_string(done.to);
-  return out;
+  doc::Transferred out;
+  out.group = done.group;
+  out.leader = to_string(done.to);
+  return doc::write(out);
 }
 
 task<Result<object>> transfer(ClusterControl& control, Context ctx, Call call) {
@@ -360,7 +351,7 @@ task<Result<object>> lifecycle(ClusterControl& control, Context ctx, Call) { ret
 
 task<Result<object>> tell_audit(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
-  object out = document("AuditLogList");
+  object out = doc::write(doc::AuditLogList());  // the items are passed on as each node has written them
   auto& items = out["items"].emplace_array();
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;
@@ -369,10 +360,10 @@ task<Result<object>> tell_audit(ClusterControl& control, Context ctx, Call) {
       items.push_back(std::move(*told));
       continue;
     }
-    object unknown;
-    unknown["node"] = to_string(node.id);
-    unknown["state"] = "unknown";
-    items.push_back(std::move(unknown));
+    doc::AuditLog unknown;
+    unknown.node = to_string(node.id);
+    unknown.state = doc::AuditState::unknown;
+    items.push_back(doc::to_json(unknown));
   }
   co_return out;
 }
@@ -392,29 +383,61 @@ task<Result<object>> own_audit(ClusterControl& control, Context ctx, Call call) 
 // --- Which request is which operation ---
 
 constexpr std::array kRoutes = {
-    Route{"GET", "cluster", tell_cluster},    Route{"POST", "cluster/init", init},
-    Route{"POST", "cluster/tokens", grant_join}, Route{"GET", "nodes", nodes},
-    Route{"POST", "nodes/ok-to-stop", ok_to_stop},
-    Route{"GET", "drives", drives},           Route{"GET", "ring", tell_ring},
-    Route{"GET", "capacity", capacity},       Route{"GET", "repair", repair},
-    Route{"GET", "jobs", jobs},               Route{"GET", "jobs/*", job},
-    Route{"POST", "jobs/*/pause", pause_job}, Route{"POST", "jobs/*/resume", resume_job},
-    Route{"POST", "jobs/*/cancel", cancel_job}, Route{"GET", "scrub", scrub},
-    Route{"POST", "scrub", start_scrub},      Route{"POST", "plans", plan},
-    Route{"POST", "scrub/deep", start_deep_scrub},
-    Route{"GET", "repair/lost", lost_objects}, Route{"GET", "repair/lost/*", lost_objects},
-    Route{"GET", "orphans", orphans},         Route{"POST", "orphans", start_orphans},
-    Route{"POST", "changes", apply},          Route{"GET", "raft", tell_raft},
-    Route{"POST", "raft/transfer", transfer}, Route{"POST", "self/transfer", hand_over, true},
-    Route{"GET", "ranges", ranges},           Route{"POST", "ranges/plans", plan_split},
-    Route{"POST", "ranges/splits", begin_split}, Route{"GET", "ranges/splits/*", tell_split},
-    Route{"POST", "self/drives", local_drive, true}, Route{"GET", "self", self, true},
-    Route{"POST", "self/audit", own_audit, true}, Route{"POST", "repair", set_repair},
-    Route{"GET", "audit", tell_audit},        Route{"POST", "audit/records", audit_records},
-    Route{"POST", "cluster/authority", replace_authority}, Route{"GET", "lifecycle", lifecycle},
-    Route{"GET", "cluster/master-key", master_key}, Route{"POST", "cluster/master-key", replace_master_key},
-    Route{"POST", "cluster/vault-key/rotate", rotate_vault_key}, Route{"POST", "cluster/vault-key/trim", trim_vault_key},
-    Route{"POST", "self/master-key", tell_master_key, true}, Route{"GET", "classes", classes},
+    Route{http_get<doc::ClusterStatus>("cluster", "GetCluster", "Health and summary."), tell_cluster},
+    Route{http_post<doc::ClusterStatus, doc::InitRequest>("cluster/init", "InitCluster",
+          "Open the cluster port of a single node."), init},
+    Route{http_post<doc::JoinGrant, doc::JoinRequest>("cluster/tokens", "CreateJoinToken",
+          "Create a token with which one node can join."), grant_join},
+    Route{http_post<doc::ClusterStatus>("cluster/authority", "RotateAuthority",
+          "Start a rotation of the cluster's CA."), replace_authority},
+    Route{http_get<doc::MasterKey>("cluster/master-key", "GetMasterKey", "The state of the master key."), master_key},
+    Route{http_post<doc::MasterKey, doc::MasterKeyRequest>("cluster/master-key", "RotateMasterKey",
+          "Start a rotation of the master key."), replace_master_key},
+    Route{http_post<doc::MasterKey>("cluster/vault-key/rotate", "RotateVaultKey",
+          "Rotate the Vault transit key."), rotate_vault_key},
+    Route{http_post<doc::MasterKey>("cluster/vault-key/trim", "TrimVaultKey",
+          "Delete old versions of the Vault transit key."), trim_vault_key},
+    Route{http_get<doc::NodeList>("nodes", "ListNodes", "All nodes."), nodes},
+    Route{http_post<doc::StopCheck, doc::StopQuery>("nodes/ok-to-stop", "CheckStop",
+          "Whether these nodes can be down together."), ok_to_stop},
+    Route{http_get<doc::DriveList>("drives", "ListDrives", "All drives."), drives},
+    Route{http_get<doc::Ring>("ring", "GetRing", "The placement ring."), tell_ring},
+    Route{http_get<doc::Capacity>("capacity", "GetCapacity", "Raw and usable space by node."), capacity},
+    Route{http_get<doc::StorageClassList>("classes", "ListClasses", "The storage classes and what they hold."), classes},
+    Route{http_post<doc::Plan, doc::PlanRequest>("plans", "PlanChange", "Show what a change of the layout would do."), plan},
+    Route{http_post<doc::Applied, doc::ApplyRequest>("changes", "ApplyChange", "Apply a change as it was planned."), apply},
+    Route{http_get<doc::JobList>("jobs", "ListJobs", "Running and recent jobs, oldest first."), jobs},
+    Route{http_get<doc::Job>("jobs/{job}", "GetJob", "One job."), job},
+    Route{http_post<doc::Job>("jobs/{job}/pause", "PauseJob", "Pause a job."), pause_job},
+    Route{http_post<doc::Job>("jobs/{job}/resume", "ResumeJob", "Resume a job."), resume_job},
+    Route{http_post<doc::Job>("jobs/{job}/cancel", "CancelJob", "Cancel a job."), cancel_job},
+    Route{http_get<doc::RepairStatus>("repair", "GetRepair", "The repair backlog and its limits."), repair},
+    Route{http_post<doc::RepairStatus, doc::RepairChange>("repair", "SetRepair",
+          "Pause, resume or throttle background work."), set_repair},
+    Route{http_get<doc::LostObjectList>("repair/lost", "ListLostObjects", "The first page of unreadable objects."), lost_objects},
+    Route{http_get<doc::LostObjectList>("repair/lost/{next}", "ListMoreLostObjects", "A further page."), lost_objects},
+    Route{http_get<doc::ScrubStatus>("scrub", "GetScrub", "The latest scrub."), scrub},
+    Route{http_post<doc::Job>("scrub", "StartScrub", "Verify every shard."), start_scrub},
+    Route{http_post<doc::Job>("scrub/deep", "StartDeepScrub", "Verify every shard and every object."), start_deep_scrub},
+    Route{http_get<doc::OrphansStatus>("orphans", "GetOrphans", "The latest removal of orphans."), orphans},
+    Route{http_post<doc::Job>("orphans", "RemoveOrphans", "Remove shards that failed uploads have left."), start_orphans},
+    Route{http_get<doc::LifecycleStatus>("lifecycle", "GetLifecycle", "The progress of lifecycle rules by bucket."), lifecycle},
+    Route{http_get<doc::RaftStatus>("raft", "GetRaft", "The metadata groups and their replicas."), tell_raft},
+    Route{http_post<doc::Transferred, doc::TransferRequest>("raft/transfer", "TransferLeader",
+          "Make another node the leader of a group."), transfer},
+    Route{http_get<doc::RangeList>("ranges", "ListRanges", "The key ranges and their groups."), ranges},
+    Route{http_post<doc::SplitPlan, doc::SplitPlanRequest>("ranges/plans", "PlanSplit",
+          "Show what splitting a range would do."), plan_split},
+    Route{http_post<doc::Split, doc::SplitRequest>("ranges/splits", "StartSplit", "Split a range as planned."), begin_split},
+    Route{http_get<doc::Split>("ranges/splits/{group}", "GetSplit", "The split that creates this group."), tell_split},
+    Route{http_get<doc::AuditLogList>("audit", "ListAuditLogs", "The state of each node's audit log."), tell_audit},
+    Route{http_post<doc::AuditRecords, doc::AuditQuery>("audit/records", "ReadAuditLog",
+          "One page of a node's audit log, oldest first."), audit_records},
+    Route{{"GET", "self"}, self},
+    Route{{"POST", "self/transfer"}, hand_over},
+    Route{{"POST", "self/drives"}, local_drive},
+    Route{{"POST", "self/audit"}, own_audit},
+    Route{{"POST", "self/master-key"}, tell_master_key},
 };
 
 }  // namespace

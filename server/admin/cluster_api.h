@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "server/admin/admin_api.h"
+#include "server/admin/operation.h"
 
 namespace gabion::serve {
 
@@ -17,10 +18,8 @@ struct ClusterCall {
 };
 
 struct ClusterRoute {
-  std::string_view method;
-  std::string_view path;  // after the prefix; '*' stands for one part
+  AdminOperation operation;  // one without a response type is for other nodes alone
   task<Result<boost::json::object>> (*run)(ClusterControl&, Context, ClusterCall);
-  bool between_nodes = false;
 };
 
 std::span<const ClusterRoute> cluster_routes();

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "common/text.h"
 #include "server/admin/redundancy.h"
@@ -75,9 +74,10 @@ void metadata_copy_problems(const ClusterView& view, const Redundancy& redundanc
                  "add or replace a drive if none was added since the last start, then restart the node"});
 }
 
-void set_tolerance(boost::json::object& out, ring::Tolerance tolerance) {
-  out["survivesNodes"] = std::max(0, tolerance.nodes);
-  out["survivesDrives"] = std::max(0, tolerance.drives);
+template <class Document>
+void set_tolerance(Document& out, ring::Tolerance tolerance) {
+  out.survives_nodes = std::max(0, tolerance.nodes);
+  out.survives_drives = std::max(0, tolerance.drives);
 }
 
 }  // namespace
@@ -90,44 +90,42 @@ void data_problems(const ClusterView& view, std::vector<Problem>& out) {
   metadata_copy_problems(view, redundancy, out);
 }
 
-boost::json::object redundancy_json(const ClusterView& view) {
+doc::Redundancy redundancy_json(const ClusterView& view) {
   const Redundancy redundancy = redundancy_of(view);
-  boost::json::object out;
-  out["summary"] = redundancy_text(view, redundancy);
-  out["known"] = redundancy.unknown.empty();
+  doc::Redundancy out;
+  out.summary = redundancy_text(view, redundancy);
+  out.known = redundancy.unknown.empty();
+  out.readable = nothing_unreadable(redundancy);
   set_tolerance(out, redundancy.unknown.empty() ? redundancy.overall() : ring::Tolerance());
-  out["lostObjects"] = view.stored.damaged_objects + view.stored.unavailable_objects;
+  out.lost_objects = view.stored.damaged_objects + view.stored.unavailable_objects;
   std::uint64_t underprotected = 0;
-  boost::json::array stored;
   for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
     const CodingView& coding = view.stored.codings[i];
-    boost::json::object item;
-    item["class"] = coding.storage_class;
-    item["code"] = coding_text(coding);
-    item["bytes"] = coding.bytes;
-    item["underprotected"] = coding.underprotected;
-    item["readable"] = redundancy.codings[i].readable();
+    doc::StoredCoding& item = out.stored.emplace_back();
+    item.class_ = coding.storage_class;
+    item.code = coding_text(coding);
+    item.bytes = coding.bytes;
+    item.underprotected = coding.underprotected;
+    item.readable = redundancy.codings[i].readable();
     set_tolerance(item, redundancy.codings[i]);
-    stored.push_back(std::move(item));
     if (coding.underprotected) underprotected += coding.bytes;
   }
-  out["underprotectedBytes"] = underprotected;
-  out["stored"] = std::move(stored);
+  out.underprotected_bytes = underprotected;
   return out;
 }
 
-boost::json::object findings_json(const ScrubView& findings) {
-  boost::json::object out;
-  out["summary"] = findings_text(findings);
-  out["badShards"] = findings.bad_shards;
-  out["unreadShards"] = findings.unread_shards;
-  out["unreadDrives"] = boost::json::array(findings.unread_drives.begin(), findings.unread_drives.end());
-  out["verifiedObjects"] = findings.verified_objects;
-  out["decryptedObjects"] = findings.decrypted_objects;
-  out["destroyedObjects"] = findings.destroyed_objects;
-  out["suspectObjects"] = findings.suspect_objects;
-  out["lostObjects"] = findings.lost_objects;
-  out["failedListings"] = findings.failed_listings;
+doc::Findings findings_json(const ScrubView& findings) {
+  doc::Findings out;
+  out.summary = findings_text(findings);
+  out.bad_shards = findings.bad_shards;
+  out.unread_shards = findings.unread_shards;
+  out.unread_drives = findings.unread_drives;
+  out.verified_objects = findings.verified_objects;
+  out.decrypted_objects = findings.decrypted_objects;
+  out.destroyed_objects = findings.destroyed_objects;
+  out.suspect_objects = findings.suspect_objects;
+  out.lost_objects = findings.lost_objects;
+  out.failed_listings = findings.failed_listings;
   return out;
 }
 

@@ -1,16 +1,15 @@
 // The health problems of the stored data, and the JSON that describes its redundancy and the findings of a scrub. Pure.
 #pragma once
 
-#include <boost/json/object.hpp>
-
+#include "server/admin/cluster_documents.h"
 #include "server/admin/cluster_health.h"
 
 namespace gabion::serve {
 
 void data_problems(const ClusterView& view, std::vector<Problem>& out);
 
-boost::json::object redundancy_json(const ClusterView& view);
-boost::json::object findings_json(const ScrubView& findings);
+doc::Redundancy redundancy_json(const ClusterView& view);
+doc::Findings findings_json(const ScrubView& findings);
 // What made a scrub fail; empty: nothing.
 std::string findings_text(const ScrubView& findings);
 

@@ -63,13 +63,13 @@ iam::IdentityPtr root_of_view(const iam::TenantView& tenant) {
   return root;
 }
 
-template <class Items, class Write>
-object disk_page(std::string_view kind, const Items& items, const std::string& next, Write write) {
-  object out = document(kind);
-  auto& list = out["items"].emplace_array();
-  for (const auto& item : items) list.push_back(write(item));
-  if (!next.empty()) out["next"] = next;
-  return out;
+template <class List, class Items, class Write>
+object disk_page(const Items& items, const std::string& next, Write write) {
+  List out;
+  out.items.reserve(items.size());
+  for (const auto& item : items) out.items.push_back(write(item));
+  out.next = doc::text_if_set(next);
+  return doc::write(out);
 }
 
 // --- Disks ---
@@ -85,11 +85,11 @@ task<Result<void>> open_disk(const objects::Layer& layer, objects::Call& call, s
 }
 
 object disk_json(const std::string& name, const iam::TenantView& tenant, std::uint32_t history_days) {
-  object out = document("Disk");
-  out["name"] = name;
-  out["tenant"] = tenant.name();
-  out["historyDays"] = history_days;
-  return out;
+  doc::Disk out;
+  out.name = name;
+  out.tenant = tenant.name();
+  out.history_days = history_days;
+  return doc::write(out);
 }
 
 // Absent also if the disk was deleted meanwhile, or its policy keeps the root from reading the rules.
@@ -109,8 +109,7 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
   CO_TRY(const auto disks, for_admin(co_await request.layer.disks.list(request.call)));
   std::unordered_map<std::string_view, std::string_view> users;
   for (const auto& [key, user] : request.tenant->data().users.all()) users.emplace(user->id(), user->name());
-  object out = document("DiskList");
-  auto& items = out["items"].emplace_array();
+  doc::DiskList out;
   for (std::size_t first = 0; first < disks.size(); first += kDisksSizedAtOnce) {
     const auto batch = std::span(disks).subspan(first, std::min(kDisksSizedAtOnce, disks.size() - first));
     std::vector<metadata::Bucket> records;
@@ -119,18 +118,17 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
     for (std::size_t i = 0; i < batch.size(); ++i) {
       CO_TRY(const auto days, co_await listed_history_days(request, batch[i].name));
       const std::string& home_of = records[i].home_of();
-      object item;
-      item["name"] = batch[i].name;
-      item["bytes"] = sizes[i].bytes;
-      item["objects"] = sizes[i].objects;
-      if (!home_of.empty()) item["homeOfId"] = home_of;
-      if (const auto user = users.find(home_of); user != users.end()) item["homeOf"] = user->second;
-      if (days) item["historyDays"] = *days;
-      item["created"] = iso_date(records[i].created_us());
-      items.push_back(std::move(item));
+      doc::ListedDisk& item = out.items.emplace_back();
+      item.name = batch[i].name;
+      item.bytes = sizes[i].bytes;
+      item.objects = sizes[i].objects;
+      if (!home_of.empty()) item.home_of_id = home_of;
+      if (const auto user = users.find(home_of); user != users.end()) item.home_of = user->second;
+      if (days) item.history_days = *days;
+      item.created = doc::Time{records[i].created_us()};
     }
   }
-  co_return out;
+  co_return doc::write(out);
 }
 
 task<Result<object>> create_tenant_disk(DisksRequest& request) {
@@ -152,7 +150,7 @@ task<Result<object>> change_disk(DisksRequest& request) {
 // --- Members ---
 
 object member_list(boost::json::array members) {
-  object out = document("MemberList");
+  object out = doc::write(doc::MemberList());  // the disk API writes the items
   out["items"] = std::move(members);
   return out;
 }
@@ -191,7 +189,7 @@ Error trash_error(const objects::Failure& failure, const std::string& path) {
 task<Result<object>> list_disk_trash(DisksRequest& request) {
   const objects::PageQuery query = request.page();
   CO_TRY(const objects::EntryPage page, for_admin(co_await request.layer.trees.trash(request.call, query)));
-  co_return disk_page("TrashList", page.entries, page.next, trash_item_json);
+  co_return disk_page<doc::TrashList>(page.entries, page.next, trash_item_json);
 }
 
 task<Result<object>> restore_from_trash(DisksRequest& request) {
@@ -202,21 +200,20 @@ task<Result<object>> restore_from_trash(DisksRequest& request) {
   if (!hex.empty() && !deletion) co_return Error(Errc::invalid, "\"deletion\" must be the hexadecimal id of a deletion");
   const auto entry = co_await gateway::files::restore(request.layer, request.call, path, deletion);
   if (!entry) co_return trash_error(entry.error(), path);
-  object out = document("Restored");
-  out["path"] = entry->path();
-  co_return out;
+  doc::Restored out;
+  out.path = entry->path();
+  co_return doc::write(out);
 }
 
 task<Result<object>> empty_disk_trash(DisksRequest& request) {
   CO_TRY(const std::string path, read_disk_path(request.body));
-  const auto* const all = request.body.if_contains("all");
-  const bool is_all = all != nullptr && all->is_bool() && all->get_bool();
+  CO_TRY(const bool is_all, flag_in(request.body, "all"));
   if (path.empty() != is_all) co_return Error(Errc::invalid, R"(specify the "path" of a file or folder, or "all": true)");
   const auto erased = co_await gateway::files::purge(request.layer, request.call, path);
   if (!erased) co_return trash_error(erased.error(), path);
-  object out = document("Erased");
-  out["versions"] = *erased;
-  co_return out;
+  doc::Erased out;
+  out.versions = *erased;
+  co_return doc::write(out);
 }
 
 // --- Links ---
@@ -224,7 +221,7 @@ task<Result<object>> empty_disk_trash(DisksRequest& request) {
 task<Result<object>> list_disk_links(DisksRequest& request) {
   const objects::PageQuery query = request.page();
   CO_TRY(const auto page, for_admin(co_await request.parts.links->list(request.call, query)));
-  co_return disk_page("LinkList", page.links, page.next, share_link_json);
+  co_return disk_page<doc::LinkList>(page.links, page.next, share_link_json);
 }
 
 task<Result<object>> create_disk_link(DisksRequest& request) {
@@ -234,17 +231,10 @@ task<Result<object>> create_disk_link(DisksRequest& request) {
     co_return Error(Errc::not_found, fmt::format("there is no file or folder '{}'", wanted.node.path));
   }
   if (!created) co_return disk_error(created.error());
-  object out = document("NewLink");
-  out["url"] = created->url;
-  for (auto& member : share_link_json(created->link)) out[member.key()] = std::move(member.value());
-  co_return out;
+  co_return doc::write(doc::NewLink{share_link_json(created->link), created->url});
 }
 
-object revoked_json(const std::string& id) {
-  object out = document("Deleted");
-  out["name"] = id;
-  return out;
-}
+object revoked_json(const std::string& id) { return doc::write(doc::Deleted{id}); }
 
 task<Result<object>> revoke_disk_link(DisksRequest& request) {
   CO_CHECK(for_admin(co_await request.parts.links->revoke(request.call, request.names[2])));
@@ -259,15 +249,14 @@ task<Result<object>> list_tenant_devices(DisksRequest& request) {
   if (request.names.size() > 1 && only == nullptr) {
     co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", request.names[1]));
   }
-  object out = document("DeviceList");
-  auto& items = out["items"].emplace_array();
+  doc::DeviceList out;
   for (const auto& [name, user] : users.all()) {
     if (only != nullptr && user.get() != only) continue;
     for (const iam::AccessKey& key : user->keys()) {
-      if (key.device()) items.push_back(device_json(key, *user, request.parts.directory->last_use(key.id()).us));
+      if (key.device()) out.items.push_back(device_json(key, *user, request.parts.directory->last_use(key.id()).us));
     }
   }
-  co_return out;
+  co_return doc::write(out);
 }
 
 task<Result<object>> revoke_tenant_device(DisksRequest& request) {
@@ -281,32 +270,46 @@ task<Result<object>> revoke_tenant_device(DisksRequest& request) {
 struct DisksRoute {
   enum class About { devices, disks, one_disk };
 
-  About about;
-  std::string_view method;
-  std::string_view path;  // after the prefix; '*' stands for one part
+  AdminOperation operation;
   task<Result<object>> (*run)(DisksRequest&);
-  std::string_view members = {};  // that its body may have
+  About about = About::one_disk;
 };
 
 constexpr std::array kDisksRoutes = {
-    DisksRoute{DisksRoute::About::disks, "GET", "tenants/*/disks", list_tenant_disks},
-    DisksRoute{DisksRoute::About::disks, "POST", "tenants/*/disks", create_tenant_disk, "name historyDays"},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/change", change_disk, "historyDays"},
-    DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/members", list_disk_members},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/members", set_disk_member, "user group id role"},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/members/remove", remove_disk_member, "user group id"},
-    DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/trash", list_disk_trash},
-    DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/trash/pages/*", list_disk_trash},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/trash/restore", restore_from_trash, "path deletion"},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/trash/empty", empty_disk_trash, "path all"},
-    DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/links", list_disk_links},
-    DisksRoute{DisksRoute::About::one_disk, "GET", "tenants/*/disks/*/links/pages/*", list_disk_links},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/links", create_disk_link,
-               "path access accessCode expires maxDownloads maxFiles maxBytes"},
-    DisksRoute{DisksRoute::About::one_disk, "POST", "tenants/*/disks/*/links/*/revoke", revoke_disk_link},
-    DisksRoute{DisksRoute::About::devices, "GET", "tenants/*/devices", list_tenant_devices},
-    DisksRoute{DisksRoute::About::devices, "GET", "tenants/*/devices/users/*", list_tenant_devices},
-    DisksRoute{DisksRoute::About::devices, "POST", "tenants/*/devices/*/revoke", revoke_tenant_device},
+    DisksRoute{http_get<doc::DiskList>("tenants/{tenant}/disks", "ListDisks",
+               "A tenant's disks."), list_tenant_disks, DisksRoute::About::disks},
+    DisksRoute{http_post<doc::Disk, doc::DiskRequest>("tenants/{tenant}/disks", "CreateDisk",
+               "Create a disk."), create_tenant_disk, DisksRoute::About::disks},
+    DisksRoute{http_post<doc::Disk, doc::DiskChange>("tenants/{tenant}/disks/{disk}/change", "ChangeDisk",
+               "Set the retention of trash and history."), change_disk},
+    DisksRoute{http_get<doc::MemberList>("tenants/{tenant}/disks/{disk}/members", "ListMembers",
+               "A disk's members."), list_disk_members},
+    DisksRoute{http_post<doc::MemberList, doc::MemberRequest>("tenants/{tenant}/disks/{disk}/members", "SetMember",
+               "Add a member or change its role."), set_disk_member},
+    DisksRoute{http_post<doc::MemberList, doc::MemberName>("tenants/{tenant}/disks/{disk}/members/remove", "RemoveMember",
+               "Remove a member."), remove_disk_member},
+    DisksRoute{http_get<doc::TrashList>("tenants/{tenant}/disks/{disk}/trash", "ListTrash",
+               "The first page of the trash."), list_disk_trash},
+    DisksRoute{http_get<doc::TrashList>("tenants/{tenant}/disks/{disk}/trash/pages/{next}", "ListMoreTrash",
+               "A further page."), list_disk_trash},
+    DisksRoute{http_post<doc::Restored, doc::RestoreRequest>("tenants/{tenant}/disks/{disk}/trash/restore", "RestoreFromTrash",
+               "Restore a file or folder."), restore_from_trash},
+    DisksRoute{http_post<doc::Erased, doc::EraseRequest>("tenants/{tenant}/disks/{disk}/trash/empty", "EmptyTrash",
+               "Erase one item of the trash, or all."), empty_disk_trash},
+    DisksRoute{http_get<doc::LinkList>("tenants/{tenant}/disks/{disk}/links", "ListLinks",
+               "The first page of share links."), list_disk_links},
+    DisksRoute{http_get<doc::LinkList>("tenants/{tenant}/disks/{disk}/links/pages/{next}", "ListMoreLinks",
+               "A further page."), list_disk_links},
+    DisksRoute{http_post<doc::NewLink, doc::LinkRequest>("tenants/{tenant}/disks/{disk}/links", "CreateLink",
+               "Create a share link."), create_disk_link},
+    DisksRoute{http_post<doc::Deleted>("tenants/{tenant}/disks/{disk}/links/{id}/revoke", "RevokeLink",
+               "Revoke a share link."), revoke_disk_link},
+    DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices", "ListDevices",
+               "The devices of all users."), list_tenant_devices, DisksRoute::About::devices},
+    DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices/users/{user}", "ListUserDevices",
+               "The devices of one user."), list_tenant_devices, DisksRoute::About::devices},
+    DisksRoute{http_post<doc::Deleted>("tenants/{tenant}/devices/{id}/revoke", "RevokeDevice",
+               "Revoke a device."), revoke_tenant_device, DisksRoute::About::devices},
 };
 
 task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) {
@@ -319,20 +322,23 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
 task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
                                      std::vector<std::string> names, object body) {
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
-  CO_CHECK(check_member_names(body, route.members));
+  const auto members = route.operation.body_members;
+  CO_CHECK(check_member_names(body, members == nullptr ? std::vector<std::string>() : members()));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
   if (route.about != DisksRoute::About::devices && tenant->data().tenant.suspended()) {
     co_return Error(Errc::conflict, fmt::format("tenant {0} is suspended: run `gabion admin tenant resume {0}`", names[0]));
   }
   const bool of_disk = route.about == DisksRoute::About::one_disk;
   DiskCall call(*parts.layer, ctx, root_of_view(*tenant),
-                objects::Step("AdministerDisks", route.method, of_disk ? names[1] : ""));
+                objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""));
   if (of_disk) CO_CHECK(co_await open_disk(*parts.layer, *call, names[1]));
   DisksRequest request{parts, *parts.layer, tenant, std::move(names), std::move(body), *call};
   co_return co_await route.run(request);
 }
 
 }  // namespace
+
+std::vector<AdminOperation> DisksApi::operations() { return operations_of(kDisksRoutes); }
 
 bool DisksApi::serves(std::string_view path) {
   if (!path.starts_with(kAdminPrefix)) return false;
@@ -341,15 +347,8 @@ bool DisksApi::serves(std::string_view path) {
 }
 
 task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body) {
-  bool other_method = false;
-  for (const DisksRoute& route : kDisksRoutes) {
-    auto names = match_path(route.path, std::string_view(path).substr(kAdminPrefix.size()));
-    if (!names) continue;
-    other_method = route.method != method;
-    if (!other_method) co_return co_await run_disks_route(parts_, route, ctx, *std::move(names), std::move(body));
-  }
-  if (other_method) co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
-  co_return Error(Errc::not_found, fmt::format("there is no {}", path));
+  CO_TRY(auto found, find_route(kDisksRoutes, method, path));
+  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body));
 }
 
 }  // namespace gabion::serve

@@ -9,6 +9,7 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "common/task.h"
+#include "server/admin/operation.h"
 
 namespace gabion::metadata {
 class Metadata;
@@ -37,6 +38,7 @@ class DisksApi {
   };
   explicit DisksApi(Parts parts) : parts_(parts) {}
 
+  static std::vector<AdminOperation> operations();
   static bool serves(std::string_view path);
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
 

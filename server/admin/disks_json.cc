@@ -1,6 +1,7 @@
 #include "server/admin/disks_json.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <limits>
@@ -26,57 +27,56 @@ Result<std::optional<std::uint64_t>> bounded_number_in(const boost::json::object
 
 }  // namespace
 
-boost::json::object trash_item_json(const gateway::objects::Entry& entry) {
-  boost::json::object out;
-  out["path"] = entry.path();
-  out["type"] = entry.state().is_folder() ? "folder" : "file";
-  if (!entry.state().is_folder()) out["bytes"] = entry.state().size();
-  out["deleted"] = iso_date((entry.has_marker() ? entry.marker() : entry.version()).modified_us());
+doc::TrashItem trash_item_json(const gateway::objects::Entry& entry) {
+  doc::TrashItem out;
+  out.path = entry.path();
+  out.type = entry.state().is_folder() ? doc::EntryType::folder : doc::EntryType::file;
+  if (!entry.state().is_folder()) out.bytes = entry.state().size();
+  out.deleted = doc::Time{(entry.has_marker() ? entry.marker() : entry.version()).modified_us()};
   if (const std::string& deletion = gateway::files::deletion_of(entry); !deletion.empty()) {
-    out["deletion"] = hex_encode(as_bytes(deletion));
+    out.deletion = hex_encode(as_bytes(deletion));
   }
   return out;
 }
 
-boost::json::object share_link_json(const gateway::links::Link& link) {
-  boost::json::object out;
-  out["id"] = link.id;
-  if (link.path) out["path"] = *link.path;
-  out["type"] = link.is_folder ? "folder" : "file";
-  out["access"] = gateway::links::name_of(link.access);
-  out["hasCode"] = link.has_code;
-  out["creator"] = link.creator;
-  out["created"] = iso_date(link.created);
-  if (link.expires) out["expires"] = iso_date(*link.expires);
-  out["expired"] = link.expired;
-  out["downloads"] = link.downloads;
-  if (link.max_downloads) out["maxDownloads"] = *link.max_downloads;
-  out["uploadedFiles"] = link.uploaded_files;
-  if (link.max_files) out["maxFiles"] = *link.max_files;
-  out["uploadedBytes"] = link.uploaded_bytes;
-  if (link.max_bytes) out["maxBytes"] = *link.max_bytes;
-  out["wrongCodes"] = link.wrong_codes;
+doc::Link share_link_json(const gateway::links::Link& link) {
+  doc::Link out;
+  out.id = link.id;
+  out.path = link.path;
+  out.type = link.is_folder ? doc::EntryType::folder : doc::EntryType::file;
+  out.access = gateway::links::name_of(link.access);
+  out.has_code = link.has_code;
+  out.creator = link.creator;
+  out.created = doc::Time{link.created};
+  if (link.expires) out.expires = doc::Time{*link.expires};
+  out.expired = link.expired;
+  out.downloads = link.downloads;
+  out.max_downloads = link.max_downloads;
+  out.uploaded_files = link.uploaded_files;
+  out.max_files = link.max_files;
+  out.uploaded_bytes = link.uploaded_bytes;
+  out.max_bytes = link.max_bytes;
+  out.wrong_codes = link.wrong_codes;
   return out;
 }
 
-boost::json::object device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used) {
-  boost::json::object out;
-  out["id"] = key.id();
-  out["user"] = owner.name();
-  out["name"] = key.description();
-  out["state"] = key.inactive() ? "disabled" : "enabled";
-  out["created"] = iso_date(key.created_us());
-  if (used != 0) out["lastUsed"] = iso_date(used);
+doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used) {
+  doc::Device out;
+  out.id = key.id();
+  out.user = owner.name();
+  out.name = key.description();
+  out.state = key.inactive() ? doc::Enablement::disabled : doc::Enablement::enabled;
+  out.created = doc::Time{key.created_us()};
+  if (used != 0) out.last_used = doc::Time{used};
   return out;
 }
 
-Result<void> check_member_names(const boost::json::object& body, std::string_view known) {
-  const auto names = gabion::split(known, ' ');
+Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names) {
   for (const auto& member : body) {
     const std::string_view name = member.key();
-    if (!name.empty() && std::ranges::count(names, name) != 0) continue;
-    return Error(Errc::invalid,
-                 fmt::format("unknown member \"{}\"; this request takes: {}", name, known.empty() ? "none" : known));
+    if (std::ranges::count(names, name) != 0) continue;
+    const std::string known = names.empty() ? "none" : fmt::format("{}", fmt::join(names, " "));
+    return Error(Errc::invalid, fmt::format("unknown member \"{}\"; this request takes: {}", name, known));
   }
   return {};
 }

@@ -4,21 +4,23 @@
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <optional>
-#include <string_view>
+#include <string>
+#include <vector>
 
 #include "common/result.h"
 #include "gateway/iam/accounts.pb.h"
 #include "gateway/links/links.h"
+#include "server/admin/disk_documents.h"
 
 namespace gabion::serve {
 
-boost::json::object trash_item_json(const gateway::objects::Entry& entry);
-boost::json::object share_link_json(const gateway::links::Link& link);
+doc::TrashItem trash_item_json(const gateway::objects::Entry& entry);
+doc::Link share_link_json(const gateway::links::Link& link);
 // `used`: 0 if it never was.
-boost::json::object device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
+doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
 
-// `invalid` if the body has a member that is not among the space-separated names.
-Result<void> check_member_names(const boost::json::object& body, std::string_view known);
+// `invalid` if the body has a member that is not among the names.
+Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names);
 // Absent if the body has no "historyDays".
 Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
 // "path" without leading slashes; empty for the root, or if there is none.

@@ -16,4 +16,11 @@ Result<std::string> text_in(const boost::json::object& from, std::string_view na
   return std::string(value->get_string());
 }
 
+Result<bool> flag_in(const boost::json::object& from, std::string_view name) {
+  const auto* value = from.if_contains(name);
+  if (value == nullptr) return false;
+  if (!value->is_bool()) return Error(Errc::invalid, fmt::format("\"{}\" must be true or false", name));
+  return value->get_bool();
+}
+
 }  // namespace gabion::serve

@@ -15,4 +15,7 @@ std::string text_or_none(const boost::json::object& from, std::string_view name)
 // Empty when there is no such member; `invalid` when it is not a text.
 Result<std::string> text_in(const boost::json::object& from, std::string_view name);
 
+// False when there is no such member; `invalid` when it is not a boolean.
+Result<bool> flag_in(const boost::json::object& from, std::string_view name);
+
 }  // namespace gabion::serve

@@ -10,6 +10,7 @@
 #include "gateway/objects/names.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/json_texts.h"
+#include "server/admin/key_documents.h"
 #include "server/admin/paths.h"
 #include "server/admin/receipts.h"
 
@@ -48,37 +49,32 @@ std::string_view state_text(data::KeyState state) {
   }
 }
 
-object key_json(const data::KnownKey& key) {
-  object out;
-  out["id"] = key.id.to_hex();
-  out["name"] = name_of(key.record);
-  out["tenant"] = key.record.tenant();
-  out["state"] = state_text(key.record.state());
-  out["created"] = iso_date(key.record.created_us());
-  if (key.record.delete_at_us() != 0) out["deletion"] = iso_date(key.record.delete_at_us());
-  out["version"] = key.newest();
-  if (key.record.bucket() != 0) out["bucketNumber"] = key.record.bucket();
-  auto& older = out["olderVersions"].emplace_array();  // under which data may still be
+doc::EncryptionKey key_json(const data::KnownKey& key) {
+  doc::EncryptionKey out;
+  out.id = key.id.to_hex();
+  out.name = name_of(key.record);
+  out.tenant = key.record.tenant();
+  out.state = state_text(key.record.state());
+  out.created = doc::Time{key.record.created_us()};
+  if (key.record.delete_at_us() != 0) out.deletion = doc::Time{key.record.delete_at_us()};
+  out.version = key.newest();
+  if (key.record.bucket() != 0) out.bucket_number = key.record.bucket();
   for (const auto& version : key.record.versions()) {
-    if (!version.material().empty() && version.number() != key.newest()) older.push_back(version.number());
+    if (!version.material().empty() && version.number() != key.newest()) out.older_versions.push_back(version.number());
   }
   return out;
 }
 
-object shown(const data::KnownKey& key) {
-  object out = document("EncryptionKey");
-  for (auto& member : key_json(key)) out[member.key()] = std::move(member.value());
-  return out;
-}
+object shown(const data::KnownKey& key) { return doc::write(key_json(key)); }
 
 object destruction_json(const data::Destruction& what) {
-  object out = document("Destruction");
-  out["id"] = data::KeyId::from_raw(what.id())->to_hex();
-  out["objects"] = what.objects();
-  out["bytes"] = what.bytes();
-  out["done"] = what.removed_us() != 0;
-  if (!what.problem().empty()) out["problem"] = what.problem();
-  return out;
+  doc::Destruction out;
+  out.id = data::KeyId::from_raw(what.id())->to_hex();
+  out.objects = what.objects();
+  out.bytes = what.bytes();
+  out.done = what.removed_us() != 0;
+  if (!what.problem().empty()) out.problem = what.problem();
+  return doc::write(out);
 }
 
 // --- Keys ---
@@ -86,26 +82,24 @@ object destruction_json(const data::Destruction& what) {
 task<Result<object>> list_keys(KeysCall& call) {
   CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
   const auto known = call.options.keys->known();
-  object out = document("EncryptionKeyList");
-  auto& items = out["items"].emplace_array();
+  doc::EncryptionKeyList out;
   std::map<std::string, std::uint64_t> buckets;  // that have a key of their own, by the one above it
   for (const auto& [id, key] : known->keys) {
     if (key->record.bucket() != 0 && key->record.state() != data::KEY_DESTROYED) ++buckets[key->record.above()];
   }
   for (const auto& [id, key] : known->keys) {
     if (key->record.bucket() != 0) continue;
-    object shown = key_json(*key);
-    shown["buckets"] = buckets[key->record.id()];
-    items.push_back(std::move(shown));
+    out.items.push_back(key_json(*key));
+    out.items.back().buckets = buckets[key->record.id()];
   }
   const data::Rewrapping& rewrapping = known->rewrapping;
-  if (rewrapping.begun_us() == 0) co_return out;
-  object& progress = out["rewrapping"].emplace_object();
-  progress["begun"] = iso_date(rewrapping.begun_us());
-  progress["seen"] = rewrapping.seen();
-  progress["rewrapped"] = rewrapping.rewrapped();
-  progress["ended"] = rewrapping.ended();
-  co_return out;
+  if (rewrapping.begun_us() == 0) co_return doc::write(out);
+  doc::Rewrapping& progress = out.rewrapping.emplace();
+  progress.begun = doc::Time{rewrapping.begun_us()};
+  progress.seen = rewrapping.seen();
+  progress.rewrapped = rewrapping.rewrapped();
+  progress.ended = rewrapping.ended();
+  co_return doc::write(out);
 }
 
 task<Result<object>> show_key(KeysCall& call) {
@@ -168,33 +162,33 @@ Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants
 // What an order would destroy, or why it would be refused.
 task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
   CO_CHECK(co_await call.options.destroyer->check(call.ctx, what));
-  object out = document("DestructionPlan");
-  boost::json::array keys, buckets;
+  doc::DestructionPlan out;
+  std::vector<std::string> keys, buckets;
   if (!what.bucket().empty()) {
-    buckets.push_back(boost::json::string(what.bucket()));
-    out["buckets"] = std::move(buckets);
-    co_return out;
+    buckets.push_back(what.bucket());
+    out.buckets = std::move(buckets);
+    co_return doc::write(out);
   }
   const auto known = call.options.keys->known();
   for (const auto& [id, key] : known->keys) {
     const bool its_own = key->record.tenant() == what.tenant() && key->record.bucket() == 0 &&
                          key->record.state() != data::KEY_DESTROYED;
-    if (its_own) keys.push_back(boost::json::string(name_of(key->record)));
+    if (its_own) keys.push_back(name_of(key->record));
   }
   CO_TRY(const auto all, co_await call.options.metadata->buckets(call.ctx));
   for (const metadata::Bucket& bucket : all) {
-    if (bucket.owner() == what.tenant()) buckets.push_back(boost::json::string(bucket.name()));
+    if (bucket.owner() == what.tenant()) buckets.push_back(bucket.name());
   }
-  out["keys"] = std::move(keys);
-  out["buckets"] = std::move(buckets);
-  co_return out;
+  out.keys = std::move(keys);
+  out.buckets = std::move(buckets);
+  co_return doc::write(out);
 }
 
 task<Result<object>> destroy(KeysCall& call) {
   CO_TRY(data::Destruction what, order_in(*call.options.tenants, call.body));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
-  const auto* dry = call.body.if_contains("dryRun");
-  if (dry != nullptr && dry->is_bool() && dry->get_bool()) co_return co_await rehearse(call, std::move(what));
+  CO_TRY(const bool dry_run, flag_in(call.body, "dryRun"));
+  if (dry_run) co_return co_await rehearse(call, std::move(what));
   CO_TRY(const data::KeyId id, co_await call.options.destroyer->order(call.ctx, std::move(what)));
   co_return destruction_json(*call.options.keys->known()->destructions.at(id));
 }
@@ -233,57 +227,60 @@ task<Result<object>> show_receipt(KeysCall& call) {
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     if (node.metadata() && !node.out()) facts.metadata_nodes.push_back(NodeId{node.id()});
   }
-  object out = document("SignedReceipt");
-  out["receipt"] = make_receipt(*what, facts, *call.options.receipts);
-  co_return out;
+  doc::SignedReceipt out;
+  out.receipt = make_receipt(*what, facts, *call.options.receipts);
+  co_return doc::write(out);
 }
 
 task<Result<object>> show_receipt_key(KeysCall& call) {
-  object out = document("ReceiptKey");
-  out["publicKey"] = call.options.receipts->public_key();
-  co_return out;
+  doc::ReceiptKey out;
+  out.public_key = call.options.receipts->public_key();
+  co_return doc::write(out);
 }
 
 // --- Which request is which operation ---
 
 struct KeysRoute {
-  std::string_view method;
-  std::string_view path;  // after the folder; '*' stands for one part
+  AdminOperation operation;
   task<Result<object>> (*run)(KeysCall&);
 };
 
 constexpr std::array kKeysRoutes = {
-    KeysRoute{"GET", "keys", list_keys},
-    KeysRoute{"POST", "keys", create_key},
-    KeysRoute{"GET", "keys/*", show_key},
-    KeysRoute{"POST", "keys/*/rotate", rotate_key},
-    KeysRoute{"POST", "keys/*/enable", enable_key},
-    KeysRoute{"POST", "keys/*/disable", disable_key},
-    KeysRoute{"POST", "keys/*/delete", schedule_deletion},
-    KeysRoute{"POST", "keys/*/cancel-deletion", cancel_deletion},
-    KeysRoute{"POST", "keys/*/destroy", destroy_key},
-    KeysRoute{"POST", "destructions", destroy},
-    KeysRoute{"GET", "destructions/*", show_destruction},
-    KeysRoute{"GET", "receipts/*", show_receipt},
-    KeysRoute{"GET", "receipt-key", show_receipt_key},
+    KeysRoute{http_get<doc::EncryptionKeyList>("kms/keys", "ListEncryptionKeys", "All encryption keys."), list_keys},
+    KeysRoute{http_post<doc::EncryptionKey, doc::EncryptionKeyRequest>("kms/keys", "CreateEncryptionKey",
+              "Create a named key for a tenant."), create_key},
+    KeysRoute{http_get<doc::EncryptionKey>("kms/keys/{key}", "GetEncryptionKey",
+              "One key, by its id or its percent-encoded name."), show_key},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/rotate", "RotateEncryptionKey",
+              "Add a version to a key."), rotate_key},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/enable", "EnableEncryptionKey", "Enable a key."), enable_key},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/disable", "DisableEncryptionKey", "Disable a key."), disable_key},
+    KeysRoute{http_post<doc::EncryptionKey, doc::KeyDeletion>("kms/keys/{key}/delete", "ScheduleKeyDeletion",
+              "Destroy a key after a waiting period."), schedule_deletion},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/cancel-deletion", "CancelKeyDeletion",
+              "Cancel a scheduled deletion."), cancel_deletion},
+    KeysRoute{http_post<doc::Destruction>("kms/keys/{key}/destroy", "DestroyEncryptionKey",
+              "Destroy a key at once."), destroy_key},
+    KeysRoute{http_post<doc::Either<doc::Destruction, doc::DestructionPlan>, doc::DestructionRequest>(
+                  "kms/destructions", "DestroyData", "Destroy a tenant's data, a bucket or an object."), destroy},
+    KeysRoute{http_get<doc::Destruction>("kms/destructions/{id}", "GetDestruction",
+              "The progress of a destruction."), show_destruction},
+    KeysRoute{http_get<doc::SignedReceipt>("kms/receipts/{id}", "GetReceipt",
+              "The signed receipt of a destruction."), show_receipt},
+    KeysRoute{http_get<doc::ReceiptKey>("kms/receipt-key", "GetReceiptKey",
+              "The public key that verifies receipts."), show_receipt_key},
 };
 
 }  // namespace
 
+std::vector<AdminOperation> KeysApi::operations() { return operations_of(kKeysRoutes); }
+
 bool KeysApi::serves(std::string_view path) { return path.starts_with(kFolder); }
 
 task<Result<object>> KeysApi::answer(Context ctx, std::string method, std::string path, object body) {
-  bool other_method = false;
-  for (const KeysRoute& route : kKeysRoutes) {
-    auto names = match_path(route.path, std::string_view(path).substr(kFolder.size()));
-    if (!names) continue;
-    other_method = route.method != method;
-    if (other_method) continue;
-    KeysCall call{options_, ctx, *std::move(names), std::move(body)};
-    co_return co_await route.run(call);
-  }
-  if (other_method) co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
-  co_return Error(Errc::not_found, fmt::format("there is no {}", path));
+  CO_TRY(auto found, find_route(kKeysRoutes, method, path));
+  KeysCall call{options_, ctx, std::move(found.names), std::move(body)};
+  co_return co_await found.route->run(call);
 }
 
 }  // namespace gabion::serve

@@ -2,32 +2,31 @@
 
 #include <boost/json.hpp>
 
-#include "common/text.h"
 #include "gateway/upkeep/lifecycle.h"
 #include "server/admin/admin_json.h"
 
 namespace gabion::serve {
 namespace {
 
-std::string_view state_of(const gateway::upkeep::Walk& walk) {
-  if (walk.finished_us() != 0) return "done";
-  return walk.left() ? "waiting" : "running";
+doc::LifecycleState state_of(const gateway::upkeep::Walk& walk) {
+  if (walk.finished_us() != 0) return doc::LifecycleState::done;
+  return walk.left() ? doc::LifecycleState::waiting : doc::LifecycleState::running;
 }
 
-boost::json::object walk_json(const gateway::upkeep::Walk& walk) {
-  boost::json::object out;
-  out["bucket"] = walk.bucket_name();
-  out["state"] = state_of(walk);
-  out["node"] = to_string(NodeId{walk.node()});
-  out["started"] = iso_date(walk.started_us());
-  if (walk.finished_us() != 0) out["finished"] = iso_date(walk.finished_us());
-  out["seen"] = walk.tally().seen();
-  out["expired"] = walk.tally().expired();
-  out["removedVersions"] = walk.tally().removed();
-  out["abortedUploads"] = walk.tally().aborted();
-  out["locked"] = walk.tally().locked();
-  out["moved"] = walk.tally().moved();
-  out["notMoved"] = walk.tally().unmoved();
+doc::LifecycleScan walk_json(const gateway::upkeep::Walk& walk) {
+  doc::LifecycleScan out;
+  out.bucket = walk.bucket_name();
+  out.state = state_of(walk);
+  out.node = to_string(NodeId{walk.node()});
+  out.started = doc::Time{walk.started_us()};
+  if (walk.finished_us() != 0) out.finished = doc::Time{walk.finished_us()};
+  out.seen = walk.tally().seen();
+  out.expired = walk.tally().expired();
+  out.removed_versions = walk.tally().removed();
+  out.aborted_uploads = walk.tally().aborted();
+  out.locked = walk.tally().locked();
+  out.moved = walk.tally().moved();
+  out.not_moved = walk.tally().unmoved();
   return out;
 }
 
@@ -35,10 +34,9 @@ boost::json::object walk_json(const gateway::upkeep::Walk& walk) {
 
 task<Result<boost::json::object>> lifecycle_status(Context ctx, metadata::Metadata& metadata, Clock& clock) {
   CO_TRY(const auto walks, co_await gateway::upkeep::list_walks(ctx, metadata, clock));
-  boost::json::object out = document("LifecycleStatus");
-  auto& items = out["items"].emplace_array();
-  for (const auto& walk : walks) items.push_back(walk_json(walk));
-  co_return out;
+  doc::LifecycleStatus out;
+  for (const auto& walk : walks) out.items.push_back(walk_json(walk));
+  co_return doc::write(out);
 }
 
 }  // namespace gabion::serve

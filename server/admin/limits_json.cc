@@ -15,6 +15,7 @@ using iam::Limits;
 
 struct Member {
   std::string_view name;
+  std::optional<std::uint64_t> doc::Limits::*shown;
   bool (Limits::*has)() const;  // nullptr: 0 is none
   std::uint64_t (Limits::*get)() const;
   void (Limits::*set)(std::uint64_t);
@@ -23,51 +24,55 @@ struct Member {
 };
 
 constexpr std::array kMembers = {
-    Member{"bytes", &Limits::has_bytes, &Limits::bytes, &Limits::set_bytes, &Limits::clear_bytes},
-    Member{"softBytes", &Limits::has_soft_bytes, &Limits::soft_bytes, &Limits::set_soft_bytes, &Limits::clear_soft_bytes},
-    Member{"objects", &Limits::has_objects, &Limits::objects, &Limits::set_objects, &Limits::clear_objects},
-    Member{"softObjects", &Limits::has_soft_objects, &Limits::soft_objects, &Limits::set_soft_objects,
-           &Limits::clear_soft_objects},
-    Member{"buckets", &Limits::has_buckets, &Limits::buckets, &Limits::set_buckets, &Limits::clear_buckets},
-    Member{"softBuckets", &Limits::has_soft_buckets, &Limits::soft_buckets, &Limits::set_soft_buckets,
-           &Limits::clear_soft_buckets},
-    Member{"requestsPerSecond", nullptr, &Limits::requests_per_second, &Limits::set_requests_per_second,
-           &Limits::clear_requests_per_second},
-    Member{"bytesInPerSecond", nullptr, &Limits::bytes_in_per_second, &Limits::set_bytes_in_per_second,
-           &Limits::clear_bytes_in_per_second},
-    Member{"bytesOutPerSecond", nullptr, &Limits::bytes_out_per_second, &Limits::set_bytes_out_per_second,
-           &Limits::clear_bytes_out_per_second},
+    Member{"bytes", &doc::Limits::bytes, &Limits::has_bytes, &Limits::bytes,
+           &Limits::set_bytes, &Limits::clear_bytes},
+    Member{"softBytes", &doc::Limits::soft_bytes, &Limits::has_soft_bytes, &Limits::soft_bytes,
+           &Limits::set_soft_bytes, &Limits::clear_soft_bytes},
+    Member{"objects", &doc::Limits::objects, &Limits::has_objects, &Limits::objects,
+           &Limits::set_objects, &Limits::clear_objects},
+    Member{"softObjects", &doc::Limits::soft_objects, &Limits::has_soft_objects, &Limits::soft_objects,
+           &Limits::set_soft_objects, &Limits::clear_soft_objects},
+    Member{"buckets", &doc::Limits::buckets, &Limits::has_buckets, &Limits::buckets,
+           &Limits::set_buckets, &Limits::clear_buckets},
+    Member{"softBuckets", &doc::Limits::soft_buckets, &Limits::has_soft_buckets, &Limits::soft_buckets,
+           &Limits::set_soft_buckets, &Limits::clear_soft_buckets},
+    Member{"requestsPerSecond", &doc::Limits::requests_per_second, nullptr, &Limits::requests_per_second,
+           &Limits::set_requests_per_second, &Limits::clear_requests_per_second},
+    Member{"bytesInPerSecond", &doc::Limits::bytes_in_per_second, nullptr, &Limits::bytes_in_per_second,
+           &Limits::set_bytes_in_per_second, &Limits::clear_bytes_in_per_second},
+    Member{"bytesOutPerSecond", &doc::Limits::bytes_out_per_second, nullptr, &Limits::bytes_out_per_second,
+           &Limits::set_bytes_out_per_second, &Limits::clear_bytes_out_per_second},
 };
 
-std::string_view name_of(limits::Subject::Kind kind) {
+doc::Limited name_of(limits::Subject::Kind kind) {
   switch (kind) {
-    case limits::Subject::Kind::user: return "user";
-    case limits::Subject::Kind::bucket: return "bucket";
-    default: return "tenant";
+    case limits::Subject::Kind::user: return doc::Limited::user;
+    case limits::Subject::Kind::bucket: return doc::Limited::bucket;
+    default: return doc::Limited::tenant;
   }
 }
 
-object subject_json(const limits::Subject& subject, std::string_view name) {
-  object out;
-  out["of"] = name_of(subject.kind);
-  out["name"] = name;
+doc::Limits subject_json(const limits::Subject& subject, std::string_view name) {
+  doc::Limits out;
+  out.of = name_of(subject.kind);
+  out.name = name;
   for (const Member& member : kMembers) {
-    if (member.is_set(subject.limits)) out[member.name] = (subject.limits.*member.get)();
+    if (member.is_set(subject.limits)) out.*member.shown = (subject.limits.*member.get)();
   }
-  if (subject.limits.has_deduplicate()) out["deduplicate"] = subject.limits.deduplicate();
+  if (subject.limits.has_deduplicate()) out.deduplicate = subject.limits.deduplicate();
   const auto stored = subject.has_any_quota() ? subject.counters->stored.told() : std::nullopt;
   if (stored) {
-    out["storedBytes"] = stored->bytes;
-    out["storedObjects"] = stored->objects;
-    if (subject.kind != limits::Subject::Kind::bucket) out["storedBuckets"] = stored->buckets;
+    out.stored_bytes = stored->bytes;
+    out.stored_objects = stored->objects;
+    if (subject.kind != limits::Subject::Kind::bucket) out.stored_buckets = stored->buckets;
   }
   return out;
 }
 
 }  // namespace
 
-boost::json::array limits_json(const iam::TenantView& tenant, const limits::Subjects& subjects) {
-  boost::json::array out;
+std::vector<doc::Limits> limits_json(const iam::TenantView& tenant, const limits::Subjects& subjects) {
+  std::vector<doc::Limits> out;
   const auto add = [&](const limits::SubjectPtr& subject, std::string_view name) {
     if (subject) out.push_back(subject_json(*subject, name));
   };

@@ -5,11 +5,12 @@
 
 #include "gateway/iam/accounts.h"
 #include "gateway/limits/subject.h"
+#include "server/admin/account_documents.h"
 
 namespace gabion::serve {
 
 // Whoever of the tenant has limits: the tenant itself, users, buckets; with what they have stored, where that is known.
-boost::json::array limits_json(const gateway::iam::TenantView& tenant, const gateway::limits::Subjects& subjects);
+std::vector<doc::Limits> limits_json(const gateway::iam::TenantView& tenant, const gateway::limits::Subjects& subjects);
 
 struct LimitsChange {
   gateway::iam::Limited what;

@@ -12,25 +12,25 @@ namespace {
 
 using gateway::data::LostObject;
 
-std::string_view damage_name(gateway::data::Damage damage) {
+doc::Damage damage_name(gateway::data::Damage damage) {
   switch (damage) {
-    case gateway::data::DAMAGE_UNAVAILABLE: return "unavailable";
-    case gateway::data::DAMAGE_MISMATCH: return "mismatch";
-    case gateway::data::DAMAGE_SUSPECT: return "suspect";
-    default: return "corrupt";
+    case gateway::data::DAMAGE_UNAVAILABLE: return doc::Damage::unavailable;
+    case gateway::data::DAMAGE_MISMATCH: return doc::Damage::mismatch;
+    case gateway::data::DAMAGE_SUSPECT: return doc::Damage::suspect;
+    default: return doc::Damage::corrupt;
   }
 }
 
-boost::json::object lost_object_json(const LostObject& lost) {
-  boost::json::object out;
-  out["tenant"] = lost.tenant();
-  out["bucket"] = gateway::objects::parse_bucket_name(lost.bucket(), {}).bucket;
-  out["key"] = lost.key();
-  out["version"] = lost.version_text();
-  out["bytes"] = lost.size();
-  out["state"] = damage_name(lost.damage());
-  out["reason"] = lost.reason();
-  out["found"] = iso_date(lost.found_us());
+doc::LostObject lost_object_json(const LostObject& lost) {
+  doc::LostObject out;
+  out.tenant = lost.tenant();
+  out.bucket = gateway::objects::parse_bucket_name(lost.bucket(), {}).bucket;
+  out.key = lost.key();
+  out.version = lost.version_text();
+  out.bytes = lost.size();
+  out.state = damage_name(lost.damage());
+  out.reason = lost.reason();
+  out.found = doc::Time{lost.found_us()};
   return out;
 }
 
@@ -46,14 +46,14 @@ task<Result<boost::json::object>> lost_objects_page(gateway::data::HealthRecords
     const LostObject& lost = entry.value;
     sorted.emplace(lost.tenant() + '\0' + lost.bucket() + '\0' + lost.key() + '\0' + lost.version_id(), &lost);
   }
-  boost::json::array items;
+  std::vector<doc::LostObject> items;
   auto next = sorted.upper_bound(*after);
   for (; next != sorted.end() && items.size() < kLostObjectsPerPage; ++next) items.push_back(lost_object_json(*next->second));
-  boost::json::object out = document("LostObjectList");
-  out["items"] = std::move(items);
-  out["complete"] = overflows == 0;
-  if (next != sorted.end()) out["next"] = hex_encode(as_bytes(std::prev(next)->first));
-  co_return out;
+  doc::LostObjectList out;
+  out.items = std::move(items);
+  out.complete = overflows == 0;
+  if (next != sorted.end()) out.next = hex_encode(as_bytes(std::prev(next)->first));
+  co_return doc::write(out);
 }
 
 }  // namespace gabion::serve

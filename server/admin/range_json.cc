@@ -7,84 +7,60 @@
 namespace gabion::serve {
 namespace {
 
-using boost::json::array;
 using boost::json::object;
 
-object boundary_json(const BoundaryView& boundary) {
-  object out;
-  out["bucket"] = boundary.bucket;
-  out["bucketId"] = boundary.bucket_id;
-  out["key"] = boundary.key;
+doc::Boundary boundary_json(const BoundaryView& boundary) {
+  doc::Boundary out;
+  out.bucket = boundary.bucket;
+  out.bucket_id = boundary.bucket_id;
+  out.key = boundary.key;
   return out;
 }
 
 // A member that is not there stands for all there is.
-void add_bounds(object& out, const std::optional<BoundaryView>& start, const std::optional<BoundaryView>& end) {
-  if (start) out["start"] = boundary_json(*start);
-  if (end) out["end"] = boundary_json(*end);
+void add_bounds(doc::Bounds& out, const std::optional<BoundaryView>& start, const std::optional<BoundaryView>& end) {
+  if (start) out.start = boundary_json(*start);
+  if (end) out.end = boundary_json(*end);
 }
 
-std::string_view to_string(SplitState state) {
-  switch (state) {
-    case SplitState::pending: return "pending";
-    case SplitState::removing: return "removing";
-    case SplitState::done: return "done";
-  }
-  return "";
-}
-
-object split_item(const SplitView& split) {
-  object out;
-  out["group"] = split.child;
-  out["from"] = split.parent;
-  out["at"] = boundary_json(split.at);
-  out["state"] = to_string(split.state);
+doc::Split split_item(const SplitView& split) {
+  doc::Split out;
+  out.group = split.child;
+  out.from = split.parent;
+  out.at = boundary_json(split.at);
+  out.state = split.state;
   return out;
 }
 
-object in_document(std::string_view kind, object content) {
-  object out = document(kind);
-  for (auto& member : content) out[member.key()] = std::move(member.value());
-  return out;
-}
-
-object range_json(const RangeView& range) {
-  object out;
+doc::Range range_json(const RangeView& range) {
+  doc::Range out;
   add_bounds(out, range.start, range.end);
-  out["group"] = range.group;
-  out["leader"] = range.leader == NodeId{} ? "" : gabion::to_string(range.leader);
-  array& members = out["members"].emplace_array();
-  for (const NodeId member : range.members) members.emplace_back(gabion::to_string(member));
-  if (range.objects) out["objects"] = *range.objects;
-  out["removing"] = range.removing;
+  out.group = range.group;
+  out.leader = range.leader == NodeId{} ? "" : gabion::to_string(range.leader);
+  for (const NodeId member : range.members) out.members.push_back(gabion::to_string(member));
+  out.objects = range.objects;
+  out.removing = range.removing;
   return out;
 }
 
 }  // namespace
 
 object ranges_json(const RangesView& view) {
-  object out = document("RangeList");
-  array& items = out["items"].emplace_array();
-  for (const RangeView& range : view.ranges) items.push_back(range_json(range));
-  array& splits = out["splits"].emplace_array();
-  for (const SplitView& split : view.splits) splits.push_back(split_item(split));
-  out["groupsMax"] = view.groups_max;
-  return out;
+  doc::RangeList out;
+  for (const RangeView& range : view.ranges) out.items.push_back(range_json(range));
+  for (const SplitView& split : view.splits) out.splits.push_back(split_item(split));
+  out.groups_max = view.groups_max;
+  return doc::write(out);
 }
 
-object split_json(const SplitView& split) { return in_document("Split", split_item(split)); }
+object split_json(const SplitView& split) { return doc::write(split_item(split)); }
 
 object split_plan_json(const SplitPlan& plan) {
-  object out = in_document("SplitPlan", split_item(plan.split));
-  out.erase("state");
-  out["id"] = plan.id;
-  object range;
+  doc::SplitRange range;
   add_bounds(range, plan.start, plan.end);
-  if (plan.objects) range["objects"] = *plan.objects;
-  out["range"] = std::move(range);
-  out["groupsAfter"] = plan.groups_after;
-  out["groupsMax"] = plan.groups_max;
-  return out;
+  range.objects = plan.objects;
+  const doc::Split split = split_item(plan.split);
+  return doc::write(doc::SplitPlan{{split.group, split.from, split.at}, plan.id, range, plan.groups_after, plan.groups_max});
 }
 
 Result<SplitWish> split_wish_of(const object& request) {

@@ -95,6 +95,11 @@ Redundancy redundancy_of(const ClusterView& view) {
   return out;
 }
 
+bool nothing_unreadable(const Redundancy& redundancy) {
+  const bool repairs_allow = !redundancy.unknown.empty() || redundancy.data.readable();
+  return all_codings_readable(redundancy) && redundancy.metadata.readable() && repairs_allow;
+}
+
 std::string tolerance_text(ring::Tolerance tolerance) {
   if (!tolerance.readable()) return "may be unreadable now";
   if (tolerance.drives == 0) return "may not survive the loss of 1 drive";

@@ -24,6 +24,8 @@ struct Redundancy {
   ring::Tolerance overall() const { return ring::weakest(data, metadata); }
 };
 Redundancy redundancy_of(const ClusterView& view);
+// False if drives that are down, pending repairs or a metadata group may make an object unreadable now.
+bool nothing_unreadable(const Redundancy& redundancy);
 
 std::string tolerance_text(ring::Tolerance tolerance);  // "survives 1 node or 2 drives"
 std::string coding_text(const CodingView& coding);      // "2+1", "2 copies"

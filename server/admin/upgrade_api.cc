@@ -46,6 +46,12 @@ void describe_program(boost::json::object& self) {
   self["levelMax"] = metadata::kNewestLevel;
 }
 
+std::vector<AdminOperation> UpgradeApi::operations() {
+  return {http_get<doc::Upgrade>(kUpgradePath.substr(kAdminPrefix.size()), "GetUpgrade",
+                                 "The feature level and the program of each node."),
+          http_post<doc::Upgrade>(kFinishPath.substr(kAdminPrefix.size()), "FinishUpgrade", "Raise the feature level.")};
+}
+
 bool UpgradeApi::serves(std::string_view path) { return path == kUpgradePath || path == kFinishPath; }
 
 task<Result<boost::json::object>> UpgradeApi::answer(Context ctx, std::string method, std::string path,
@@ -114,22 +120,20 @@ std::string UpgradeApi::obstacle(const Survey& survey) {
 boost::json::object UpgradeApi::status(const Survey& survey) {
   const bool pending = survey.level < metadata::kNewestLevel;
   const std::string blocked = pending ? obstacle(survey) : std::string();
-  boost::json::object out = document("Upgrade");
-  out["level"] = survey.level;
-  out["newestLevel"] = metadata::kNewestLevel;
-  out["canFinish"] = pending && blocked.empty();
-  out["blockedBy"] = blocked;
-  boost::json::array nodes;
+  doc::Upgrade out;
+  out.level = survey.level;
+  out.newest_level = metadata::kNewestLevel;
+  out.can_finish = pending && blocked.empty();
+  out.blocked_by = blocked;
   for (const NodeProgram& node : survey.nodes) {
-    boost::json::object item;
-    item["name"] = to_string(node.node);
-    item["up"] = node.up;
-    item["program"] = node.up ? boost::json::value(node.program) : nullptr;
-    item["levelMax"] = node.up ? boost::json::value(node.level_max) : nullptr;
-    nodes.push_back(std::move(item));
+    doc::NodeProgram& item = out.nodes.emplace_back();
+    item.name = to_string(node.node);
+    item.up = node.up;
+    if (!node.up) continue;
+    item.program.value = node.program;
+    item.level_max.value = node.level_max;
   }
-  out["nodes"] = std::move(nodes);
-  return out;
+  return doc::write(out);
 }
 
 task<Result<boost::json::object>> UpgradeApi::finish(Context ctx, Survey survey) {

@@ -9,6 +9,7 @@
 #include "metadata/level.h"
 #include "metadata/metadata.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/operation.h"
 
 namespace gabion::serve {
 
@@ -20,6 +21,7 @@ class UpgradeApi {
   UpgradeApi(metadata::Metadata& metadata, const ClusterControl& control, AskNode ask, Clock& clock)
       : metadata_(metadata), control_(control), ask_(std::move(ask)), clock_(clock) {}
 
+  static std::vector<AdminOperation> operations();
   static bool serves(std::string_view path);
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
 

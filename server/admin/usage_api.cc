@@ -1,22 +1,21 @@
 #include "server/admin/usage_api.h"
 
+#include <array>
 #include <fmt/format.h>
 
 #include "common/calendar.h"
-#include "common/encoding.h"
 #include "common/text.h"
 #include "server/admin/admin_json.h"
+#include "server/admin/bill_api.h"
 #include "server/admin/json_texts.h"
+#include "server/admin/paths.h"
+#include "server/admin/usage_documents.h"
 
 namespace gabion::serve {
 namespace {
 
 namespace usage = gateway::usage;
 using boost::json::object;
-
-constexpr std::string_view kUsagePrefix = "/admin/v1/";
-constexpr std::string_view kTenants = "tenants/";
-constexpr std::string_view kUsage = "/usage";
 
 Result<WallMicros> time_in(const object& body, std::string_view name, WallMicros absent) {
   TRY(const std::string text, text_in(body, name));
@@ -43,45 +42,47 @@ Result<usage::ReportQuestion> question_in(const object& body, WallMicros now) {
   return question;
 }
 
-object use_json(const usage::BucketUse& use) {
-  object out;
-  out["from"] = iso_date(use.begins);
-  out["to"] = iso_date(use.ends);
-  out["tenant"] = use.traffic.tenant();
+doc::BucketUse use_json(const usage::BucketUse& use) {
+  doc::BucketUse out;
+  out.from = doc::Time{use.begins};
+  out.to = doc::Time{use.ends};
+  out.tenant = use.traffic.tenant();
   if (use.traffic.bucket() != 0) {
-    out["bucket"] = use.bucket;
-    out["bucketId"] = use.traffic.bucket();
+    out.bucket = use.bucket;
+    out.bucket_id = use.traffic.bucket();
   }
-  auto& storage = out["storage"].emplace_array();
   for (const usage::UsedClass& used : use.classes) {
-    object in;
-    in["class"] = used.name.empty() ? "STANDARD" : used.name;
-    in["byteHours"] = static_cast<double>(used.byte_us) / static_cast<double>(usage::kHour);
-    in["bytes"] = used.bytes;
-    in["objects"] = used.objects;
-    storage.push_back(std::move(in));
+    doc::StoredUse& in = out.storage.emplace_back();
+    in.class_ = used.name.empty() ? "STANDARD" : used.name;
+    in.byte_hours = static_cast<double>(used.byte_us) / static_cast<double>(usage::kHour);
+    in.bytes = used.bytes;
+    in.objects = used.objects;
   }
-  out["reads"] = use.traffic.reads();
-  out["writes"] = use.traffic.writes();
-  out["deletes"] = use.traffic.deletes();
-  out["bytesIn"] = use.traffic.bytes_in();
-  out["bytesOut"] = use.traffic.bytes_out();
+  out.reads = use.traffic.reads();
+  out.writes = use.traffic.writes();
+  out.deletes = use.traffic.deletes();
+  out.bytes_in = use.traffic.bytes_in();
+  out.bytes_out = use.traffic.bytes_out();
   return out;
 }
 
+constexpr std::array kUsageOperations = {
+    http_post<doc::UsageReport, doc::UsageQuery>("usage", "GetUsage", "What all tenants have used; by default in this month."),
+    http_post<doc::UsageReport, doc::UsageQuery>("tenants/{tenant}/usage", "GetTenantUsage", "What one tenant has used."),
+    http_post<doc::Bill, doc::BillQuery>("tenants/{tenant}/bill", "GetBill", "A tenant's bill for one month."),
+};
+
 }  // namespace
 
+std::vector<AdminOperation> UsageApi::operations() { return {kUsageOperations.begin(), kUsageOperations.end()}; }
+
 std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
-  if (!path.starts_with(kUsagePrefix)) return std::nullopt;
-  path.remove_prefix(kUsagePrefix.size());
-  if (path == kUsage.substr(1)) return std::string();
-  const bool is_of_one = path.starts_with(kTenants) && path.ends_with(kUsage) && path.size() > kTenants.size() + kUsage.size();
-  if (!is_of_one) return std::nullopt;
-  const std::string_view name = path.substr(kTenants.size(), path.size() - kTenants.size() - kUsage.size());
-  if (name.find('/') != name.npos) return std::nullopt;
-  auto decoded = percent_decode(name, Plus::literal);
-  if (!decoded || decoded->empty()) return std::nullopt;
-  return *std::move(decoded);
+  if (!path.starts_with(kAdminPrefix)) return std::nullopt;
+  for (const AdminOperation& operation : kUsageOperations) {
+    const auto names = match_path(operation.path, path.substr(kAdminPrefix.size()));
+    if (names) return names->empty() ? std::string() : names->front();
+  }
+  return std::nullopt;
 }
 
 task<Result<object>> UsageApi::answer(Context ctx, std::string method, std::string path, object body) {
@@ -89,16 +90,19 @@ task<Result<object>> UsageApi::answer(Context ctx, std::string method, std::stri
   usage::Books* const books = books_ ? books_() : nullptr;
   if (books == nullptr) co_return Error(Errc::unavailable, "this node is still starting");
   const WallMicros now = clock_.wall();
+  if (path.ends_with("/bill")) {
+    const BillSources sources{metadata_, *books, prices_, now};
+    co_return co_await answer_bill(sources, ctx, tenant_of(path).value_or(""), std::move(body));
+  }
   CO_TRY(usage::ReportQuestion question, question_in(body, now));
   question.tenant = tenant_of(path).value_or("");
-  object out = document("UsageReport");
-  out["from"] = iso_date(question.from);
-  out["to"] = iso_date(question.to);
+  doc::UsageReport out;
+  out.from = doc::Time{question.from};
+  out.to = doc::Time{question.to};
   CO_TRY(const usage::Report report, co_await usage::report(metadata_, *books, ctx, std::move(question), now));
-  out["storedUntil"] = iso_date(report.stored_until);
-  auto& items = out["items"].emplace_array();
-  for (const usage::BucketUse& use : report.uses) items.push_back(use_json(use));
-  co_return out;
+  out.stored_until = doc::Time{report.stored_until};
+  for (const usage::BucketUse& use : report.uses) out.items.push_back(use_json(use));
+  co_return doc::write(out);
 }
 
 }  // namespace gabion::serve

@@ -13,17 +13,20 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/billing/prices.h"
 #include "gateway/usage/report.h"
+#include "server/admin/operation.h"
 
 namespace gabion::serve {
 
 class UsageApi {
  public:
   using FindBooks = std::function<gateway::usage::Books*()>;  // nullptr: this node is still starting
-  UsageApi(metadata::Metadata& metadata, FindBooks books, Clock& clock)
-      : metadata_(metadata), books_(std::move(books)), clock_(clock) {}
+  UsageApi(metadata::Metadata& metadata, FindBooks books, std::optional<gateway::billing::Prices> prices, Clock& clock)
+      : metadata_(metadata), books_(std::move(books)), prices_(std::move(prices)), clock_(clock) {}
 
-  // Whose usage the path is about: "" of all tenants; nullopt when it is about something else.
+  static std::vector<AdminOperation> operations();
+  // Whose usage or bill the path is about: "" of all tenants; nullopt when it is about something else.
   static std::optional<std::string> tenant_of(std::string_view path);
 
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
@@ -31,6 +34,7 @@ class UsageApi {
  private:
   metadata::Metadata& metadata_;
   const FindBooks books_;
+  const std::optional<gateway::billing::Prices> prices_;
   Clock& clock_;
 };
 

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "server/admin/admin_json.h"
 #include "server/admin/json_texts.h"
+#include "server/admin/key_documents.h"
 #include "server/keys/master_key.h"
 #include "server/keys/vault.h"
 
@@ -287,20 +288,19 @@ task<Result<boost::json::object>> MasterKeyRotation::begin(Context ctx, boost::j
 
 task<Result<boost::json::object>> MasterKeyRotation::status(Context ctx) {
   const MasterKeyChange change = with_custody(heard().change);
-  boost::json::object out = document("MasterKey");
-  out["name"] = fingerprint(options_.keys.current());
-  out["step"] = name_of(change.step());
-  out["changing"] = change.step() != MasterKeyChange::DONE;
-  out["onDrives"] = std::any_of(change.lives().begin(), change.lives().end(),
-                                [](const MasterKeyLife& life) { return life.on_drives() && life.ended_us() == 0; });
-  out["byHand"] = change.lives().rbegin()->by_hand();
-  auto& waits_for = out["waitsFor"].emplace_array();
-  if (change.step() == MasterKeyChange::DONE || change.step() == MasterKeyChange::REWRAP) co_return out;
+  doc::MasterKey out;
+  out.name = fingerprint(options_.keys.current());
+  out.step = name_of(change.step());
+  out.changing = change.step() != MasterKeyChange::DONE;
+  out.on_drives = std::any_of(change.lives().begin(), change.lives().end(),
+                              [](const MasterKeyLife& life) { return life.on_drives() && life.ended_us() == 0; });
+  out.by_hand = change.lives().rbegin()->by_hand();
+  if (change.step() == MasterKeyChange::DONE || change.step() == MasterKeyChange::REWRAP) co_return doc::write(out);
   CO_TRY(const auto all, co_await nodes(ctx));
   for (const std::uint32_t node : all) {
-    if (!has_taken(change, node)) waits_for.push_back(boost::json::string(to_string(NodeId{node})));
+    if (!has_taken(change, node)) out.waits_for.push_back(to_string(NodeId{node}));
   }
-  co_return out;
+  co_return doc::write(out);
 }
 
 Result<boost::json::object> MasterKeyRotation::tell(const boost::json::object& question) const {

@@ -1,1 +1,2 @@
 gabion_fuzz(fuzz_admin_api SOURCES fuzz_admin_api.cc LINK serve_admin)
+gabion_fuzz(fuzz_traffic SOURCES fuzz_traffic.cc LINK serve_admin)

@@ -104,6 +104,7 @@ TEST_CASE("redundancy: drives that are down count by the shards that they hold")
   rig.reports[3].drives[0].up = false;
   CHECK(rig.problem("DATA_UNAVAILABLE"));
   CHECK(rig.sentence() == "some objects may be unreadable now");
+  CHECK(!serve::nothing_unreadable(serve::redundancy_of(rig.view())));
 }
 
 TEST_CASE("redundancy: data of an older profile is reported with its size and its risk") {
@@ -132,7 +133,9 @@ TEST_CASE("redundancy: pending repairs lower the figure and raise no false alarm
   RedundancyRig rig;
   rig.put({4, 2}, "", {0});
   CHECK(rig.sentence() == "every object survives 1 node or 1 drive");
+  CHECK(serve::nothing_unreadable(serve::redundancy_of(rig.view())));
   rig.put({4, 2}, "", {0, 1, 2});
+  CHECK(!serve::nothing_unreadable(serve::redundancy_of(rig.view())));
   CHECK(rig.sentence() == "some objects may be unreadable until their blocks are repaired");
   CHECK(rig.without({}) == serve::Readable::no);
   CHECK_FALSE(rig.problem("DATA_UNAVAILABLE"));

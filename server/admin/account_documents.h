@@ -1,0 +1,231 @@
+// The documents of the admin API about tenants, their users, access keys, policies and limits: see described.h. Policy documents
+// are strings.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+struct Created {
+  std::string name;
+};
+BOOST_DESCRIBE_STRUCT(Created, (), (name))
+
+struct Deleted {
+  std::string name;
+};
+BOOST_DESCRIBE_STRUCT(Deleted, (), (name))
+
+BOOST_DEFINE_ENUM_CLASS(TenantState, active, suspended)
+
+struct Tenant {
+  std::string name, id;
+  TenantState state{};
+  std::optional<Time> created;
+  std::string storage_class;
+  std::optional<std::string> shares_names_with, email;
+  bool blocks_public_access = false;
+  std::uint64_t users = 0, groups = 0, roles = 0, policies = 0;
+};
+BOOST_DESCRIBE_STRUCT(Tenant, (),
+                      (name, id, state, created, storage_class, shares_names_with, email, blocks_public_access, users, groups,
+                       roles, policies))
+
+struct TenantList {
+  std::vector<Tenant> items;
+};
+BOOST_DESCRIBE_STRUCT(TenantList, (), (items))
+
+struct TenantRequest {
+  std::string name;
+  std::optional<std::string> email, share_names_with;
+};
+BOOST_DESCRIBE_STRUCT(TenantRequest, (), (name, email, share_names_with))
+
+struct TenantChange {
+  std::optional<std::string> email;
+  std::optional<bool> block_public_access;
+};
+BOOST_DESCRIBE_STRUCT(TenantChange, (), (email, block_public_access))
+
+struct DefaultClass {
+  std::string storage_class;
+};
+BOOST_DESCRIBE_STRUCT(DefaultClass, (), (storage_class))
+
+BOOST_DEFINE_ENUM_CLASS(Enablement, enabled, disabled)
+
+struct User {
+  std::string name, id, arn;
+  Enablement state{};
+  Time created;
+  std::vector<std::string> groups, policies, inline_policies;
+  std::optional<std::string> boundary;
+  int keys = 0;
+};
+BOOST_DESCRIBE_STRUCT(User, (), (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys))
+
+struct UserList {
+  std::vector<User> items;
+};
+BOOST_DESCRIBE_STRUCT(UserList, (), (items))
+
+struct UserRequest {
+  std::string name;
+  std::optional<std::string> path, boundary;
+};
+BOOST_DESCRIBE_STRUCT(UserRequest, (), (name, path, boundary))
+
+struct NewPassword {
+  std::string user, password;
+};
+BOOST_DESCRIBE_STRUCT(NewPassword, (), (user, password))
+
+struct Group {
+  std::string name, arn;
+  std::vector<std::string> members, policies, inline_policies;
+};
+BOOST_DESCRIBE_STRUCT(Group, (), (name, arn, members, policies, inline_policies))
+
+struct GroupList {
+  std::vector<Group> items;
+};
+BOOST_DESCRIBE_STRUCT(GroupList, (), (items))
+
+struct GroupRequest {
+  std::string name;
+};
+BOOST_DESCRIBE_STRUCT(GroupRequest, (), (name))
+
+struct Role {
+  std::string name, id, arn;
+  Time created;
+  std::vector<std::string> policies, inline_policies;
+  std::string trust;
+  std::optional<Time> revoked_before;
+};
+BOOST_DESCRIBE_STRUCT(Role, (), (name, id, arn, created, policies, inline_policies, trust, revoked_before))
+
+struct RoleList {
+  std::vector<Role> items;
+};
+BOOST_DESCRIBE_STRUCT(RoleList, (), (items))
+
+struct RoleRequest {
+  std::string name, trust;
+};
+BOOST_DESCRIBE_STRUCT(RoleRequest, (), (name, trust))
+
+struct AccessKey {
+  std::string access_key, user;
+  bool root = false;
+  Enablement state{};
+  Time created;
+  std::optional<Time> last_used;
+  std::optional<std::string> description;
+  std::optional<bool> device;
+  std::optional<std::string> policy;
+};
+BOOST_DESCRIBE_STRUCT(AccessKey, (), (access_key, user, root, state, created, last_used, description, device, policy))
+
+struct KeyList {
+  std::vector<AccessKey> items;
+};
+BOOST_DESCRIBE_STRUCT(KeyList, (), (items))
+
+// Either `user` or `root`.
+struct KeyRequest {
+  std::optional<std::string> user;
+  std::optional<bool> root;
+  std::optional<std::string> policy, description;
+};
+BOOST_DESCRIBE_STRUCT(KeyRequest, (), (user, root, policy, description))
+
+struct NewKey {
+  std::string tenant, user, access_key, secret_key;
+};
+BOOST_DESCRIBE_STRUCT(NewKey, (), (tenant, user, access_key, secret_key))
+
+struct Key {
+  std::string access_key;
+  Enablement state{};
+};
+BOOST_DESCRIBE_STRUCT(Key, (), (access_key, state))
+
+struct Policy {
+  std::string name, arn, description;
+  std::uint64_t version = 0;
+  std::vector<std::string> attached_to;
+  std::optional<std::string> document;  // absent in lists
+};
+BOOST_DESCRIBE_STRUCT(Policy, (), (name, arn, description, version, attached_to, document))
+
+struct PolicyList {
+  std::vector<Policy> items;
+};
+BOOST_DESCRIBE_STRUCT(PolicyList, (), (items))
+
+struct PolicyRequest {
+  std::string name, document;
+  std::optional<std::string> description;
+};
+BOOST_DESCRIBE_STRUCT(PolicyRequest, (), (name, document, description))
+
+// Exactly one of them.
+struct Holder {
+  std::optional<std::string> user, group, role;
+};
+BOOST_DESCRIBE_STRUCT(Holder, (), (user, group, role))
+
+struct InlinePolicy : Holder {
+  std::string document;
+};
+BOOST_DESCRIBE_STRUCT(InlinePolicy, (Holder), (document))
+
+struct PolicyQuery {
+  std::string user, action, resource;
+};
+BOOST_DESCRIBE_STRUCT(PolicyQuery, (), (user, action, resource))
+
+struct PolicyTest {
+  bool allowed = false;
+  std::optional<std::string> reason;
+};
+BOOST_DESCRIBE_STRUCT(PolicyTest, (), (allowed, reason))
+
+BOOST_DEFINE_ENUM_CLASS(Limited, tenant, user, bucket)
+
+struct Limits {
+  Limited of{};
+  std::string name;
+  std::optional<std::uint64_t> bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
+      bytes_in_per_second, bytes_out_per_second;
+  std::optional<bool> deduplicate;
+  std::optional<std::uint64_t> stored_bytes, stored_objects, stored_buckets;
+};
+BOOST_DESCRIBE_STRUCT(Limits, (),
+                      (of, name, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
+                       bytes_in_per_second, bytes_out_per_second, deduplicate, stored_bytes, stored_objects, stored_buckets))
+
+struct LimitList {
+  std::vector<Limits> items;
+};
+BOOST_DESCRIBE_STRUCT(LimitList, (), (items))
+
+// A value sets a limit, null removes it, and an absent member leaves it unchanged.
+struct LimitsRequest {
+  std::optional<std::string> user, bucket;
+  std::optional<Nullable<std::uint64_t>> bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
+      bytes_in_per_second, bytes_out_per_second;
+  std::optional<Nullable<bool>> deduplicate;
+};
+BOOST_DESCRIBE_STRUCT(LimitsRequest, (),
+                      (user, bucket, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
+                       bytes_in_per_second, bytes_out_per_second, deduplicate))
+
+}  // namespace gabion::serve::doc

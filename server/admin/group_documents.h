@@ -1,0 +1,118 @@
+// The documents of the admin API about metadata groups and their key ranges: see described.h.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/cluster_view.h"
+#include "server/admin/described.h"
+#include "server/admin/range_view.h"
+
+namespace gabion::serve {
+
+BOOST_DESCRIBE_ENUM(RaftRole, voter, standby, spare)
+BOOST_DESCRIBE_ENUM(SplitState, pending, removing, done)
+
+}  // namespace gabion::serve
+
+namespace gabion::serve::doc {
+
+struct RaftMember {
+  std::string node;
+  RaftRole role{};
+  bool leader = false;
+  std::optional<std::uint64_t> matched, behind;
+};
+BOOST_DESCRIBE_STRUCT(RaftMember, (), (node, role, leader, matched, behind))
+
+struct RaftGroup {
+  std::uint64_t group = 0;
+  std::string leader;  // empty: none is known
+  std::uint64_t term = 0, last_index = 0, committed = 0, applied = 0;
+  std::vector<RaftMember> members;
+};
+BOOST_DESCRIBE_STRUCT(RaftGroup, (), (group, leader, term, last_index, committed, applied, members))
+
+struct RaftStatus {
+  std::vector<RaftGroup> items;
+};
+BOOST_DESCRIBE_STRUCT(RaftStatus, (), (items))
+
+struct TransferRequest {
+  std::string to;
+  std::optional<std::uint64_t> group;
+};
+BOOST_DESCRIBE_STRUCT(TransferRequest, (), (to, group))
+
+struct Transferred {
+  std::uint64_t group = 0;
+  std::string leader;
+};
+BOOST_DESCRIBE_STRUCT(Transferred, (), (group, leader))
+
+struct Boundary {
+  std::string bucket;
+  std::uint64_t bucket_id = 0;
+  std::string key;
+};
+BOOST_DESCRIBE_STRUCT(Boundary, (), (bucket, bucket_id, key))
+
+// An absent boundary stands for everything before or after.
+struct Bounds {
+  std::optional<Boundary> start, end;
+};
+BOOST_DESCRIBE_STRUCT(Bounds, (), (start, end))
+
+struct Range : Bounds {
+  std::uint64_t group = 0;
+  std::string leader;
+  std::vector<std::string> members;
+  std::optional<std::uint64_t> objects;
+  bool removing = false;
+};
+BOOST_DESCRIBE_STRUCT(Range, (Bounds), (group, leader, members, objects, removing))
+
+struct SplitPoint {
+  std::uint64_t group = 0, from = 0;
+  Boundary at;
+};
+BOOST_DESCRIBE_STRUCT(SplitPoint, (), (group, from, at))
+
+struct Split : SplitPoint {
+  SplitState state{};
+};
+BOOST_DESCRIBE_STRUCT(Split, (SplitPoint), (state))
+
+struct RangeList {
+  std::vector<Range> items;
+  std::vector<Split> splits;
+  int groups_max = 0;
+};
+BOOST_DESCRIBE_STRUCT(RangeList, (), (items, splits, groups_max))
+
+struct SplitRange : Bounds {
+  std::optional<std::uint64_t> objects;
+};
+BOOST_DESCRIBE_STRUCT(SplitRange, (Bounds), (objects))
+
+struct SplitPlan : SplitPoint {
+  std::string id;
+  SplitRange range;
+  int groups_after = 0, groups_max = 0;
+};
+BOOST_DESCRIBE_STRUCT(SplitPlan, (SplitPoint), (id, range, groups_after, groups_max))
+
+struct SplitPlanRequest {
+  std::string bucket;
+  std::optional<std::string> key;
+};
+BOOST_DESCRIBE_STRUCT(SplitPlanRequest, (), (bucket, key))
+
+struct SplitRequest : SplitPlanRequest {
+  std::string plan_id;
+};
+BOOST_DESCRIBE_STRUCT(SplitRequest, (SplitPlanRequest), (plan_id))
+
+}  // namespace gabion::serve::doc

@@ -1,0 +1,100 @@
+// The documents of the admin API about the master key, encryption keys and secure deletion: see described.h.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+struct MasterKey {
+  std::string name, step;
+  bool changing = false, on_drives = false, by_hand = false;
+  std::vector<std::string> waits_for;
+};
+BOOST_DESCRIBE_STRUCT(MasterKey, (), (name, step, changing, on_drives, by_hand, waits_for))
+
+struct MasterKeyRequest {
+  std::optional<std::string> master_key;
+};
+BOOST_DESCRIBE_STRUCT(MasterKeyRequest, (), (master_key))
+
+struct UnsealRequest {
+  std::string master_key;
+};
+BOOST_DESCRIBE_STRUCT(UnsealRequest, (), (master_key))
+
+struct Unsealed {};
+BOOST_DESCRIBE_STRUCT(Unsealed, (), ())
+
+struct EncryptionKey {
+  std::string id, name, tenant;
+  std::string state;  // enabled, disabled, pending deletion or destroyed
+  Time created;
+  std::optional<Time> deletion;
+  std::uint64_t version = 0;
+  std::optional<std::uint64_t> bucket_number;
+  std::vector<std::uint64_t> older_versions;  // under which data may still be
+  std::optional<std::uint64_t> buckets;       // in lists: the buckets with a key of their own below this one
+};
+BOOST_DESCRIBE_STRUCT(EncryptionKey, (),
+                      (id, name, tenant, state, created, deletion, version, bucket_number, older_versions, buckets))
+
+struct Rewrapping {
+  Time begun;
+  std::uint64_t seen = 0, rewrapped = 0;
+  bool ended = false;
+};
+BOOST_DESCRIBE_STRUCT(Rewrapping, (), (begun, seen, rewrapped, ended))
+
+struct EncryptionKeyList {
+  std::vector<EncryptionKey> items;
+  std::optional<Rewrapping> rewrapping;
+};
+BOOST_DESCRIBE_STRUCT(EncryptionKeyList, (), (items, rewrapping))
+
+struct EncryptionKeyRequest {
+  std::string tenant, name;
+};
+BOOST_DESCRIBE_STRUCT(EncryptionKeyRequest, (), (tenant, name))
+
+struct KeyDeletion {
+  std::uint64_t days = 0;
+};
+BOOST_DESCRIBE_STRUCT(KeyDeletion, (), (days))
+
+struct DestructionRequest {
+  std::string tenant;
+  std::optional<std::string> bucket, object;
+  std::optional<bool> dry_run;
+};
+BOOST_DESCRIBE_STRUCT(DestructionRequest, (), (tenant, bucket, object, dry_run))
+
+struct DestructionPlan {
+  std::optional<std::vector<std::string>> keys;
+  std::vector<std::string> buckets;
+};
+BOOST_DESCRIBE_STRUCT(DestructionPlan, (), (keys, buckets))
+
+struct Destruction {
+  std::string id;
+  std::uint64_t objects = 0, bytes = 0;
+  bool done = false;
+  std::optional<std::string> problem;
+};
+BOOST_DESCRIBE_STRUCT(Destruction, (), (id, objects, bytes, done, problem))
+
+struct SignedReceipt {
+  std::string receipt;
+};
+BOOST_DESCRIBE_STRUCT(SignedReceipt, (), (receipt))
+
+struct ReceiptKey {
+  std::string public_key;
+};
+BOOST_DESCRIBE_STRUCT(ReceiptKey, (), (public_key))
+
+}  // namespace gabion::serve::doc

@@ -1,0 +1,71 @@
+// The documents of the admin API about what tenants have used: see described.h.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+BOOST_DEFINE_ENUM_CLASS(UsagePeriod, hour, day, month)
+
+struct UsageQuery {
+  std::optional<std::string> bucket;
+  std::optional<Time> from, to;
+  std::optional<UsagePeriod> by;
+};
+BOOST_DESCRIBE_STRUCT(UsageQuery, (), (bucket, from, to, by))
+
+struct StoredUse {
+  std::string class_;
+  double byte_hours = 0;
+  std::uint64_t bytes = 0, objects = 0;
+};
+BOOST_DESCRIBE_STRUCT(StoredUse, (), (class_, byte_hours, bytes, objects))
+
+struct BucketUse {
+  Time from, to;
+  std::string tenant;
+  std::optional<std::string> bucket;
+  std::optional<std::uint64_t> bucket_id;
+  std::vector<StoredUse> storage;
+  std::uint64_t reads = 0, writes = 0, deletes = 0, bytes_in = 0, bytes_out = 0;
+};
+BOOST_DESCRIBE_STRUCT(BucketUse, (), (from, to, tenant, bucket, bucket_id, storage, reads, writes, deletes, bytes_in, bytes_out))
+
+struct UsageReport {
+  Time from, to, stored_until;
+  std::vector<BucketUse> items;
+};
+BOOST_DESCRIBE_STRUCT(UsageReport, (), (from, to, stored_until, items))
+
+struct BillQuery {
+  std::string month;  // such as 2026-12
+  std::optional<bool> csv;
+};
+BOOST_DESCRIBE_STRUCT(BillQuery, (), (month, csv))
+
+struct Charge {
+  std::string bucket, item;
+  double quantity = 0;
+  std::string unit;
+  double price = 0;
+  std::string cost;
+};
+BOOST_DESCRIBE_STRUCT(Charge, (), (bucket, item, quantity, unit, price, cost))
+
+// Written by gateway/billing/bill.cc, which `gabion admin bill` shares.
+struct Bill {
+  std::string tenant;
+  Time from, to;
+  std::string currency, issuer;
+  std::vector<Charge> items;
+  std::string total;
+  std::optional<std::string> csv;
+};
+BOOST_DESCRIBE_STRUCT(Bill, (), (tenant, from, to, currency, issuer, items, total, csv))
+
+}  // namespace gabion::serve::doc
