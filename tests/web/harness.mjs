@@ -24,7 +24,7 @@ export const HOSTILE_NAMES = [
 /** A host name that the browser resolves to 127.0.0.1. Pages from it are not a secure context, as in a LAN. */
 export const LAN_HOST = "nas.test";
 
-const WAIT_MS = 30_000;
+const WAIT_MS = 1000 * Number(process.env.GABION_WEB_WAIT ?? 30);
 const DESKTOP = { width: 1280, height: 800 };
 const PHONE = { width: 375, height: 740 };
 const { GABION_WEB_BUNDLE: bundle, GABION_WEB_SCREENSHOTS: screenshots, GABION_WEB_ONLY: only } = process.env;

@@ -55,7 +55,7 @@ export function sectionsFor(server: Server, session: Session): Section[] {
   const disks = gateway && server.disks;
   const buckets = gateway && (session.root || session.may.list_buckets);
   const users = gateway && (session.root || session.may.list_users);
-  const usage = gateway && session.root;
+  const usage = gateway && session.may.view_usage;
   const { operator } = session;
   return [
     section(t("files"), [

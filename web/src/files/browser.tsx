@@ -75,7 +75,7 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
       {receive && <UploadMenu receive={receive} />}
       {receive && (
         <Button icon={FolderPlus} label={t("newFolder")} onClick={() => actions.makeFolder(folder)}>
-          <span class="optional">{t("newFolder")}</span>
+          {t("newFolder")}
         </Button>
       )}
       <Menu label={t("folderActions")} items={actions.forFolder(folder)} />

@@ -12,6 +12,7 @@ const FIRST_PAGE = 500;
 const LATER_PAGES = 5000;
 const OPERATIONS_MAX = 1000;
 const WAIT_SECONDS = 25;
+const RELIST_MS = 3000;
 
 function itemOf(node: Disk.Node, path: string): Item {
   return {
@@ -89,7 +90,8 @@ export class DiskStore implements Store {
   }
 
   async *watch(where: Where, signal: AbortSignal): AsyncGenerator<Batch> {
-    let { cursor } = await this.changes("now", 0, signal);
+    // A policy that hides a part of the disk also refuses the feed. The folder is then listed again and again.
+    let cursor = (await this.changes("now", 0, signal).catch(() => undefined))?.cursor;
     let folder!: Item;
     for await (const batch of this.list(where, signal)) {
       folder = batch.folder!;
@@ -101,6 +103,7 @@ export class DiskStore implements Store {
         await sleep(500, signal);
         continue;
       }
+      if (!cursor) return await sleep(RELIST_MS, signal);
       try {
         const page = await this.changes(cursor, WAIT_SECONDS, signal);
         if (await this.hasMoved(folder, page.changes, signal)) return;

@@ -316,19 +316,21 @@ export function FileList(props: ListProps) {
               ({ prominent, icon, label, run }) =>
                 prominent && (
                   <Button key={label} kind="quiet" icon={icon} label={label} onClick={run}>
-                    <span class="optional">{label}</span>
+                    {label}
                   </Button>
                 ),
             )}
             {offered.some(({ prominent }) => !prominent) && <Menu label={t("moreActions")} items={offered} />}
           </div>
         )}
-        <Button
-          kind="quiet"
-          icon={grid ? List : LayoutGrid}
-          label={t(grid ? "listView" : "gridView")}
-          onClick={() => (view.value = grid ? "list" : "grid")}
-        />
+        {count === 0 && (
+          <Button
+            kind="quiet"
+            icon={grid ? List : LayoutGrid}
+            label={t(grid ? "listView" : "gridView")}
+            onClick={() => (view.value = grid ? "list" : "grid")}
+          />
+        )}
       </div>
       {listing.error ? (
         <div class="blank">

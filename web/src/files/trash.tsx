@@ -38,13 +38,22 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
     </Button>
   );
   return (
-    <Page fill title={t("trash")} subtitle={!!days && t("trashDays", { count: days })} actions={button}>
+    <Page
+      fill
+      title={t("trash")}
+      actions={
+        <>
+          <DiskChoice disks={disks} />
+          {button}
+        </>
+      }
+    >
       <FileList
         listing={listing}
         subject={disk.name}
         withPaths
         dateTitle={t("deletedAt")}
-        tools={<DiskChoice disks={disks} />}
+        tools={<p class="muted">{days ? t("trashDays", { count: days }) : t("trashEmptyHint")}</p>}
         empty={<EmptyTrash />}
         actions={(items) => [
           disk.writable && { label: t("restore"), icon: ArchiveRestore, prominent: true, run: () => restore(items) },

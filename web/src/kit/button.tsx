@@ -9,7 +9,7 @@ export interface ButtonProps {
   children?: ComponentChildren;
   kind?: "primary" | "danger" | "quiet";
   icon?: IconNode;
-  /** The name of a button that shows only an icon. */
+  /** The name of a button that shows only an icon. With children too, it shows only the icon on a phone. */
   label?: string;
   small?: boolean;
   disabled?: boolean;
@@ -26,7 +26,7 @@ export function Button({ children, kind, icon, label, small, disabled, busy, pre
   const [running, setRunning] = useState(false);
   const waiting = busy || running;
   const shared = {
-    class: `button ${kind ?? ""} ${small ? "small" : ""} ${children ? "" : "square"}`,
+    class: `button ${kind ?? ""} ${small ? "small" : ""} ${!children ? "square" : label && icon ? "compact" : ""}`,
     "aria-label": label,
     title: label,
   };

@@ -24,19 +24,24 @@ const modals = signal<string[]>([]);
 export function Dialog({ title, onClose, size, actions, children }: DialogProps) {
   const id = useId();
   const element = useRef<HTMLDialogElement>(null);
+  const close = useRef(onClose);
+  close.current = onClose;
   useLayoutEffect(() => {
     const dialog = element.current!;
+    const closed = () => close.current();
+    dialog.addEventListener("close", closed);
     dialog.showModal();
     if (!dialog.querySelector("[autofocus]"))
       dialog.querySelector<HTMLElement>("input:enabled, textarea, [type=submit]")?.focus();
     modals.value = [...modals.value, id];
     return () => {
+      dialog.removeEventListener("close", closed);
       dialog.close(); // returns the focus to where it was
       modals.value = modals.value.filter((other) => other !== id);
     };
   }, []);
   return (
-    <dialog ref={element} class={size} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={element} class={size} aria-labelledby={id}>
       <header>
         <h2 id={id}>
           <Name>{title}</Name>

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useId, useState } from "preact/hooks";
+import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { Button } from "./button";
 import { messageOf } from "./format";
 import { Notice } from "./status";
@@ -126,6 +126,10 @@ export interface FormProps {
 
 export function Form({ onSubmit, submit, danger, disabled, buttons, children }: FormProps) {
   const [state, setState] = useState<{ busy?: boolean; error?: unknown }>({});
+  const buttonRow = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (state.error) buttonRow.current?.scrollIntoView({ block: "nearest" });
+  }, [state.error]);
   const run = async (event: Event) => {
     event.preventDefault();
     if (state.busy) return;
@@ -141,7 +145,7 @@ export function Form({ onSubmit, submit, danger, disabled, buttons, children }: 
     <form class="stack" onSubmit={(event) => void run(event)}>
       {children}
       {!!state.error && <Notice tone="bad">{messageOf(state.error)}</Notice>}
-      <div class="row buttons">
+      <div ref={buttonRow} class="row buttons">
         <Button submit kind={danger ? "danger" : "primary"} busy={state.busy} disabled={disabled}>
           {submit}
         </Button>

@@ -21,7 +21,8 @@ function dismiss(id: number) {
 
 function show(message: Omit<Toast, "id">) {
   const id = ++lastId;
-  toasts.value = [...toasts.value, { ...message, id }].slice(-SHOWN_MAX);
+  const others = toasts.value.filter((one) => one.action || one.text !== message.text);
+  toasts.value = [...others, { ...message, id }].slice(-SHOWN_MAX);
   setTimeout(() => dismiss(id), message.failed || message.action ? 12_000 : 4000);
 }
 

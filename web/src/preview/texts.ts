@@ -8,5 +8,5 @@ export const t = defineTexts({
   noPreview: ["There is no preview of this file", "无法预览此文件"],
   downloadInstead: ["Download it to open it with another program.", "请下载后用其他程序打开。"],
   emptyFile: ["This file is empty", "此文件为空"],
-  shortened: ["Only the first {size} are shown.", "仅显示前 {size}。"],
+  shortened: ["Only the first {size} is shown.", "仅显示前 {size}。"],
 });

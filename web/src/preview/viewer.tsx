@@ -1,5 +1,5 @@
 import { ChevronLeft, ChevronRight, Download } from "lucide";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Item } from "../files/store";
 import { Button, Dialog, Empty, formatBytes, Loaded, Notice, useLoad } from "../kit";
 import type { Content } from "./content";
@@ -56,6 +56,18 @@ function Media({ item, content }: Props) {
   );
 }
 
+/** In blocks, so that the browser lays out only those in view. */
+function Lines({ text }: { text: string }) {
+  const blocks = useMemo(() => text.match(/[^]{1,4000}[^\n]{0,4000}\n?/gu) ?? [], [text]);
+  return (
+    <div class="lines">
+      {blocks.map((block) => (
+        <pre>{block}</pre>
+      ))}
+    </div>
+  );
+}
+
 function Text({ item, content }: Props) {
   const loaded = useLoad(async (signal) => {
     const text = await readText(item, content, signal);
@@ -69,7 +81,7 @@ function Text({ item, content }: Props) {
         ) : (
           <div class="sheet stack">
             {item.size > TEXT_BYTES_MAX && <Notice>{t("shortened", { size: formatBytes(TEXT_BYTES_MAX) })}</Notice>}
-            {Markdown ? <Markdown text={text} /> : <pre>{text}</pre>}
+            {Markdown ? <Markdown text={text} /> : <Lines text={text} />}
           </div>
         )
       }

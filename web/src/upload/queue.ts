@@ -78,7 +78,7 @@ function takeNext(): Upload[] {
 }
 
 function discard(upload: Upload) {
-  upload.target.discard?.(upload).catch(() => undefined); // the server also removes abandoned parts by lifecycle rules
+  upload.target.discard?.(upload).catch(() => undefined); // the user can do nothing about it
 }
 
 function settle(upload: Upload, error: unknown, aborted: boolean) {

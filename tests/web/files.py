@@ -1,0 +1,15 @@
+"""Browsing and changing files in the web application."""
+
+from browser import key_of, person, run_script
+from disk_tenant import Tenant
+from outcome import run_test
+from server import Server
+
+
+def body(directory):
+    with Server(directory) as server:
+        tenant = Tenant(server, "acme")
+        run_script(server, "files", boss=key_of(tenant.root), alice=person(tenant, "alice"), bob=person(tenant, "bob"))
+
+
+run_test(body)

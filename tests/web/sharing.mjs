@@ -1,0 +1,170 @@
+import assert from "node:assert/strict";
+import {
+  act,
+  button,
+  choose,
+  dialog,
+  diskOf,
+  downloaded,
+  drop,
+  entry,
+  homeOf,
+  localFiles,
+  picture,
+  see,
+  shownNames,
+  submit,
+  unzipped,
+  widthOf,
+} from "./files_support.mjs";
+import { eventually, given, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
+
+const { alice, bob } = given;
+const home = await homeOf(alice);
+const linkTo = async (path, options) => (await home.call("POST", "links", { path, ...options })).url;
+
+async function linkWithCode() {
+  const [hostile] = HOSTILE_NAMES;
+  await home.put({ "Holiday/day 1/notes.txt": "sunny", [`Holiday/${hostile}`]: "odd", "secret.txt": "" });
+  const owner = await open(alice);
+  await act(owner, "Holiday", "Share");
+  await dialog(owner).getByLabel("Valid for").selectOption("1 day");
+  await dialog(owner).getByLabel("Most downloads").fill("2");
+  await inspect(owner, "share-dialog");
+  await button(owner, "Create link").click();
+  await button(owner, "Copy link and code").waitFor();
+  await inspect(owner, "share-created");
+  const [url, code] = await dialog(owner).locator("code").allTextContents();
+  await submit(owner, "Done");
+  const [link] = (await home.call("GET", "links")).links;
+  assert.equal(Math.round((Date.parse(link.expires) - Date.parse(link.created)) / 3600_000), 24);
+
+  const page = await open(null, url);
+  await page.getByLabel("Access code").fill("not the code");
+  await button(page, "Open").click();
+  await see(page, "not the right code");
+  assert.ok(!(await page.content()).includes("Holiday"));
+  await inspect(page, "link-code");
+  await page.getByLabel("Access code").fill(` ${code.toUpperCase()} `);
+  await page.keyboard.press("Enter");
+  await eventually(() => shownNames(page), ["day 1", hostile]);
+  await see(page, "2 downloads left");
+  await inspect(page, "link-folder");
+  assert.equal(String((await downloaded(page, () => act(page, hostile, "Download"))).bytes), "odd");
+  await entry(page, "day 1").getByText("day 1").click();
+  await entry(page, "notes.txt").waitFor();
+  assert.ok(Object.values(unzipped(await downloaded(page, () => button(page, "Download as a zip").click()))).includes("sunny"));
+  await act(page, "notes.txt", "Download");
+  await see(page, "The download did not start");
+
+  await owner.getByRole("link", { name: "Links" }).click();
+  await see(owner, "2 of 2 downloads");
+  await inspect(owner, "share-links");
+  await button(owner, "Revoke").click();
+  await submit(owner, "Revoke");
+  await see(owner, "Nothing is shared");
+  await page.reload();
+  await see(page, "This link does not work");
+  await inspect(page, "link-dead");
+}
+
+async function linksToFiles() {
+  const page = await open(null, "/", { language: "zh-CN", phone: true });
+  await home.put({
+    "one/photo.png": await picture(page, 640, 480),
+    "one/page.html": "<script>alert(1)</script>",
+    "one/a.md": "# 标题",
+  });
+  await page.goto(await linkTo("one/photo.png", { access: "view" }));
+  await eventually(() => widthOf(page.locator("img")), 640);
+  assert.equal(await button(page, "下载").count(), 0);
+  await inspect(page, "link-file-phone-zh");
+
+  await page.goto(await linkTo("one/page.html", { access: "download" }));
+  await see(page, "无法预览");
+  assert.equal((await downloaded(page, () => button(page, "下载").first().click())).name, "page.html");
+
+  // Opening the page must not use up the only download.
+  await page.goto(await linkTo("one/a.md", { access: "download", max_downloads: 1 }));
+  await button(page, "预览").waitFor();
+  await page.reload();
+  await see(page, "还可下载 1 次");
+  await button(page, "预览").click();
+  await page.getByRole("heading", { name: "标题" }).waitFor();
+}
+
+async function uploadLink() {
+  await home.put({ "Inbox/theirs.txt": "private" });
+  const owner = await open(alice, "/files?path=Inbox");
+  await choose(owner, "Actions for this folder", "Share");
+  await dialog(owner).getByLabel("People with the link can").selectOption("Upload only");
+  await dialog(owner).getByLabel("Ask for an access code").uncheck();
+  await dialog(owner).getByLabel("Most data").fill("lots");
+  await button(owner, "Create link").click();
+  await see(dialog(owner), "is not a size");
+  await dialog(owner).getByLabel("Most data").fill(" 1.5kB ");
+  await button(owner, "Create link").click();
+  const url = await dialog(owner).locator("code").textContent();
+
+  // As in a LAN, where the page is not a secure context.
+  const page = await open(null, url.replace("127.0.0.1", LAN_HOST));
+  await see(page, "Send files to Inbox");
+  assert.equal(await page.evaluate(() => isSecureContext), false);
+  await drop(page, localFiles({ "theirs.txt": "mine", "huge.txt": "x".repeat(1501) }));
+  await see(page, "no room for the file");
+  await see(page, "999 more files");
+  await inspect(page, "link-upload");
+  assert.ok(!(await page.content()).includes("private"));
+  assert.deepEqual([await home.text("Inbox/theirs.txt"), (await home.names("Inbox")).length], ["private", 2]);
+}
+
+async function members() {
+  const owner = await open(alice, "/disks");
+  await see(owner, "No disk is shared with you");
+  await button(owner, "New disk").click();
+  await dialog(owner).getByLabel("Name").fill(" Team ");
+  await submit(owner, "Create");
+  await owner.getByRole("heading", { name: "team" }).waitFor();
+  const team = diskOf(alice, "team");
+  await team.put({ "plan.txt": "plan" });
+  await choose(owner, "Actions for this folder", "Members");
+  await dialog(owner).getByLabel("Name").fill("nobody");
+  await button(owner, "Add member").click();
+  await dialog(owner).getByRole("alert").waitFor();
+  await dialog(owner).getByLabel("Name").fill(" bob ");
+  await dialog(owner).getByLabel("Role", { exact: true }).selectOption("Reader");
+  await button(owner, "Add member").click();
+  await owner.getByLabel("Role of bob").waitFor();
+  await dialog(owner).getByLabel("Days to keep").fill("90");
+  await button(owner, "Save").click();
+  await eventually(() => team.call("GET", "settings"), { history_days: 90 });
+  await inspect(owner, "share-members");
+
+  const page = await open(bob, "/disks");
+  const offered = async () => {
+    await button(page, "Actions for plan.txt").click();
+    const items = await page.getByRole("menuitem").allTextContents();
+    await page.keyboard.press("Escape");
+    return items;
+  };
+  await page.getByRole("link", { name: "team" }).waitFor();
+  await inspect(page, "share-disks");
+  await page.getByRole("link", { name: "team" }).click();
+  assert.deepEqual(await offered(), ["Open", "Download", "Share", "Copy", "Versions"]);
+  assert.equal(await button(page, "Upload").count(), 0);
+
+  await owner.getByLabel("Role of bob").selectOption("Editor");
+  await eventually(async () => (await team.call("GET", "members")).members.find(({ name }) => name === "bob").role, "editor");
+  await page.reload();
+  await act(page, "plan.txt", "Move");
+  await dialog(page).getByLabel("Disk").selectOption("My files");
+  await submit(page, "Move here");
+  assert.deepEqual([await (await homeOf(bob)).text("plan.txt"), await team.names("")], ["plan", []]);
+
+  await button(owner, "Remove bob").click();
+  await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
+  await page.reload();
+  await see(page, "you are not a member");
+}
+
+await run(linkWithCode, linksToFiles, uploadLink, members);

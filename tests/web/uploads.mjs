@@ -1,0 +1,169 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { utimesSync } from "node:fs";
+import {
+  button,
+  choose,
+  dialog,
+  diskOf,
+  drop,
+  entry,
+  homeOf,
+  localFiles,
+  pickFiles,
+  see,
+  shownNames,
+  submit,
+} from "./files_support.mjs";
+import { client, eventually, given, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
+
+const { alice, boss, root } = given;
+const home = await homeOf(alice);
+const MIB = 1 << 20;
+const LARGE = randomBytes(17 * MIB); // three parts
+
+const tray = (page) => page.getByRole("region", { name: "Uploads" });
+const openUploads = async (bucket) =>
+  (await (await client(boss).s3("GET", `${bucket}?uploads`)).text()).split("<Upload>").length - 1;
+
+async function openFolder(name) {
+  await home.put({ [`${name}/`]: "" });
+  return open(alice, `/files?path=${name}`);
+}
+
+/** Cuts the connection of the last part while `cut` is set, and records the parts that arrive. */
+async function unreliable(page) {
+  const line = { cut: true, arrived: [] };
+  await page.route(/partNumber=3/, (route) => (line.cut ? route.abort("connectionreset") : route.continue()));
+  page.on("response", (response) => {
+    const number = new URL(response.url()).searchParams.get("partNumber");
+    if (number && response.ok() && response.request().method() === "PUT") line.arrived.push(number);
+  });
+  return line;
+}
+
+async function firstMinute() {
+  const small = Object.fromEntries(Array.from({ length: 250 }, (_, index) => [`Trip/notes/${index}.txt`, `note ${index}`]));
+  const odd = Object.fromEntries(HOSTILE_NAMES.map((name) => [`Trip/odd/${name}`, randomBytes(300_000)]));
+  const files = localFiles({ ...small, ...odd, "Trip/nothing/": "", "Trip/empty": "", "Trip/film.bin": LARGE });
+  for (const path of ["notes/7.txt", "film.bin"]) utimesSync(`${files[0]}/${path}`, 1e9, 1e9);
+  const page = await open(root);
+  await see(page, "Drag a folder here");
+  await inspect(page, "upload-welcome");
+  await drop(page, files);
+  await see(tray(page), "257 uploads finished");
+  await entry(page, "Trip").waitFor();
+  await inspect(page, "upload-finished");
+
+  const disk = diskOf(root, "my-files");
+  assert.deepEqual(await disk.names("Trip"), ["empty", "film.bin", "notes", "nothing", "odd"]);
+  assert.equal((await disk.names("Trip/notes")).length, 250);
+  for (const [path, bytes] of Object.entries({ ...odd, "Trip/film.bin": LARGE, "Trip/notes/249.txt": "note 249" })) {
+    assert.ok((await disk.read(path)).equals(Buffer.from(bytes)), path);
+  }
+  for (const path of ["notes/7.txt", "film.bin"]) assert.equal((await disk.entry(`Trip/${path}`)).mtime_ns, 1e18);
+}
+
+async function cutOffAndResumed() {
+  const [file] = localFiles({ "big.bin": LARGE });
+  const page = await openFolder("resume");
+  const line = await unreliable(page);
+  await drop(page, [file]);
+  await eventually(() => line.arrived.sort(), ["1", "2"]);
+  await see(tray(page), "trying again");
+  await button(page, "Pause all").click();
+  await see(tray(page), "Paused · 16 MiB of 17 MiB");
+  await inspect(page, "upload-paused");
+
+  await page.reload();
+  await see(tray(page), "1 upload was interrupted");
+  line.cut = false;
+  await pickFiles(page, () => button(page, "Choose file").click(), localFiles({ "big.bin": randomBytes(LARGE.length) }));
+  await see(page, "not the same file");
+  await pickFiles(page, () => button(page, "Choose file").click(), file);
+  await see(tray(page), "1 upload finished");
+  assert.deepEqual(line.arrived, ["1", "2", "3"]);
+  assert.ok((await home.read("resume/big.bin")).equals(LARGE));
+  assert.equal(await tray(page).getByRole("listitem").count(), 1);
+}
+
+async function pausedAndCancelled() {
+  const page = await openFolder("pause");
+  const line = await unreliable(page);
+  await pickFiles(page, () => choose(page, "Upload", "Upload files"), localFiles({ "kept.bin": LARGE, "dropped.bin": LARGE }));
+  await eventually(() => line.arrived.length, 4);
+  await button(page, "Pause kept.bin").click();
+  assert.equal(await openUploads(home.name), 2);
+  await button(page, "Cancel dropped.bin").click();
+  await eventually(() => openUploads(home.name), 1);
+  line.cut = false;
+  await button(page, "Resume kept.bin").click();
+  await see(tray(page), "1 upload finished");
+  assert.equal(line.arrived.length, 5);
+  assert.deepEqual(await home.names("pause"), ["kept.bin"]);
+}
+
+async function offline() {
+  const page = await openFolder("offline");
+  await see(page, "This folder is empty");
+  await page.clock.install();
+  await page.context().setOffline(true);
+  await drop(page, localFiles({ "a.txt": "a" }));
+  await eventually(async () => {
+    await page.clock.fastForward(20_000);
+    return tray(page).getByText("The connection was lost").isVisible();
+  });
+  await page.context().setOffline(false);
+  await see(tray(page), "1 upload finished");
+  await entry(page, "a.txt").waitFor();
+}
+
+async function takenNames() {
+  await home.put({ "clash/a.txt": "old", "clash/dir/b.txt": "old" });
+  const files = localFiles({ "a.txt": "new", "dir/b.txt": "new", "dir/c.txt": "new" });
+  const page = await open(alice, "/files?path=clash");
+  const texts = (...paths) => Promise.all(paths.map((path) => home.text(`clash/${path}`)));
+  const answer = async (choice) => {
+    await entry(page, "dir").waitFor();
+    await drop(page, files);
+    await see(dialog(page), "2 names exist here already");
+    await submit(page, choice);
+    await see(tray(page), "3 uploads finished");
+    await button(tray(page), "Close").click();
+  };
+  await answer("Skip existing");
+  assert.deepEqual(await texts("a.txt", "dir/b.txt", "dir/c.txt"), ["old", "old", "new"]);
+  await answer("Keep both");
+  assert.deepEqual(await texts("a.txt", "a (2).txt", "dir (2)/b.txt"), ["old", "new", "new"]);
+  await answer("Replace");
+  assert.deepEqual(await texts("a.txt", "dir/b.txt"), ["new", "new"]);
+}
+
+async function bucketAndRefusals() {
+  await client(boss).s3("PUT", "plain");
+  const bucket = diskOf(boss, "plain");
+  const page = await open(boss, "/buckets/plain");
+  await see(page, "This folder is empty");
+  await bucket.write("unseen.txt", "theirs");
+  await drop(page, localFiles({ "unseen.txt": "mine", "site/index.html": "<p>", "site/empty/": "" }));
+  await see(tray(page), "exists already");
+  await eventually(() => shownNames(page), ["site", "unseen.txt"]);
+  assert.equal(await bucket.text("unseen.txt"), "theirs");
+  await button(tray(page), "Replace").click();
+  await eventually(() => bucket.text("unseen.txt"), "mine");
+  assert.equal((await client(boss).s3("HEAD", "plain/site/index.html")).headers.get("content-type"), "text/html");
+  assert.equal(await bucket.text("site/empty/"), "");
+
+  const env = { GABION_ROOT_ACCESS_KEY: root.access_key, GABION_ROOT_SECRET_KEY: root.secret_key };
+  execFileSync(
+    given.gabion,
+    ["admin", "--endpoint", given.console, "quota", "set", "--tenant", "acme", "--bucket", "plain", "--bytes", "1MiB"],
+    { env },
+  );
+  await drop(page, localFiles({ "too much.bin": LARGE }));
+  await see(tray(page), "quota is used up");
+  await inspect(page, "upload-refused");
+}
+
+await run(firstMinute, cutOffAndResumed, pausedAndCancelled, offline, takenNames, bucketAndRefusals);
