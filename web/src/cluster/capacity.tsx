@@ -1,0 +1,48 @@
+import type * as Admin from "../generated/admin";
+import { Card, formatBytes, formatPercent, Loaded, Meter, Table, type Tone, useLoad } from "../kit";
+import { get } from "./api";
+import { t } from "./texts";
+
+/** A figure that no node has reported yet is null. */
+export const bytesIfKnown = (bytes: number | null) => (bytes === null ? "–" : formatBytes(bytes));
+
+/** The share of the space that cannot take new data. This includes what other programs keep on the same file system. */
+export const fillOf = (capacity: number | null, available: number | null) =>
+  capacity && available !== null ? 1 - available / capacity : undefined;
+
+export const fillTone = (fill: number): Tone | undefined => (fill >= 0.97 ? "bad" : fill >= 0.9 ? "warning" : undefined);
+
+export function CapacityCard({ space }: { space: Admin.Space }) {
+  const classes = useLoad(() => get("classes"), [], 60_000);
+  const fill = fillOf(space.rawBytes, space.availableBytes);
+  return (
+    <Card title={t("capacity")}>
+      {fill === undefined ? (
+        <p class="muted">{t("capacityUnknown")}</p>
+      ) : (
+        <div class="stack tight">
+          <strong>{t("roomFor", { size: bytesIfKnown(space.usableAvailableBytes) })}</strong>
+          <Meter label={t("capacity")} value={fill} tone={fillTone(fill)} />
+          <span class="muted small">
+            {t("rawUse", { fill: formatPercent(fill), raw: bytesIfKnown(space.rawBytes), used: bytesIfKnown(space.usedBytes) })}
+          </span>
+        </div>
+      )}
+      <Loaded of={classes}>
+        {({ items }) => (
+          <Table
+            label={t("storageClass")}
+            rows={items}
+            rowKey={(one) => one.name}
+            columns={[
+              { title: t("storageClass"), cell: (one) => one.name },
+              { title: t("code"), cell: (one) => one.code, optional: true },
+              { title: t("stored"), cell: (one) => formatBytes(one.bytes), kind: "number" },
+              { title: t("room"), cell: (one) => formatBytes(one.availableBytes), kind: "number" },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}

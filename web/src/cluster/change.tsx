@@ -1,0 +1,125 @@
+// Every change of the layout: the operator sees its plan first, and only that plan is applied.
+import { useState } from "preact/hooks";
+import { ApiError } from "../api/http";
+import type * as Admin from "../generated/admin";
+import { Checkbox, Command, FormDialog, Loaded, Notice, Table, TextField } from "../kit";
+import { formatBytes, formatDuration, formatNumber, formatPercent, href, navigate, openDialog, toast, useLoad } from "../kit";
+import { commandLine, ServerText } from "./action";
+import { post } from "./api";
+import { t } from "./texts";
+
+export type Change = Admin.Change & { kind: Exclude<Admin.ChangeKind, "set-class" | "remove-class"> };
+
+const needsPath = ({ kind }: Change) => kind === "add-drive" || kind === "replace-drive";
+const titleOf = ({ kind, node, drive }: Change) =>
+  t("changeOf", { change: t(kind), subject: drive ?? node ?? t("wholeCluster") });
+
+function commandOf({ kind, node, drive, path, allowFewerVoters }: Change): string {
+  if (kind === "rebalance") return commandLine("ring", "rebalance");
+  const at = kind.lastIndexOf("-");
+  const words = [kind.slice(at + 1), kind.slice(0, at), drive ?? node];
+  return commandLine(...words, kind === "replace-drive" && "--with", path, allowFewerVoters && "--allow-fewer-voters");
+}
+
+function PlanView({ plan }: { plan: Admin.Plan }) {
+  if (plan.changesNothing) return <Notice>{t("changesNothing")}</Notice>;
+  const rows: [string, (layout: Admin.Layout) => string][] = [
+    [t("drivesInUse"), (layout) => formatNumber(layout.drives)],
+    [t("rawCapacity"), (layout) => formatBytes(layout.capacityBytes)],
+    [t("imbalance"), (layout) => formatPercent(layout.imbalance, 1)],
+  ];
+  const moved = { size: formatBytes(plan.bytesToMove), time: formatDuration(Math.max(1, plan.seconds)) };
+  return (
+    <>
+      <Table
+        label={t("plan")}
+        rows={rows}
+        rowKey={([label]) => label}
+        columns={[
+          { title: t("plan"), cell: ([label]) => label },
+          { title: t("before"), cell: ([, show]) => show(plan.before), kind: "number" },
+          { title: t("after"), cell: ([, show]) => <strong>{show(plan.after)}</strong>, kind: "number" },
+        ]}
+      />
+      <Notice title={plan.bytesToMove > 0 ? t("moves", moved) : t("movesNothing")}>
+        <ServerText>{plan.summary}</ServerText>
+      </Notice>
+      {plan.warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          <ServerText>{warning}</ServerText>
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+function PlanDialog({ wanted, onClose }: { wanted: Change; onClose: () => void }) {
+  const [change, setChange] = useState(wanted);
+  const [round, setRound] = useState(0);
+  const plan = useLoad(() => post("plans", { change }), [change, round]);
+  const apply = async () => {
+    try {
+      const { job } = await post("changes", { change, planId: plan.data!.id });
+      toast(
+        job ? t("jobStarted", { job }) : t("applied"),
+        job ? { label: t("openJobs"), run: () => navigate(href(["cluster", "jobs"])) } : undefined,
+      );
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code === "conflict")) throw error;
+      setRound(round + 1);
+      throw new Error(t("stalePlan"), { cause: error });
+    }
+  };
+  const refusal = plan.error instanceof ApiError && plan.error.status >= 400 && plan.error.status < 500 ? plan.error : undefined;
+  const offersFewerVoters = change.allowFewerVoters !== undefined || refusal?.message.includes("--allow-fewer-voters");
+  return (
+    <FormDialog
+      title={titleOf(change)}
+      submit={t("applyPlan")}
+      danger={/^(give-up|remove|replace)/.test(change.kind)}
+      disabled={!plan.data || plan.data.changesNothing}
+      onSubmit={apply}
+      onClose={onClose}
+    >
+      <p>{t(`${change.kind} hint`)}</p>
+      {refusal ? (
+        <Notice tone="bad" title={t("refused")}>
+          <ServerText>{refusal.message}</ServerText>
+        </Notice>
+      ) : (
+        <Loaded of={plan}>{(data) => <PlanView plan={data} />}</Loaded>
+      )}
+      {offersFewerVoters && (
+        <Checkbox
+          label={t("fewerVoters")}
+          hint={t("fewerVotersHint")}
+          value={!!change.allowFewerVoters}
+          onChange={(allowFewerVoters) => setChange({ ...change, allowFewerVoters })}
+        />
+      )}
+      <Command text={commandOf(change)} />
+    </FormDialog>
+  );
+}
+
+/** Asks for the directory, and stays until the node accepts it. */
+function ChangeDialog({ wanted, onClose }: { wanted: Change; onClose: () => void }) {
+  const [path, setPath] = useState("");
+  const [complete, setComplete] = useState(needsPath(wanted) ? undefined : wanted);
+  if (complete) return <PlanDialog wanted={complete} onClose={onClose} />;
+  const change = { ...wanted, path: path.trim() || "PATH" };
+  const check = async () => {
+    await post("plans", { change });
+    setComplete(change);
+    return false;
+  };
+  return (
+    <FormDialog title={titleOf(wanted)} submit={t("showPlan")} disabled={!path.trim()} onSubmit={check} onClose={onClose}>
+      <TextField label={t("directory")} hint={t("directoryHint")} placeholder="/mnt/drive7" value={path} onChange={setPath} />
+      <Command text={commandOf(change)} />
+    </FormDialog>
+  );
+}
+
+/** Resolves when the dialog is closed. */
+export const openChange = (change: Change) => openDialog((close) => <ChangeDialog wanted={change} onClose={close} />);

@@ -1,0 +1,109 @@
+// The health problems of docs/operate/health.md. The server sends the details and the command.
+import { defineTexts } from "../i18n";
+
+const TITLES = {
+  DATA_UNAVAILABLE: ["Too many drives are down", "离线的硬盘过多"],
+  OBJECTS_LOST: ["Some objects cannot be read", "部分对象无法读取"],
+  METADATA_MISMATCH: ["A node returned wrong metadata", "节点返回了错误的元数据"],
+  GROUP_WITHOUT_LEADER: ["A metadata group has no leader", "元数据组没有主节点"],
+  DATA_UNDERPROTECTED: ["Older data is less protected", "旧数据的保护级别较低"],
+  REDUNDANCY_UNKNOWN: ["The stored data is being counted", "正在统计已存储的数据"],
+  METADATA_ONE_COPY: ["The metadata has only one copy", "元数据只有一份副本"],
+  METADATA_DEGRADED: ["A metadata replica is down", "有元数据副本离线"],
+  METADATA_TWO_MEMBERS: ["Only two nodes hold the metadata", "只有两个节点保存元数据"],
+  METADATA_TOO_FEW_VOTERS: ["Too few nodes hold the metadata", "保存元数据的节点过少"],
+  METADATA_COPY_SUSPENDED: ["A copy of the metadata is suspended", "一份元数据副本已暂停写入"],
+  METADATA_DRIVE_FULL: ["A metadata drive is full", "元数据硬盘已满"],
+  DRIVE_FULL: ["A drive is full", "硬盘已满"],
+  NODE_DOWN: ["A node is down", "节点离线"],
+  DRIVE_DOWN: ["A drive is down", "硬盘离线"],
+  DRIVE_NEARLY_FULL: ["A drive is nearly full", "硬盘即将写满"],
+  REPAIR_WAITING: ["Blocks wait for repair", "有数据块等待修复"],
+  REPAIR_PAUSED: ["Background work is paused", "后台任务已暂停"],
+  JOB_FAILED_BLOCKS: ["A job failed on some blocks", "任务处理部分数据块时失败"],
+  CLOCK_WRONG: ["A clock is wrong", "节点时钟不准"],
+  AUDIT_FAILING: ["The audit log cannot be written", "无法写入审计日志"],
+  AUDIT_LOST: ["Audit records were lost", "有审计记录丢失"],
+  AUTHORITY_EXPIRES: ["The cluster's CA is due for rotation", "集群 CA 需要轮换"],
+} as const;
+
+type Code = keyof typeof TITLES;
+
+const START_NODES = ["Start the nodes that are down.", "请启动离线的节点。"] as const;
+const ADD_VOTERS = [
+  "Add nodes until three with the metadata role are up.",
+  "请添加节点，直到有三个带元数据角色的节点在线。",
+] as const;
+const FREE_METADATA = ["Free at least 128 MiB on that drive.", "请在该硬盘上释放至少 128 MiB 空间。"] as const;
+const ADD_SPACE = ["Add drives or nodes, or delete data.", "请添加硬盘或节点，或删除数据。"] as const;
+
+const REMEDIES = {
+  DATA_UNAVAILABLE: [
+    "Start the nodes and drives that are down. A scrub finds the affected objects.",
+    "请启动离线的节点和硬盘。数据校验可找出受影响的对象。",
+  ],
+  OBJECTS_LOST: ["Restore these objects from a backup, or delete them.", "请从备份恢复这些对象，或将其删除。"],
+  METADATA_MISMATCH: [
+    "Check the node's memory and drives, restart it, and run a deep scrub.",
+    "请检查该节点的内存和硬盘，重启节点，然后执行深度校验。",
+  ],
+  GROUP_WITHOUT_LEADER: START_NODES,
+  DATA_UNDERPROTECTED: [
+    "A job re-encodes it. If a command is shown, run it.",
+    "后台任务会重新编码这些数据。如下方有命令，请执行。",
+  ],
+  REDUNDANCY_UNKNOWN: ["Wait until the count has finished.", "请等待统计完成。"],
+  METADATA_ONE_COPY: [
+    "Add a drive, unless one was added since the last start. Then restart the node.",
+    "如果上次启动后尚未添加硬盘，请先添加一块，然后重启节点。",
+  ],
+  METADATA_DEGRADED: START_NODES,
+  METADATA_TWO_MEMBERS: ADD_VOTERS,
+  METADATA_TOO_FEW_VOTERS: ADD_VOTERS,
+  METADATA_COPY_SUSPENDED: FREE_METADATA,
+  METADATA_DRIVE_FULL: FREE_METADATA,
+  DRIVE_FULL: ADD_SPACE,
+  NODE_DOWN: [
+    "Start it. Only if it is permanently lost, give it up, so that its data is rebuilt.",
+    "请启动该节点。仅当它已永久丢失时才放弃它，以便重建其数据。",
+  ],
+  DRIVE_DOWN: ["Replace it with an empty drive on the same node.", "请用同一节点上的空硬盘更换它。"],
+  DRIVE_NEARLY_FULL: ADD_SPACE,
+  REPAIR_WAITING: ["They are repaired automatically while their drives are up.", "只要相关硬盘在线，系统会自动修复。"],
+  REPAIR_PAUSED: ["Resume it, so that missing data is repaired.", "请恢复后台任务，以便修复缺失的数据。"],
+  JOB_FAILED_BLOCKS: ["Look at the job's findings, remove the cause, and run it again.", "请查看任务结果，排除原因后重新运行。"],
+  CLOCK_WRONG: ["Enable time synchronization on that node.", "请在该节点上启用时间同步。"],
+  AUDIT_FAILING: [
+    "Check the node's log. Free disk space, or set audit.directory.",
+    "请查看节点日志。释放磁盘空间，或设置 audit.directory。",
+  ],
+  AUDIT_LOST: ["Make sure that the node can write its audit log.", "请确保该节点可以写入审计日志。"],
+  AUTHORITY_EXPIRES: ["Rotate it. The nodes keep running.", "请轮换 CA，节点无需停机。"],
+} as const satisfies Record<Code, unknown>;
+
+/** The page with the buttons that help. */
+const PLACES: Partial<Record<Code, "nodes" | "jobs">> = {
+  DATA_UNAVAILABLE: "nodes",
+  METADATA_MISMATCH: "jobs",
+  DATA_UNDERPROTECTED: "jobs",
+  METADATA_ONE_COPY: "nodes",
+  METADATA_TWO_MEMBERS: "nodes",
+  METADATA_TOO_FEW_VOTERS: "nodes",
+  DRIVE_FULL: "nodes",
+  NODE_DOWN: "nodes",
+  DRIVE_DOWN: "nodes",
+  DRIVE_NEARLY_FULL: "nodes",
+  REPAIR_PAUSED: "jobs",
+  JOB_FAILED_BLOCKS: "jobs",
+};
+
+const title = defineTexts(TITLES);
+const remedy = defineTexts(REMEDIES);
+const isKnown = (code: string): code is Code => Object.hasOwn(TITLES, code);
+
+/** A leader with a later version may report codes that this node does not know. They appear in the server's words. */
+export function explain(code: string, action: string) {
+  const command = /(?:gabion admin|systemctl) [^;]+/.exec(action)?.[0];
+  if (!isKnown(code)) return { title: code, remedy: action, command, place: undefined };
+  return { title: title(code), remedy: remedy(code), command, place: PLACES[code] };
+}
