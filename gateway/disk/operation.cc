@@ -48,8 +48,13 @@ Outcome<> parse_move(const OpaqueIds& ids, const Fields& fields, Operation& out)
 }
 
 Outcome<> parse_delete(const OpaqueIds& ids, const Fields& fields, Operation& out) {
-  TRY_OK(fields.allow_only({"op", "token", "node", "if_revision", "recursive"}));
+  TRY_OK(fields.allow_only({"op", "token", "node", "if_revision", "recursive", "deletion"}));
   TRY(out.recursive, fields.flag("recursive"));
+  TRY(const auto deletion, fields.text("deletion"));
+  if (deletion) out.deletion = hex_decode(*deletion);
+  if (deletion && out.deletion.value_or("").size() != objects::kNodeIdBytes) {
+    return invalid("'deletion' must have 32 hexadecimal digits.");
+  }
   return read_subject(ids, fields, out);
 }
 

@@ -29,7 +29,7 @@ struct Operation {
   std::string data;                     // put
   metadata::Preconditions replaced;     // move
   bool recursive = false;               // remove
-  std::optional<std::string> deletion;  // restore
+  std::optional<std::string> deletion;  // remove and restore
   std::uint64_t revision = 0;           // revert
   std::string disk;                     // copy: of the source; empty: the same
 };

@@ -113,6 +113,7 @@ struct Performance {
     files::DeleteOptions options;
     options.if_revision = op.if_revision;
     options.recursive = op.recursive;
+    options.deletion = op.deletion.value_or("");
     CO_CHECK(co_await files::remove(layer, call, entry, options));
     co_return Version();
   }

@@ -114,8 +114,9 @@ task<Outcome<metadata::Version>> move(const Layer& layer, const Call& call, cons
 task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry, const DeleteOptions& options) {
   if (entry.path().empty()) co_return Failure(s3::kInvalidRequest, "The root of a disk cannot be deleted.");
   // The same for a repeated request, so that what both delete is one item of the trash.
-  const std::string deletion = sha256(as_bytes(objects::revision_text(call.version_ids, entry.state().revision())));
-  objects::Removal removal = removal_of(entry, deletion.substr(0, objects::kNodeIdBytes));
+  const std::string own = sha256(as_bytes(objects::revision_text(call.version_ids, entry.state().revision())));
+  objects::Removal removal =
+      removal_of(entry, options.deletion.empty() ? own.substr(0, objects::kNodeIdBytes) : options.deletion);
   if (options.if_revision) removal.conditions->set_if_sequence(*options.if_revision);
   if (options.recursive && entry.version().entry().live() != 0) {
     CO_CHECK(co_await layer.objects.authorize(call, "s3:DeleteObject", removal.object));

@@ -19,9 +19,6 @@ using objects::Failure;
 using objects::Layer;
 using objects::Outcome;
 
-// A larger file is stored in parts of this size, and its digest is the SHA-256 of theirs.
-inline constexpr std::uint64_t kDigestPartBytes = 64 * MiB;
-
 struct NewFile {
   NewFile() = default;
 
@@ -55,6 +52,7 @@ struct DeleteOptions {
 
   std::optional<std::uint64_t> if_revision;
   bool recursive = false;  // false: kFolderNotEmpty for a folder with children
+  std::string deletion;    // 16 bytes that join it to other deletions as one item of the trash; empty: an item of its own
 };
 
 // Moves a file or folder to the trash, as one item. A folder goes in batches, children first, and stops at the first failure.

@@ -1,5 +1,6 @@
 #include "gateway/files/parts.h"
 
+#include "common/digest_parts.h"
 #include "gateway/files/steps.h"
 #include "gateway/objects/versions.h"
 
@@ -9,8 +10,8 @@ namespace {
 task<Outcome<metadata::Version>> fill_upload(const Layer& layer, const Call& call, const NewFile& file, const PartWriter& write,
                                              const objects::UploadRef& ref) {
   const std::uint64_t size = *file.length;
-  std::uint64_t part_bytes = kDigestPartBytes;
-  while (part_bytes * objects::kPartNumberMax < size) part_bytes *= 2;
+  static_assert(kDigestPartsMax == objects::kPartNumberMax);
+  const std::uint64_t part_bytes = digest_part_bytes(size);
   CO_TRY(const metadata::Upload upload, co_await layer.uploads.find(call, ref));
   objects::CompleteOptions options;
   objects::PartOptions part;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "common/digest_parts.h"
 #include "gateway/files/parts.h"
 #include "gateway/files/steps.h"
 #include "gateway/http/content_types.h"

@@ -1,10 +1,14 @@
 // Uploads::complete(). The metadata remembers what a finished upload became, so a repeated call gets the same result.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/crypto/digest.h"
+#include "common/digest_parts.h"
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/objects/checksums.h"
+#include "gateway/objects/disks.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/limits.h"
@@ -92,6 +96,13 @@ Outcome<> set_size_and_checksum(const metadata::Upload& upload, const std::vecto
   return {};
 }
 
+// Whether the checksum would pass for the digest of a disk's file, having as many parts, although these have other sizes.
+bool resembles_digest(const std::vector<metadata::Part>& parts, const metadata::Version& version) {
+  if (version.checksum().algorithm() != metadata::SHA256 || parts.size() != digest_part_count(version.size())) return false;
+  const auto is_regular = [&](const metadata::Part& part) { return part.size() == digest_part_bytes(version.size()); };
+  return !std::all_of(parts.begin(), parts.end() - 1, is_regular);
+}
+
 // The MD5 of the parts' MD5s, from the ETags that the caller names: known even when the upload is finished and gone.
 Outcome<std::string> object_md5(const UploadRef& ref, const std::vector<PartToComplete>& wanted) {
   std::string all;
@@ -128,6 +139,7 @@ task<Outcome<metadata::Version>> plan_object(const Backend& backend, const Call&
   version.set_etag(*etag);
   CO_CHECK(set_size_and_checksum(uploaded->upload, parts, version));
   if (options.check_object) CO_CHECK(options.check_object(version));
+  if (is_disk(call.bucket.record) && resembles_digest(parts, version)) version.clear_checksum();
   if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, ref.key, version.size()));
   co_return version;
 }

@@ -6,6 +6,8 @@
 #include "common/encoding.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "gateway/http/content_types.h"
+#include "gateway/objects/disks.h"
 #include "gateway/s3/conditions.h"
 
 namespace gabion::gateway::s3 {
@@ -193,7 +195,9 @@ const std::string* redirect_location(const metadata::Version& version) {
 }
 
 S3Result<> read_object_headers(const Request& request, metadata::Version& version) {
-  version.set_content_type(std::string(request.head.get("content-type")));
+  const std::string_view type = request.head.get("content-type");
+  const bool is_guessed = type.empty() && objects::is_disk(request.bucket.record);
+  version.set_content_type(std::string(is_guessed ? http::guess_content_type(request.target.key) : type));
   for (const StoredHeader& header : kStoredHeaders) {
     std::string value = request.joined_header(header.name).value_or("");
     if (header.name == "content-encoding" && !value.empty()) value = without_aws_chunked(value);

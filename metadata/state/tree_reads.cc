@@ -312,17 +312,40 @@ class TreeReader {
     return store_->iterate(Table::journal, keys::successor(keys::rows_from(disk_, {})));
   }
 
+  // The `text` of a position in the feed is the time of its entry. A server that is restored from a snapshot gives the same
+  // sequences to other entries, but not the same times.
+  static TreePosition feed_position(std::uint64_t sequence, WallMicros time) {
+    TreePosition position;
+    position.set_number(sequence);
+    append_be64(*position.mutable_text(), time);
+    return position;
+  }
+
+  Result<bool> has_position(const JournalBounds& bounds, const TreePosition& position) const {
+    if (position.number() == bounds.trimmed) return feed_position(bounds.trimmed, bounds.trimmed_at).text() == position.text();
+    TRY(const Row row, get_(Table::journal, keys::journal(disk_, position.number())));
+    if (!row) return false;
+    JournalEntry entry;
+    TRY_OK(parse_row(*row, entry));
+    return feed_position(entry.sequence(), entry.time_us()).text() == position.text();
+  }
+
   Result<void> changes() {
-    TRY_OK(describe_feed());
+    TRY(const JournalBounds bounds, describe_feed());
     TreePosition& next = *page_.mutable_next();
-    next.set_number(request_.after().number());
-    if (next.number() < page_.trimmed() || next.number() >= page_.head()) return {};
+    next = request_.after();
+    if (next.number() < page_.trimmed()) return {};
+    if (!next.text().empty()) {
+      TRY(const bool is_known, has_position(bounds, next));
+      if (!is_known) return Error(Errc::conflict, "the journal has no such entry");
+    }
+    if (next.number() >= page_.head()) return {};
     const auto rows = journal_rows();
     rows->seek(keys::journal(disk_, next.number() + 1));
     for (std::size_t seen = 0; rows->valid() && !is_full() && seen < kRowsScannedMax; rows->next(), ++seen) {
       JournalEntry entry;
       TRY_OK(parse_row(rows->value(), entry));
-      next.set_number(entry.sequence());
+      next = feed_position(entry.sequence(), entry.time_us());
       if (!entry.has_node()) continue;
       bytes_ += rows->value().size();
       *page_.add_changes() = std::move(entry);
@@ -336,6 +359,7 @@ class TreeReader {
     if (request_.time_us() < bounds.trimmed_at) return Error(Errc::not_found, "the journal does not reach back that far");
     const auto rows = journal_rows();
     std::uint64_t low = bounds.trimmed;  // an entry that is not later
+    WallMicros low_time = bounds.trimmed_at;
     for (std::uint64_t high = bounds.head; low < high;) {
       const std::uint64_t middle = high - (high - low) / 2;
       rows->seek(keys::journal(disk_, middle));
@@ -344,11 +368,12 @@ class TreeReader {
       if (rows->valid()) TRY_OK(parse_row(rows->value(), entry));
       if (rows->valid() && entry.sequence() <= high && entry.time_us() <= request_.time_us()) {
         low = entry.sequence();
+        low_time = entry.time_us();
       } else {
         high = middle - 1;
       }
     }
-    page_.mutable_next()->set_number(low);
+    *page_.mutable_next() = feed_position(low, low_time);
     return {};
   }
 
@@ -376,7 +401,8 @@ Result<TreePage> tree(const State& state, const TreeRequest& request, ReadMode m
     return Error(Errc::moved, fmt::format("group {} does not have this disk", state.range.group));
   }
   if (request.path().find('\0') != std::string::npos) return no_such_node();
-  if (request.after().text().find('\0') != std::string::npos && request.read() != TREE_NODES) {
+  const bool is_by_name = request.read() != TREE_NODES && request.read() != TREE_CHANGES;
+  if (is_by_name && request.after().text().find('\0') != std::string::npos) {
     return Error(Errc::invalid, "the position of a page is not a name");
   }
   return TreeReader(state.store, request, mode).run();

@@ -1,6 +1,8 @@
 """Nothing on a disk is lost within its retention: trash, history and rewind, whichever protocol did the damage. After the
 retention, lifecycle rules erase it and cursors expire."""
 
+import shutil
+import subprocess
 import time
 from datetime import datetime, timedelta, timezone
 
@@ -85,6 +87,21 @@ def folder_as_one_item(_tenant, disk):
     check_equal(list(disk.walk()), ["project/", "project/src/", "project/src/earlier"], "a file restored into deleted folders")
     check_equal(disk.attempt("restore", path="never/there"), "NoSuchKey", "restoring what never existed")
     replica.catch_up(disk)
+
+
+def folder_deleted_file_by_file(_tenant, disk):
+    disk.fill({**PROJECT, "project/apart": b"deleted on its own"})
+    disk.delete("project/apart")
+    before, top = ids(disk), disk.entry("project")
+    for wrong in ("", "ab", "xy" * 16):
+        operation = {"op": "delete", "node": top["id"], "if_revision": "*", "deletion": wrong}
+        refused = disk.call("POST", "operations", {"operations": [operation]})
+        check_equal(failure(refused), (400, "InvalidArgument"), f"the deletion {wrong!r}")
+    for _, entry in sorted(disk.walk().items(), reverse=True):
+        disk.do("delete", node=entry["id"], if_revision=entry["revision"], deletion="5a" * 16)
+    check_equal(trashed(disk), ["project/", "project/apart"], "the trash")
+    disk.do("restore", path="project/", deletion="5a" * 16)
+    check_equal((disk.contents(), ids(disk)), (PROJECT, before), "the restored folder")
 
 
 def name_reused(_tenant, disk):
@@ -301,7 +318,34 @@ def expired_cursors(tenant):
     check_equal(idle.changes(cursors["idle"])[0], [], "the cursor of an idle disk")
 
 
-CASES = [every_protocol, folder_as_one_item, name_reused, history_across_moves, stolen_device]
+def restored_snapshot(tenant):
+    """The restored server uses the same sequences again."""
+    server, disk = tenant.server, tenant.api.create("snapshot")
+    drive, snapshot = server.drives[0], server.directory / "snapshot"
+
+    def while_stopped(action):
+        server.stop()
+        action()
+        server.start()
+        disk.s3.close()
+
+    def write(count):
+        """The cursor after each write."""
+        return [disk.put("file", b"x") and disk.head() for _ in range(count)]
+
+    (kept,) = write(1)
+    while_stopped(lambda: subprocess.run(["cp", "-a", drive, snapshot], check=True))
+    lost = write(20)
+    while_stopped(lambda: (shutil.rmtree(drive), snapshot.rename(drive)))
+    for count in (0, 60):
+        write(count)
+        for cursor in lost:
+            refusal = failure(disk.call("GET", "changes", cursor=cursor))
+            check_equal(refusal, (410, "ForeignCursor"), f"a lost cursor after {count} writes")
+        check_equal(len(disk.changes(kept)[0]), count, "the changes since a cursor that the snapshot has")
+
+
+CASES = [every_protocol, folder_as_one_item, folder_deleted_file_by_file, name_reused, history_across_moves, stolen_device]
 REWINDS = [ransomware, swaps, inversion, replaced, one_folder]
 
 
@@ -316,6 +360,7 @@ def body(directory):
         with Server(directory / "server", drives=1, arguments=["--gc-grace", "1"]) as server:
             tenant = Tenant(server, "acme")
             run_cases(tenant, CASES + REWINDS)
+            restored_snapshot(tenant)
             expired_cursors(tenant)
         pause(max(0, filled + (days + 2) * DAY_SECONDS - time.monotonic()))
         aged.s3.close()

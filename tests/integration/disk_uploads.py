@@ -189,6 +189,23 @@ def large_file(tenant, disk):
     end = other.s3.get(other.name, "large", {"range": f"bytes={DIGEST_PART - MIB - 5}-"}).body
     check(end == head[-MIB - 5 :] + b"tail", "the end of the large file has other bytes")
 
+    upload = Upload(disk, "other parts")
+    for number, megabytes in enumerate((40, 25), 1):
+        fields = {"upload": upload.id, "part": number, "path": "other parts", **base, **known(head[: megabytes * MIB])}
+        disk.must("PUT", "delta", copy_record(0, MIB) * megabytes, **fields)
+    succeeds(upload.complete())
+    check_equal(disk.entry("other parts").get("digest"), None, "the digest of two parts of other sizes")
+
+
+def content_types(_tenant, disk):
+    succeeds(disk.s3.put(disk.name, "guessed.JPG", b"x"))
+    succeeds(disk.s3.put(disk.name, "given.jpg", b"x", {"content-type": "text/plain"}))
+    upload = Upload(disk, "parts.mp4")
+    upload.put(1, b"x")
+    succeeds(upload.complete())
+    types = {path: entry["content_type"] for path, entry in disk.walk().items()}
+    check_equal(types, {"guessed.JPG": "image/jpeg", "given.jpg": "text/plain", "parts.mp4": "video/mp4"}, "the content types")
+
 
 def quota(tenant, disk):
     """History and trash count; a move does not."""
@@ -217,7 +234,7 @@ def quota(tenant, disk):
 
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        run_cases(Tenant(server, "acme"), [s3_headers, instant, delta, resumed_upload, large_file, quota])
+        run_cases(Tenant(server, "acme"), [s3_headers, instant, delta, resumed_upload, large_file, content_types, quota])
 
 
 if __name__ == "__main__":

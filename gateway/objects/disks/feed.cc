@@ -1,9 +1,10 @@
-// The change feed of a disk. A cursor is an encrypted sequence and a tag that binds it to the cluster and the bucket, so it
-// reveals nothing of other tenants' activity, and a restored cluster or a recreated disk refuses it.
+// The change feed of a disk. A cursor is the encrypted sequence of a journal entry, its time, and a tag that binds both to the
+// cluster and the bucket. It reveals nothing of other tenants' activity, and a restored server or a recreated disk refuses it.
 #include <algorithm>
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "common/text.h"
 #include "gateway/objects/change_watcher.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/inner_call.h"
@@ -12,18 +13,40 @@
 namespace gabion::gateway::objects {
 namespace {
 
+// `page` has the id of the cluster.
+std::string cursor_text(const Call& call, const metadata::TreePage& page, const metadata::TreePosition& position) {
+  constexpr std::size_t kTagBytes = 12;
+  const std::string text = revision_text(call.version_ids, position.number()) + "." + hex_encode(as_bytes(position.text()));
+  const std::string tag = hmac_sha256(revision_text(call.version_ids, call.bucket.record.id()), page.cluster() + text);
+  return text + "." + hex_encode(as_bytes(tag.substr(0, kTagBytes)));
+}
+
+std::optional<metadata::TreePosition> parse_cursor(const Call& call, std::string_view cursor) {
+  const std::vector<std::string_view> fields = split(cursor, '.');
+  if (fields.size() != 3) return std::nullopt;
+  const auto sequence = parse_revision(call.version_ids, fields[0]);
+  const auto time = hex_decode(fields[1]);
+  if (!sequence || !time || time->size() != sizeof(WallMicros)) return std::nullopt;
+  metadata::TreePosition position;
+  position.set_number(*sequence);
+  position.set_text(*time);
+  return position;
+}
+
 task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& cursor, std::size_t limit) {
-  const auto after = parse_revision(call.version_ids, std::string_view(cursor).substr(0, cursor.find('.')));
+  const auto after = parse_cursor(call, cursor);
   if (!after) co_return Failure(kForeignCursor);
   metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_CHANGES);
-  request.mutable_after()->set_number(*after);
+  *request.mutable_after() = *after;
   request.set_limit(static_cast<std::uint32_t>(std::min(limit, kEntriesPerPageMax)));
-  CO_TRY(auto page, answered(call, co_await backend.metadata.tree(call.context, std::move(request))));
-  // A cursor beyond the head is from a history that the cluster no longer has.
-  if (!equal_in_constant_time(cursor, cursor_text(call, page, *after)) || *after > page.head()) co_return Failure(kForeignCursor);
-  if (*after < page.trimmed()) co_return Failure(kCursorExpired);
+  auto read = co_await backend.metadata.tree(call.context, std::move(request));
+  // The cursor is from a history that the cluster no longer has.
+  if (!read && read.error().code == Errc::conflict) co_return Failure(kForeignCursor);
+  CO_TRY(auto page, answered(call, std::move(read)));
+  if (!equal_in_constant_time(cursor, cursor_text(call, page, *after))) co_return Failure(kForeignCursor);
+  if (after->number() < page.trimmed()) co_return Failure(kCursorExpired);
   ChangePage out;
-  out.cursor = cursor_text(call, page, page.next().number());
+  out.cursor = cursor_text(call, page, page.next());
   out.more = page.next().number() < page.head();
   out.changes.reserve(static_cast<std::size_t>(page.changes_size()));
   for (metadata::JournalEntry& entry : *page.mutable_changes()) out.changes.push_back(std::move(entry));
@@ -31,13 +54,6 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
 }
 
 }  // namespace
-
-std::string cursor_text(const Call& call, const metadata::TreePage& page, std::uint64_t sequence) {
-  constexpr std::size_t kTagBytes = 12;
-  const std::string position = revision_text(call.version_ids, sequence);
-  const std::string tag = hmac_sha256(revision_text(call.version_ids, call.bucket.record.id()), page.cluster() + position);
-  return position + "." + hex_encode(as_bytes(tag.substr(0, kTagBytes)));
-}
 
 task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait) const {
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
@@ -65,7 +81,7 @@ task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<Wall
     co_return Failure(kCursorExpired, "The changes since this moment are no longer kept.");
   }
   if (!page) co_return failure(call, page.error());
-  co_return cursor_text(call, *page, page->next().number());
+  co_return cursor_text(call, *page, page->next());
 }
 
 }  // namespace gabion::gateway::objects

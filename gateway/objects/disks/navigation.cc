@@ -112,10 +112,11 @@ task<Outcome<EntryPage>> Trees::nodes(const Call& call, const PageQuery& query) 
   CO_CHECK(require_whole_disk(backend_, call, kList));
   metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_NODES);
   CO_CHECK(set_page(call, query, request));
-  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
   EntryPage out;
+  // Before the nodes, so that no change falls between the two.
+  CO_TRY(out.cursor, co_await cursor_at(call, std::nullopt));
+  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
   add_page(call, page, out);
-  out.cursor = cursor_text(call, page, page.head());
   co_return out;
 }
 

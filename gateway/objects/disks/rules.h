@@ -35,8 +35,6 @@ task<Outcome<metadata::Version>> rename_on_disk(const Backend& backend, const Ca
                                                 const std::string& to, const RenameOptions& options);
 
 metadata::TreeRequest tree_request(const metadata::Bucket& disk, metadata::TreeRead read);
-// A position in the feed of Call::bucket as callers see it. `page` has the id of the cluster.
-std::string cursor_text(const Call& call, const metadata::TreePage& page, std::uint64_t sequence);
 // Whether the caller may list the whole disk. `action` is s3:ListBucket or s3:ListBucketVersions.
 Outcome<> require_whole_disk(const Backend& backend, const Call& call, std::string_view action);
 
