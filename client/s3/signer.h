@@ -23,7 +23,7 @@ struct ToSign {
   std::string_view host;
   std::string_view path;   // percent-encoded
   std::string_view query;  // canonical: encoded, sorted by name, every name with '='
-  const std::map<std::string, std::string>* headers = nullptr;  // more to sign and append, with lower-case names; for sign() alone
+  const std::map<std::string, std::string>* headers = nullptr;  // more for sign() to sign and append; names in lower case
 };
 
 inline constexpr std::string_view kUnsignedPayload = "UNSIGNED-PAYLOAD";

@@ -14,3 +14,9 @@ add_executable(linear_check linear_check.cc)
 target_link_libraries(linear_check PRIVATE test_support)
 gabion_test_code(linear_check test_support)
 add_dependencies(script_tests linear_check)
+
+# The server's side of the sync client as a program, for the scripts that play its engine.
+add_executable(sync_driver sync_driver.cc)
+target_link_libraries(sync_driver PRIVATE test_support sync_remote sync_platform)
+gabion_test_code(sync_driver test_support)
+add_dependencies(script_tests sync_driver)
