@@ -1,4 +1,6 @@
 // Source: https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateAccessKey.html and its kin
+#include <algorithm>
+
 #include "gateway/iam_api/answers.h"
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
@@ -72,18 +74,21 @@ task<ApiResult<>> delete_access_key(const Backend& backend, Call& call) {
 
 task<ApiResult<>> get_access_key_last_used(const Backend& backend, Call& call) {
   CO_TRY(const std::string id, call.require("AccessKeyId"));
-  for (const auto& [name, user] : call.tenant->data().users.all()) {
-    for (const AccessKey& key : user->keys()) {
-      if (key.id() != id) continue;
-      const LastUse::When used = backend.directory.last_use(id);
-      call.out.text("UserName", user->name());
-      call.out.open("AccessKeyLastUsed");
-      if (used.us != 0) call.out.date("LastUsedDate", used.us);
-      call.out.text("ServiceName", used.us != 0 ? name_of(used.service) : "N/A");
-      call.out.text("Region", "N/A");
-      call.out.close("AccessKeyLastUsed");
-      co_return ApiResult<>();
-    }
+  const auto answer_if_among = [&](const auto& keys, std::string_view owner) {
+    if (std::ranges::find(keys, id, &AccessKey::id) == keys.end()) return false;
+    const LastUse::When used = backend.directory.last_use(id);
+    call.out.text("UserName", owner);
+    call.out.open("AccessKeyLastUsed");
+    if (used.us != 0) call.out.date("LastUsedDate", used.us);
+    call.out.text("ServiceName", used.us != 0 ? name_of(used.service) : "N/A");
+    call.out.text("Region", "N/A");
+    call.out.close("AccessKeyLastUsed");
+    return true;
+  };
+  const TenantData& data = call.tenant->data();
+  if (call.caller->kind == Identity::Kind::root && answer_if_among(data.tenant.keys(), "")) co_return ApiResult<>();
+  for (const auto& [name, user] : data.users.all()) {
+    if (answer_if_among(user->keys(), user->name())) co_return ApiResult<>();
   }
   co_return ApiError(kNoSuchEntity, fmt::format("The Access Key with id {} cannot be found.", id));
 }

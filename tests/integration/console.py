@@ -149,6 +149,7 @@ def root_sessions(w):
     made = succeeds(w.root(w.tenant.root).iam("CreateAccessKey")).body
     key = Credentials(xml_text(made, "AccessKeyId"), xml_text(made, "SecretAccessKey"))
     of_key, operator, signed_out = w.root(key), w.root(), w.root(w.tenant.root)
+    check(b"LastUsedDate" in succeeds(of_key.iam("GetAccessKeyLastUsed", AccessKeyId=key.access_key)).body, "a sign-in is a use")
     succeeds(of_key.iam("DeleteAccessKey", AccessKeyId=key.access_key))
     check_equal(of_key.session(), None, "the session of a deleted key")
     stolen = copy.copy(signed_out)

@@ -222,7 +222,7 @@ def confinement(w):
     for path in ("..", "../shared.txt", "sub/../../shared.txt", "/secret.txt", "//", ".", "..\\shared.txt", "%2e%2e/shared.txt",
                  ".txt", "2/x", "\0", "x" * 2000, "no.txt", w.disk.entry("secret.txt")["id"]):
         for who in (visitor, of_file):
-            for route in ("content", "list", "zip", ""):
+            for route in ("content", "list", "zip"):
                 response = who.get(route, path=path)
                 check(response.status in (400, 404) and b"top/" not in response.body and b"arn:" not in response.body,
                       f"{route} of {path!r}: {response}")

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { client, eventually, given, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
+import { client, eventually, given, go, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 const heading = (page, name) => page.getByRole("heading", { name, exact: true }).waitFor();
@@ -22,6 +22,8 @@ async function changePassword(page, ...values) {
   }
   await page.keyboard.press("Enter");
 }
+
+const currentStep = () => Math.floor(Date.now() / 30_000);
 
 function oneTimeCode(base32, step) {
   const bits = [...base32].map((one) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(one).toString(2).padStart(5, "0")).join("");
@@ -71,7 +73,7 @@ async function selfService() {
   const page = await open(given.ann, "/account");
   const dialog = page.getByRole("dialog");
 
-  await button(page, "Create key").click();
+  await button(page, "New key").click();
   const shown = (name) => dialog.getByRole("group", { name }).locator("code").innerText();
   const key = { access_key: await shown("Access key"), secret_key: await shown("Secret key") };
   await client(key).disk("GET", "disks");
@@ -92,7 +94,7 @@ async function selfService() {
   };
   await enter("000000", "000000");
   await page.getByText("These codes are not right").waitFor();
-  const step = Math.floor(Date.now() / 30_000);
+  const step = currentStep();
   await enter(oneTimeCode(seed, step - 1).replace(/.../, "$& "), oneTimeCode(seed, step));
   await page.getByText("The second factor is on").waitFor();
 
@@ -100,7 +102,7 @@ async function selfService() {
   await changePassword(page, given.ann.password, "Battery-staple-9", "Battery-staple-9");
   await page.getByText("Password changed").waitFor();
   await button(page.locator("aside"), "Sign out").click();
-  await signIn(page, { ...given.ann, password: "Battery-staple-9" }, oneTimeCode(seed, step + 1));
+  await signIn(page, { ...given.ann, password: "Battery-staple-9" }, oneTimeCode(seed, Math.max(step + 1, currentStep())));
   await page.getByRole("link", { name: "My account" }).click();
   await page.getByText("Password and one-time code").waitFor();
   await page.getByText("900 KiB of 1 MiB").waitFor();
@@ -125,7 +127,7 @@ async function chinesePhone() {
   const options = { language: "zh-CN", dark: true, phone: true };
   await inspect(await open(null, "/", options), "sign-in-phone");
   const page = await open(given.owner, "/account", options);
-  await page.getByText(given.owner.access_key).waitFor();
+  await page.getByRole("cell", { name: given.owner.access_key, exact: true }).waitFor();
   await inspect(page, "account-phone");
 }
 
@@ -150,8 +152,19 @@ async function pageInBucket() {
 
 async function endedSession() {
   const page = await open(given.dan, "/account");
-  await button(await open(given.dan, "/account"), "Sign out").click();
-  await heading(page, "Sign in"); // at its next request
+  const elsewhere = await open(given.dan, "/account");
+  await button(elsewhere, "Sign out").click();
+  await heading(elsewhere, "Sign in");
+  await go(page, "/trash");
+  await heading(page, "Sign in");
 }
 
-await run(root, temporaryPassword, selfService, chinesePhone, pageInBucket, endedSession);
+async function plainHttp() {
+  const page = await open(null);
+  await page.setExtraHTTPHeaders({ "X-Forwarded-For": "192.0.2.7", "X-Forwarded-Proto": "http" }); // a browser elsewhere
+  await page.reload();
+  await heading(page, "This address is not encrypted");
+  await inspect(page, "needs-tls");
+}
+
+await run(root, temporaryPassword, selfService, chinesePhone, pageInBucket, endedSession, plainHttp);

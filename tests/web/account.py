@@ -9,7 +9,7 @@ from server import Server
 
 
 def body(directory):
-    with Server(directory / "server", drives=1) as server:
+    with Server(directory / "server", drives=1, arguments=["--trusted-proxies", "127.0.0.1"]) as server:
         tenant = Tenant(server, "acme")
         people = {name: person(tenant, name) for name in ("ann", "bob", "cyd", "dan")}
         people["cyd"]["password"] = json.loads(tenant.admin("--json", "user", "passwd", "cyd"))["password"]

@@ -1,4 +1,4 @@
-// Signing in with OpenID Connect. tests/compat/console_openid.py starts the provider.
+// Signing in with OpenID Connect. openid.py starts the provider.
 import assert from "node:assert/strict";
 import { given, inspect, open, run } from "./harness.mjs";
 

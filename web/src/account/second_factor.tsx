@@ -12,7 +12,7 @@ import { t } from "./texts";
 
 /** Black on white in both themes, as scanners expect. */
 function QrCode({ text }: { text: string }) {
-  const { size, data } = encode(text, { border: 4, ecc: "M" });
+  const { size, data } = encode(text, { border: 4 });
   const modules = data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ""))).join("");
   return (
     <svg class="account-qr" role="img" aria-label={t("qrCode")} viewBox={`0 0 ${size} ${size}`} shape-rendering="crispEdges">

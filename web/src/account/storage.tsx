@@ -4,6 +4,9 @@ import type * as Disk from "../generated/disk";
 import { Card, Empty, formatBytes, Loaded, Meter, Name, useLoad } from "../kit";
 import { t } from "./texts";
 
+// An administrator sees the disks of all users.
+const LARGEST_SHOWN = 100;
+
 function Amount({ label, bytes = 0, quota }: { label: string; bytes?: number; quota?: Disk.Quota }) {
   const fill = quota && (quota.bytes ? quota.used / quota.bytes : 1);
   return (
@@ -38,16 +41,18 @@ function Amounts({ disks, user_quota, tenant_quota }: Disk.Usage) {
       {tenant_quota && <Amount label={t("tenantQuota")} quota={tenant_quota} />}
       {[...disks]
         .sort((a, b) => b.bytes - a.bytes)
+        .slice(0, LARGEST_SHOWN)
         .map(({ name, bytes, quota }) => (
           <Amount key={name} label={name} bytes={bytes} quota={quota} />
         ))}
+      {disks.length > LARGEST_SHOWN && <p class="muted small">{t("moreDisks", { count: disks.length - LARGEST_SHOWN })}</p>}
       {hasQuota && <p class="muted small">{t("quotaHint")}</p>}
     </div>
   );
 }
 
 export function Storage() {
-  const usage = useLoad((signal) => disk<Disk.Usage>("GET", "usage", { signal }), [], 10_000);
+  const usage = useLoad((signal) => disk<Disk.Usage>("GET", "usage", { signal }), []);
   return (
     <Card title={t("storage")}>
       <Loaded of={usage}>{(data) => <Amounts {...data} />}</Loaded>

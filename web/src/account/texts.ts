@@ -24,12 +24,13 @@ export const t = defineTexts({
   userQuota: ["Your quota", "你的配额"],
   tenantQuota: ["Quota of the tenant", "租户配额"],
   quotaHint: ["Quotas also count earlier versions and the trash.", "配额也包含历史版本和回收站。"],
+  moreDisks: ["And {count} smaller disk.|And {count} smaller disks.", "另有 {count} 个较小的网盘。"],
   noDisks: ["No disks yet", "还没有网盘"],
   noDisksHint: ["The space that your files take appears here.", "文件占用的空间会显示在这里。"],
 
   secondFactor: ["Second factor", "两步验证"],
   secondFactorHint: [
-    "Signing in with your password then also needs a code from an authenticator app.",
+    "A code from an authenticator app, in addition to your password.",
     "启用后，用密码登录时还需输入验证器应用生成的验证码。",
   ],
   noSecondFactor: ["Your account is protected only by its password.", "你的账户目前仅受密码保护。"],
@@ -60,7 +61,7 @@ export const t = defineTexts({
     "There are no keys besides the root credentials that the server was started with.",
     "除服务器启动时配置的 root 凭据外，没有其他密钥。",
   ],
-  createKey: ["Create key", "创建密钥"],
+  createKey: ["New key", "新建密钥"],
   newKey: ["New access key", "新的访问密钥"],
   shownOnce: [
     "Copy the secret key before you close this. It is shown only once.",

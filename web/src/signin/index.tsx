@@ -16,7 +16,7 @@ function Frame({ title, children }: { title: string; children: ComponentChildren
   return (
     <main class="signin">
       <div class="row">
-        <span class="grow">
+        <span class="row grow">
           <Logo />
         </span>
         <Preferences />

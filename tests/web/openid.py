@@ -5,15 +5,19 @@ import sys
 from pathlib import Path
 
 from browser import run_script
-from client import install_packages
 from disk_tenant import Tenant
 from outcome import at_end, check, run_test
 from server import Server
 
+COMPAT = Path(__file__).resolve().parents[1] / "compat"
+sys.path.append(str(COMPAT))
+
 
 def body(directory):
+    from client import install_packages  # of tests/compat, which has the provider
+
     build = Path(sys.argv[1])
-    install_packages(Path(__file__).with_name("openid"), build, 18)
+    install_packages(COMPAT / "openid", build, 18)
     server = Server(directory / "server", drives=1)
     provider = subprocess.Popen(["node", "provider.mjs", f"{server.admin_endpoint}/console/"], cwd=build, text=True,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
