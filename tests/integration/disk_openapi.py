@@ -177,7 +177,7 @@ def batches(tenant, disk):
     check_equal(other.contents(), {"b/": None, "b/a/": None, "b/a/f": b"one"}, "a folder copied from another disk")
     disk.do("move", node=new_id(2), if_revision="*", parent="root", name="copy", replace="*", token="5")
     disk.move("copy", "c/d")
-    disk.do("delete", node=disk.entry("c")["id"], if_revision="*", recursive=True, token="6")
+    disk.do("delete", node=disk.entry("c")["id"], if_revision="*", recursive=True, deletion=new_id(9), token="6")
     (deleted,) = [each for each in disk.trash() if each["path"] == "c/"]
     disk.do("restore", path="c/", deletion=deleted["deletion"], token="7")
     check_equal(disk.contents(), {"a/": None, "c/": None, "c/d": b"one"}, "the disk after every kind of operation")
