@@ -59,7 +59,7 @@ async function addStatement(page, template, values = {}) {
 
 async function bucketsAreCreatedProtectedAndDeleted() {
   const page = await open(given.boss, "/tenant/buckets");
-  await press(page, "Create bucket");
+  await press(page, "New bucket");
   await fill(page, { Name: "a..b" });
   await refused(page, "cannot be the name of a bucket");
   await fill(page, { Name: " Vault " });
@@ -152,7 +152,8 @@ async function corsAndPolicyEditsKeepEverythingElse() {
   await s3("PUT", "site/pub*/a", "public");
   await s3("PUT", "site/public/a", "private");
   const rule =
-    "<ID>app</ID><AllowedOrigin>https://A.example</AllowedOrigin><AllowedMethod>PUT</AllowedMethod><MaxAgeSeconds>0</MaxAgeSeconds>";
+    "<ID>app</ID><AllowedOrigin>https://A.example</AllowedOrigin><AllowedMethod>PUT</AllowedMethod>" +
+    "<MaxAgeSeconds>0</MaxAgeSeconds>";
   await s3("PUT", "site?cors", `<CORSConfiguration><CORSRule>${rule}</CORSRule></CORSConfiguration>`);
   const page = await open(given.manager, "/tenant/buckets/site?tab=cors");
   await chooseInMenu(page, "app", "Edit");
@@ -206,7 +207,7 @@ async function quotaEditsKeepOtherLimits() {
 
 async function usersAreCreatedAndDeleted() {
   const page = await open(given.manager, "/tenant/users");
-  await press(page, "Create user");
+  await press(page, "New user");
   await fill(page, { Name: HOSTILE_NAMES[0] });
   await refused(page, "A name has only");
   await fill(page, { Name: "auditor" });
@@ -256,7 +257,7 @@ async function usersAreCreatedAndDeleted() {
 async function policiesReachUsersThroughGroups() {
   await iam("CreateUser", { UserName: "erin" });
   const page = await open(given.manager, "/tenant/policies");
-  await press(page, "Create policy");
+  await press(page, "New policy");
   await fill(page, { Name: "reports", "Description (optional)": HOSTILE_NAMES[1] });
   const long =
     '{"Effect":"Deny","Action":"s3:PutObject","Resource":"*","Condition":{"StringEquals":{"s3:versionid":9007199254740993}}}';
@@ -266,7 +267,7 @@ async function policiesReachUsersThroughGroups() {
   await shows(page, HOSTILE_NAMES[1]);
   await shows(page, "9007199254740993");
   await go(page, "/tenant/groups");
-  await press(page, "Create group");
+  await press(page, "New group");
   await fill(page, { Name: "readers" });
   await submit(page);
   await press(page, "Add member");
@@ -305,7 +306,7 @@ async function policiesReachUsersThroughGroups() {
 
 async function rolesAreCreatedAndEdited() {
   const page = await open(given.boss, "/tenant/roles");
-  await press(page, "Create role");
+  await press(page, "New role");
   await fill(page, { Name: "deploy" });
   await addStatement(page, "One user", { "User name or ARN": "auditor" });
   await addStatement(page, "Users of an OpenID Connect provider", { "Provider's URL": "https://id.example", "Client ID": "app" });

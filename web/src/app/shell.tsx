@@ -13,8 +13,10 @@ function Navigation({ sections }: { sections: Section[] }) {
     .flatMap(({ items }) => items.map(([path]) => path))
     .filter((path) => here.startsWith(`${path}/`))
     .sort((a, b) => b.length - a.length)[0];
+  const menu = useRef<HTMLElement>(null);
+  useEffect(() => void menu.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" }), [current]);
   return (
-    <nav aria-label={t("menu")}>
+    <nav ref={menu} aria-label={t("menu")}>
       {sections.map(({ title, items }) => (
         <div key={title} role="group" aria-label={title}>
           {sections.length > 1 && <p>{title}</p>}
@@ -72,9 +74,10 @@ export function Shell({ server, session }: { server: Server; session: Session })
               {[...session.user][0]}
             </span>
             <span class="grow">
-              <span class="unseen">{t("account")}</span>
               <Name>{session.user}</Name>
-              <small>{session.tenant}</small>
+              <small>
+                {t("account")} · {session.tenant}
+              </small>
             </span>
           </a>
           <Button kind="quiet" icon={LogOut} label={t("signOut")} onClick={signOut} />

@@ -32,7 +32,7 @@ export function Dialog({ title, onClose, size, actions, children }: DialogProps)
     dialog.addEventListener("close", closed);
     dialog.showModal();
     if (!dialog.querySelector("[autofocus]"))
-      dialog.querySelector<HTMLElement>("input:enabled, textarea, [type=submit]")?.focus();
+      dialog.querySelector<HTMLElement>("input:enabled, select, textarea, [type=submit]")?.focus();
     modals.value = [...modals.value, id];
     return () => {
       dialog.removeEventListener("close", closed);

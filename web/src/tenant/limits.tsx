@@ -15,13 +15,13 @@ interface Subject {
 }
 
 const FIELDS = [
-  { key: "bytes", size: true, used: "storedBytes", example: "500 GB" },
+  { key: "bytes", size: true, used: "storedBytes", example: "500 GiB" },
   { key: "softBytes", size: true, used: "storedBytes" },
   { key: "objects", size: false, used: "storedObjects" },
   { key: "softObjects", size: false, used: "storedObjects" },
   { key: "buckets", size: false, used: "storedBuckets" },
   { key: "softBuckets", size: false, used: "storedBuckets" },
-  { key: "bytesInPerSecond", size: true, example: "100 MB" },
+  { key: "bytesInPerSecond", size: true, example: "100 MiB" },
   { key: "bytesOutPerSecond", size: true },
   { key: "requestsPerSecond", size: false },
 ] as const;

@@ -20,7 +20,7 @@ export const t = defineTexts({
     "An empty field means no limit. Writes beyond a quota are refused; a soft quota only warns.",
     "留空表示不限制。超出配额的写入会被拒绝；软配额只发出警告。",
   ],
-  byRoot: ["Only the tenant's root user can change these.", "只有租户的根用户可以修改这些限制。"],
+  byRoot: ["Only the tenant's root user can change these.", "只有租户的 root 用户可以修改这些限制。"],
   byOperator: ["Only the cluster's operator can change these.", "只有集群运维人员可以修改这些限制。"],
   userLimitsHint: ["A user's quota covers the buckets that the user created.", "用户配额涵盖该用户创建的存储桶。"],
   bytes: ["Storage quota", "容量配额"],

@@ -2,6 +2,7 @@ import { CalendarClock, Plus, X } from "lucide";
 import type { ComponentChildren } from "preact";
 import { Badge, Button, Checkbox, FormDialog, Name, Notice, Select, TextField, common } from "../../kit";
 import { Group, explained, useDraft } from "../shared";
+import { t as shared } from "../texts";
 import { edited } from "./configuration";
 import { type Move, describeActions, describeFilter, draftOf, partsOf } from "./lifecycle_rule";
 import { Lines, type RuleDialogProps, Rules } from "./rules";
@@ -77,7 +78,7 @@ function LifecycleDialog({ title, rule, save, onClose }: RuleDialogProps) {
       <Group title={t("appliesTo")}>
         <div class="tenant-fields">
           <TextField label={t("prefix")} placeholder={t("prefixExample")} {...bind("prefix")} />
-          <TextField label={t("larger")} {...bind("larger")} />
+          <TextField label={t("larger")} placeholder={shared("example", { text: "10 MiB" })} {...bind("larger")} />
           <TextField label={t("smaller")} {...bind("smaller")} />
         </div>
         <Rows {...bind("tags")} add={t("addTag")} blank={{ key: "", value: "" }}>

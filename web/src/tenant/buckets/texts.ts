@@ -3,7 +3,7 @@ import { defineTexts } from "../../i18n";
 export const t = defineTexts({
   buckets: ["Buckets", "存储桶"],
   bucketsHint: ["Storage for applications that use S3 or Swift.", "供使用 S3 或 Swift 的应用存放数据。"],
-  create: ["Create bucket", "创建存储桶"],
+  create: ["New bucket", "新建存储桶"],
   noBuckets: ["No buckets yet", "还没有存储桶"],
   noBucketsHint: ["Create one for your backups or your application's data.", "创建一个，用来存放备份或应用数据。"],
   nameHint: [
@@ -73,7 +73,7 @@ export const t = defineTexts({
   ],
   complianceHint: [
     "No user, not even root, can delete a protected version or shorten its retention.",
-    "任何用户（包括根用户）都无法删除受保护的版本，也无法缩短保留期。",
+    "任何用户（包括 root 用户）都无法删除受保护的版本，也无法缩短保留期。",
   ],
   period: ["Period", "期限"],
   unit: ["Unit", "单位"],

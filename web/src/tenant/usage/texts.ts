@@ -2,10 +2,7 @@ import { defineTexts } from "../../i18n";
 
 export const t = defineTexts({
   usage: ["Usage", "用量"],
-  usageHint: [
-    "What {tenant} stores and transfers. Days and months are those of UTC.",
-    "{tenant} 的存储量和流量。日和月按 UTC 计算。",
-  ],
+  usageHint: ["Storage and traffic of the tenant “{tenant}”. Times are in UTC.", "租户“{tenant}”的存储量和流量，时间按 UTC 计。"],
   tenant: ["Tenant", "租户"],
   period: ["Period", "时间范围"],
   hour: ["Last 24 hours", "最近 24 小时"],
@@ -16,7 +13,7 @@ export const t = defineTexts({
   noBucket: ["Not in a bucket", "不属于存储桶"],
   byBucket: ["By bucket", "按存储桶"],
   bytes: ["Stored", "已存储"],
-  storedHint: ["With old versions and the trash", "含历史版本和回收站"],
+  storedHint: ["With old versions", "含历史版本"],
   objects: ["Objects", "对象数"],
   requests: ["Requests", "请求"],
   reads: ["Reads", "读取"],
@@ -29,10 +26,7 @@ export const t = defineTexts({
   noUsageHint: ["Uploads and requests appear here within seconds.", "上传和请求会在几秒内显示在这里。"],
 
   bill: ["Bill", "账单"],
-  billHint: [
-    "The usage of {tenant} in one month of UTC, at the operator's prices.",
-    "{tenant} 一个月（UTC）的用量，按运维方的价格计算。",
-  ],
+  billHint: ["Monthly charges of the tenant “{tenant}”. Months are in UTC.", "租户“{tenant}”的每月费用，月份按 UTC 计。"],
   billingMonth: ["Month", "月份"],
   download: ["Download CSV", "下载 CSV"],
   total: ["Total", "合计"],
