@@ -97,7 +97,7 @@ async function keyboard() {
     await eventually(() => shownNames(page), names);
     await eventually(() => page.evaluate(() => document.activeElement.role), "grid");
   };
-  await showing(["inner", "a", "b", "c"]);
+  await page.getByRole("grid").focus();
   await press("ArrowDown", "Enter");
   await showing(["x"]);
   await press("Backspace");
@@ -354,7 +354,7 @@ async function phoneInChinese() {
   await inspect(page, "files-phone-menu-zh");
   assert.deepEqual(await page.getByRole("navigation", { name: "主菜单" }).getByRole("link").allTextContents(), [
     "我的文件",
-    "共享盘",
+    "共享网盘",
     "分享链接",
     "回收站",
   ]);

@@ -1,7 +1,7 @@
 // What the browser tests share. tests/support/browser.py starts a script; web/README.md lists the variables for debugging.
 import assert from "node:assert/strict";
 import { webcrypto } from "node:crypto";
-import { mkdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
@@ -32,18 +32,13 @@ const { GABION_WEB_BUNDLE: bundle, GABION_WEB_SCREENSHOTS: screenshots, GABION_W
 let browser;
 let problems = [];
 
-/** Answers with the files of a local bundle in place of those in the server. */
-async function serveBundle(context) {
-  await context.grantPermissions(["local-network-access"]);
-  await context.route(/\/(console|_s)\/assets\//, (route) =>
-    route.fulfill({ path: join(bundle, "assets", basename(route.request().url())) }),
-  );
-  await context.route(/\/console\/(\?.*)?$|\/_s\/\w+\/?(\?.*)?$/, async (route) => {
-    const url = route.request().url();
-    const response = await route.fetch({ url: url.replace(LAN_HOST, "127.0.0.1"), headers: { accept: "text/html" } });
-    const html = readFileSync(join(bundle, url.includes("/_s/") ? "link.html" : "index.html"), "utf8");
-    const headers = { "content-type": "text/html", "content-security-policy": response.headers()["content-security-policy"] };
-    await route.fulfill({ status: response.status(), headers, body: html.replaceAll("{{assets}}", "/_s/assets") });
+/** Answers with the scripts and styles of a local bundle in place of those in the server. */
+function serveBundle(context) {
+  const local = readdirSync(join(bundle, "assets"));
+  const withoutHash = (name) => name.replace(/^(app|link)-\w+/, "$1");
+  return context.route(/\/(console|_s)\/assets\//, (route) => {
+    const name = local.find((one) => withoutHash(one) === withoutHash(basename(route.request().url())));
+    return name ? route.fulfill({ path: join(bundle, "assets", name) }) : route.continue();
   });
 }
 
@@ -64,7 +59,9 @@ export async function open(who, route = "/", { language = "en-US", dark = false,
   });
   context.setDefaultTimeout(WAIT_MS);
   context.on("weberror", (error) => problems.push(`uncaught: ${error.error().stack}`));
-  context.on("console", (message) => /Content.Security.Policy/.test(message.text()) && problems.push(message.text()));
+  // A refused download ends in a frame, whose error page forbids being framed.
+  const isViolation = (text) => /Content.Security.Policy/.test(text) && !text.includes("frame-ancestors");
+  context.on("console", (message) => isViolation(message.text()) && problems.push(message.text()));
   context.on("dialog", (dialog) => {
     if (dialog.type() !== "beforeunload") problems.push(`a script showed a dialog: ${dialog.message()}`);
     dialog.accept().catch(() => {}); // the page may be closed already

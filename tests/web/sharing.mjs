@@ -29,7 +29,7 @@ async function linkWithCode() {
   const owner = await open(alice);
   await act(owner, "Holiday", "Share");
   await dialog(owner).getByLabel("Valid for").selectOption("1 day");
-  await dialog(owner).getByLabel("Most downloads").fill("2");
+  await dialog(owner).getByLabel("Download limit").fill("2");
   await inspect(owner, "share-dialog");
   await button(owner, "Create link").click();
   await button(owner, "Copy link and code").waitFor();
@@ -95,19 +95,30 @@ async function linksToFiles() {
 
 async function uploadLink() {
   await home.put({ "Inbox/theirs.txt": "private" });
-  const owner = await open(alice, "/files?path=Inbox");
+  // Both pages are as in a LAN, where they are not a secure context.
+  const inLan = (url) => url.replace("127.0.0.1", LAN_HOST);
+  const owner = await open(null, inLan(`${given.console}/console/#/files?path=Inbox`));
+  const signIn = async ({ tenant, user, password }) => {
+    const body = JSON.stringify({ tenant, user, password, code: "" });
+    const reply = await fetch("/console/api/session", { method: "POST", headers: { "X-Gabion-Console": "none" }, body });
+    localStorage.setItem("gabion.session-key", (await reply.json()).key);
+  };
+  await owner.evaluate(signIn, alice);
+  await owner.reload();
+  await drop(owner, localFiles({ "brief.bin": Buffer.alloc(300_000) }));
+  await entry(owner, "brief.bin").waitFor();
   await choose(owner, "Actions for this folder", "Share");
   await dialog(owner).getByLabel("People with the link can").selectOption("Upload only");
   await dialog(owner).getByLabel("Ask for an access code").uncheck();
-  await dialog(owner).getByLabel("Most data").fill("lots");
+  await dialog(owner).getByLabel("Size limit").fill("lots");
   await button(owner, "Create link").click();
   await see(dialog(owner), "is not a size");
-  await dialog(owner).getByLabel("Most data").fill(" 1.5kB ");
+  await dialog(owner).getByLabel("Size limit").fill(" 1.5kB ");
   await button(owner, "Create link").click();
-  const url = await dialog(owner).locator("code").textContent();
-
-  // As in a LAN, where the page is not a secure context.
-  const page = await open(null, url.replace("127.0.0.1", LAN_HOST));
+  await button(owner, "Copy link").click();
+  await submit(owner, "Done");
+  await owner.getByRole("searchbox").press("Control+v");
+  const page = await open(null, inLan(await owner.getByRole("searchbox").inputValue()));
   await see(page, "Send files to Inbox");
   assert.equal(await page.evaluate(() => isSecureContext), false);
   await drop(page, localFiles({ "theirs.txt": "mine", "huge.txt": "x".repeat(1501) }));
@@ -115,7 +126,7 @@ async function uploadLink() {
   await see(page, "999 more files");
   await inspect(page, "link-upload");
   assert.ok(!(await page.content()).includes("private"));
-  assert.deepEqual([await home.text("Inbox/theirs.txt"), (await home.names("Inbox")).length], ["private", 2]);
+  assert.deepEqual([await home.text("Inbox/theirs.txt"), (await home.names("Inbox")).length], ["private", 3]);
 }
 
 async function members() {

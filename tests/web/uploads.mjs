@@ -85,7 +85,9 @@ async function cutOffAndResumed() {
   await see(tray(page), "1 upload finished");
   assert.deepEqual(line.arrived, ["1", "2", "3"]);
   assert.ok((await home.read("resume/big.bin")).equals(LARGE));
-  assert.equal(await tray(page).getByRole("listitem").count(), 1);
+  await page.reload();
+  await entry(page, "big.bin").waitFor();
+  assert.equal(await tray(page).count(), 0);
 }
 
 async function pausedAndCancelled() {

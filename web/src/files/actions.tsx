@@ -130,7 +130,7 @@ export class Actions {
   }
 }
 
-export async function openMembers(disk: DiskStore) {
+async function openMembers(disk: DiskStore) {
   const { Members } = await import("../sharing/members");
   void openDialog((close) => <Members disk={disk} onClose={close} />);
 }

@@ -16,7 +16,7 @@ const TEXTS = {
   MoveIntoItself: ["A folder cannot go into itself.", "不能把文件夹放入其自身。"],
   StaleRevision: ["It was changed in the meantime. Look at it and try again.", "该项目刚被修改过，请查看后重试。"],
   NoSuchKey: ["It was moved or deleted.", "该项目已被移动或删除。"],
-  NoSuchDisk: ["There is no such disk, or you are not a member.", "该盘不存在，或你不是它的成员。"],
+  NoSuchDisk: ["There is no such disk, or you are not a member.", "该网盘不存在，或你不是它的成员。"],
   NoSuchBucket: ["There is no such bucket.", "该存储桶不存在。"],
 } as const;
 

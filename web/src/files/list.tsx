@@ -1,7 +1,7 @@
 // The list and the grid of files. Only the rows in view are rendered.
 import { ArrowDown, ArrowUp, Ellipsis, LayoutGrid, List, X } from "lucide";
 import type { ComponentChildren } from "preact";
-import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import {
   type Anchor,
   attempt,
@@ -9,6 +9,7 @@ import {
   common,
   Failure,
   formatBytes,
+  formatDate,
   formatDateTime,
   formatName,
   Icon,
@@ -86,9 +87,10 @@ interface RowsProps extends ListProps {
   selection: Selection;
   header: ComponentChildren;
   openMenu: (at: Anchor) => void;
+  hadFocus: { current: boolean };
 }
 
-function Rows({ items, selection, header, openMenu, actions, onOpen, onUp, onMove, content, withPaths }: RowsProps) {
+function Rows({ items, selection, header, openMenu, hadFocus, actions, onOpen, onUp, onMove, content, withPaths }: RowsProps) {
   const id = useId();
   const { element, top, width, height } = useViewport();
   const dragging = useRowDragging(selection.selected, onMove);
@@ -107,9 +109,11 @@ function Rows({ items, selection, header, openMenu, actions, onOpen, onUp, onMov
     scroller.scrollTop = Math.min(rowTop, Math.max(scroller.scrollTop, rowTop + rowHeight + headerHeight - height));
   };
 
-  // Opening a folder removes the element that had the focus.
-  useEffect(() => {
-    if (document.activeElement === document.body) element.current?.focus({ preventScroll: true });
+  // Opening a folder replaces the element that has the focus.
+  useLayoutEffect(() => {
+    const grid = element.current!;
+    if (hadFocus.current && document.activeElement === document.body) grid.focus({ preventScroll: true });
+    return () => void (hadFocus.current = grid.contains(document.activeElement));
   }, []);
 
   const onKeyDown = (event: KeyboardEvent) => {
@@ -181,7 +185,12 @@ function Rows({ items, selection, header, openMenu, actions, onOpen, onUp, onMov
           {tiles ? <Thumbnail {...{ item, content }} /> : <KindIcon item={item} />}
           <span class="label">
             <Name>{item.name}</Name>
-            {withPaths && <small class="muted">{`/${formatName(parentPath(item.path))}`}</small>}
+            {withPaths ? (
+              <small class="muted">{`/${formatName(parentPath(item.path))}`}</small>
+            ) : (
+              !tiles &&
+              !item.folder && <small class="muted on-phone">{`${formatBytes(item.size)} · ${formatDate(item.modified)}`}</small>
+            )}
           </span>
         </div>
         {!tiles && (
@@ -189,7 +198,7 @@ function Rows({ items, selection, header, openMenu, actions, onOpen, onUp, onMov
             <div role="gridcell" class="date optional">
               {item.modified ? formatDateTime(item.modified) : "–"}
             </div>
-            <div role="gridcell" class="size">
+            <div role="gridcell" class="size optional">
               {item.folder ? "–" : formatBytes(item.size)}
             </div>
           </>
@@ -274,7 +283,7 @@ function Header({ order, setOrder, dateTitle, all, setAll }: HeaderProps) {
         <input type="checkbox" checked={all} aria-label={t("selectAll")} onChange={() => setAll(!all)} />
       </div>
       {column("name", common("name"), "title")}
-      {column("modified", dateTitle, "date optional")}
+      {column("modified", dateTitle, "date")}
       {column("size", common("size"), "size")}
       <div role="columnheader" class="more">
         <span class="unseen">{common("actions")}</span>
@@ -287,6 +296,7 @@ export function FileList(props: ListProps) {
   const { listing, subject, actions, dateTitle, tools, empty } = props;
   const [order, setOrder] = useState<Order>({ by: dateTitle ? "modified" : "name", descending: !!dateTitle });
   const [menuAt, setMenuAt] = useState<Anchor | undefined>(undefined);
+  const hadFocus = useRef(false);
   const items = useSorted(listing.items, order);
   const selection = useSelection(items, subject);
   const count = selection.selected.length;
@@ -337,7 +347,7 @@ export function FileList(props: ListProps) {
           <Failure error={listing.error} retry={listing.reload} />
         </div>
       ) : items.length > 0 ? (
-        <Rows key={subject} {...props} {...{ items, selection, header }} openMenu={setMenuAt} />
+        <Rows key={subject} {...props} {...{ items, selection, header, hadFocus }} openMenu={setMenuAt} />
       ) : (
         <div class="blank">{listing.state === "loading" ? <Loading /> : empty}</div>
       )}

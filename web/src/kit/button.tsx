@@ -66,7 +66,7 @@ export function Button({ children, kind, icon, label, small, disabled, busy, pre
 }
 
 /** Also works on plain HTTP, where browsers have no clipboard API. */
-export async function copyText(text: string): Promise<void> {
+async function copyText(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text).catch(() => copyBySelection(text));
   copyBySelection(text);
 }

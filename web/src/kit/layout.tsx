@@ -15,7 +15,7 @@ export interface Place {
   href: string;
 }
 
-export function Breadcrumb({ places }: { places: Place[] }) {
+function Breadcrumb({ places }: { places: Place[] }) {
   return (
     <nav class="breadcrumb" aria-label={t("breadcrumb")}>
       {places.map(({ label, href }) => (

@@ -62,13 +62,13 @@ export function SharedFolder({ info, reload }: Props) {
     <Page
       fill
       title={titleOf(path)}
-      subtitle={terms(info)}
       breadcrumb={ancestorsOf(path).map((above) => ({ label: titleOf(above), href: hrefOf(above) }))}
       actions={button}
     >
       <FileList
         {...{ listing, actions }}
         subject={path}
+        tools={<p class="muted">{terms(info)}</p>}
         onOpen={open}
         onUp={() => navigate(hrefOf(parentPath(path)))}
         // Thumbnails would use up a limited number of downloads.

@@ -6,13 +6,23 @@ import type { Content } from "./content";
 import { KIND_ICONS, kindOf } from "./kinds";
 
 const PICTURE_BYTES_MAX = 25 << 20;
+const PIXELS_MAX = 64e6;
 const SIDE = 360;
 const KEPT_MAX = 1000;
 
-const inTurn = limiter(3);
+const inTurn = limiter(2);
 const kept = new Map<string, string>();
 
+/** Reads only the header. A small file can describe a picture that would take gigabytes to decode. */
+async function pixelsOf(picture: Blob): Promise<number> {
+  const image = Object.assign(new Image(), { src: URL.createObjectURL(picture) });
+  await new Promise((resolve) => (image.onload = image.onerror = resolve));
+  URL.revokeObjectURL(image.src);
+  return image.naturalWidth * image.naturalHeight;
+}
+
 async function scaleDown(picture: Blob): Promise<Blob> {
+  if ((await pixelsOf(picture)) > PIXELS_MAX) throw new RangeError("The picture has too many pixels for a thumbnail.");
   const bitmap = await createImageBitmap(picture);
   const side = Math.min(bitmap.width, bitmap.height);
   const canvas = new OffscreenCanvas(Math.min(side, SIDE), Math.min(side, SIDE));

@@ -13,7 +13,7 @@ interface Props {
   content: Content;
 }
 
-export function NoPreview({ item, content: { download } }: Props) {
+function NoPreview({ item, content: { download } }: Props) {
   const button = download && (
     <Button kind="primary" icon={Download} onClick={() => download(item)}>
       {t("download")}

@@ -59,7 +59,7 @@ export function progressed() {
   timer ??= setTimeout(publish, 200);
 }
 
-export const isUnfinished = ({ state }: Upload) => state === "waiting" || state === "running" || state === "paused";
+const isUnfinished = ({ state }: Upload) => state === "waiting" || state === "running" || state === "paused";
 
 const fitsBatch = ({ target, file }: Upload) => !!target.sendBatch && file.size <= BATCH.fileBytes;
 

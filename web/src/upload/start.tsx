@@ -3,7 +3,7 @@ import { computed } from "@preact/signals";
 import { FileUp, FolderUp, Upload as UploadIcon, X } from "lucide";
 import { session } from "../api/session";
 import { baseName, claimName, type Item, type Store } from "../files/store";
-import { Button, Dialog, formatName, Menu, Name, openDialog } from "../kit";
+import { Button, Dialog, formatName, Menu, Name, openDialog, route } from "../kit";
 import { dockedPanel } from "../kit/dock";
 import { abortMultipart } from "./multipart";
 import { pick, type Picked } from "./picking";
@@ -103,6 +103,11 @@ function UserTray() {
 }
 
 dockedPanel.value = UserTray;
+
+// Leaving a page dismisses the message that all went well.
+route.subscribe(() => {
+  if (queue.peek().uploads.every(({ state }) => state === "done" || state === "skipped")) clear();
+});
 
 // One user's uploads must not go on as another's.
 computed(() => session.value?.arn).subscribe(clear);

@@ -83,7 +83,7 @@ function useRate(sent: number, active: boolean): number {
 
 /** `interrupted` are TrayRows of uploads from an earlier visit. */
 export function Tray({ interrupted = [] }: { interrupted?: ComponentChildren[] }) {
-  const [expanded, setExpanded] = useState(true);
+  const [chosenExpanded, setExpanded] = useState<boolean | undefined>(undefined);
   const { uploads, offline } = queue.value;
   // In the order shown.
   const by: Record<Upload["state"], Upload[]> = {
@@ -108,6 +108,7 @@ export function Tray({ interrupted = [] }: { interrupted?: ComponentChildren[] }
   const rate = useRate(sent, active);
   if (uploads.length + interrupted.length === 0) return null;
 
+  const expanded = chosenExpanded ?? (open || by.failed.length + interrupted.length > 0);
   const done = by.done.length + by.skipped.length;
   const title = open
     ? t(active ? "uploading" : "pausedAll", { done, total: uploads.length })
