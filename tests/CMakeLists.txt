@@ -7,7 +7,7 @@ foreach(kind unit sim fuzz script)
   add_custom_target(${kind}_tests)
 endforeach()
 add_custom_target(benchmarks)
-add_dependencies(script_tests gabion)
+add_dependencies(script_tests gabion gabion-sync)
 
 # Scripts that only tools/test --full runs, as they are slow or need toolchains that Debian does not have. So do all scripts with
 # ".cluster" in their name, except the central ones.

@@ -71,6 +71,8 @@ Result<std::string> receive_message(int socket, std::size_t limit) {
   return Error(Errc::too_large, "The message is too long.");
 }
 
+}  // namespace
+
 std::optional<json::object> parse_message(std::string_view text) {
   json::parse_options options;
   options.allow_invalid_utf8 = true;
@@ -79,8 +81,6 @@ std::optional<json::object> parse_message(std::string_view text) {
   if (error || !value.is_object()) return std::nullopt;
   return std::move(value.get_object());
 }
-
-}  // namespace
 
 Result<Request> parse_request(std::string_view text) {
   json::object message = parse_message(text).value_or(json::object());

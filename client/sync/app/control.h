@@ -30,6 +30,8 @@ struct Request {
   std::string path{};
 };
 
+// A JSON object whose strings may hold any bytes.
+std::optional<boost::json::object> parse_message(std::string_view text);
 Result<Request> parse_request(std::string_view text);
 
 // The caller holds the state lock. The result does not block.

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "client/sync/app/terminal.h"
+#include "common/bytes.h"
 #include "common/span_text.h"
 #include "common/text.h"
 
@@ -48,6 +49,8 @@ std::uint64_t number_of(const json::value& object, std::string_view member) {
   return object.at(member).to_number<std::uint64_t>();
 }
 
+std::string time_of(const json::value& object) { return local_time(parse_iso_date(text_of(object, "time")).value_or(0)); }
+
 bool is_busy(const json::object& status) { return std::ranges::any_of(status.at("folders").as_array(), is_busy_folder); }
 
 std::string progress_text(const json::value& progress) {
@@ -57,7 +60,7 @@ std::string progress_text(const json::value& progress) {
   std::string text = fmt::format("{}, {} left", counted(items, "item"), format_size(bytes));
   if (done > 0) text = fmt::format("{:.0f}%, {}", 100 * static_cast<double>(done) / static_cast<double>(done + bytes), text);
   for (const auto& [member, word] : {std::pair("upload_rate", "up"), std::pair("download_rate", "down")}) {
-    if (const std::uint64_t rate = number_of(progress, member); rate > 0)
+    if (const std::uint64_t rate = number_of(progress, member); rate >= KiB)
       text += fmt::format("; {} {}/s", word, format_size(rate));
   }
   if (!progress.at("seconds_left").is_null()) text += fmt::format("; about {}", span_text(number_of(progress, "seconds_left")));
@@ -78,7 +81,7 @@ std::vector<std::string> detail_lines(const json::value& folder, std::size_t lim
     if (count == 0) continue;
     lines.push_back(fmt::format("  {} ({}):", title, fmt::group_digits(count)));
     const json::array& first = folder.at(member).at("first").as_array();
-    const std::size_t shown = std::min(limit, first.size());
+    const std::size_t shown = std::min(member.starts_with("held") ? kPathsInNews : limit, first.size());
     for (std::size_t i = 0; i < shown; ++i) {
       const std::string path = text_of(first[i], "path"), reason = text_of(first[i], "reason");
       lines.push_back(fmt::format("    {}{}{}", path.empty() ? "." : path, reason.empty() ? "" : ": ", reason));
@@ -100,9 +103,8 @@ std::string event_text(const json::value& event) {
                                                                    {"conflict", "conflict copy"}};
   const std::string what = text_of(event, "what"), former = text_of(event, "former_path");
   const auto phrase = kPhrases.find(what);
-  return fmt::format("{}  {}: {}{}", local_time(parse_iso_date(text_of(event, "time")).value_or(0)),
-                     phrase == kPhrases.end() ? std::string_view(what) : phrase->second, former.empty() ? "" : former + " -> ",
-                     text_of(event, "path"));
+  return fmt::format("{}  {}: {}{}", time_of(event), phrase == kPhrases.end() ? std::string_view(what) : phrase->second,
+                     former.empty() ? "" : former + " -> ", text_of(event, "path"));
 }
 
 RunDisplay::RunDisplay(const Clock& clock) : clock_(clock), is_terminal_(can_rewrite_lines()), printed_at_(clock.now()) {}
@@ -112,7 +114,8 @@ void RunDisplay::clear() {
 }
 
 void RunDisplay::show_progress(const json::object& status) {
-  if (!is_busy(status)) return clear();
+  if (std::exchange(was_busy_, is_busy(status)) != is_busy(status)) printed_at_ = clock_.now();
+  if (!was_busy_) return clear();
   if (is_terminal_) {
     rewrite_line(progress_text(status.at("progress")));
     has_progress_line_ = true;

@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <boost/json/serialize.hpp>
+#include <exception>
 
+#include "client/sync/app/control.h"
 #include "client/sync/app/terminal.h"
 #include "common/text.h"
 
@@ -16,6 +19,16 @@ json::object problems_json(const Problems& problems) {
   json::array first;
   for (const Problem& problem : problems.first) first.push_back(json::object{{"path", problem.path}, {"reason", problem.reason}});
   return {{"count", problems.count}, {"first", std::move(first)}};
+}
+
+// Throws if the JSON has another form.
+Problems problems_of(const json::value& value) {
+  Problems problems;
+  problems.count = value.at("count").to_number<std::uint64_t>();
+  for (const json::value& each : value.at("first").as_array()) {
+    problems.first.push_back({std::string(each.at("path").as_string()), std::string(each.at("reason").as_string())});
+  }
+  return problems;
 }
 
 std::string message_of(const Status& status, State state) {
@@ -66,6 +79,27 @@ State state_of(const Report& report, bool is_paused, bool is_running) {
   return status.agrees() ? State::idle : State::failed;
 }
 
+std::string render_last_run(const Report& report, WallMicros now) {
+  const State state = state_of(report, false, true);
+  const bool was_busy = state == State::scanning || state == State::syncing;
+  json::object out;
+  out["ended"] = now;
+  out["message"] = was_busy ? "Interrupted." : message_of(report.status, state);
+  out["failures"] = problems_json(report.status.failures);
+  out["unsyncable"] = problems_json(report.status.unsyncable);
+  return json::serialize(out);
+}
+
+std::optional<LastRun> parse_last_run(std::string_view text) {
+  try {
+    const json::object run = parse_message(text).value();
+    return LastRun{run.at("ended").to_number<WallMicros>(), std::string(run.at("message").as_string()),
+                   problems_of(run.at("failures")), problems_of(run.at("unsyncable"))};
+  } catch (const std::exception&) {
+    return std::nullopt;
+  }
+}
+
 json::array events_json(const std::vector<Event>& events) {
   constexpr std::array<std::string_view, 7> kNames = {"uploaded",         "downloaded",      "moved_remotely", "moved_locally",
                                                       "deleted_remotely", "deleted_locally", "conflict"};
@@ -92,8 +126,11 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["remaining"] = json::object{{"items", status.remaining.items}, {"bytes", status.remaining.bytes}};
   out["held_on_server"] = problems_json(status.held_on_server);
   out["held_locally"] = problems_json(status.held_locally);
-  out["failures"] = problems_json(status.failures);
-  out["unsyncable"] = problems_json(status.unsyncable);
+  const std::optional<LastRun>& last = report.last_run;
+  if (last) out["last_run"] = json::object{{"time", iso_date(last->ended)}, {"message", last->message}};
+  out["failures"] = problems_json(last ? last->failures : status.failures);
+  out["unsyncable"] =
+      problems_json(last && last->unsyncable.count > status.unsyncable.count ? last->unsyncable : status.unsyncable);
   out["conflicts"] = problems_json(status.conflicts);
   out["recent"] = events_json(report.recent);
   return out;

@@ -3,6 +3,7 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,11 +12,20 @@
 
 namespace gabion::sync::app {
 
+// How a folder's last sync ended. The engine knows failures and obstacles only while it runs.
+struct LastRun {
+  WallMicros ended = 0;
+  std::string message;
+  Problems failures;
+  Problems unsyncable;
+};
+
 struct Report {
   Status status;
   std::vector<Event> recent;
   std::size_t polled_folders = 0;
-  bool lost_database = false;  // in this run
+  bool lost_database = false;       // in this run
+  std::optional<LastRun> last_run;  // while the folder is not being synced
 };
 
 // The most urgent first.
@@ -25,6 +35,8 @@ std::string_view name_of(State state);
 State state_of(const Report& report, bool is_paused, bool is_running);
 
 boost::json::object folder_json(const FolderSettings& folder, const Report& report, State state);
+std::string render_last_run(const Report& report, WallMicros now);
+std::optional<LastRun> parse_last_run(std::string_view text);
 boost::json::array events_json(const std::vector<Event>& events);
 
 }  // namespace gabion::sync::app

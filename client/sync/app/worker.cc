@@ -1,7 +1,9 @@
 #include "client/sync/app/worker.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -93,6 +95,19 @@ bool Worker::is_stopping() const {
 std::string Worker::database_path() const { return surroundings_.profile.directory_of(folder_) + "/state.db"; }
 
 void Worker::run() {
+  constexpr std::size_t kLastRunBytesMax = 16 * MiB;
+  const std::string path = surroundings_.profile.directory_of(folder_) + "/last-run.json";
+  if (const auto text = read_small_file(AT_FDCWD, path.c_str(), kLastRunBytesMax, path); text && !is_active_) {
+    const std::lock_guard lock(mutex_);
+    report_.last_run = parse_last_run(*text);
+  }
+  if (is_active_) ::unlink(path.c_str());
+  keep_open();
+  // It only adds to a later status, so it may be lost.
+  if (is_active_) std::ignore = write_small_file(AT_FDCWD, path.c_str(), render_last_run(report(), surroundings_.clock.wall()));
+}
+
+void Worker::keep_open() {
   Duration delay = kRetryDelay;
   bool was_just_set_aside = false;
   while (!is_stopping()) {

@@ -53,6 +53,7 @@ class Worker {
   };
 
   void run();
+  void keep_open();
   Result<> open();
   void close();
   // Returns without an error when the worker is stopped.

@@ -106,6 +106,11 @@ Result<std::vector<DiskInfo>> Account::list_disks() {
   return for_command(read_disks(document));
 }
 
+Result<> Account::create_disk(const std::string& name) {
+  TRY_OK(parts_->post(api_path({}, "disks"), Access::none, {{"name", name}}));
+  return {};
+}
+
 Result<DiskEntry> Account::find(const std::string& disk, const std::string& path) {
   Request request("GET", api_path(disk, "node"), Access::read);
   request.query["path"] = path;

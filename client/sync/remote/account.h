@@ -73,6 +73,7 @@ class Account {
   // Revokes the key in use, which must be one of log_in().
   Result<> revoke_device();
   Result<std::vector<DiskInfo>> list_disks();
+  Result<> create_disk(const std::string& name);
 
   Result<DiskEntry> find(const std::string& disk, const std::string& path);
   Result<Link> create_link(const std::string& disk, const std::string& path, const LinkOptions& options);

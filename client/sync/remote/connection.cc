@@ -31,10 +31,10 @@ Failure explain_transport(const Server& server, CURLcode code, std::string_view 
       return transient(
           fmt::format("{} cannot be reached. Check the network, the port and that the server runs. ({})", origin, said));
     case CURLE_PEER_FAILED_VERIFICATION:
-      return {Errc::unavailable,
-              fmt::format("The certificate of {} is not trusted. If a private CA issued it, give the CA's file. "
-                          "If this network has a sign-in page, open it in a browser. ({})",
-                          origin, said)};
+      return {Errc::unavailable, fmt::format("The certificate of {} is not trusted. If a private CA issued it, give the CA's "
+                                             "file with \"gabion-sync config ca-file\". "
+                                             "If this network has a sign-in page, open it in a browser. ({})",
+                                             origin, said)};
     case CURLE_SSL_CACERT_BADFILE:
       return {Errc::unavailable, fmt::format("The CA file cannot be read or has no PEM certificate. ({})", said)};
     case CURLE_SSL_CONNECT_ERROR:

@@ -4,6 +4,7 @@
 #include "client/sync/app/settings.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
+#include "common/bytes.h"
 
 using namespace gabion;
 using namespace gabion::sync::app;

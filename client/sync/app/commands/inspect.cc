@@ -48,6 +48,10 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
   for (const json::value& folder : status.at("folders").as_array()) {
     print_line(fmt::format("{} <-> {}", text_of(folder, "path"), text_of(folder, "url")));
     print_line("  " + text_of(folder, "message"));
+    if (const json::value* last = folder.as_object().if_contains("last_run");
+        last != nullptr && !status.at("running").as_bool()) {
+      print_line(fmt::format("  Last run, {}: {}", time_of(*last), text_of(*last, "message")));
+    }
     for (const std::string& line : detail_lines(folder, kPathsInStatus)) print_line(line);
     const json::array& excluded = folder.at("excluded").as_array();
     if (!excluded.empty()) print_line(fmt::format("  Excluded ({}):", excluded.size()));
@@ -84,7 +88,7 @@ Result<Exit> explain_path(const Profile& profile, const Arguments& arguments) {
   TRY(const FolderPath found, find_path(settings, arguments.path));
   const FolderSettings& folder = settings.folders[found.folder];
   TRY(const json::object explanation, ask(profile, {Request::Command::why, folder.id, found.path}));
-  print_line(fmt::format("{}/{}: {}", folder.path, found.path, text_of(explanation, "state")));
+  print_line(fmt::format("{}{}{}: {}", folder.path, found.path.empty() ? "" : "/", found.path, text_of(explanation, "state")));
   for (const json::value& event : explanation.at("events").as_array()) print_line("  " + event_text(event));
   if (folder.paused) print_line("The folder is paused, so later changes are not known.");
   if (!folder.paused && !is_daemon_running(profile)) print_line("gabion-sync is not running, so later changes are not known.");

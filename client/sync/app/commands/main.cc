@@ -109,6 +109,7 @@ class CommandLine {
     folder.add_option("URL/DISK", arguments_.url, "The disk, as `disks` lists it")->required();
     folder.add_option("--exclude", arguments_.paths, "A path in the disk to leave on the server; may be repeated")
         ->allow_extra_args(false);
+    folder.add_flag("--create", arguments_.create, "Create the disk if it does not exist; a device's key cannot");
     folder.footer("Without a login, it uses and stores AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
     add("remove", remove_folder, "Stop syncing a folder; no file is deleted").add_option("DIR", arguments_.path)->required();
     add("run", run_sync, "Sync all folders until stopped")

@@ -1,8 +1,10 @@
 // run: the daemon, which with --once ends as soon as every folder is at rest.
 #include <fmt/format.h>
 #include <sys/signalfd.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <thread>
@@ -124,6 +126,8 @@ Result<Exit> run_sync(const Profile& profile, const Arguments& arguments) {
     print_error("gabion-sync is running already. \"gabion-sync status\" shows what it does.");
     return Exit::running;
   }
+  // The daemon must not keep a drive from being unmounted.
+  if (::chdir("/") != 0) return errno_error(errno, "Cannot change to the directory", "/");
   const FileHandle signals = take_stop_signals();
   const Waker waker;
   for (;;) {

@@ -40,8 +40,8 @@ Result<FolderSettings*> check_place(Settings& settings, const FolderSettings& wa
   return nullptr;
 }
 
-// The first key that can read the disk.
-Result<AccessKey> choose_key(const Settings& settings, const remote::Address& address) {
+// The first key that can read the disk, or create it.
+Result<AccessKey> choose_key(const Settings& settings, const remote::Address& address, bool may_create) {
   TRY(const std::vector<AccessKey> keys, keys_for(settings, address.origin));
   std::optional<Error> first;
   for (const AccessKey& key : keys) {
@@ -51,6 +51,13 @@ Result<AccessKey> choose_key(const Settings& settings, const remote::Address& ad
       const auto root = account.find(address.disk, "");
       if (root) return key;
       error = root.error();
+      if (error.code == Errc::not_found && may_create) {
+        const Result<> created = account.create_disk(address.disk);
+        if (created) return key;
+        error = created.error();
+      } else if (error.code == Errc::not_found) {
+        error.message += " To make it, add --create.";
+      }
     }
     if (error.code == Errc::unavailable) return error;
     if (first) continue;
@@ -182,7 +189,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   wanted.origin = address.origin;
   wanted.disk = address.disk;
   TRY_OK(check_place(current, wanted));
-  TRY(AccessKey key, choose_key(current, address));
+  TRY(AccessKey key, choose_key(current, address, arguments.create));
 
   std::optional<FolderSettings> before;
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {

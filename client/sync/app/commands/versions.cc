@@ -110,13 +110,24 @@ Result<Version> choose_version(remote::Account& account, const Target& target, c
   return target.about({Errc::not_found, fmt::format("There is no version \"{}\". \"gabion-sync history\" lists them.", typed)});
 }
 
+// Deleting a large folder takes a while, so its contents may have reached the trash as several items.
 Result<> restore_from_trash(remote::Account& account, const Target& target) {
-  TRY(const auto items, account.trash(target.disk, target.path));
-  const auto item = std::ranges::find(items, target.path, &remote::DiskEntry::path);
-  const Result<> restored = account.restore(target.disk, target.path, item == items.end() ? "" : item->deletion);
-  if (restored) return {};
-  if (restored.error().code != Errc::not_found) return target.about(restored.error());
-  return target.about({Errc::not_found, "It is neither on the server nor in the server's trash."});
+  constexpr WallMicros kOneDeletion = 600'000'000;
+  TRY(auto items, account.trash(target.disk, target.path));
+  if (items.empty()) {
+    const Result<> restored = account.restore(target.disk, target.path, "");  // it may be inside a deleted folder
+    if (restored) return {};
+    if (restored.error().code != Errc::not_found) return target.about(restored.error());
+    return target.about({Errc::not_found, "It is neither on the server nor in the server's trash."});
+  }
+  const WallMicros deleted_at = std::ranges::max(items, {}, &remote::DiskEntry::time).time;
+  std::ranges::sort(items, {}, &remote::DiskEntry::path);
+  for (const remote::DiskEntry& item : items) {
+    if (item.time + kOneDeletion < deleted_at) continue;
+    const Result<> done = account.restore(target.disk, item.path, item.deletion);
+    if (!done) return Error(done.error().code, fmt::format("{}: {}", item.path, done.error().message));
+  }
+  return {};
 }
 
 }  // namespace
