@@ -1,0 +1,259 @@
+"""The served description of the admin API is true: every operation and body member in it works, on one node and then on two, and
+every response meets its schema. Its copy in the manual is current; GABION_WRITE_DOCS=1 writes it."""
+
+import json
+import os
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+
+from admin_schema import DescribedAdmin
+from disk_api import DiskApi
+from disk_tenant import Tenant, succeeds
+from jsonschema import Draft202012Validator
+from outcome import check, check_equal, run_test, say, wait_until
+from s3 import S3
+from server import ROOT, Server, free_port
+
+COPY = Path(__file__).resolve().parents[2] / "docs/reference/admin-openapi.json"
+POLICY = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})
+TRUST = json.dumps({"Version": "2012-10-17", "Statement": [
+    {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "arn:aws:iam::acme:root"}}]})  # fmt: skip
+PRICES = 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.01\n'
+PASSWORD = "Correct horse, battery 9"
+# These need Vault, a sealed node or a key that operators hold. hashicorp_vault.py and master_key.py make them succeed.
+NEED_MORE = {("RotateVaultKey", ""), ("TrimVaultKey", ""), ("Unseal", ""), ("Unseal", "masterKey"),
+             ("RotateMasterKey", "masterKey")}  # fmt: skip
+
+
+def in_days(days):
+    return (datetime.now(timezone.utc) + timedelta(days=days)).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+def laid_out(value, depth=0):
+    """One line for each path and each schema, so that a change is easy to review."""
+    if depth == 0 or (depth < 3 and isinstance(value, dict) and ("schemas" in value or len(value) > 20)):
+        members = [f"{'  ' * (depth + 1)}{json.dumps(name)}: {laid_out(member, depth + 1)}" for name, member in value.items()]
+        return "{\n" + ",\n".join(members) + f"\n{'  ' * depth}}}"
+    return json.dumps(value)
+
+
+def description(api, _tenant):
+    if os.environ.get("GABION_WRITE_DOCS"):
+        COPY.write_text(laid_out(api.description) + "\n")
+    check(json.loads(COPY.read_text()) == api("DescribeApi"), f"{COPY.name} is out of date: run this with GABION_WRITE_DOCS=1")
+    check_equal(len(api.operations), sum(map(len, api.description["paths"].values())), "operations with ids of their own")
+    for schema in api.description["components"]["schemas"].values():
+        Draft202012Validator.check_schema(schema)
+    node, schema = api("ListNodes")["items"][0], {"$ref": "#/components/schemas/Node"}
+    check(api.violation({**node, "stray": 1}, schema), "an undescribed member passes")
+    check(api.violation({**node, "state": "tired"}, schema), "an undescribed state passes")
+    for path in ("self", "self/traffic", "self/master-key"):
+        statuses = {api.http.request(method, f"/admin/v1/{path}").status for method in ("GET", "POST")}
+        check(404 in statuses and 200 not in statuses, f"{path} is open to operators: {statuses}")
+    for name in ("RotateVaultKey", "TrimVaultKey"):
+        check_equal(api.attempt(name)[0], 400, f"{name} without Vault")
+
+
+def tenants(api, _tenant):
+    api("CreateTenant", name="brief", email="it@brief.example", shareNamesWith="acme")
+    api("ChangeTenant", "brief", email="ops@brief.example", blockPublicAccess=True)
+    api("SetDefaultClass", "brief", storageClass="STANDARD")
+    check_equal(api("SuspendTenant", "brief")["state"], "suspended", "a suspended tenant")
+    check_equal(api("ResumeTenant", "brief"), api("GetTenant", "brief"), "a resumed tenant")
+    check_equal([each["name"] for each in api("ListTenants")["items"]], ["acme", "brief", "default"], "the tenants")
+    api("DeleteTenant", "brief")
+
+
+def accounts(api, _tenant):
+    policy = api("CreatePolicy", "acme", name="all", document=POLICY, description="Everything")
+    api("CreateUser", "acme", name="bob", path="/staff/", boundary=policy["arn"])
+    api("CreateGroup", "acme", name="team")
+    api("CreateRole", "acme", name="robot", trust=TRUST)
+    api("AddToGroup", "acme", "bob", "team")
+    holders = [{"user": "bob"}, {"group": "team"}, {"role": "robot"}]
+    for holder in holders:
+        api("AttachPolicy", "acme", "all", **holder)
+        api("PutInlinePolicy", "acme", "own", document=POLICY, **holder)
+    check(api("TestPolicies", "acme", user="bob", action="s3:GetObject", resource="arn:aws:s3:::a/b")["allowed"], "a policy test")
+    check(api("TestPolicies", "acme", user="bob", action="iam:GetUser", resource="*")["reason"], "no reason for a denial")
+    key = api("CreateKey", "acme", user="bob", policy=POLICY, description="laptop")["accessKey"]
+    api("CreateKey", "acme", root=True)
+    api("RevokeSessions", "acme", "robot")
+    for name in ("ListUsers", "ListGroups", "ListRoles", "ListKeys", "ListPolicies"):
+        check(api(name, "acme")["items"], f"{name} is empty")
+    api("GetRole", "acme", "robot")
+    api("GetPolicy", "acme", "all")
+    for name in ("RotateKey", "DisableKey", "EnableKey", "DeleteKey"):
+        api(name, "acme", key)
+    for holder in holders:
+        api("DetachPolicy", "acme", "all", **holder)
+        api("DeleteInlinePolicy", "acme", "own", **holder)
+    api("RemoveFromGroup", "acme", "bob", "team")
+    for name in ("GetUser", "DisableUser", "EnableUser", "ResetPassword", "DeleteUser"):
+        api(name, "acme", "bob")
+    for name, entity in (("DeleteGroup", "team"), ("DeleteRole", "robot"), ("DeletePolicy", "all")):
+        api(name, "acme", entity)
+
+
+def limits(api, tenant):
+    amounts = {"bytes": 10**12, "softBytes": 10**11, "objects": 10**6, "softObjects": 10**5, "buckets": 90, "softBuckets": 80,
+               "requestsPerSecond": 10**6, "bytesInPerSecond": 10**10, "bytesOutPerSecond": 10**11}  # fmt: skip
+    (listed,) = api("SetLimits", "acme", **amounts, deduplicate=True)["items"]
+    check_equal({name: listed[name] for name in amounts}, amounts, "the limits that were set")
+    api("SetLimits", "acme", **dict.fromkeys(amounts), deduplicate=None)
+    tenant.user("limited")
+    succeeds(tenant.api.s3.create_bucket("limited"))
+    api("SetLimits", "acme", user="limited", bytes=1000)
+    api("SetLimits", "acme", bucket="limited", objects=5)
+    check_equal([each["of"] for each in api("ListLimits", "acme")["items"]], ["user", "bucket"], "what has limits")
+
+
+def disks(api, tenant):
+    at = ("acme", api("CreateDisk", "acme", name="shared", historyDays=5)["name"])
+    disk = tenant.api.disk("shared")
+    api("ChangeDisk", *at, historyDays=9)
+    tenant.user("ann")
+    tenant.set_password("ann", PASSWORD)
+    api("CreateGroup", "acme", name="editors")
+    device = tenant.api.log_in("ann", PASSWORD, "laptop", tenant="acme")
+    DiskApi.of(tenant.server, device).disks()
+    check_equal([each.get("homeOf") for each in api("ListDisks", "acme")["items"]], ["ann", None], "the disks")
+    check_equal(api("ListDevices", "acme")["items"], api("ListUserDevices", "acme", "ann")["items"], "the devices")
+    api("RevokeDevice", "acme", device.access_key)
+    for member in ({"user": "ann"}, {"group": "editors"}):
+        api("SetMember", *at, role="editor", **member)
+        api("RemoveMember", *at, **member)
+    api("SetMember", *at, user="ann", role="reader")
+    api("RemoveMember", *at, id=api("ListMembers", *at)["items"][0]["id"])
+
+    disk.fill({"inbox/": None, "a": b"1", "b": b"2"})
+    api("CreateLink", *at, path="a", access="download", accessCode="open sesame", expires=in_days(1), maxDownloads=3)
+    link = api("CreateLink", *at, path="inbox", access="upload", maxFiles=2, maxBytes=1000)
+    check_equal(len(api("ListLinks", *at)["items"]), 2, "the links")
+    api("ListMoreLinks", *at, disk.must("GET", "links", limit=1)["next"])
+    api("RevokeLink", *at, link["id"])
+    for path in ("a", "b", "inbox"):
+        disk.delete(path)
+    api("ListMoreTrash", *at, disk.must("GET", "trash", limit=1)["next"])
+    (item,) = [each for each in api("ListTrash", *at)["items"] if each["type"] == "folder"]
+    api("RestoreFromTrash", *at, path=item["path"], deletion=item["deletion"])
+    api("EmptyTrash", *at, path="a")
+    api("EmptyTrash", *at, all=True)
+
+
+def keys(api, tenant):
+    key = api("CreateEncryptionKey", tenant="acme", name="payroll")["id"]
+    for name in ("GetEncryptionKey", "RotateEncryptionKey", "DisableEncryptionKey", "EnableEncryptionKey"):
+        api(name, key)
+    check_equal(api("ScheduleKeyDeletion", key, days=7)["state"], "pending deletion", "a key that waits for its deletion")
+    api("ListEncryptionKeys")
+    api("CancelKeyDeletion", key)
+    api("DestroyEncryptionKey", key)
+    s3 = tenant.api.s3
+    succeeds(s3.create_bucket("secrets"))
+    succeeds(s3.put("secrets", "plan", b"x" * 100))
+    target = {"tenant": "acme", "bucket": "secrets", "object": "plan"}
+    check_equal(api.attempt("DestroyData", **target, dryRun="true")[0], 400, "a dry run that is not a boolean")
+    check_equal(api("DestroyData", tenant="acme", dryRun=True)["kind"], "DestructionPlan", "a dry run")
+    succeeds(s3.get("secrets", "plan"))
+    order = api("DestroyData", **target)["id"]
+    api("GetDestruction", order)
+    check(api("GetReceiptKey")["publicKey"] in api("GetReceipt", order)["receipt"], "the receipt names another key")
+    api("RotateMasterKey")
+    wait_until(lambda: not api("GetMasterKey")["changing"], 120, "the master key is rotated", step=0.1)
+
+
+def records(api, _tenant):
+    period = {"from": in_days(-1), "to": in_days(1), "by": "day", "bucket": "shared"}
+    wait_until(lambda: api("GetUsage", **period)["items"], 90, "the usage is recorded", step=0.3)
+    api("GetTenantUsage", "acme", **period)
+    check_equal(api("GetBill", "acme", month=in_days(0)[:7], csv=True)["currency"], "EUR", "the bill")
+    check_equal([each["state"] for each in api("ListAuditLogs")["items"]], ["on"], "the audit logs")
+    query = {"node": "n1", "since": in_days(-1), "until": in_days(1), "tenant": "acme", "cursor": ""}
+    wait_until(lambda: api("ReadAuditLog", **query)["lines"], 30, "the audit log has records", step=0.2)
+
+
+def when_idle(api):
+    wait_until(lambda: not api("GetCluster")["jobs"], 120, "no job is open", step=0.1)
+
+
+def jobs(api, _tenant):
+    when_idle(api)
+    check(api("SetRepair", paused=True, bytesPerSecond=10**9)["paused"], "background work is not paused")
+    for start in ("StartScrub", "StartDeepScrub", "RemoveOrphans"):
+        job = api(start)["name"]
+        states = [api(name, job)["state"] for name in ("GetJob", "PauseJob", "ResumeJob", "CancelJob")]
+        check_equal(states, ["paused", "paused", "paused", "cancelled"], f"the job of {start} while all work is paused")
+    api("SetRepair", paused=False)
+    for name in ("ListJobs", "GetScrub", "GetOrphans", "GetRepair", "GetLifecycle", "ListLostObjects"):
+        api(name)
+    api("ListMoreLostObjects", "00")
+
+
+def layout(api, tenant):
+    for name in ("ListDrives", "GetRing", "GetCapacity", "ListClasses", "GetUpgrade", "FinishUpgrade"):
+        api(name)
+    change = {"kind": "set-class", "class": "STANDARD_IA", "code": "2+1"}
+    api("ApplyChange", change=change, planId=api("PlanChange", change=change)["id"])
+    succeeds(tenant.server.s3().create_bucket("split"))
+    at = {"bucket": "split", "key": "m"}
+    group = api("StartSplit", **at, planId=api("PlanSplit", **at)["id"])["group"]
+    wait_until(lambda: api("GetSplit", group)["state"] != "pending", 90, "the range is split", step=0.1)
+    check_equal(len(api("ListRanges")["items"]), 2, "the ranges")
+
+
+def traffic(api, second):
+    """The first node reports what only the second one has served, and says when it cannot."""
+    s3 = S3("127.0.0.1", second.port, ROOT)
+    succeeds(s3.create_bucket("traffic"))
+
+    def recorded():
+        s3.put("traffic", "object", bytes(20_000))
+        s3.get("traffic", "missing")
+        points = api("GetNodeTraffic", "n2", 600)["points"]
+        return [point for point in points if point["clientErrorsPerSecond"] > 0 and point["bytesInPerSecond"] > 0]
+
+    point = wait_until(recorded, 90, "the second node's traffic is recorded", step=0.2)[0]
+    check(point["requestsPerSecond"] > point["clientErrorsPerSecond"], f"successful requests are missing: {point}")
+    check(0 < point["medianSeconds"] <= point["p99Seconds"], f"the latencies: {point}")
+
+    def rate_in(report):
+        return sum(each["requestsPerSecond"] for each in report["points"] if each["time"] == point["time"])
+
+    whole, first = api("GetTraffic", 600), api("GetNodeTraffic", "n1", 600)
+    check(abs(rate_in(whole) - rate_in(first) - point["requestsPerSecond"]) < 1e-6, f"{whole} is not {first} and {point}")
+    check_equal((whole["stepSeconds"], api("GetTraffic", 86400)["stepSeconds"]), (10, 720), "the steps")
+    for seconds in (0, 9, 86401, -5, "soon", 10**30):
+        check_equal(api.attempt("GetTraffic", seconds)[0], 400, f"the traffic of {seconds} seconds")
+    check_equal(api.attempt("GetNodeTraffic", "n9", 600)[0], 404, "the traffic of an unknown node")
+    check_equal(whole["silentNodes"], [], "the silent nodes")
+    second.kill()
+    check_equal(api("GetTraffic", 600)["silentNodes"], ["n2"], "the silent nodes after one has stopped")
+
+
+def grow(api, directory):
+    api("InitCluster", listen=f"127.0.0.1:{free_port()}")
+    grant = api("CreateJoinToken", validSeconds=600)
+    joining = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", grant["join"], "--token", grant["token"]]
+    second = Server(directory / "second", drives=1, arguments=[*joining, "--roles", "gateway"]).start()
+    check(api("CheckStop", nodes=["n1"])["reasons"], "the only node with data may stop")
+    api("GetRaft")
+    api("TransferLeader", to="n1", group=0)
+    api("RotateAuthority")
+    traffic(api, second)
+
+
+def body(directory):
+    prices = directory / "prices.toml"
+    prices.write_text(PRICES)
+    with Server(directory / "first", drives=3, arguments=["--usage-prices", str(prices)]) as server:
+        api, tenant = DescribedAdmin(server), Tenant(server, "acme")
+        for case in (description, tenants, accounts, limits, disks, keys, jobs, layout, records):
+            say(case.__name__)
+            case(api, tenant)
+        grow(api, directory)
+        check_equal(sorted(api.described() - api.exercised), sorted(NEED_MORE), "what is described but was never used")
+
+
+if __name__ == "__main__":
+    run_test(body)
