@@ -1,5 +1,5 @@
 # What `cmake --install` installs: the program, the systemd unit, the definition of its user and the configuration file.
-# tools/package puts the same files into the Debian package.
+# tools/package puts the same files into the Debian packages.
 include(GNUInstallDirs)
 
 install(TARGETS gabion RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
@@ -30,5 +30,34 @@ install(CODE [[
     message(STATUS "Keeping: $ENV{DESTDIR}${etc}/gabion.toml")
   else()
     file(INSTALL "${conf}/debian/gabion.toml" DESTINATION "${etc}")
+  endif()
+]])
+
+# The sync client and its tray, each only if it has been built.
+foreach(program gabion-sync gabion-sync-tray)
+  if(TARGET ${program})
+    install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} OPTIONAL)
+  endif()
+endforeach()
+install(CODE "
+  set(built \"${PROJECT_BINARY_DIR}\")
+  set(tray \"${PROJECT_SOURCE_DIR}/client/sync/tray\")")
+install(CODE [[
+  function(install_with_bindir source folder name)
+    file(READ "${source}" text)
+    string(REPLACE "/usr/bin/" "${bindir}/" text "${text}")
+    file(WRITE "${built}/${name}" "${text}")
+    file(INSTALL "${built}/${name}" DESTINATION "${folder}")
+    file(REMOVE "${built}/${name}")
+  endfunction()
+  if(EXISTS "${built}/gabion-sync")
+    install_with_bindir("${conf}/gabion-sync.service" "${prefix}/lib/systemd/user" gabion-sync.service)
+    file(INSTALL "${conf}/gabion-sync.sysctl" DESTINATION "${prefix}/lib/sysctl.d" RENAME 30-gabion-sync.conf)
+  endif()
+  if(EXISTS "${built}/gabion-sync-tray")
+    get_filename_component(xdg "${etc}/../xdg" ABSOLUTE)
+    install_with_bindir("${tray}/org.gabion.Sync.desktop" "${prefix}/share/applications" org.gabion.Sync.desktop)
+    install_with_bindir("${tray}/autostart.desktop" "${xdg}/autostart" org.gabion.Sync.desktop)
+    file(INSTALL "${tray}/icons/" DESTINATION "${prefix}/share/icons/hicolor/scalable/apps")
   endif()
 ]])

@@ -45,9 +45,33 @@ def like_the_package(directory):
     check_equal(run(unpacked / "usr/bin/gabion", "--version"), run(binary(), "--version"), "the packaged program's version")
 
 
+def client_packages(directory):
+    staged, tools = directory / "staged", Path(os.environ["GABION_TOOLS"])
+    wanted = {
+        "gabion-sync": ["usr/lib/systemd/user/gabion-sync.service", "usr/lib/sysctl.d/30-gabion-sync.conf"],
+        "gabion-sync-tray": ["usr/share/applications/org.gabion.Sync.desktop", "etc/xdg/autostart/org.gabion.Sync.desktop",
+                             "usr/share/icons/hicolor/scalable/apps/gabion-sync-idle.svg"],
+    }
+    command = (REPOSITORY / "tools/package", "--binary", tools / "gabion", "--output", directory / "package", *wanted)
+    client, tray = run(*command).splitlines()
+    for (program, names), package in zip(wanted.items(), (client, tray)):
+        run("dpkg-deb", "--raw-extract", package, directory / program)
+        for name in names:
+            check_equal((directory / program / name).read_text(), (staged / name).read_text(), name)
+        for root in (directory / program, staged):
+            check_equal(run(root / "usr/bin" / program, "--version"), run(binary(), "--version"), f"the version of {program}")
+    check("gtk" not in run("dpkg-deb", "--field", client, "Depends"), "the client needs no desktop")
+    version = run("dpkg-deb", "--field", client, "Version").strip()
+    check(f"gabion-sync (= {version})" in run("dpkg-deb", "--field", tray, "Depends"), "the tray needs its own client")
+    prefix = directory / "prefix"
+    for name in ("lib/systemd/user/gabion-sync.service", "etc/xdg/autostart/org.gabion.Sync.desktop"):
+        check(f"={prefix}/bin/gabion-sync" in (prefix / name).read_text(), f"{name} starts the installed program")
+
+
 def body(directory):
     into_prefix(directory / "prefix")
     like_the_package(directory)
+    client_packages(directory)
     say("cmake --install and tools/package")
 
 

@@ -39,6 +39,10 @@ Identity identity_in(const struct statx& status, const FileSystemTraits& traits)
 
 std::uint64_t device_in(const struct statx& status) { return makedev(status.stx_dev_major, status.stx_dev_minor); }
 
+FolderTree::Origin origin_in(const struct statx& status, const FileSystemTraits& traits) {
+  return {device_in(status), status.stx_mnt_id, identity_in(status, traits), traits};
+}
+
 FileSystemTraits traits_of(std::uint32_t type) {
   switch (type) {
     case MSDOS_SUPER_MAGIC:
@@ -86,8 +90,16 @@ Result<FolderTree> FolderTree::open_root(const std::string& path, const std::str
     return file_error(errno, "open the folder");
   }
   FolderTree tree(std::move(root), calls);
-  tree.traits_ = traits_of(static_cast<std::uint32_t>(file_system.f_type));
-  tree.origin_ = {device_in(status), status.stx_mnt_id, identity_in(status, tree.traits_)};
+  tree.origin_ = origin_in(status, traits_of(static_cast<std::uint32_t>(file_system.f_type)));
+  return tree;
+}
+
+std::optional<FolderTree> FolderTree::reopen_root(const std::string& path, const Origin& origin, SystemCalls& calls) {
+  if (!origin.traits.stable_inodes) return std::nullopt;
+  FolderTree tree(FileHandle(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)), calls);
+  struct statx status{};
+  if (stat_entry(tree.root_.get(), "", status) != 0 || origin_in(status, origin.traits) != origin) return std::nullopt;
+  tree.origin_ = origin;
   return tree;
 }
 
@@ -98,7 +110,7 @@ Result<Inode> FolderTree::stat(int folder, const char* name) const {
   inode.number = status.stx_ino;
   inode.mode = status.stx_mode;
   inode.group = status.stx_gid;
-  inode.stamp.identity = identity_in(status, traits_);
+  inode.stamp.identity = identity_in(status, traits());
   // A Btrfs subvolume is another device on the same mount. In an overlay, so are ordinary files.
   if (status.stx_mnt_id != origin_.mount || (S_ISDIR(inode.mode) && device_in(status) != origin_.device)) {
     inode.kind = Kind::other;
@@ -165,7 +177,7 @@ Result<FileHandle> FolderTree::make_folders(std::string_view path, std::vector<s
 }
 
 bool FolderTree::has_writer(const FileHandle& file) const {
-  return traits_.honest_leases && calls_->take_read_lease(file.get()) != 0 && errno == EAGAIN;
+  return traits().honest_leases && calls_->take_read_lease(file.get()) != 0 && errno == EAGAIN;
 }
 
 void FolderTree::end_lease(const FileHandle& file) { ::fcntl(file.get(), F_SETLEASE, F_UNLCK); }
@@ -202,7 +214,20 @@ bool FolderAnchor::accept(const FolderTree& tree) {
   return former && former != accepted_;
 }
 
+Result<FolderTree> FolderAnchor::find() const {
+  Result<FolderTree> tree = FolderTree::open_root(path_, id_, calls_);
+  const std::scoped_lock lock(mutex_);
+  had_marker_ = tree.has_value();
+  return tree;
+}
+
 Result<FolderTree> FolderAnchor::open() const {
+  std::optional<FolderTree::Origin> known;
+  {
+    const std::scoped_lock lock(mutex_);
+    if (had_marker_) known = accepted_;
+  }
+  if (auto same = known ? FolderTree::reopen_root(path_, *known, calls_) : std::nullopt) return *std::move(same);
   Result<FolderTree> tree = find();
   if (!tree) return Error(tree.error().code == Errc::not_found ? Errc::conflict : tree.error().code, tree.error().message);
   const std::scoped_lock lock(mutex_);

@@ -39,6 +39,7 @@ struct FileSystemTraits {
   bool honest_leases = true;         // network file systems refuse a lease although nobody writes
   bool complete_syncfs = true;       // that of FUSE and SMB does not reach the drive
   bool drops_trailing_dots = false;  // FAT creates "a" when asked for "a."
+  bool operator==(const FileSystemTraits&) const = default;
 };
 
 // A name in an open folder.
@@ -53,14 +54,18 @@ class FolderTree {
     std::uint64_t device = 0;
     std::uint64_t mount = 0;
     Identity identity;
+    FileSystemTraits traits;
     bool operator==(const Origin&) const = default;
   };
 
   // Fails unless the marker holds `id`.
   static Result<FolderTree> open_root(const std::string& path, const std::string& id, SystemCalls& calls);
 
+  // Cheaper, as it reads no marker. Empty unless the path leads to that very folder.
+  static std::optional<FolderTree> reopen_root(const std::string& path, const Origin& origin, SystemCalls& calls);
+
   const Origin& origin() const { return origin_; }
-  const FileSystemTraits& traits() const { return traits_; }
+  const FileSystemTraits& traits() const { return origin_.traits; }
   SystemCalls& calls() const { return *calls_; }
 
   // Errc::conflict if nothing is there, or if a symbolic link or a mount is in the way.
@@ -96,7 +101,6 @@ class FolderTree {
   FileHandle root_;
   SystemCalls* calls_;
   Origin origin_;
-  FileSystemTraits traits_;
 };
 
 class FolderAnchor {
@@ -105,7 +109,7 @@ class FolderAnchor {
       : path_(std::move(path)), id_(std::move(id)), calls_(calls) {}
 
   // Whatever folder has the marker now.
-  Result<FolderTree> find() const { return FolderTree::open_root(path_, id_, calls_); }
+  Result<FolderTree> find() const;
   // Makes it the folder that open() accepts. Returns whether that was another one before.
   bool accept(const FolderTree& tree);
   // Errc::conflict if the folder is missing, or is not the accepted one.
@@ -117,6 +121,7 @@ class FolderAnchor {
   SystemCalls& calls_;
   mutable std::mutex mutex_;
   std::optional<FolderTree::Origin> accepted_;
+  mutable bool had_marker_ = false;  // at the last find()
 };
 
 }  // namespace gabion::sync

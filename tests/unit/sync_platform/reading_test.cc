@@ -39,6 +39,17 @@ TEST_CASE("a folder without its marker is not listed or changed") {
   CHECK(rig.files->take_changes().everything);
 }
 
+TEST_CASE("a folder whose marker is deleted is not listed") {
+  FolderRig rig;
+  const Seen folder = rig.folder("d");
+  fs::remove_all(rig.root / ".gabion");
+  CHECK(!rig.files->list(rig.seen(""), 1));
+  CHECK(!rig.files->stage("a", 1));
+  CHECK(!rig.files->check_root());
+  CHECK(!rig.files->list(folder, 2));
+  CHECK(!fs::exists(rig.root / ".gabion"));
+}
+
 TEST_CASE("a listing has every entry with its kind") {
   FolderRig rig;
   rig.write("file", "12345");

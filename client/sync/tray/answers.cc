@@ -1,0 +1,97 @@
+#include "client/sync/tray/answers.h"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+#include <span>
+
+namespace gabion::sync::tray {
+namespace {
+
+using Json = boost::json::value;
+
+Json parse_or_null(std::string_view text) {
+  boost::system::error_code error;
+  return boost::json::parse(text, error);
+}
+
+const Json& field(const Json& object, std::string_view name) {
+  static const Json kNull;
+  const Json* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+  return found != nullptr ? *found : kNull;
+}
+
+std::string text_in(const Json& object, std::string_view name) {
+  const boost::json::string* text = field(object, name).if_string();
+  return text != nullptr ? std::string(text->subview()) : "";
+}
+
+std::uint64_t number_in(const Json& object, std::string_view name) {
+  boost::system::error_code error;
+  const auto number = field(object, name).to_number<double>(error);
+  return !error && number > 0 && number < 1e19 ? static_cast<std::uint64_t>(number) : 0;
+}
+
+std::span<const Json> list_in(const Json& object, std::string_view name) {
+  const boost::json::array* list = field(object, name).if_array();
+  return list != nullptr ? std::span(list->data(), list->size()) : std::span<const Json>();
+}
+
+FileNotes notes_in(const Json& folder, std::string_view name) {
+  const Json& list = field(folder, name);
+  FileNotes notes{number_in(list, "count"), {}};
+  for (const Json& note : list_in(list, "first")) notes.first.push_back({text_in(note, "path"), text_in(note, "reason")});
+  return notes;
+}
+
+FolderState folder_from(const Json& json) {
+  FolderState folder;
+  folder.path = text_in(json, "path");
+  folder.url = text_in(json, "url");
+  folder.state = text_in(json, "state");
+  folder.message = text_in(json, "message");
+  for (const Json& warning : list_in(json, "warnings")) {
+    if (warning.is_string()) folder.warnings.emplace_back(warning.get_string().subview());
+  }
+  folder.held_on_server = notes_in(json, "held_on_server");
+  folder.held_locally = notes_in(json, "held_locally");
+  folder.failures = notes_in(json, "failures");
+  folder.unsyncable = notes_in(json, "unsyncable");
+  folder.conflicts = notes_in(json, "conflicts");
+  for (const Json& event : list_in(json, "recent")) {
+    folder.recent.push_back({text_in(event, "time"), text_in(event, "what"), text_in(event, "path")});
+  }
+  return folder;
+}
+
+}  // namespace
+
+SyncState parse_status(std::string_view json) {
+  const Json status = parse_or_null(json);
+  SyncState state;
+  state.running = field(status, "running") == Json(true);
+  state.state = text_in(status, "state");
+  if (const auto servers = list_in(status, "servers"); !servers.empty()) {
+    state.server = text_in(servers.back(), "url");
+    state.user = text_in(servers.back(), "user");
+  }
+  const Json& progress = field(status, "progress");
+  state.done_bytes = number_in(progress, "done_bytes");
+  state.remaining_bytes = number_in(progress, "remaining_bytes");
+  state.remaining_items = number_in(progress, "remaining_items");
+  state.bytes_per_second = number_in(progress, "upload_rate") + number_in(progress, "download_rate");
+  state.seconds_left = number_in(progress, "seconds_left");
+  for (const Json& folder : list_in(status, "folders")) state.folders.push_back(folder_from(folder));
+  return state;
+}
+
+std::vector<DiskChoice> parse_disks(std::string_view json) {
+  const Json answer = parse_or_null(json);
+  std::vector<DiskChoice> disks;
+  for (const Json& disk : list_in(answer, "disks")) {
+    disks.push_back(
+        {text_in(disk, "name"), text_in(disk, "url"), field(disk, "home") == Json(true), text_in(disk, "role") == "reader"});
+  }
+  return disks;
+}
+
+}  // namespace gabion::sync::tray

@@ -1,0 +1,68 @@
+// What the commands of gabion-sync print with --json, as plain data. A field that is missing has its default value.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gabion::sync::tray {
+
+struct FileNote {
+  std::string path;
+  std::string reason;
+};
+
+struct FileNotes {
+  std::uint64_t count = 0;
+  std::vector<FileNote> first;
+};
+
+struct RecentFile {
+  std::string time;
+  std::string what;
+  std::string path;
+};
+
+struct FolderState {
+  std::string path;
+  std::string url;
+  std::string state;
+  std::string message;
+  std::vector<std::string> warnings;
+  FileNotes held_on_server;
+  FileNotes held_locally;
+  FileNotes failures;
+  FileNotes unsyncable;
+  FileNotes conflicts;
+  std::vector<RecentFile> recent;
+
+  std::uint64_t held() const { return held_on_server.count + held_locally.count; }
+};
+
+struct SyncState {
+  bool running = false;
+  std::string state;  // empty if the status could not be read
+  std::string error;  // why not
+  std::string server;
+  std::string user;
+  std::uint64_t done_bytes = 0;
+  std::uint64_t remaining_bytes = 0;
+  std::uint64_t remaining_items = 0;
+  std::uint64_t bytes_per_second = 0;
+  std::uint64_t seconds_left = 0;  // 0 if unknown
+  std::vector<FolderState> folders;
+};
+
+struct DiskChoice {
+  std::string name;
+  std::string url;
+  bool is_home = false;
+  bool is_read_only = false;
+};
+
+SyncState parse_status(std::string_view json);
+// Of `login` and `disks`.
+std::vector<DiskChoice> parse_disks(std::string_view json);
+
+}  // namespace gabion::sync::tray

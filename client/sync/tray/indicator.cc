@@ -1,0 +1,97 @@
+#include "client/sync/tray/indicator.h"
+
+#include <utility>
+
+#include "client/sync/tray/texts.h"
+
+namespace gabion::sync::tray {
+namespace {
+
+constexpr std::size_t kRecentInMenu = 10;
+constexpr long kMenuCharactersMax = 60;
+
+GtkWidget* append_item(GtkWidget* menu, GtkWidget* item) {
+  gtk_menu_shell_append(GTK_MENU_SHELL(menu), item);
+  gtk_widget_show(item);
+  return item;
+}
+
+GtkWidget* append_item(GtkWidget* menu, const std::string& label, std::function<void()> chosen = nullptr) {
+  GtkWidget* item = gtk_menu_item_new_with_label(label.c_str());
+  if (chosen) on_signal(item, "activate", std::move(chosen));
+  return append_item(menu, item);
+}
+
+GtkWidget* append_submenu(GtkWidget* menu, const std::string& label) {
+  GtkWidget* item = append_item(menu, label);
+  gtk_menu_item_set_submenu(GTK_MENU_ITEM(item), gtk_menu_new());
+  return item;
+}
+
+void update_item(GtkWidget* item, const std::string& label, bool is_visible) {
+  if (label != gtk_menu_item_get_label(GTK_MENU_ITEM(item))) gtk_menu_item_set_label(GTK_MENU_ITEM(item), label.c_str());
+  gtk_widget_set_visible(item, is_visible);
+}
+
+void update_submenu(GtkWidget* item, std::vector<ListRow> rows, std::vector<ListRow>& shown) {
+  gtk_widget_set_visible(item, !rows.empty());
+  for (ListRow& row : rows) row.detail.clear();
+  if (rows == shown) return;
+  GtkWidget* menu = gtk_menu_item_get_submenu(GTK_MENU_ITEM(item));
+  remove_children(menu);
+  for (const ListRow& row : rows) {
+    const char* title = row.title.c_str();
+    const bool is_long = g_utf8_strlen(title, -1) > kMenuCharactersMax;
+    const std::string label =
+        is_long ? std::string(title, std::size_t(g_utf8_offset_to_pointer(title, kMenuCharactersMax) - title)) + "…" : row.title;
+    append_item(menu, label, [folder = row.folder] { open_folder(folder); });
+  }
+  shown = std::move(rows);
+}
+
+}  // namespace
+
+Indicator::Indicator(TrayActions& actions, const std::string& icons)
+    : indicator_(app_indicator_new("gabion-sync", "gabion-sync-paused", APP_INDICATOR_CATEGORY_APPLICATION_STATUS)) {
+  const auto showing = [&actions](Tab tab) { return [&actions, tab] { actions.show_status(tab); }; };
+  headline_ = append_item(menu_, "");
+  progress_ = append_item(menu_, "");
+  for (GtkWidget* item : {headline_, progress_}) gtk_widget_set_sensitive(item, FALSE);
+  deletions_ = append_item(menu_, "", showing(Tab::deletions));
+  conflicts_ = append_item(menu_, "", showing(Tab::conflicts));
+  problems_ = append_item(menu_, "", showing(Tab::problems));
+  append_item(menu_, gtk_separator_menu_item_new());
+  folders_ = append_submenu(menu_, tr("Open folder", "打开文件夹"));
+  recent_ = append_submenu(menu_, tr("Recent files", "最近的文件"));
+  GtkWidget* status = append_item(menu_, tr("Show status", "显示状态"), showing(Tab::recent));
+  toggle_ = append_item(menu_, "", [&actions] { actions.toggle(); });
+  append_item(menu_, tr("Add a folder…", "添加文件夹…"), [&actions] { actions.show_setup(); });
+  append_item(menu_, gtk_separator_menu_item_new());
+  append_item(menu_, tr("Quit (sync continues)", "退出（同步继续运行）"), [&actions] { actions.quit(); });
+
+  if (!icons.empty()) app_indicator_set_icon_theme_path(indicator_, icons.c_str());
+  app_indicator_set_title(indicator_, tr("Gabion Sync", "Gabion 同步").c_str());
+  app_indicator_set_menu(indicator_, GTK_MENU(menu_));
+  app_indicator_set_secondary_activate_target(indicator_, status);
+}
+
+void Indicator::show(const SyncState& state) {
+  const std::string headline = headline_of(state.state);
+  const std::string progress = progress_of(state);
+  const std::uint64_t conflicts = count_of(state, &FolderState::conflicts);
+  const std::uint64_t problems = count_of(state, &FolderState::failures) + count_of(state, &FolderState::unsyncable);
+  update_item(headline_, headline, true);
+  update_item(progress_, progress, !progress.empty());
+  update_item(deletions_, tr("Review deletions ({})", "确认删除 ({})", held_in(state)), held_in(state) > 0);
+  update_item(conflicts_, tr("Conflicts ({})", "冲突 ({})", conflicts), conflicts > 0);
+  update_item(problems_, tr("Not synced ({})", "未同步 ({})", problems), problems > 0);
+  update_item(toggle_, label_of(toggle_of(state)), !state.folders.empty());
+  update_submenu(folders_, folder_rows(state), folder_rows_);
+  std::vector<ListRow> recent = recent_rows(state);
+  if (recent.size() > kRecentInMenu) recent.resize(kRecentInMenu);
+  update_submenu(recent_, std::move(recent), recent_rows_);
+  app_indicator_set_icon_full(indicator_, icon_of(state), headline.c_str());
+  app_indicator_set_status(indicator_, APP_INDICATOR_STATUS_ACTIVE);
+}
+
+}  // namespace gabion::sync::tray

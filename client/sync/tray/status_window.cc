@@ -1,0 +1,165 @@
+#include "client/sync/tray/status_window.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "client/sync/tray/texts.h"
+
+namespace gabion::sync::tray {
+namespace {
+
+constexpr int kFolderAreaHeightMax = 190;
+
+GtkWidget* padded(GtkWidget* box, unsigned width) {
+  gtk_container_set_border_width(GTK_CONTAINER(box), width);
+  return box;
+}
+
+GtkWidget* scrolling(GtkWidget* child) {
+  GtkWidget* area = gtk_scrolled_window_new(nullptr, nullptr);
+  gtk_scrolled_window_set_policy(GTK_SCROLLED_WINDOW(area), GTK_POLICY_NEVER, GTK_POLICY_AUTOMATIC);
+  gtk_container_add(GTK_CONTAINER(area), child);
+  return area;
+}
+
+void append_rows(GtkWidget* box, const std::vector<ListRow>& rows) {
+  for (const ListRow& row : rows) {
+    GtkWidget* button = gtk_button_new();
+    gtk_button_set_relief(GTK_BUTTON(button), GTK_RELIEF_NONE);
+    gtk_widget_set_tooltip_text(button, tr("Open the folder", "打开文件夹").c_str());
+    gtk_container_add(GTK_CONTAINER(button),
+                      make_box(GTK_ORIENTATION_VERTICAL, 1, {make_label(row.title), make_label(row.detail, Style::muted)}));
+    on_signal(button, "clicked", [folder = row.folder] { open_folder(folder); });
+    gtk_container_add(GTK_CONTAINER(box), button);
+  }
+}
+
+std::string deletion_question(const FolderState& folder) {
+  std::string text;
+  if (folder.held_on_server.count > 0) {
+    text = tr("{} items were deleted from {}. Delete them on the server too? ", "{1} 中有 {0} 项已被删除。是否也从服务器删除？",
+              folder.held_on_server.count, short_path(folder.path));
+  }
+  if (folder.held_locally.count > 0) {
+    text += tr("{} items were deleted on the server. Delete them from {} too? ", "服务器上有 {} 项已被删除。是否也从 {} 删除？",
+               folder.held_locally.count, short_path(folder.path));
+  }
+  return text + tr("Deleted files go to the trash.", "删除的文件会移入回收站。");
+}
+
+std::vector<ListRow> joined(std::vector<ListRow> first, std::vector<ListRow> second) {
+  std::ranges::move(second, std::back_inserter(first));
+  return first;
+}
+
+std::vector<ListRow> held_rows(const FolderState& folder) {
+  return joined(note_rows(folder, folder.held_on_server), note_rows(folder, folder.held_locally));
+}
+
+}  // namespace
+
+StatusWindow::StatusWindow(TrayActions& actions)
+    : actions_(actions),
+      window_(make_window(tr("Gabion Sync", "Gabion 同步"), 620, 600)),
+      toggle_(make_button("", [this] { actions_.toggle(); })) {
+  for (const List& page : lists_) gtk_notebook_append_page(GTK_NOTEBOOK(tabs_), scrolling(page.box), nullptr);
+  gtk_widget_set_vexpand(tabs_, TRUE);
+  gtk_widget_set_hexpand(headline_, TRUE);
+  folder_area_ = scrolling(folders_.box);
+  gtk_scrolled_window_set_shadow_type(GTK_SCROLLED_WINDOW(folder_area_), GTK_SHADOW_IN);
+  GtkWidget* add = make_button(tr("_Add a folder…", "添加文件夹(_A)…"), [this] { actions_.show_setup(); });
+  GtkWidget* close = make_button(tr("_Close", "关闭(_C)"), [this] { gtk_widget_hide(window_); });
+  GtkWidget* heading = make_box(GTK_ORIENTATION_HORIZONTAL, 12, {icon_, headline_, toggle_});
+  GtkWidget* content = make_box(
+      GTK_ORIENTATION_VERTICAL, 12,
+      {heading, progress_bar_, progress_, status_error_, request_error_, folder_area_, tabs_, make_buttons({add, close})});
+  gtk_container_add(GTK_CONTAINER(window_), content);
+  gtk_widget_show_all(content);
+  gtk_widget_hide(request_error_);
+}
+
+void StatusWindow::present(Tab tab) {
+  gtk_notebook_set_current_page(GTK_NOTEBOOK(tabs_), static_cast<int>(tab));
+  gtk_window_present(GTK_WINDOW(window_));
+}
+
+void StatusWindow::show_error(const std::string& error) { set_or_hide(request_error_, one_line(error)); }
+
+void StatusWindow::set_tab_title(Tab tab, const std::string& title, std::uint64_t count) {
+  GtkNotebook* tabs = GTK_NOTEBOOK(tabs_);
+  GtkWidget* page = gtk_notebook_get_nth_page(tabs, static_cast<int>(tab));
+  const std::string text = count == 0 ? title : fmt::format("{} ({})", title, count);
+  if (g_strcmp0(gtk_notebook_get_tab_label_text(tabs, page), text.c_str()) != 0)
+    gtk_notebook_set_tab_label_text(tabs, page, text.c_str());
+}
+
+void StatusWindow::show_rows(List& list, std::vector<ListRow> rows, const std::string& note) {
+  if (rows == list.rows) return;
+  remove_children(list.box);
+  if (!note.empty())
+    gtk_container_add(GTK_CONTAINER(list.box), padded(make_box(GTK_ORIENTATION_VERTICAL, 0, {make_label(note)}), 10));
+  append_rows(list.box, rows);
+  gtk_widget_show_all(list.box);
+  list.rows = std::move(rows);
+}
+
+void StatusWindow::show_deletions(const SyncState& state) {
+  List& deletions = list(Tab::deletions);
+  std::vector<ListRow> rows;
+  for (const FolderState& folder : state.folders) rows = joined(std::move(rows), held_rows(folder));
+  if (rows.empty()) return show_rows(deletions, {}, tr("No deletion needs your approval.", "没有需要确认的删除操作。"));
+  if (rows == deletions.rows) return;
+  remove_children(deletions.box);
+  for (const FolderState& folder : state.folders) {
+    if (folder.held() == 0) continue;
+    GtkWidget* reject =
+        make_button(tr("_Restore them", "恢复(_R)"), [this, path = folder.path] { actions_.reject_deletions(path); });
+    GtkWidget* approve =
+        make_button(tr("_Delete them", "删除(_D)"), [this, path = folder.path] { actions_.approve_deletions(path); });
+    gtk_style_context_add_class(gtk_widget_get_style_context(approve), GTK_STYLE_CLASS_DESTRUCTIVE_ACTION);
+    GtkWidget* question =
+        make_box(GTK_ORIENTATION_VERTICAL, 8, {make_label(deletion_question(folder)), make_buttons({reject, approve})});
+    gtk_container_add(GTK_CONTAINER(deletions.box), padded(question, 10));
+    append_rows(deletions.box, held_rows(folder));
+  }
+  gtk_widget_show_all(deletions.box);
+  deletions.rows = std::move(rows);
+}
+
+void StatusWindow::show(const SyncState& state) {
+  gtk_image_set_from_icon_name(GTK_IMAGE(icon_), icon_of(state), GTK_ICON_SIZE_DND);
+  set_or_hide(headline_, headline_of(state.state));
+  set_or_hide(status_error_, one_line(state.error));
+  gtk_button_set_label(GTK_BUTTON(toggle_), label_of(toggle_of(state)).c_str());
+  gtk_widget_set_visible(toggle_, !state.folders.empty());
+
+  const std::string progress = progress_of(state);
+  const auto total = static_cast<double>(state.done_bytes + state.remaining_bytes);
+  set_or_hide(progress_, progress);
+  gtk_widget_set_visible(progress_bar_, !progress.empty() && total > 0);
+  gtk_progress_bar_set_fraction(GTK_PROGRESS_BAR(progress_bar_), total > 0 ? static_cast<double>(state.done_bytes) / total : 0);
+
+  show_rows(folders_, folder_rows(state), "");
+  int height = 0;
+  gtk_widget_get_preferred_height(folders_.box, nullptr, &height);
+  gtk_scrolled_window_set_min_content_height(GTK_SCROLLED_WINDOW(folder_area_), std::min(height, kFolderAreaHeightMax));
+  const std::vector<ListRow> recent = recent_rows(state);
+  show_rows(list(Tab::recent), recent, recent.empty() ? tr("Nothing has been synced yet.", "还没有同步过文件。") : "");
+  const std::uint64_t conflicts = count_of(state, &FolderState::conflicts);
+  show_rows(list(Tab::conflicts), note_rows(state, &FolderState::conflicts),
+            conflicts == 0 ? tr("There are no conflicts.", "没有冲突。")
+                           : tr("These files were changed in two places, so both versions were kept. Compare each copy with the "
+                                "original, then delete or rename the copy.",
+                                "这些文件在两处同时被修改，两个版本均已保留。请将副本与原文件比较，然后删除或重命名副本。"));
+  const std::uint64_t problems = count_of(state, &FolderState::failures) + count_of(state, &FolderState::unsyncable);
+  show_rows(list(Tab::problems), joined(note_rows(state, &FolderState::failures), note_rows(state, &FolderState::unsyncable)),
+            problems == 0 ? tr("No file has a problem.", "没有出现问题的文件。") : "");
+  show_deletions(state);
+  set_tab_title(Tab::recent, tr("Recent files", "最近的文件"), 0);
+  set_tab_title(Tab::conflicts, tr("Conflicts", "冲突"), conflicts);
+  set_tab_title(Tab::problems, tr("Not synced", "未同步"), problems);
+  set_tab_title(Tab::deletions, tr("Deletions", "待确认的删除"), held_in(state));
+}
+
+}  // namespace gabion::sync::tray

@@ -1,0 +1,149 @@
+#include "client/sync/tray/summary.h"
+
+#include <glib.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "client/sync/tray/texts.h"
+
+namespace gabion::sync::tray {
+namespace {
+
+std::string size_text(std::uint64_t bytes) {
+  g_autofree char* text = g_format_size_full(bytes, G_FORMAT_SIZE_IEC_UNITS);
+  return text;
+}
+
+std::string time_left_text(std::uint64_t seconds) {
+  if (seconds < 60) return tr("{} s", "{} 秒", seconds);
+  if (seconds < 3600) return tr("{} min", "{} 分钟", seconds / 60);
+  return tr("{} h {} min", "{} 小时 {} 分钟", seconds / 3600, seconds / 60 % 60);
+}
+
+std::string local_time_text(const std::string& iso) {
+  g_autoptr(GDateTime) time = g_date_time_new_from_iso8601(iso.c_str(), nullptr);
+  g_autoptr(GDateTime) local = time != nullptr ? g_date_time_to_local(time) : nullptr;
+  g_autofree char* text = local != nullptr ? g_date_time_format(local, "%Y-%m-%d %H:%M") : nullptr;
+  return text != nullptr ? text : "";
+}
+
+std::string event_text(const std::string& what) {
+  if (what == "uploaded") return tr("Uploaded", "已上传");
+  if (what == "downloaded") return tr("Downloaded", "已下载");
+  if (what == "moved_remotely") return tr("Moved on the server", "已在服务器上移动");
+  if (what == "moved_locally") return tr("Moved on this computer", "已在本机移动");
+  if (what == "deleted_remotely") return tr("Deleted on the server", "已从服务器删除");
+  if (what == "deleted_locally") return tr("Deleted on this computer", "已从本机删除");
+  return what == "conflict" ? tr("Conflict copy", "冲突副本") : what;
+}
+
+// A row opens the file's folder and never the file, which may be a program that somebody else has put there.
+ListRow file_row(const FolderState& folder, const std::string& path, const std::string& detail) {
+  const std::string full = folder.path + "/" + path;
+  const std::string parent = full.substr(0, full.rfind('/'));
+  return {one_line(full.substr(parent.size() + 1)), (detail.empty() ? "" : one_line(detail) + " · ") + short_path(parent),
+          parent};
+}
+
+}  // namespace
+
+const char* icon_of(const SyncState& state) {
+  const std::string& name = state.state;
+  if (name == "scanning" || name == "syncing") return "gabion-sync-syncing";
+  if (name == "paused" || name == "off" || name == "empty") return "gabion-sync-paused";
+  return name == "idle" ? "gabion-sync-idle" : "gabion-sync-attention";
+}
+
+std::string headline_of(const std::string& state) {
+  if (state == "idle") return tr("Up to date", "已同步");
+  if (state == "scanning") return tr("Looking for changes", "正在检查更改");
+  if (state == "syncing") return tr("Syncing", "正在同步");
+  if (state == "paused") return tr("Paused", "已暂停");
+  if (state == "held") return tr("Deletions need your approval", "删除操作需要您确认");
+  if (state == "failed") return tr("Some files could not be synced", "部分文件无法同步");
+  if (state == "stopped") return tr("Sync has stopped", "同步已中断");
+  if (state == "off") return tr("Sync is not running", "同步未运行");
+  if (state == "empty") return tr("No folder is synced yet", "尚未添加同步文件夹");
+  return tr("The status is unknown", "状态未知");
+}
+
+std::string progress_of(const SyncState& state) {
+  const auto is_syncing = [](const FolderState& folder) { return folder.state == "syncing"; };
+  if (state.remaining_items == 0 || std::ranges::none_of(state.folders, is_syncing)) return "";
+  std::string text = tr("{} {} left", "剩余 {0} 项", state.remaining_items, state.remaining_items == 1 ? "item" : "items");
+  if (state.remaining_bytes > 0) text += " · " + size_text(state.remaining_bytes);
+  if (state.bytes_per_second > 0) text += " · " + size_text(state.bytes_per_second) + "/s";
+  if (state.seconds_left > 0) text += " · " + time_left_text(state.seconds_left);
+  return text;
+}
+
+Toggle toggle_of(const SyncState& state) {
+  if (!state.running) return Toggle::start;
+  const bool is_paused = std::ranges::any_of(state.folders, [](const FolderState& folder) { return folder.state == "paused"; });
+  return is_paused ? Toggle::resume : Toggle::pause;
+}
+
+std::string label_of(Toggle toggle) {
+  if (toggle == Toggle::start) return tr("Start syncing", "开始同步");
+  return toggle == Toggle::pause ? tr("Pause", "暂停") : tr("Resume", "继续");
+}
+
+std::uint64_t count_of(const SyncState& state, FileNotes FolderState::* list) {
+  std::uint64_t count = 0;
+  for (const FolderState& folder : state.folders) count += (folder.*list).count;
+  return count;
+}
+
+std::uint64_t held_in(const SyncState& state) {
+  return count_of(state, &FolderState::held_on_server) + count_of(state, &FolderState::held_locally);
+}
+
+std::vector<ListRow> folder_rows(const SyncState& state) {
+  std::vector<ListRow> rows;
+  rows.reserve(state.folders.size());
+  for (const FolderState& folder : state.folders) {
+    // The client's own sentences are in English, and say more only where they name a cause.
+    const std::string message = folder.state == "stopped" || !prefers_chinese() ? folder.message : headline_of(folder.state);
+    std::string detail = one_line(folder.url) + "\n" + one_line(message);
+    for (const std::string& warning : folder.warnings) detail += "\n" + one_line(warning);
+    rows.push_back({short_path(folder.path), std::move(detail), folder.path});
+  }
+  return rows;
+}
+
+std::vector<ListRow> recent_rows(const SyncState& state) {
+  std::vector<std::pair<const RecentFile*, const FolderState*>> events;
+  for (const FolderState& folder : state.folders) {
+    for (const RecentFile& event : folder.recent) events.emplace_back(&event, &folder);
+  }
+  // Events of the same instant keep the order of their folder's list.
+  std::ranges::sort(events, [](const auto& a, const auto& b) {
+    return a.first->time != b.first->time ? a.first->time > b.first->time : std::less<>()(a.first, b.first);
+  });
+  std::vector<ListRow> rows;
+  rows.reserve(events.size());
+  for (const auto& [event, folder] : events) {
+    rows.push_back(file_row(*folder, event->path, event_text(event->what) + " · " + local_time_text(event->time)));
+  }
+  return rows;
+}
+
+std::vector<ListRow> note_rows(const FolderState& folder, const FileNotes& notes) {
+  std::vector<ListRow> rows;
+  rows.reserve(notes.first.size() + 1);
+  for (const FileNote& note : notes.first) rows.push_back(file_row(folder, note.path, note.reason));
+  if (notes.count > rows.size()) {
+    rows.push_back({tr("and {} more", "还有 {} 项", notes.count - rows.size()), short_path(folder.path), folder.path});
+  }
+  return rows;
+}
+
+std::vector<ListRow> note_rows(const SyncState& state, FileNotes FolderState::* list) {
+  std::vector<ListRow> rows;
+  for (const FolderState& folder : state.folders) std::ranges::move(note_rows(folder, folder.*list), std::back_inserter(rows));
+  return rows;
+}
+
+}  // namespace gabion::sync::tray

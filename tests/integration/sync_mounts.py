@@ -1,0 +1,82 @@
+"""gabion-sync stays on the file system of its folder, lets the drive be unmounted, and watches it again when it is back."""
+
+import os
+import subprocess
+import sys
+from contextlib import contextmanager
+
+from disk_tenant import Tenant
+from outcome import can_mount, check_equal, leave_out, need, run_test, wait_until
+from server import Server
+from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
+
+
+def succeeds(*command):
+    return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
+@contextmanager
+def mounted(target, *how):
+    subprocess.run(["mount", *how, target], check=True)
+    try:
+        yield
+    finally:
+        succeeds("umount", "--lazy", target)
+
+
+def mounts_inside_the_folder(scene):
+    laptop = scene.computer("laptop")
+    if not can_mount(laptop.home):
+        return
+    files = {"bound/": None, "bound/a": b"a", "other/": None, "other/b": b"b", "file": b"file"}
+    scene.disk.fill(files)
+    laptop.sync()
+    outside = scene.directory / "outside"
+    write_tree(outside, {"a": b"private"})
+    with (mounted(laptop.folder / "bound", "--bind", outside), mounted(laptop.folder / "other", "-t", "tmpfs", "gabion"),
+          mounted(laptop.folder / "file", "--bind", outside / "a")):
+        for path in ("bound/a", "other/c"):
+            files[path] = b"changed"
+            scene.disk.put(path, b"changed")
+        laptop.sync(code=(0, 1))
+        check_equal(paths_in(laptop.status()["folders"][0]["unsyncable"]), ["bound", "file", "other"], "what is not synced")
+        check_equal((read_tree(outside), os.listdir(laptop.folder / "other")), ({"a": b"private"}, []), "the mounted files")
+        check_same_tree(scene.disk.contents(), files, "the disk while they are mounted")
+    laptop.sync()
+    # The file that the mount hid may come back as a conflict copy.
+    originals = {path: data for path, data in laptop.tree().items() if "conflict" not in path}
+    check_same_tree(originals, files, "the folder afterwards")
+    check_same_tree(scene.disk.contents(), laptop.tree(), "the disk afterwards")
+
+
+def drive_that_comes_back(scene):
+    laptop = scene.bare_computer("laptop")
+    image = scene.directory / "drive.img"
+    subprocess.run(["mkfs.ext4", "-q", image, "16M"], check=True, stdout=subprocess.DEVNULL)
+    laptop.folder.mkdir()
+    if not (succeeds("mount", "-o", "loop", image, laptop.folder) and succeeds("umount", laptop.folder)):
+        leave_out("loop devices", "an image cannot be mounted")
+        return
+    for turn in (b"first", b"second"):
+        with mounted(laptop.folder, "-o", "loop", image):
+            if laptop.daemon is None:
+                laptop.add(scene.url, scene.tenant.root)
+                laptop.write({"deep/er/a": b"a"})
+                laptop.start()
+            laptop.wait_state("idle")
+            laptop.write({"deep/er/a": turn})
+            wait_until(lambda: scene.disk.contents().get("deep/er/a") == turn, SECONDS, "the change is noticed", 0.1)
+            laptop.wait_state("idle")
+            wait_until(lambda: succeeds("umount", laptop.folder), SECONDS, "the drive can be unmounted", 0.2)
+        laptop.wait_state("stopped")
+        check_same_tree(scene.disk.contents(), {"deep/": None, "deep/er/": None, "deep/er/a": turn}, "the disk")
+
+
+def body(directory):
+    with Server(directory / "server", drives=1) as server:
+        run_scenes(directory, Tenant(server, "acme"), [mounts_inside_the_folder, drive_that_comes_back], sys.argv[1:])
+
+
+if __name__ == "__main__":
+    need("setpriv", "mkfs.ext4")
+    run_test(body)
