@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kWaitMax = std::chrono::seconds(5);  // between checks of the root
 constexpr Duration kFirstReconnect = std::chrono::seconds(1);
-constexpr Duration kReconnectMax = std::chrono::seconds(30);
+constexpr Duration kReconnectMax = std::chrono::seconds(10);
 constexpr Duration kSuspendMin = std::chrono::minutes(1);
 constexpr std::size_t kListedMax = 100;
 constexpr std::size_t kEventsExplained = 10;

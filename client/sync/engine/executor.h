@@ -35,18 +35,19 @@ class Executor {
   bool collect();
   // Once the feed has been read after collect(): ends those jobs, and returns their items.
   std::vector<Key> release();
-  // Stops the downloads, and discards the downloaded files, that are not needed any more.
-  void drop_unwanted_downloads();
+  // Stops the large transfers, and discards the downloaded files, that are not needed any more.
+  void drop_unwanted_transfers();
 
  private:
   struct Running {
     Job::Action action;
     bool is_large;
-    Stamp stamp;          // of the file that is hashed
+    Stamp stamp;          // of the file that is read
     std::string content;  // that is downloaded
   };
   struct Download {
     std::string content;
+    std::string digest;
     Staged staged;
   };
   struct LocalChange {
@@ -83,6 +84,7 @@ class Executor {
   std::unordered_map<Key, Running> running_;
   std::size_t running_large_ = 0;
   std::vector<Key> finished_;
+  std::vector<Key> refused_;  // moves and deletions
   std::unordered_map<Key, Download> downloads_;
 };
 

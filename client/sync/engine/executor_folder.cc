@@ -14,6 +14,7 @@ Error moved_meanwhile() { return {Errc::conflict, "Its folder was moved or delet
 
 void Executor::prepare_local_change(const Op& op) {
   Item item = *op.item;
+  if (op.type == Op::Type::download) item.remote->digest = downloads_.at(item.key).digest;
   LocalChange change{op.type, item.key, item.local ? item.local->place : item.remote->place, std::nullopt};
   if (op.type == Op::Type::download && !planted(Bug::sync_forget_placing)) {
     const Remote& remote = *item.remote;

@@ -132,7 +132,7 @@ bool Executor::collect() {
     if (done.result && job.action == Job::Action::download) {
       const auto [download, is_first] = downloads_.try_emplace(done.key);
       if (!is_first && download->second.staged.name != done.result->staged.name) ports_.files.discard(download->second.staged);
-      download->second = {job.content, done.result->staged};
+      download->second = {job.content, done.result->digest, done.result->staged};
     }
     if (!item) continue;
     if (done.result) {
@@ -141,6 +141,8 @@ bool Executor::collect() {
     }
     const bool is_repeated = failures_.find(*item).has_value();
     failures_.add(*item, done.result.error());
+    const bool sends_no_file = job.action == Job::Action::remove || job.action == Job::Action::move;
+    if (done.result.error().code == Errc::conflict && sends_no_file) refused_.push_back(done.key);
     if (done.result.error().code != Errc::conflict || !item->local) continue;
     scanner_.mark(item->local->place.parent);
     if (is_repeated && job.action == Job::Action::upload) {
@@ -170,18 +172,29 @@ void Executor::finish(const Running& job, const Item& before, JobOutput output) 
 }
 
 std::vector<Key> Executor::release() {
+  // The node may keep its revision, and the same change by another client must not count as this one's.
+  for (const Key key : std::exchange(refused_, {})) {
+    const ItemPtr before = tree_.get(key);
+    if (!before || before->sent.empty()) continue;
+    Item item = *before;
+    item.sent.pop_back();
+    tree_.save(std::move(item));
+  }
   for (const Key key : finished_) running_large_ -= running_.extract(key).mapped().is_large ? 1 : 0;
   return std::exchange(finished_, {});
 }
 
-void Executor::drop_unwanted_downloads() {
+void Executor::drop_unwanted_transfers() {
   const auto is_wanted = [&](Key key, const std::string& content) {
     const ItemPtr item = tree_.get(key);
     return item && item->queue == Queue::changed && item->remote && item->remote->content == content &&
            tree_.locate(Side::remote, *item).state == Location::State::included;
   };
   for (const auto& [key, job] : running_) {
-    if (job.is_large && job.action == Job::Action::download && !is_wanted(key, job.content)) ports_.jobs.cancel(key);
+    if (!job.is_large) continue;
+    const ItemPtr item = tree_.get(key);
+    const bool is_unchanged = item && item->local && item->local->stamp == job.stamp;
+    if (job.action == Job::Action::download ? !is_wanted(key, job.content) : !is_unchanged) ports_.jobs.cancel(key);
   }
   std::erase_if(downloads_, [&](const auto& entry) {
     if (is_busy(entry.first) || is_wanted(entry.first, entry.second.content)) return false;

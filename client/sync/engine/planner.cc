@@ -15,7 +15,8 @@ constexpr WallMicros kSentLifetime = 3600ull * 1000 * 1000;
 bool is_active(const Op& op) { return op.type > Type::unsyncable; }
 
 bool remote_edited(const Item& item) {
-  return item.remote->content != item.synced->content && item.remote->digest != item.synced->digest;
+  if (item.remote->content == item.synced->content) return false;
+  return item.remote->digest.empty() || item.remote->digest != item.synced->digest;
 }
 
 bool remote_moved(const Item& item) { return item.remote->place != item.synced->place; }

@@ -106,8 +106,8 @@ void RemoteObserver::apply(const RemoteNode& node) {
     if (is_own) {
       tree_.store().record({clock_.wall(), Event::What::deleted_remotely, tree_.shown_path(item), {}});
       guard_.count_deletion();
-      // If the file has come back meanwhile, it is uploaded again.
-      if (item.kind == Kind::file && !planted(Bug::sync_trust_own_delete)) item.synced.reset();
+      // If it has come back meanwhile, it is uploaded again.
+      if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
     item.remote.reset();
     item.sent.clear();
@@ -140,7 +140,10 @@ void RemoteObserver::apply(const RemoteNode& node) {
 
 // Every request names the revision that it changes. So one of them made this revision, or none, and the others will fail.
 void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
-  for (const Sent& sent : std::exchange(item.sent, {})) {
+  std::vector<Sent> requests = std::exchange(item.sent, {});
+  // The same bytes may have been sent with different attributes.
+  std::ranges::partition(requests, [&](const Sent& sent) { return sent.attributes == remote.attributes; });
+  for (const Sent& sent : requests) {
     const Synced base{remote.place, remote.content, sent.digest, sent.attributes, sent.attributes};
     const bool has_content = remote.digest == sent.digest && (!item.remote || item.remote->content != remote.content);
     Event event{clock_.wall(), Event::What::uploaded, {}, {}};
@@ -158,7 +161,7 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
       continue;
     }
     event.path = tree_.shown_path(item);
-    tree_.store().record(event);
+    return tree_.store().record(event);
   }
 }
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kDebounce = std::chrono::milliseconds(100);
 constexpr Duration kMissingGrace = std::chrono::milliseconds(700);
+constexpr Duration kMissingGraceMax = std::chrono::seconds(10);
 constexpr Duration kUnreadableRetry = std::chrono::seconds(30);
 constexpr Duration kRescanInterval = std::chrono::hours(1);
 constexpr Duration kRestMax = std::chrono::seconds(5);
@@ -55,7 +56,7 @@ TimePoint Scanner::next_round() const {
   if (is_in_round_ || reads_everything_) return clock_.now();
   TimePoint due = everything_at_ + kRescanInterval;
   if (!dirty_.empty()) due = std::min(due, dirty_since_ + kDebounce);
-  if (!missing_.empty()) due = std::min(due, std::max(first_missing_ + kMissingGrace, round_ended_ + kDebounce));
+  if (is_looking()) due = std::min(due, std::max(concludes_at_, round_ended_ + kDebounce));
   if (!unreadable_.empty()) due = std::min(due, round_ended_ + kUnreadableRetry);
   // A large folder that keeps changing must leave time for the transfers.
   return std::max(due, round_ended_ + std::min(2 * (round_ended_ - round_began_), kRestMax));
@@ -249,29 +250,44 @@ Result<> Scanner::end_round() {
     is_complete_ = false;
     for (ItemPtr above = folder; above && above->local; above = tree_.get(above->local->place.parent)) mark(above->key);
   }
-  if (is_complete_) drop_intents();
 
-  std::vector<Key> keys = tree_.children(Side::local, kMissing);
-  const auto earlier = std::exchange(missing_, {});
-  first_missing_ = round_ended_ = clock_.now();
-  while (!keys.empty()) {
+  std::vector<Key> missing;
+  for (std::vector<Key> keys = tree_.children(Side::local, kMissing); !keys.empty();) {
     const ItemPtr item = tree_.get(keys.back());
     keys.pop_back();
     if (!item || !item->local || item->local->place.parent != kMissing) continue;
-    if (is_complete_ && rebind(*item, keys)) continue;
-    const auto known = earlier.find(item->key);
-    const TimePoint since = known == earlier.end() ? round_ended_ : known->second;
-    if ((is_complete_ && since + kMissingGrace <= round_began_) || planted(Bug::sync_missing_at_once)) {
-      tree_.drop_local(item->key, Tree::Base::keep);
-    } else {
-      missing_[item->key] = since;
-      first_missing_ = std::min(first_missing_, since);
-    }
+    if (!is_complete_ || !rebind(*item, keys)) missing.push_back(item->key);
   }
+  round_ended_ = clock_.now();
+  conclude(missing);
   is_in_round_ = false;
   reads_everything_ = false;
   ++rounds_;
   return {};
+}
+
+// Entries that go missing one after the other, as in a recursive removal, are concluded together. The guard then sees all of
+// them, and they become one item of the server's trash.
+void Scanner::conclude(const std::vector<Key>& missing) {
+  const auto earlier = std::exchange(missing_, {});
+  if (is_complete_ && !first_complete_) first_complete_ = round_ended_;
+  TimePoint oldest = round_ended_;
+  TimePoint newest = first_complete_.value_or(round_ended_);
+  for (const Key key : missing) {
+    const auto known = earlier.find(key);
+    const TimePoint since = missing_[key] = known == earlier.end() ? round_ended_ : known->second;
+    oldest = std::min(oldest, since);
+    newest = std::max(newest, since);
+  }
+  concludes_at_ = std::min(newest + kMissingGrace, oldest + kMissingGraceMax);
+  const bool is_hasty = planted(Bug::sync_missing_at_once);
+  if ((!is_complete_ || round_began_ < concludes_at_) && !is_hasty) return;
+  drop_intents();
+  for (const Key key : missing) {
+    if (missing_[key] + kMissingGrace > round_began_ && !is_hasty) continue;
+    missing_.erase(key);
+    tree_.drop_local(key, Tree::Base::keep);
+  }
 }
 
 // What a scan of everything has not found was never put in place.

@@ -29,7 +29,7 @@ class Scanner {
   Result<> scan();
   bool is_in_round() const { return is_in_round_; }
   // Whether the tree has everything that has been reported.
-  bool is_quiet() const { return !is_in_round_ && dirty_.empty() && missing_.empty(); }
+  bool is_quiet() const { return !is_in_round_ && dirty_.empty() && !is_looking(); }
   bool has_read_everything() const { return !reads_everything_; }
   TimePoint next_round() const;
   std::uint64_t rounds() const { return rounds_; }
@@ -37,6 +37,7 @@ class Scanner {
   const std::map<Key, std::string>& unreadable() const { return unreadable_; }
 
  private:
+  bool is_looking() const { return !missing_.empty() || !placed_files_.empty() || !placed_folders_.empty(); }
   void begin_round();
   // Returns the number of entries.
   std::size_t read(Key key);
@@ -49,6 +50,7 @@ class Scanner {
   void visit(Key folder);
   bool resume_postponed();
   Result<> end_round();
+  void conclude(const std::vector<Key>& missing);
   void drop_intents();
   // Returns false if nothing has taken the place of the missing item. Adds the items that become missing by that.
   bool rebind(const Item& item, std::vector<Key>& missing);
@@ -62,10 +64,12 @@ class Scanner {
   std::unordered_set<Key> listed_;  // and therefore watched
   std::map<Key, std::string> unreadable_;
   std::unordered_map<Key, TimePoint> missing_;  // since when
-  TimePoint first_missing_;
+  TimePoint concludes_at_;                      // when the next round can decide on what is missing
   // The intents that an earlier process has left.
   std::map<std::uint64_t, Key> placed_files_;  // by inode
   std::map<std::pair<Key, std::string>, Key> placed_folders_;
+
+  std::optional<TimePoint> first_complete_;  // the end of the first round that read all it had to
 
   std::uint64_t rounds_ = 0;
   bool is_in_round_ = false;

@@ -25,7 +25,7 @@ Scheduler::Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards 
     : tree_(tree), executor_(executor), failures_(failures), guards_(guards), clock_(clock), page_size_(page_size) {}
 
 TimePoint Scheduler::next_page() const {
-  if (is_in_pass_) return executor_.has_room() ? clock_.now() : TimePoint::max();
+  if (is_in_pass_) return executor_.has_room() ? TimePoint::min() : TimePoint::max();
   return is_pass_needed() ? rests_until_ : std::max(rests_until_, last_.retry_at);
 }
 
@@ -72,7 +72,7 @@ void Scheduler::end_pass() {
   if (last_.retry_at == TimePoint::max()) written_since_.clear();
   guards_.remote.review();
   guards_.local.review();
-  executor_.drop_unwanted_downloads();
+  executor_.drop_unwanted_transfers();
   // Many items that cannot be synced yet must not take all the time.
   rests_until_ = clock_.now() + std::min<Duration>(planning_time_, std::chrono::seconds(2));
 }

@@ -110,7 +110,7 @@ class Environment final : public Clock {
  public:
   explicit Environment(std::uint64_t seed) : state_(seed * 0xD1342543DE82EF95ull) {}
 
-  TimePoint now() const override { return TimePoint(elapsed); }
+  TimePoint now() const override { return TimePoint(elapsed += Duration(1)); }
   WallMicros wall() const override { return 1'800'000'000'000'000 + static_cast<WallMicros>(elapsed.count() / 1000); }
   task<void> sleep(Duration) override { throw Violation("the engine never sleeps"); }
   std::int64_t wall_ns() const { return static_cast<std::int64_t>(wall()) * 1000; }
@@ -144,7 +144,9 @@ class Environment final : public Clock {
   } faults;
   std::function<void()> user;
   std::function<void(const std::string&)> trace;
-  Duration elapsed = std::chrono::hours(1);
+  mutable Duration elapsed = std::chrono::hours(1);
+  // Without inode numbers, nothing shows that two files of one size and time were swapped.
+  bool sizes_repeat = true;
 
  private:
   std::uint64_t state_;

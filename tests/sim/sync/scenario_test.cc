@@ -75,6 +75,21 @@ TEST_CASE("deletions that arrive slowly are held once they add up, and time does
   CHECK(world.server.deletions == 5);
 }
 
+TEST_CASE("a recursive removal that a scan catches halfway is held as a whole") {
+  OneClient world(1, 3);
+  for (int i = 1; i <= 8; ++i) world.client.folder.create(kTop, std::to_string(i), Kind::file, i);
+  REQUIRE(world.sync().agrees());
+  for (int i = 1; i <= 8; ++i) {
+    world.client.folder.remove(world.local(std::to_string(i)));
+    for (int step = 0; step < 4; ++step) {
+      world.environment.elapsed += std::chrono::milliseconds(110);
+      world.client.step();
+    }
+  }
+  CHECK(world.sync().held_on_server.count == 8);
+  CHECK(world.server.deletions == 0);
+}
+
 TEST_CASE("the status lists conflict copies and what cannot be synced, with the reason") {
   OneClient world;
   world.client.folder.create(kTop, "report.txt", Kind::file, 1);

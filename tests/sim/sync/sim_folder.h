@@ -14,7 +14,9 @@ namespace gabion::sync::sim {
 class SimFolder final : public Replica, public Files {
  public:
   explicit SimFolder(Environment& environment)
-      : has_inodes(!environment.chance(8)), is_coarse(environment.chance(15)), environment_(environment) {}
+      : has_inodes(!environment.chance(8)), is_coarse(environment.chance(15)), environment_(environment) {
+    environment.sizes_repeat &= has_inodes;
+  }
 
   // The user
   void create(Number parent, const std::string& name, Kind kind, Token token) override {
@@ -27,7 +29,7 @@ class SimFolder final : public Replica, public Files {
     if (how == How::by_rename) node.stamp.identity = new_identity();
     // Only the change time shows a write that keeps the size and the modification time.
     const bool keeps_time = how == How::keeping_time && node.stamp.ctime_ns != time(environment_.wall_ns());
-    const bool keeps_size = has_inodes && (keeps_time || environment_.chance(50));
+    const bool keeps_size = environment_.sizes_repeat && (keeps_time || environment_.chance(50));
     set_content(node, token, keeps_size ? node.stamp.size : static_cast<std::uint64_t>(token),
                 keeps_time && !is_coarse ? node.stamp.attributes.mtime_ns : time(environment_.wall_ns()));
     user_changed(node.parent);

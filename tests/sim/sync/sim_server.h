@@ -147,7 +147,7 @@ class SimServer final : public Replica {
     node.has_digest = true;
   }
   void set_user_content(Node& node, Token token) {
-    const bool keeps_size = node.token != 0 && environment_.chance(50);
+    const bool keeps_size = node.token != 0 && environment_.sizes_repeat && environment_.chance(50);
     set_content(node, token, keeps_size ? node.stamp.size : static_cast<std::uint64_t>(token),
                 {environment_.wall_ns() + 1, false});
     node.has_digest = environment_.chance(50);

@@ -228,10 +228,20 @@ class World {
         client.engine().approve_deletes().value();
         client.due_at = {};
       }
-      if (agrees) return;
+      if (agrees) return outlive_lost_requests();
       require(round < 50, "I13: an item is never synced");
       environment_.elapsed += 5min;
       for (SimClient& client : clients_) client.step();
+    }
+  }
+
+  // For an hour, a client takes a change for its own if it has requested the same one and got no response.
+  void outlive_lost_requests() {
+    for (SimClient& client : clients_) {
+      if (client.store.size_of(Queue::changed).items == 0) continue;
+      environment_.elapsed += 61min;
+      client.engine().refresh();
+      run_until_idle();
     }
   }
 
