@@ -169,6 +169,7 @@ def ignore_rules(scene):
 def selective_sync(scene):
     everything = {"videos/": None, "videos/a": b"a", "videos/b": b"b", "[old]/": None, "[old]/c": b"c",
                   "work/": None, "work/d": b"d"}
+    everything |= {f"videos/{i}": b"more than a mass deletion" for i in range(120)}
     scene.disk.fill(everything)
     laptop = scene.bare_computer("laptop")
     laptop.add(scene.url, scene.tenant.root, "--exclude", "./[old]/")

@@ -5,6 +5,7 @@ import hashlib
 import http.server
 import json
 import os
+import resource
 import shutil
 import stat
 import subprocess
@@ -118,6 +119,23 @@ def lost_or_damaged_database(scene):
         check_equal("set aside" in output, name != "lost", f"whether the user is told ({name}) in {output}")
         want[name] = b"new"
         check_both(scene, laptop, want, f"after a database with the damage {name}")
+
+
+def database_fails_while_running(scene):
+    laptop = synced(scene)
+    laptop.start().wait_state("idle")
+    limits = resource.prlimit(laptop.daemon.pid, resource.RLIMIT_FSIZE)
+    resource.prlimit(laptop.daemon.pid, resource.RLIMIT_FSIZE, (1, limits[1]))  # as if its drive were full
+    laptop.write({"later": b"later"})
+    check("database" in laptop.wait_state("stopped")["message"], "the cause is named")
+    resource.prlimit(laptop.daemon.pid, resource.RLIMIT_FSIZE, limits)
+    wait_until(lambda: "later" in scene.disk.walk(), SECONDS, "the daemon opens the database again")
+
+    laptop.wait_state("idle")
+    shutil.rmtree(laptop.state)
+    check_equal(laptop.daemon.wait(SECONDS), 1, "the exit status of a daemon whose lock is deleted")
+    laptop.start().sync()
+    check_both(scene, laptop, FILES | {"later": b"later"}, "in the end")
 
 
 def restored_server(scene):
@@ -316,8 +334,8 @@ def hostile_server(scene):
     mock.shutdown()
 
 
-CASES = [missing_folder, unreadable_folder, unmounted_and_full_drive, lost_or_damaged_database, restored_server, mass_deletion,
-         full_quota, revoked_key, server_away, hostile_server]
+CASES = [missing_folder, unreadable_folder, unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running,
+         restored_server, mass_deletion, full_quota, revoked_key, server_away, hostile_server]
 
 
 def body(directory):

@@ -1,6 +1,7 @@
 // run: the daemon, which with --once ends as soon as every folder is at rest.
 #include <fmt/format.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,6 +25,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::chrono::milliseconds kProgressInterval(500);
+constexpr std::chrono::milliseconds kLockCheckInterval(3000);
 constexpr std::chrono::milliseconds kPollInterval(100);
 
 // Must be called before any thread starts, so that all of them leave these signals to the descriptor.
@@ -42,6 +44,11 @@ FileHandle take_stop_signals() {
 void tell_service_manager(std::string_view message) {
   const Result<> sent = notify_service_manager(message);
   if (!sent) print_error(fmt::format("Cannot notify the service manager: {}.", sent.error().message));
+}
+
+bool is_deleted(int file) {
+  struct stat status{};
+  return ::fstat(file, &status) == 0 && status.st_nlink == 0;
 }
 
 Error interrupted() { return {Errc::cancelled, "The sync was interrupted. The next run continues it."}; }
@@ -82,7 +89,7 @@ Result<Exit> sync_through_daemon(const Profile& profile) {
   }
 }
 
-Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, int signals) {
+Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, int signals, int lock) {
   Folders folders(profile, true, [&waker] { waker.wake(); });
   // It is closed before the folders are, so that a command waits for the lock rather than for a response.
   TRY(const FileHandle listener, listen_for_requests(profile));
@@ -106,8 +113,10 @@ Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, int si
       tell_service_manager(fmt::format("STATUS={}\n", state));
     }
     const auto [has_signal, has_request] =
-        waker.wait(is_busy(status) ? kProgressInterval : Duration::max(), {signals, listener.get()});
+        waker.wait(is_busy(status) ? kProgressInterval : kLockCheckInterval, {signals, listener.get()});
     if (has_signal) break;
+    // No command could reach this daemon any more, and a second one could start.
+    if (is_deleted(lock)) return Error(Errc::cancelled, fmt::format("{} was deleted. Start again.", profile.state_directory()));
     if (!has_request) continue;
     accept_request(listener.get(), [&](const Request& request, Reply reply) { folders.answer(request, std::move(reply)); });
   }
@@ -132,7 +141,7 @@ Result<Exit> run_sync(const Profile& profile, const Arguments& arguments) {
   const Waker waker;
   for (;;) {
     const auto state_lock = profile.try_lock_state();
-    if (state_lock) return serve(profile, arguments.once, waker, signals.get());
+    if (state_lock) return serve(profile, arguments.once, waker, signals.get(), daemon_lock->get());
     if (state_lock.error().code != Errc::would_block) return state_lock.error();
     if (waker.wait(kPollInterval, {signals.get(), -1})[0]) return interrupted();
   }
