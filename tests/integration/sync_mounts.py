@@ -6,7 +6,7 @@ import sys
 from contextlib import contextmanager
 
 from disk_tenant import Tenant
-from outcome import can_mount, check_equal, leave_out, need, run_test, wait_until
+from outcome import can_mount, check, check_equal, leave_out, need, run_test, wait_until
 from server import Server
 from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
 
@@ -39,7 +39,7 @@ def mounts_inside_the_folder(scene):
             files[path] = b"changed"
             scene.disk.put(path, b"changed")
         laptop.sync(code=(0, 1))
-        check_equal(paths_in(laptop.status()["folders"][0]["unsyncable"]), ["bound", "file", "other"], "what is not synced")
+        check_equal(set(paths_in(laptop.status()["folders"][0]["unsyncable"])), {"bound", "file", "other"}, "what is not synced")
         check_equal((read_tree(outside), os.listdir(laptop.folder / "other")), ({"a": b"private"}, []), "the mounted files")
         check_same_tree(scene.disk.contents(), files, "the disk while they are mounted")
     laptop.sync()
@@ -49,13 +49,42 @@ def mounts_inside_the_folder(scene):
     check_same_tree(scene.disk.contents(), laptop.tree(), "the disk afterwards")
 
 
+def make_image(computer, mkfs, feature, *how):
+    """None if it cannot be mounted here."""
+    image = computer.home / "drive.img"
+    image.write_bytes(bytes(16 << 20))
+    subprocess.run([mkfs, image], check=True, capture_output=True)
+    computer.folder.mkdir()
+    if succeeds("mount", "-o", "loop", *how, image, computer.folder) and succeeds("umount", computer.folder):
+        return image
+    leave_out(feature, "an image cannot be mounted")
+    return None
+
+
+def drive_that_ignores_case(scene):
+    """exFAT through FUSE also lacks hard links, stable inode numbers and the flags of rename."""
+    laptop = scene.bare_computer("laptop")
+    if not (image := make_image(laptop, "mkfs.exfat", "FUSE", "-t", "exfat-fuse")):
+        return
+    with mounted(laptop.folder, "-o", "loop", "-t", "exfat-fuse", image):
+        laptop.add(scene.url, scene.tenant.root)
+        scene.disk.fill({"Twin": b"upper", "edited": b"old", "lower": b"renamed"})
+        laptop.sync()
+        scene.disk.fill({"twin": b"lower", "why?": b"forbidden"})
+        scene.disk.put("edited", b"newer")
+        scene.disk.move("lower", "LOWER")
+        files = scene.disk.contents()
+        laptop.sync(code=1)
+        reasons = {failure["path"]: failure["reason"] for failure in laptop.status()["folders"][0]["failures"]["first"]}
+        check(len(reasons) == 2 and "in case" in reasons["twin"] and "not allow" in reasons["why?"], f"the failures: {reasons}")
+        check_same_tree(laptop.tree(), {"Twin": b"upper", "edited": b"newer", "LOWER": b"renamed"}, "the folder")
+        check_same_tree(scene.disk.contents(), files, "the disk")
+        check_equal(laptop.trash(), [b"old"], "the trash")
+
+
 def drive_that_comes_back(scene):
     laptop = scene.bare_computer("laptop")
-    image = scene.directory / "drive.img"
-    subprocess.run(["mkfs.ext4", "-q", image, "16M"], check=True, stdout=subprocess.DEVNULL)
-    laptop.folder.mkdir()
-    if not (succeeds("mount", "-o", "loop", image, laptop.folder) and succeeds("umount", laptop.folder)):
-        leave_out("loop devices", "an image cannot be mounted")
+    if not (image := make_image(laptop, "mkfs.ext4", "loop devices")):
         return
     for turn in (b"first", b"second"):
         with mounted(laptop.folder, "-o", "loop", image):
@@ -72,11 +101,14 @@ def drive_that_comes_back(scene):
         check_same_tree(scene.disk.contents(), {"deep/": None, "deep/er/": None, "deep/er/a": turn}, "the disk")
 
 
+CASES = [mounts_inside_the_folder, drive_that_ignores_case, drive_that_comes_back]
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), [mounts_inside_the_folder, drive_that_comes_back], sys.argv[1:])
+        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
 
 
 if __name__ == "__main__":
-    need("setpriv", "mkfs.ext4")
+    need("setpriv", "mkfs.ext4", "mkfs.exfat", "mount.exfat-fuse")
     run_test(body)

@@ -69,11 +69,23 @@ bool FolderChanges::is_taken_by_other_spelling(const Slot& slot) const {
   if (!before || !folder) return false;
   const Result<std::vector<std::string>> names = read_names(*folder);
   const Result<Inode> after = tree_.stat(slot);
-  return names && after && after->number == before->number && !std::ranges::binary_search(*names, slot.name);
+  return names && after && after->stamp.identity == before->stamp.identity && !std::ranges::binary_search(*names, slot.name);
+}
+
+// Some file systems answer a name that they do not allow with ENOENT, as they do a folder that has just been deleted.
+bool FolderChanges::is_impossible_name(const std::string& name) const {
+  std::vector<std::string> changed;
+  const Result<FileHandle> folder = tree_.make_folders(join_path(kPrivateFolder, "probe"), changed);
+  if (!folder) return false;
+  const bool is_impossible = ::mkdirat(folder->get(), name.c_str(), 0700) != 0 && errno == ENOENT;
+  ::unlinkat(folder->get(), name.c_str(), AT_REMOVEDIR);
+  return is_impossible;
 }
 
 Error FolderChanges::refusal(const Slot& slot, Error error) const {
-  if (error.code != Errc::conflict || !is_taken_by_other_spelling(slot)) return error;
+  if (error.code != Errc::conflict) return error;
+  if (!tree_.stat(slot) && is_impossible_name(slot.name)) return file_error(EINVAL, "create it");
+  if (!is_taken_by_other_spelling(slot)) return error;
   return {Errc::invalid, "The file system treats this name as that of another file, which differs only in case or accents."};
 }
 
@@ -180,7 +192,7 @@ Result<Stamp> FolderChanges::move(const Seen& entry, const Seen& parent, const s
   Result<> moved = tree_.rename(found.slot(), slot);
   if (!moved && parent.path == parent_path(entry.path)) {
     const Result<Inode> occupant = tree_.stat(slot);
-    if (occupant && occupant->number == found.inode.number && is_taken_by_other_spelling(slot)) moved = respell(found, slot);
+    if (occupant && occupant->stamp == found.inode.stamp && is_taken_by_other_spelling(slot)) moved = respell(found, slot);
   }
   if (!moved) return refusal(slot, moved.error());
   if (found.inode.kind == Kind::folder) flusher_.paths_moved();

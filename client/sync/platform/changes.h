@@ -29,6 +29,7 @@ class FolderChanges {
   Result<> swap_in(const FoundEntry& download, const FoundEntry& old, const TrashPlace& trash) const;
   Result<> respell(const FoundEntry& entry, const Slot& target) const;
   bool is_taken_by_other_spelling(const Slot& slot) const;
+  bool is_impossible_name(const std::string& name) const;
   Error refusal(const Slot& slot, Error error) const;
   Stamp stamp_after_rename(const Slot& slot, const Stamp& before) const;
 

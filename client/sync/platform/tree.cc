@@ -107,7 +107,6 @@ Result<Inode> FolderTree::stat(int folder, const char* name) const {
   struct statx status{};
   if (stat_entry(folder, name, status) != 0) return file_error(errno, "read the folder");
   Inode inode;
-  inode.number = status.stx_ino;
   inode.mode = status.stx_mode;
   inode.group = status.stx_gid;
   inode.stamp.identity = identity_in(status, traits());

@@ -20,7 +20,6 @@ struct Inode {
   Kind kind = Kind::file;
   Skip skip = Skip::none;
   Stamp stamp;
-  std::uint64_t number = 0;  // also where the stamp has no identity
   mode_t mode = 0;
   gid_t group = 0;
   bool has_other_links = false;
