@@ -1,7 +1,7 @@
 import { defineTexts } from "../i18n";
 
 export const t = defineTexts({
-  codeTitle: ["This link is protected", "此链接已加密"],
+  codeTitle: ["This link is protected", "此链接需要提取码"],
   codeHint: ["Enter the access code that you got with the link.", "请输入随链接一起收到的提取码。"],
   code: ["Access code", "提取码"],
   open: ["Open", "打开"],
