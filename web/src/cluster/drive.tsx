@@ -8,10 +8,14 @@ const TONES: Record<Admin.Presence, Tone | undefined> = { up: "good", draining: 
 
 export const Presence = ({ state }: { state: Admin.Presence }) => <Badge tone={TONES[state]}>{t(state)}</Badge>;
 
+/** The server calls a drive draining until it is removed. */
+const stateOf = ({ state, shards, places }: Admin.Drive) =>
+  t(state === "draining" && shards === 0 && places === 0 ? "drained" : state);
+
 export function DriveTile({ drive, onClick }: { drive: Admin.Drive; onClick: () => void }) {
   const fill = fillOf(drive.capacityBytes, drive.availableBytes);
   const tone = drive.state !== "up" ? TONES[drive.state] : drive.full ? "bad" : fillTone(fill ?? 0);
-  const state = drive.state !== "up" ? t(drive.state) : drive.full ? t("full") : fill === undefined ? "–" : formatPercent(fill);
+  const state = drive.state !== "up" ? stateOf(drive) : drive.full ? t("full") : fill === undefined ? "–" : formatPercent(fill);
   return (
     <button type="button" class={`cluster-drive ${tone ?? ""}`} data-state={drive.state} title={drive.path} onClick={onClick}>
       <Name>{drive.name}</Name>
@@ -23,7 +27,7 @@ export function DriveTile({ drive, onClick }: { drive: Admin.Drive; onClick: () 
 
 const CHANGES: Record<Admin.Presence, Change["kind"][]> = {
   up: ["drain-drive"],
-  draining: ["undrain-drive", "remove-drive"],
+  draining: ["undrain-drive", "replace-drive", "remove-drive"],
   down: ["replace-drive", "drain-drive"],
   out: ["replace-drive", "remove-drive"],
 };
@@ -42,10 +46,10 @@ export function DriveDialog({
     onChange({ kind, drive: drive.name });
   };
   return (
-    <Dialog title={drive.name} onClose={onClose}>
+    <Dialog title={drive.name} size="wide" onClose={onClose}>
       <Facts
         facts={[
-          [t("state"), <Presence state={drive.state} />],
+          [t("state"), <Badge tone={TONES[drive.state]}>{stateOf(drive)}</Badge>],
           [t("directory"), <Name>{drive.path}</Name>],
           !!drive.device && [t("device"), <Name>{drive.device}</Name>],
           [t("capacity"), bytesIfKnown(drive.capacityBytes)],

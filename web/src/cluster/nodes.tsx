@@ -38,7 +38,7 @@ function footnote({ state, downSeconds, usedBytes, capacityBytes }: Admin.Node, 
   if (state === "down") return t("downFor", { time: formatDuration(downSeconds) });
   if (usedBytes === null || !capacityBytes) return "";
   const free = drives.reduce((sum, drive) => sum + (drive.state === "out" ? 0 : (drive.availableBytes ?? 0)), 0);
-  return t("nodeUse", { used: formatBytes(usedBytes), free: formatBytes(free), capacity: formatBytes(capacityBytes) });
+  return t("nodeUse", { used: formatBytes(usedBytes), free: formatBytes(free) });
 }
 
 function NodeCard({ node, drives, onChange }: { node: Admin.Node; drives: Admin.Drive[]; onChange: (change: Change) => void }) {
