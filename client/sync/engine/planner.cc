@@ -106,11 +106,12 @@ class Planner {
   }
 
   Op gone_locally(const ItemPtr& item) const {
+    // The client was itself moving or removing it when it stopped.
+    if (item->synced->place.parent == 0 && !planted(Bug::sync_forget_local_change)) return {Type::unsync, item};
     const ItemPtr successor = tree_.at(Side::local, item->remote->place);
     const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote;
     if (is_back && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
-    // The client was itself moving or removing it when it stopped.
-    if (item->synced->place.parent == 0 && !planted(Bug::sync_forget_local_change)) return {Type::unsync, item};
+
     if (item->kind == Kind::file) {
       return {remote_edited(*item) && !planted(Bug::sync_delete_beats_edit) ? Type::unsync : Type::delete_remotely, item};
     }

@@ -208,6 +208,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
   if (const ItemPtr placed = find_placed(folder, entry)) {
     item = *placed;
     item.synced = std::exchange(item.placing, std::nullopt)->base;
+    item.synced->local_attributes.mtime_ns = entry.stamp.attributes.mtime_ns;  // the file system may have rounded it
     tree_.wake_children(Side::remote, item.key);
   } else if (const ItemPtr moved = find_moved(entry)) {
     if (tree_.is_within(Side::local, folder, moved->key)) {
@@ -322,7 +323,8 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
     tree_.drop_local(item.key, Tree::Base::drop);
     return true;
   }
-  if (!item.synced || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
+  // Without a place in the merge base, it may have been the client that took the entry away.
+  if (!item.synced || item.synced->place.parent == 0 || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
   if (item.kind == Kind::folder) {
     for (const Key child : tree_.children(Side::local, item.key)) {
       set_missing(child);
