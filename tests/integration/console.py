@@ -97,9 +97,11 @@ def own_rights(w):
     check_equal(boss.iam("GetSessionToken").ok, False, "credentials that would leave the server")
     check_equal([one.session()["may"]["view_usage"] for one in (ann, boss)], [False, True], "the hint")
     root = w.root(w.tenant.root)
-    for method, route, expected in (("GET", "tenants/acme/limits", [403, 200, 200]), ("POST", "tenants/acme/usage", [403, 200, 200]),
-                                    ("POST", "tenants/acme/limits", [403, 403, 200]), ("POST", "tenants/default/usage", [403] * 3),
-                                    ("POST", "usage", [403] * 3), ("GET", "tenants/acme/users", [403] * 3)):
+    for method, route, expected in (
+        ("GET", "tenants/acme/limits", [403, 200, 200]), ("POST", "tenants/acme/usage", [403, 200, 200]),
+        ("POST", "tenants/acme/limits", [403, 403, 200]), ("POST", "tenants/default/usage", [403] * 3),
+        ("POST", "usage", [403] * 3), ("GET", "tenants/acme/users", [403] * 3),
+    ):
         body = b"" if method == "GET" else {"user": "ann", "bytes": 1000} if route.endswith("limits") else {}
         check_equal([one.send(method, f"admin/{route}", body).status for one in (ann, boss, root)], expected, f"{method} {route}")
 
@@ -131,8 +133,8 @@ def content(w):
                                             ("preview", "page.txt", "text/plain; charset=utf-8", "inline"),
                                             ("download", "page.txt", "application/octet-stream", "attachment")):
         headers = succeeds(fetch(root.presign(action, "plain", "page.html", name=name), origin="https://other.example")).headers
-        check_equal([headers[each].split("; file")[0] for each in ("content-type", "content-disposition", "content-security-policy",
-                                                                   "cache-control", "access-control-allow-origin")],
+        names = ("content-type", "content-disposition", "content-security-policy", "cache-control", "access-control-allow-origin")
+        check_equal([headers[each].split("; file")[0] for each in names],
                     [kind, disposition, "sandbox", "private, no-cache", origin], f"{action} as {name}")
     url = root.presign("download", "plain", "page.html")
     forged = fetch(url.replace("Origin=http", "Origin=https"), origin=origin)

@@ -66,7 +66,7 @@ TEST_CASE("the root user of a tenant may ask what that has used, and no other") 
 
 namespace {
 
-// All that the admin API is asked. 't': of the tenant acme, whose root may ask, too.
+// All that the admin API is asked. 't' and 'v': of the tenant acme, whose root may ask, too.
 constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "GET cluster"}, {'-', "POST cluster/init"}, {'-', "POST cluster/tokens"}, {'-', "POST cluster/authority"},
     {'-', "POST cluster/vault-key/rotate"}, {'-', "POST cluster/vault-key/trim"},
@@ -78,7 +78,7 @@ constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "GET ranges/splits/1"}, {'-', "GET audit"}, {'-', "POST audit/records"}, {'-', "GET lifecycle"}, {'-', "GET self"},
     {'-', "POST self/transfer"}, {'-', "POST self/drives"}, {'-', "POST self/audit"}, {'-', "POST self/master-key"},
     {'-', "POST unseal"}, {'-', "GET kms/keys"}, {'-', "POST kms/keys/k/destroy"}, {'-', "POST kms/destructions"},
-    {'-', "POST usage"}, {'t', "POST tenants/acme/usage"}, {'-', "POST tenants/other/usage"}, {'t', "GET tenants/acme/limits"},
+    {'-', "POST usage"}, {'v', "POST tenants/acme/usage"}, {'-', "POST tenants/other/usage"}, {'v', "GET tenants/acme/limits"},
     {'t', "POST tenants/acme/limits"}, {'-', "GET tenants/other/limits"}, {'-', "POST tenants/default/limits"},
     {'-', "GET tenants"}, {'-', "POST tenants"}, {'-', "GET tenants/acme"}, {'-', "POST tenants/acme/suspend"},
     {'-', "POST tenants/acme/delete"}, {'-', "GET tenants/acme/users"}, {'-', "POST tenants/acme/users"},
@@ -119,12 +119,12 @@ gateway::iam::IdentityPtr person(const std::string& tenant, gateway::iam::Identi
 
 TEST_CASE("every request of the admin API is for who operates the cluster, and a few for the root of a tenant") {
   using Kind = gateway::iam::Identity::Kind;
-  const std::pair<gateway::iam::IdentityPtr, const char*> people[] = {  // and what of the two kinds they get
-      {person("default", Kind::root, false), "-t"},   {person("default", Kind::root, true), ""},
+  const std::pair<gateway::iam::IdentityPtr, const char*> people[] = {  // and the kinds that they get; 'v' needs gabion:ViewUsage
+      {person("default", Kind::root, false), "-tv"},  {person("default", Kind::root, true), ""},
       {person("default", Kind::user, false), ""},     {person("default", Kind::role, false), ""},
       {person("default", Kind::service, false), ""},  {person("default", Kind::federated, false), ""},
-      {person("acme", Kind::root, false), "t"},       {person("acme", Kind::root, true), ""},
-      {person("acme", Kind::user, false), ""},        {person("acme", Kind::role, false), ""},
+      {person("acme", Kind::root, false), "tv"},      {person("acme", Kind::root, true), ""},
+      {person("acme", Kind::user, false), "v"},       {person("acme", Kind::role, false), "v"},
       {person("third", Kind::root, false), ""}};
   AllAnswers api;
   StoppedClock clock;
