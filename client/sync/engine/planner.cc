@@ -231,6 +231,7 @@ class Planner {
 
   // `item` wants the name that `occupant` has on this computer.
   Op free_local_name(const ItemPtr& item, const ItemPtr& occupant) const {
+    if (occupant->queue == Queue::unsyncable && !item->synced) return {Type::idle, item};  // the path is listed already
     if (occupant->kind == Kind::other) {
       return {Type::unsyncable, item, nullptr, "An entry that is not synced has its name on this computer."};
     }

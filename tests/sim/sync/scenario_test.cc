@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "common/planted_bugs.h"
 #include "tests/sim/sync/sim_client.h"
 
 namespace gabion::sync::sim {
@@ -88,6 +89,37 @@ TEST_CASE("a recursive removal that a scan catches halfway is held as a whole") 
   }
   CHECK(world.sync().held_on_server.count == 8);
   CHECK(world.server.deletions == 0);
+}
+
+TEST_CASE("a file that has come back survives the late arrival of its deletion") {
+  const auto count_lost = [] {
+    int lost = 0;
+    for (std::uint64_t seed = 0; seed < 40; ++seed) {
+      OneClient world(seed);
+      const auto run_for_a_second = [&] {
+        for (int step = 0; step < 10; ++step) {
+          world.environment.elapsed += std::chrono::milliseconds(110);
+          world.client.step();
+        }
+      };
+      world.client.folder.create(kTop, "a", Kind::file, 1);
+      world.sync();
+      world.client.folder.remove(world.local("a"));
+      world.environment.faults.network = 100;
+      run_for_a_second();
+      run_for_a_second();
+      world.environment.faults = {};
+      world.client.folder.create(kTop, "a", Kind::file, 1);
+      run_for_a_second();
+      world.client.deliver_late_requests();
+      world.sync();
+      lost += world.server.nodes.resolve("a") == nullptr ? 1 : 0;
+    }
+    return lost;
+  };
+  CHECK(count_lost() == 0);
+  const PlantedBug bug(Bug::sync_trust_own_delete);
+  CHECK(count_lost() > 0);
 }
 
 TEST_CASE("the status lists conflict copies and what cannot be synced, with the reason") {

@@ -28,6 +28,7 @@ TEST_CASE("the invariants of a sync hold in random runs") {
 TEST_CASE("the simulation notices every safety rule that is switched off") {
   constexpr std::uint64_t kSeedsMax = 50'000;
   for (auto bug = static_cast<int>(Bug::sync_upload_unconditionally); bug <= static_cast<int>(Bug::sync_no_swap); ++bug) {
+    if (bug == static_cast<int>(Bug::sync_trust_own_delete)) continue;  // too rare: scenario_test.cc constructs the case
     const PlantedBug planted_bug(static_cast<Bug>(bug));
     std::uint64_t seed = 0;
     while (seed < kSeedsMax && simulate(seed).empty()) ++seed;
