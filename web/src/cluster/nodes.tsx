@@ -85,7 +85,7 @@ function grouped<Item>(items: Item[], keyOf: (item: Item) => string): Map<string
   return groups;
 }
 
-const byName = new Intl.Collator("en", { numeric: true }).compare;
+const collator = new Intl.Collator("en", { numeric: true });
 
 function NodeMap({
   nodes,
@@ -97,10 +97,10 @@ function NodeMap({
   onChange: (change: Change) => void;
 }) {
   const drivesOf = grouped(
-    [...drives].sort((a, b) => byName(a.name, b.name)),
+    [...drives].sort((a, b) => collator.compare(a.name, b.name)),
     (drive) => drive.node,
   );
-  const domains = [...grouped(nodes, (node) => node.domain.join(" / "))].sort(([a], [b]) => byName(a, b));
+  const domains = [...grouped(nodes, (node) => node.domain.join(" / "))].sort(([a], [b]) => collator.compare(a, b));
   return (
     <>
       {domains.map(([domain, members]) => (
