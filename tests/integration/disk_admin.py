@@ -138,7 +138,7 @@ def links(tenant):
     coded = document(tenant, "link", "create", "public", "/inbox", "--access", "upload", "--code", CODE,
                      "--expires", "2099-01-31", "--max-files", "5", "--max-bytes", "1MiB")
     check_equal(coded["maxBytes"], 1 << 20, "the limit of an upload link")
-    check(b"report.txt" in succeeds(visit(tenant, plain["url"])).body, "the link opens the file's page")
+    check(b"report.txt" in succeeds(visit(tenant, plain["url"] + "/info")).body, "the link leads to the file")
     expected = [[plain["id"], "download", "root", "no", "never", "0/3", "/report.txt"],
                 [coded["id"], "upload", "root", "yes", "2099-01-31T00:00:00.000Z", "0/5", "/inbox/"]]
     check_equal(rows(tenant, "link", "ls", "public"), expected, "the links")
