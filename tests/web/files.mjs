@@ -365,4 +365,4 @@ async function phoneInChinese() {
   await see(page, "2 items");
 }
 
-await run(organizing, keyboard, recovering, previews, hostileNames, buckets, largeFolder, phoneInChinese);
+await (given.more ? run(keyboard, recovering, buckets, largeFolder) : run(organizing, previews, hostileNames, phoneInChinese));

@@ -1,4 +1,6 @@
-"""Browsing and changing files in the web application."""
+"""Browsing and changing files in the web application. With the argument "more", the cases for tools/test --full."""
+
+import sys
 
 from browser import key_of, person, run_script
 from disk_tenant import Tenant
@@ -9,7 +11,8 @@ from server import Server
 def body(directory):
     with Server(directory) as server:
         tenant = Tenant(server, "acme")
-        run_script(server, "files", boss=key_of(tenant.root), alice=person(tenant, "alice"), bob=person(tenant, "bob"))
+        run_script(server, "files", boss=key_of(tenant.root), alice=person(tenant, "alice"), bob=person(tenant, "bob"),
+                   more=sys.argv[1:] == ["more"])
 
 
 run_test(body)
