@@ -16,8 +16,9 @@ std::string cookie_name(const http::RequestHead& head) {
 
 }  // namespace
 
-bool is_from_console(const http::RequestHead& head) {
-  if (head.find(kKeyHeader) == nullptr) return false;
+bool is_from_console(const http::RequestHead& head) { return head.find(kKeyHeader) != nullptr && is_same_origin(head); }
+
+bool is_same_origin(const http::RequestHead& head) {
   if (const std::string* site = head.find("sec-fetch-site")) return *site == "same-origin";
   const std::string* const origin = head.find("origin");
   return origin == nullptr || origin->ends_with(fmt::format("://{}", head.get("host")));
@@ -39,7 +40,7 @@ std::vector<std::string_view> session_cookies(const http::RequestHead& head) {
 }
 
 std::string set_cookie(const http::RequestHead& head, std::string_view value) {
-  return fmt::format("{}={}; Path=/console/api{}; HttpOnly; SameSite=Strict{}", cookie_name(head), value,
+  return fmt::format("{}={}; Path=/console{}; HttpOnly; SameSite=Strict{}", cookie_name(head), value,
                      origin_of(head).starts_with("https:") ? "; Secure" : "", value.empty() ? "; Max-Age=0" : "");
 }
 

@@ -15,6 +15,8 @@ inline constexpr std::string_view kKeyHeader = "x-gabion-console";
 // Whether a script of the console's own origin sent the request. Another origin cannot add kKeyHeader without a preflight
 // request, which the console never grants. SameSite is not enough: the pages in buckets belong to the same site.
 bool is_from_console(const http::RequestHead& head);
+// As far as the browser says.
+bool is_same_origin(const http::RequestHead& head);
 
 // "https://example.com:8443", as the browser sees the console.
 std::string origin_of(const http::RequestHead& head);

@@ -9,6 +9,7 @@
 #include "gateway/console/browser.h"
 #include "gateway/console/content.h"
 #include "gateway/console/files.h"
+#include "gateway/console/forms.h"
 #include "gateway/console/inert_exchange.h"
 #include "gateway/console/relay.h"
 #include "gateway/console/rights.h"
@@ -52,13 +53,25 @@ Failure too_many_sign_ins() { return {s3::kSlowDown, std::string(iam::api::SignI
 }  // namespace
 
 struct Console::Visit {
-  explicit Visit(http::Exchange& e) : exchange(e), head(e.head()), route(head.path().substr(kApi.size())) {}
-  bool is(std::string_view method, std::string_view name) const { return head.method == method && route == name; }
+  explicit Visit(http::Exchange& e)
+      : exchange(e),
+        head(e.head()),
+        alias(find_form_route(head.path())),
+        route(alias ? alias->route : head.path().substr(kApi.size())) {}
+  bool is(std::string_view method, std::string_view name) const {
+    return (alias ? alias->method : head.method) == method && route == name;
+  }
+  task<Outcome<json::object>> fields() const {
+    if (alias) co_return form;
+    co_return co_await read_json_body(exchange, kAnonymousBodyMax);
+  }
   bool changes_session() const { return is("POST", "session") || is("DELETE", "session") || is("POST", "password"); }
 
   http::Exchange& exchange;
   const http::RequestHead& head;
+  const FormRoute* const alias;
   const std::string_view route;
+  json::object form;  // of an alias
   std::optional<http::Address> s3_port;
   std::optional<Visitor> visitor;
   enum class Change : std::uint8_t { none, began, ended } change = Change::none;  // of the session
@@ -71,12 +84,13 @@ http::Route::Match Console::match(const http::RequestHead& head) const {
 }
 
 task<void> Console::handle(http::Exchange& exchange) {
-  return exchange.head().target.starts_with(kApi) ? serve_api(exchange) : serve_file(exchange);
+  const bool is_form = exchange.head().method == "POST" && find_form_route(exchange.head().path()) != nullptr;
+  return is_form || exchange.head().target.starts_with(kApi) ? serve_api(exchange) : serve_file(exchange);
 }
 
 task<void> Console::serve_file(http::Exchange& exchange) const {
   const std::string_view path = exchange.head().path();
-  if (path == "/" || path == "/console") {
+  if (path == "/" || path == "/console" || find_form_route(path) != nullptr) {
     exchange.set_header("Location", kHome);
     co_await exchange.respond(302, {});
     co_return;
@@ -102,13 +116,18 @@ task<void> Console::serve_api(http::Exchange& exchange) {
     exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie()));
     (*result)["key"] = visit.visitor->key();
   }
+  if (visit.alias && result) exchange.set_header("Location", "/console");
   exchange.set_header("Content-Type", "application/json");
   std::string body = result ? json::serialize(*result) : json::serialize(error_json(result.error()));
-  co_await exchange.respond(result ? 200 : result.error().code->status, std::move(body));
+  co_await exchange.respond(!result ? result.error().code->status : visit.alias ? 303 : 200, std::move(body));
 }
 
 task<Outcome<>> Console::admit(Visit& visit) const {
-  if (!is_from_console(visit.head)) co_return Failure(kCrossSiteRequest);
+  if (!(visit.alias ? is_same_origin(visit.head) : is_from_console(visit.head))) co_return Failure(kCrossSiteRequest);
+  if (visit.alias) {
+    CO_TRY(const std::string body, co_await read_whole_body(visit.exchange, kAnonymousBodyMax));
+    CO_TRY(visit.form, parse_form(body));
+  }
   if (options_.s3 != nullptr) {
     CO_TRY(visit.s3_port, options_.s3_location.find(visit.head));
   }
@@ -120,7 +139,7 @@ task<Outcome<>> Console::admit(Visit& visit) const {
     if (!caught_up) co_return account_failure(Error(Errc::unavailable, caught_up.error().message));
   }
   for (const std::string_view cookie : session_cookies(visit.head)) {
-    auto found = sign_in_.find(cookie, visit.head.get(kKeyHeader));
+    auto found = sign_in_.find(cookie, visit.alias ? text_in(visit.form, "key") : std::string(visit.head.get(kKeyHeader)));
     if (!found) continue;
     visit.visitor = *std::move(found);
     visit.exchange.set_tenant(visit.visitor->identity->tenant);
@@ -141,7 +160,7 @@ task<Outcome<json::object>> Console::answer(Visit& visit) const {
     co_return state(visit);
   }
   if (visit.is("POST", "session")) {
-    CO_TRY(json::object body, co_await read_json_body(visit.exchange, kAnonymousBodyMax));
+    CO_TRY(json::object body, co_await visit.fields());
     CO_CHECK(co_await enter(visit, std::move(body)));
     co_return state(visit);
   }
@@ -154,7 +173,7 @@ task<Outcome<json::object>> Console::answer(Visit& visit) const {
   }
   if (!visit.visitor) co_return Failure(kNotSignedIn);
   if (visit.is("POST", "password")) {
-    CO_TRY(json::object body, co_await read_json_body(visit.exchange, kAnonymousBodyMax));
+    CO_TRY(json::object body, co_await visit.fields());
     CO_CHECK(co_await change_password(visit, std::move(body)));
     co_return state(visit);
   }

@@ -187,6 +187,12 @@ task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
 task<Result<object>> destroy(KeysCall& call) {
   CO_TRY(data::Destruction what, order_in(*call.options.tenants, call.body));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
+  // Other unknown members are ignored, but ignoring this one would destroy data.
+  for (const auto& member : call.body) {
+    if (member.key() != "dryRun" && to_lower(member.key()).starts_with("dry")) {
+      co_return Error(Errc::invalid, "the member for a dry run is spelled \"dryRun\"");
+    }
+  }
   CO_TRY(const bool dry_run, flag_in(call.body, "dryRun"));
   if (dry_run) co_return co_await rehearse(call, std::move(what));
   CO_TRY(const data::KeyId id, co_await call.options.destroyer->order(call.ctx, std::move(what)));

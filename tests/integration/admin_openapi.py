@@ -154,6 +154,7 @@ def keys(api, tenant):
     succeeds(s3.put("secrets", "plan", b"x" * 100))
     target = {"tenant": "acme", "bucket": "secrets", "object": "plan"}
     check_equal(api.attempt("DestroyData", **target, dryRun="true")[0], 400, "a dry run that is not a boolean")
+    check_equal(api.attempt("DestroyData", **target, dry_run=True)[0], 400, "a dry run that is misspelled")
     check_equal(api("DestroyData", tenant="acme", dryRun=True)["kind"], "DestructionPlan", "a dry run")
     succeeds(s3.get("secrets", "plan"))
     order = api("DestroyData", **target)["id"]

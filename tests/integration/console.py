@@ -167,6 +167,28 @@ def root_sessions(w):
     check_equal(operator.session(), None, "the session of a replaced root secret")
 
 
+def form_routes(w):
+    def post(path, cookie="", site="same-origin", **fields):
+        return fetch(f"{w.server.admin_endpoint}/console/{path}", "POST", urllib.parse.urlencode(fields).encode(), cookie=cookie,
+                     sec_fetch_site=site)
+
+    def session_of(response):
+        check_equal((response.status, response.headers.get("location")), (303, "/console"), "the answer to a form")
+        return {"cookie": response.headers["set-cookie"].partition(";")[0], "key": json.loads(response.body)["key"]}
+
+    w.user("fay", allow("iam:ChangePassword", Resource="*"))
+    fay, other = {"tenant": "acme", "user": "fay"}, PASSWORD + "2"
+    check_equal(post("sign-in", **fay, password="wrong").status, 403, "a wrong password")
+    check_equal(post("sign-in", site="same-site", **fay, password=PASSWORD).status, 403, "a form on another port")
+    session = session_of(post("sign-in", **fay, password=PASSWORD))
+    check_equal(post("password", session["cookie"], old=PASSWORD, new=other, again=other).status, 401, "without the key")
+    check_equal(post("password", **session, old=PASSWORD, new=other, again="typo").status, 403, "a mistyped password")
+    session = session_of(post("password", **session, old=PASSWORD, new=other, again=other))
+    check_equal(post("sign-out", **session).status, 303, "signing out")
+    check_equal(post("password", **session, old=other, new=PASSWORD, again=PASSWORD).status, 401, "after signing out")
+    check_equal(fetch(f"{w.server.admin_endpoint}/console/password").headers["location"], "/console/", "a bookmark")
+
+
 def addresses(directory):
     with Server(directory / "named", drives=1, arguments=["--web-s3-url", "https://S3.example.com:443/"]) as server:
         root = Console(server.admin_port)
@@ -186,7 +208,7 @@ def body(directory):
     web_port = free_port()
     with Server(directory / "server", drives=1, arguments=["--web-listen", f"127.0.0.1:{web_port}"]) as server:
         world = World(server, web_port)
-        for case in (files, public_port, own_rights, content, root_sessions):
+        for case in (files, public_port, own_rights, content, form_routes, root_sessions):
             say(case.__name__)
             case(world)
     addresses(directory)

@@ -4,15 +4,15 @@ more writes and a restart. Arguments: archives; by default all that are recorded
 import contextlib
 import sys
 import time
+import urllib.parse
 from pathlib import Path
 
 from answers import differences, leaves, s3_answer
-from console_api import Console
 from drive_set import SECONDS, DriveSet, exclusive, unpack
 from load import PART
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
-from s3 import Credentials
+from s3 import S3, Credentials
 from server import ROOT
 from swift_api import Account, send
 
@@ -35,8 +35,10 @@ def check_no_disks(drives, root):
     """At level 0, which nodes of the previous release may share. They would take a disk for a flat bucket."""
     drives.admin("user", "create", "--tenant", "acme", "visitor")
     password = drives.admin("user", "passwd", "--tenant", "acme", "visitor")["password"]
-    signed_in = Console(drives.servers[0].admin_port).sign_in(tenant="acme", user="visitor", password=password)
-    check_equal(signed_in.status, 200, "a sign-in at the console")
+    form = urllib.parse.urlencode({"tenant": "acme", "user": "visitor", "password": password}).encode()
+    headers = {"host": "127.0.0.1", "content-type": "application/x-www-form-urlencoded", "content-length": str(len(form))}
+    console = S3("127.0.0.1", drives.servers[0].admin_port, ROOT)
+    check_equal(console.send("POST", "/console/sign-in", headers, form).status, 303, "a sign-in at the console")
     # This release refuses the command when it applies it, so only the Raft log shows that it was proposed.
     check(root.create_bucket("after-visitor").ok, "a bucket whose command follows in the log")
     names, found = (b"home-visitor", b"after-visitor"), set()

@@ -34,7 +34,7 @@ class Browser {
     world_.run(console_.handle(exchange));
     answer = boost::json::parse(exchange.body()).as_object();
     if (const auto set = exchange.header("set-cookie")) {
-      CHECK(set->find(encrypted ? "; Path=/console/api; Secure; HttpOnly; SameSite=Strict" : "api; HttpOnly") !=
+      CHECK(set->find(encrypted ? "; Path=/console; Secure; HttpOnly; SameSite=Strict" : "console; HttpOnly") !=
             std::string::npos);
       cookie = set->substr(0, set->find(';'));
     }
