@@ -209,7 +209,12 @@ async function previews() {
     "view/1.png": await picture(page, 900, 600),
     "view/2.webm": await film(page),
     "view/3.wav": silence(16000),
-    "view/4.md": `\ufeff# Title\r\n\r\n${script} &amp; [bad](javascript:alert(1)) [good](https://example.com/) ![alt](/x.png)\r\n\r\n|a|\n|-|\n|b|\n\n${"*".repeat(9000)}deep${"*".repeat(9000)}`,
+    "view/4.md": [
+      "\ufeff# Title",
+      `${script} &amp; [bad](javascript:alert(1)) [good](https://example.com/) ![alt](/x.png)`,
+      "|a|\n|-|\n|b|",
+      `${"*".repeat(9000)}deep${"*".repeat(9000)}`,
+    ].join("\r\n\r\n"),
     "view/5.txt": Buffer.from("d6d0cec4cec4bcfe", "hex"),
     "view/6.txt": Buffer.from("Größe für Müller", "latin1"),
     "view/7.html": script,

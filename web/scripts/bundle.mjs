@@ -69,7 +69,8 @@ function page(source, assets) {
 <title>Gabion</title>
 <link rel="icon" href="${url(outputOf(ICON))}">
 <link rel="stylesheet" href="${url(stylesOf(source))}">
-${imported.map((path) => `<link rel="modulepreload" href="${url(path)}">\n`).join("")}<script type="module" src="${url(script)}"></script>
+${imported.map((path) => `<link rel="modulepreload" href="${url(path)}">`).join("\n")}
+<script type="module" src="${url(script)}"></script>
 <body><div id="app"></div><noscript>This page needs JavaScript.</noscript></body>
 </html>
 `;
