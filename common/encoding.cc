@@ -115,6 +115,7 @@ std::string percent_encode(std::string_view text, Slash slash) {
 }
 
 std::optional<std::string> percent_decode(std::string_view text, Plus plus) {
+  if (plus != Plus::space && text.find('%') == std::string_view::npos) return std::string(text);
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {

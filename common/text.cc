@@ -171,7 +171,9 @@ std::string_view trim(std::string_view text) {
 }
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
+  constexpr std::size_t kUsualParts = 8;
   std::vector<std::string_view> parts;
+  parts.reserve(kUsualParts);
   for (;;) {
     const auto at = text.find(separator);
     parts.push_back(text.substr(0, at));
@@ -254,7 +256,12 @@ std::string iso_date(WallMicros at) {
 
 std::string amz_date(WallMicros at) {
   const Civil c = civil(at);
-  return fmt::format("{:04}{:02}{:02}T{:02}{:02}{:02}Z", c.year, c.month, c.day, c.hour, c.minute, c.second);
+  std::string out;
+  for (const int part : {c.year / 100, c.year % 100, c.month, c.day}) append_two(out, part);
+  out += 'T';
+  for (const int part : {c.hour, c.minute, c.second}) append_two(out, part);
+  out += 'Z';
+  return out;
 }
 
 std::optional<WallMicros> parse_http_date(std::string_view text) {

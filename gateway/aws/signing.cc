@@ -2,6 +2,7 @@
 
 #include <openssl/crypto.h>
 
+#include <algorithm>
 #include <unordered_map>
 
 #include "common/text.h"
@@ -49,15 +50,11 @@ struct CachedKey {
 
 void append_canonical_value(std::string& out, std::string_view value) {
   const std::size_t start = out.size();
-  bool space = false;
-  for (const char c : value) {
-    if (is_space(c)) {
-      space = true;
-      continue;
-    }
-    if (space && out.size() != start) out.push_back(' ');
-    space = false;
-    out.push_back(c);
+  for (auto word = value.begin(); (word = std::find_if_not(word, value.end(), is_space)) != value.end();) {
+    const auto end = std::find_if(word, value.end(), is_space);
+    if (out.size() != start) out.push_back(' ');
+    out.append(std::string_view(word, end));
+    word = end;
   }
 }
 

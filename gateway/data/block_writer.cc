@@ -167,6 +167,8 @@ task<Result<Written>> BlockWriter::finish() {
   // The key may have been rotated, or destroyed, since the write began.
   CO_TRY(auto wrapped, co_await core_.deps.keys.wrap_anew(ctx_, key_));
   written_.manifest.set_wrapped_key(std::move(wrapped));
+  // The destructor needs the blocks. Without any, nothing has to stay, and inline data is not copied.
+  if (staging_) co_return std::exchange(written_, {});
   co_return written_;
 }
 

@@ -22,9 +22,9 @@ constexpr std::string_view kNeeded = "the connection was evicted at the connecti
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 void append_clean(std::string& out, std::string_view text, char replacement) {
-  const std::size_t start = out.size();
   out.append(text);
-  std::replace_if(out.begin() + static_cast<std::ptrdiff_t>(start), out.end(), is_control, replacement);
+  // Every byte is stored, so that the loop has no branch and is vectorized.
+  for (char& c : std::span(out).last(text.size())) c = is_control(c) ? replacement : c;
 }
 
 }  // namespace

@@ -102,6 +102,8 @@ bool EtagList::matches(std::string_view etag) const {
 }
 
 S3Result<ReadOutcome> check_read_conditions(const Request& request, const metadata::Version& version, WallMicros now) {
+  const auto is_condition = [](const http::Header& header) { return header.name.starts_with("if-"); };
+  if (std::ranges::none_of(request.head.headers, is_condition)) return ReadOutcome::proceed;
   const Verdict verdict = Evaluation(request, kOwn, version, now).verdict();
   switch (verdict) {
     case Verdict::proceed: return ReadOutcome::proceed;

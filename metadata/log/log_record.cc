@@ -67,6 +67,8 @@ bool segment_header_valid(std::string_view content, const LogId& log, std::uint6
 // Record header: CRC32C of the rest of the header, magic, index, epoch, committed, payload length, payload CRC32C.
 void append_record(std::string& out, const LogId& log, const RecordHeader& header, std::string_view payload) {
   const std::size_t start = out.size();
+  const std::size_t end = start + padded(kRecordHeaderSize + payload.size());
+  out.reserve(end);  // or the padding would move the payload
   append_le(out, std::uint32_t{0});
   append_le(out, kRecordMagic);
   append_le(out, header.index);
@@ -77,7 +79,7 @@ void append_record(std::string& out, const LogId& log, const RecordHeader& heade
   const std::string_view fields(out.data() + start + 4, kRecordHeaderSize - 4);
   store_le(out.data() + start, checksum(log, fields));
   out.append(payload);
-  out.resize(start + padded(kRecordHeaderSize + payload.size()), '\0');
+  out.resize(end, '\0');
 }
 
 std::optional<ScannedRecord> parse_record(std::string_view bytes, const LogId& log) {

@@ -92,6 +92,7 @@ std::optional<ClusterMetadata::Target> ClusterMetadata::target(NodeId node) cons
 }
 
 std::optional<ClusterMetadata::Target> ClusterMetadata::choose(unsigned attempt, NodeId avoided) const {
+  if (alone()) return target(options_.self);
   const NodeId known = leader();
   if (known != avoided) {
     if (auto chosen = target(known)) return chosen;
@@ -118,23 +119,26 @@ void ClusterMetadata::learn(const Target& asked, const Error* error) {
 
 template <class Value, class Ask>
 task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
-  const TimePoint give_up = std::min(ctx.deadline, options_.clock->now() + options_.patience);
-  if (options_.clock->now() >= give_up) co_return Error(Errc::deadline, "the deadline has passed");
+  const TimePoint began = options_.clock->now();
+  const TimePoint give_up = std::min(ctx.deadline, began + options_.patience);
+  if (began >= give_up) co_return Error(Errc::deadline, "the deadline has passed");
   Duration pause = kFirstPause;
   NodeId avoided{};
   bool sent = false;  // it may have been carried out
-  Error last(Errc::unavailable, "no metadata member is known");
+  std::optional<Error> failed;
   for (unsigned attempt = 0;; ++attempt) {
     if (const auto chosen = choose(attempt, avoided)) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
       Result<Value> result = co_await ask(*chosen->metadata, limited);
-      const bool settled = result || !passing(result.error().code);
-      if (settled) learn(*chosen, nullptr);
+      if (result || !passing(result.error().code)) {
+        learn(*chosen, nullptr);
+        co_return result;
+      }
       // Nobody else could do better than the only member; it may be about to lead.
       const bool final = kind == Kind::command_once || alone();
-      if (settled || (final && result.error().code != Errc::not_leader)) co_return result;
-      last = result.error();
+      if (final && result.error().code != Errc::not_leader) co_return result;
+      const Error& last = failed.emplace(result.error());
       learn(*chosen, &last);
       sent |= kind == Kind::command && (last.code == Errc::unknown_outcome || last.code == Errc::deadline);
       avoided = chosen->node;
@@ -146,6 +150,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
     co_await options_.clock->sleep(pause / 2 + Duration(options_.rng->below(static_cast<std::uint64_t>(pause.count()))) / 2);
     pause = std::min(2 * pause, kLongestPause);
   }
+  Error last = failed.value_or(Error(Errc::unavailable, "no metadata member is known"));
   if (sent) co_return Error(Errc::unknown_outcome, "the metadata did not confirm a change: " + last.message);
   if (last.code == Errc::exhausted) co_return last;
   co_return Error(Errc::unavailable, "the metadata has no reachable leader: " + last.message);

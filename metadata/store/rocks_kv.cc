@@ -5,6 +5,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/perf_level.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_buffer_manager.h>
@@ -85,6 +86,16 @@ class RocksIterator final : public KvIterator {
   std::unique_ptr<rocksdb::Iterator> iterator_;
 };
 
+// An upper bound for the size of a write batch.
+std::size_t batch_bytes(const Changes& changes) {
+  constexpr std::size_t kFraming = 16;  // of the batch, and of each row
+  std::size_t bytes = kFraming;
+  for (const TableChanges& table : changes) {
+    for (const auto& [key, value] : table) bytes += kFraming + key.size() + (value ? value->size() : 0);
+  }
+  return bytes;
+}
+
 std::uint64_t unflushed_bytes_of(rocksdb::DB& db) {
   std::uint64_t rows = 0;
   db.GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &rows);
@@ -116,6 +127,8 @@ rocksdb::ColumnFamilyOptions family_options(const RocksOptions& options, const s
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   family.write_buffer_size = std::min<std::size_t>(options.write_buffer_bytes / 2, options.table_bytes);
   family.max_write_buffer_number = 2;
+  // A batch is sorted, and the keys of manifests and of the journal ascend: an insertion starts from the previous one.
+  family.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(0));
   family.compression = rocksdb::kNoCompression;  // most of it is ciphertext, digests and ids
   family.target_file_size_base = options.table_bytes;
   family.max_bytes_for_level_base = 4 * options.table_bytes;
@@ -264,7 +277,7 @@ void RocksKv::wait_for_older_snapshots() const {
 }
 
 Result<void> RocksKv::write(const Changes& changes) {
-  rocksdb::WriteBatch batch;
+  rocksdb::WriteBatch batch(batch_bytes(changes));
   const std::string records = keys::all_records();
   bool has_buckets = false;
   for (std::size_t i = 0; i < kTables; ++i) {

@@ -129,16 +129,18 @@ KnownKeyPtr KeyStore::look_up(const KnownKeys& known, const DataKeyRef& wanted) 
 // One that is not known here may have been made just now.
 task<Result<KnownKeyPtr>> KeyStore::find(Context ctx, DataKeyRef wanted, Use use) {
   if (use == Use::clients && is_stale()) CO_CHECK(co_await catch_up(ctx));
-  KnownKeyPtr key = look_up(*known_.load(), wanted);
+  auto known = known_.load();
+  KnownKeyPtr key = look_up(*known, wanted);
   if (!key || find_version(key->record, wanted.version) == nullptr) {
     CO_CHECK(co_await catch_up(ctx));
     if (wanted.key.is_zero() && !look_up(*known_.load(), wanted)) CO_CHECK(co_await take_over(ctx));
-    key = look_up(*known_.load(), wanted);
+    known = known_.load();
+    key = look_up(*known, wanted);
   }
   if (!key || find_version(key->record, wanted.version) == nullptr) {
     co_return Error(Errc::unavailable, "a data key is wrapped by a key that the key store does not know");
   }
-  if (use == Use::clients) CO_CHECK(known_.load()->check_enabled(*key));
+  if (use == Use::clients) CO_CHECK(known->check_enabled(*key));
   if (key->versions.contains(wanted.version)) co_return key;
   if (find_version(key->record, wanted.version)->material().empty()) {
     // Where the key lives on, the manifest was wrapped anew since it was read.

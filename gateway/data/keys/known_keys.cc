@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <array>
+#include <optional>
+
 #include "common/crypto/digest.h"
 #include "common/log.h"
 #include "common/text.h"
@@ -30,8 +33,18 @@ std::string clean_record(NodeId node) { return std::string(kCleanPrefix) + std::
 std::string destruction_record(const KeyId& id) { return std::string(kDestructionPrefix) + id.to_hex(); }
 
 KeyId key_of_bucket(KeyId above, metadata::BucketId bucket) {
-  const std::string digest = sha256(as_bytes(fmt::format("gabion key of bucket {} below {}", bucket, above.to_hex())));
-  return *KeyId::from_raw(std::string_view(digest).substr(0, above.raw().size()));
+  // Every write asks for it, so each thread remembers its recent results.
+  struct Derived {
+    KeyId above, id;
+    metadata::BucketId bucket = 0;
+  };
+  thread_local std::array<std::optional<Derived>, 64> recent;
+  std::optional<Derived>& slot = recent[bucket % recent.size()];
+  if (!slot || slot->bucket != bucket || slot->above != above) {
+    const std::string digest = sha256(as_bytes(fmt::format("gabion key of bucket {} below {}", bucket, above.to_hex())));
+    slot = Derived{above, *KeyId::from_raw(std::string_view(digest).substr(0, above.raw().size())), bucket};
+  }
+  return slot->id;
 }
 
 std::string name_of(const KeyRecord& key) {

@@ -1,5 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/crypto/digest.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/data/keys/keys.h"
 #include "tests/support/fake_metadata.h"
@@ -242,6 +243,18 @@ TEST_CASE("keys of buckets are rotated with the one above them, unless that is r
   REQUIRE(w.world.run(w.keys.align_bucket_keys(Context())).has_value());
   CHECK(w.keys.known()->named("acme#1")->newest() == 3);
   CHECK(w.keys.known()->named("acme")->newest() == 3);
+}
+
+TEST_CASE("the id of a bucket's key depends only on the bucket and the key above it") {
+  for (int round = 0; round < 2; ++round) {
+    for (metadata::BucketId bucket = 1; bucket <= 200; ++bucket) {
+      for (const char letter : {'a', 'a', 'b', 'a'}) {
+        const KeyId above = *KeyId::from_raw(std::string(16, letter));
+        const std::string text = "gabion key of bucket " + std::to_string(bucket) + " below " + above.to_hex();
+        REQUIRE(key_of_bucket(above, bucket).raw() == sha256(as_bytes(text)).substr(0, 16));
+      }
+    }
+  }
 }
 
 TEST_CASE("the secret of ids is the same everywhere, also under another master key") {
