@@ -96,6 +96,9 @@ def accounts(tenant, disk):
     key = tenant.api.log_in("ann", PASSWORD, "laptop", tenant=tenant.name)
     laptop = CheckedApi.of(tenant.server, key)
     check_equal(laptop.disks(), [{"name": "home-ann", "role": "editor", "home": True}], "the disks of a device")
+    tenant.admin("quota", "set", "--bucket", "home-ann", "--bytes", "1000")
+    usage = [{"name": "home-ann", "bytes": 0, "objects": 0, "quota": {"bytes": 1000, "used": 0}}]
+    check_equal(parsed(laptop.call("GET", "usage")), {"disks": usage}, "the usage")
     listed = parsed(laptop.call("GET", "devices"))["devices"]
     check_equal([(each["id"], each["name"]) for each in listed], [(key.access_key, "laptop")], "the devices")
 
@@ -174,7 +177,7 @@ def batches(tenant, disk):
     check_equal(other.contents(), {"b/": None, "b/a/": None, "b/a/f": b"one"}, "a folder copied from another disk")
     disk.do("move", node=new_id(2), if_revision="*", parent="root", name="copy", replace="*", token="5")
     disk.move("copy", "c/d")
-    disk.do("delete", node=disk.entry("c")["id"], if_revision="*", recursive=True, token="6")
+    disk.do("delete", node=disk.entry("c")["id"], if_revision="*", recursive=True, deletion=new_id(9), token="6")
     (deleted,) = [each for each in disk.trash() if each["path"] == "c/"]
     disk.do("restore", path="c/", deletion=deleted["deletion"], token="7")
     check_equal(disk.contents(), {"a/": None, "c/": None, "c/d": b"one"}, "the disk after every kind of operation")
