@@ -90,7 +90,11 @@ const files = new Map([
 const packages = new Set(Object.keys(metafile.inputs).map((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0]));
 packages.delete(undefined);
 const notice = (folder) => {
-  const file = join(web, folder, readdirSync(join(web, folder)).find((name) => /^licen[sc]e/i.test(name)));
+  const file = join(
+    web,
+    folder,
+    readdirSync(join(web, folder)).find((name) => /^licen[sc]e/i.test(name)),
+  );
   return `${folder.replace(/.*node_modules\//, "")}\n\n${readFileSync(file, "utf8")}`;
 };
 files.set("licenses.txt", [...packages].sort().map(notice).join("\n\n"));
