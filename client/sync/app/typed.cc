@@ -80,7 +80,7 @@ std::optional<std::string> path_below(std::string_view folder, std::string_view 
 }
 
 Result<std::string> parse_relative_path(std::string_view text) {
-  const Error invalid(Errc::invalid, fmt::format("\"{}\" is not a path that a disk can hold.", text));
+  Error invalid(Errc::invalid, fmt::format("\"{}\" is not a path that a disk can hold.", text));
   std::string path;
   for (const std::string_view name : split(text, '/')) {
     if (name.empty() || name == ".") continue;

@@ -50,7 +50,7 @@ class Planner {
     if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
     if (!is_there) return gone_remotely(item);
 
-    const Op for_place = merge_place(item, here);
+    Op for_place = merge_place(item, here);
     if (is_active(for_place) || item->kind == Kind::folder) return for_place;
     const Op for_content = merge_content(item);
     return is_active(for_content) ? for_content : for_place;

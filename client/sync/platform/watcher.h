@@ -2,6 +2,8 @@
 // instead. For the engine's thread.
 #pragma once
 
+#include <sys/inotify.h>
+
 #include <algorithm>
 #include <unordered_map>
 #include <unordered_set>
@@ -10,8 +12,6 @@
 #include "client/sync/files.h"
 #include "client/sync/platform/descriptor.h"
 #include "client/sync/platform/linux_files.h"
-
-struct inotify_event;
 
 namespace gabion::sync {
 

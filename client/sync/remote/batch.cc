@@ -94,8 +94,11 @@ std::vector<Outcome<>> run_batch(JobContext& context, Caller& caller, std::span<
   std::vector<Unanswered> operations;
   for (std::size_t i = 0; i < jobs.size(); ++i) {
     Outcome<std::string> text = operation_text(context, jobs[i]);
-    if (text) operations.push_back({*std::move(text), &results[i]});
-    if (!text) results[i] = text.error();
+    if (text) {
+      operations.push_back({*std::move(text), &results[i]});
+    } else {
+      results[i] = text.error();
+    }
   }
   if (!operations.empty()) send_operations(context, caller, std::move(operations));
   return results;

@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kOutlineMark = "gabion outline 1";
 constexpr std::size_t kPieceRecordBytes = sizeof(Outline::Fingerprint) + sizeof(std::uint32_t);
 
-std::uint32_t load_be32(const char* from) { return __builtin_bswap32(load_le<std::uint32_t>(from)); }
+std::uint32_t load_be32(std::string_view from) { return __builtin_bswap32(load_le<std::uint32_t>(as_bytes(from).data())); }
 
 std::string_view take_front(std::string_view& text, std::size_t length) {
   const std::string_view front = text.substr(0, length);
@@ -36,7 +36,7 @@ std::string file_digest(std::string_view sha256, std::uint64_t parts) {
 
 std::string digest_text(std::string_view digest) {
   std::string text = hex_encode(as_bytes(take_front(digest, kSha256Bytes)));
-  if (digest.size() == sizeof(std::uint32_t)) text += fmt::format("-{}", load_be32(digest.data()));
+  if (digest.size() == sizeof(std::uint32_t)) text += fmt::format("-{}", load_be32(digest));
   return text;
 }
 
@@ -71,7 +71,7 @@ std::optional<Outline> Outline::decode(std::string_view text) {
   while (rest.size() >= kPieceRecordBytes) {
     Piece& piece = outline.pieces.emplace_back();
     std::ranges::copy(take_front(rest, piece.fingerprint.size()), piece.fingerprint.begin());
-    piece.length = load_be32(take_front(rest, sizeof piece.length).data());
+    piece.length = load_be32(take_front(rest, sizeof piece.length));
     if (piece.length == 0) return std::nullopt;
     covered += piece.length;
   }
