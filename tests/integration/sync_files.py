@@ -4,6 +4,7 @@ and a git checkout with a build. Arguments choose cases."""
 import json
 import os
 import re
+import time
 import shutil
 import subprocess
 import sys
@@ -152,7 +153,9 @@ def ignore_rules(scene):
     check_equal(sorted(scene.disk.contents()), [".gabionignore", "keep.log", "notes.txt"], "the disk")
     laptop.says("ignore rule", "why", laptop.folder / "build/a.o")
 
-    laptop.write({".gabionignore": b"build/\nnotes.txt\n"})
+    with open(laptop.folder / ".gabionignore", "wb") as file:  # as a slow editor saves it
+        time.sleep(0.2)
+        file.write(b"build/\nnotes.txt\n")
     wait_until(lambda: "x.log" in scene.disk.walk(), SECONDS, "a file is uploaded when its rule goes")
     laptop.write({"notes.txt": b"changed"})
     laptop.sync()

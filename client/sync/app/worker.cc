@@ -22,6 +22,8 @@ namespace {
 constexpr Duration kReportInterval = std::chrono::seconds(1);
 constexpr Duration kRetryDelay = std::chrono::seconds(2);
 constexpr Duration kRetryDelayMax = std::chrono::minutes(1);
+// While an editor saves an ignore file, it is empty or absent for a moment. Nothing must be uploaded by those rules.
+constexpr Duration kRulesSettle = std::chrono::seconds(1);
 constexpr std::size_t kRecentEvents = 20;
 
 bool is_at_rest(Phase phase) { return phase == Phase::idle || phase == Phase::stopped; }
@@ -38,6 +40,8 @@ struct Worker::OpenFolder {
   std::unique_ptr<Store> store;
   std::unique_ptr<LinuxFiles> files;
   RuleFilter filter;
+  bool has_rules = false;
+  TimePoint rules_settle_at;
   std::optional<remote::Session> session;
   std::optional<Engine> engine;
 };
@@ -169,7 +173,9 @@ Result<> Worker::serve() {
     const Result<> readiness = load_rules();
     run_tasks(readiness);
     Duration limit = readiness ? Duration::max() : kRetryDelay;
-    if (readiness && is_active_) {
+    if (const Duration unsettled = open_->rules_settle_at - surroundings_.clock.now(); unsettled > Duration::zero()) {
+      limit = unsettled;
+    } else if (readiness && is_active_) {
       TRY(limit, open_->engine->step());
     }
     if (is_stopping()) break;  // the step may have failed for no other reason
@@ -192,6 +198,8 @@ Result<> Worker::load_rules() {
   if (!files) return Error(Errc::unavailable, files.error().message);
   TRY(const bool changed, open_->filter.load(*files));
   if (changed) open_->engine->refresh();
+  if (changed && open_->has_rules) open_->rules_settle_at = surroundings_.clock.now() + kRulesSettle;
+  open_->has_rules = true;
   return surroundings_.profile.check_left_out(folder_.path, open_->filter);
 }
 
