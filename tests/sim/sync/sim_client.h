@@ -124,7 +124,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   Result<JobOutput> run(const Job& job) {
     TRY(const Token token, read(job));
     if (job.action == Job::Action::hash) return JobOutput{std::to_string(token), {}};
-    const Error lost(Errc::unknown_outcome, "no response");
+    Error lost(Errc::unknown_outcome, "no response");
     if (environment_.chance(environment_.faults.network)) {
       send_late(job);
       return lost;

@@ -49,7 +49,7 @@ class SimServer final : public Replica {
 
   // The request of a client, with the content that it has read.
   Result<JobOutput> apply(const Job& job, Token token) {
-    const Error refused(Errc::conflict, "refused");
+    Error refused(Errc::conflict, "refused");
     Node* node = with_id(job.node);
     const Node* parent = with_id(job.parent);
     const bool creates = job.revision.empty();

@@ -62,13 +62,7 @@ TEST_CASE("rules agree with git check-ignore") {
   write_text(fs::path(temp.path()) / "questions", questions);
 
   SeededRng rng(17);
-  std::vector<std::string> cases{"a/**\n!a/b/\n!a/b/**/c",
-                                 "**/b/**/a.c",
-                                 "\xEF\xBB\xBF"
-                                 "c",
-                                 "*\n!*/\n!*.c",
-                                 "/\n//\n!\na//b",
-                                 "a\\/b"};
+  std::vector<std::string> cases{"a/**\n!a/b/\n!a/b/**/c", "**/b/**/a.c", "\uFEFFc", "*\n!*/\n!*.c", "/\n//\n!\na//b", "a\\/b"};
   while (cases.size() < 300) cases.push_back(random_rules(rng));
   for (std::size_t index = 0; index < cases.size(); ++index)
     write_text(fmt::format("{}/{}.rules", temp.path(), index), cases[index]);
