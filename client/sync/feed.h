@@ -33,7 +33,7 @@ class Feed {
   virtual Result<ListingPage> list(const std::string& page) = 0;
   // Includes every change that was acknowledged before the call, unless `more` is set. Does not wait for changes.
   virtual Result<FeedPage> changes(const std::string& cursor) = 0;
-  // Whether changes(cursor) would return a change or fail. Does not block: the answer comes from a long poll in the background.
+  // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.
   virtual bool has_news(const std::string& cursor) = 0;
   // An id for a new node.
   virtual std::string new_id() = 0;

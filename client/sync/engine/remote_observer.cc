@@ -24,7 +24,10 @@ Result<bool> RemoteObserver::observe() {
   if (!expects_news_ && !feed_.has_news(cursor_)) return true;
   expects_news_ = true;
   for (int page = 0; page < kPagesPerStep && expects_news_; ++page) TRY_OK(cursor_.empty() ? read_listing() : read_feed());
-  return !expects_news_;
+  if (expects_news_) return false;
+  // This begins the long poll from the new cursor, which must run while the caller waits.
+  expects_news_ = feed_.has_news(cursor_);
+  return true;
 }
 
 Result<> RemoteObserver::read_listing() {

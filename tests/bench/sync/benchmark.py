@@ -112,7 +112,7 @@ def one_change(directory, server, options):
                     file.write(b"one more line\n")
                 seconds.append(timed(lambda: deliver(program, path)))
             check_same(program)
-        say(f"  {name}: median {statistics.median(seconds):.2f} s, slowest {max(seconds):.2f} s")
+        say(f"  {name}: median {statistics.median(seconds):.2f} s, of " + ", ".join(f"{each:.2f}" for each in seconds))
         if name == "gabion-sync":
             judge(max(seconds) <= 2, "a change arrives within 2 s")
 

@@ -24,6 +24,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   void step() {
     try {
       due_at = environment_.now() + engine().step().value();
+      require(engine_->phase() != Phase::idle || watched_ == cursor_, "an idle client waits for changes");
     } catch (const Crash&) {
       kill();
       if (environment_.chance(40)) folder.cut_power();
@@ -65,6 +66,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
     return page;
   }
   bool has_news(const std::string& cursor) override {
+    watched_ = cursor;
     return !environment_.chance(2 * environment_.faults.network) && cursor != server_.head();
   }
   std::string new_id() override { return server_.new_id(); }
@@ -158,6 +160,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   std::vector<Job> queued_;
   std::vector<std::pair<Job, Token>> late_;
   std::string cursor_;
+  std::string watched_;
 };
 
 }  // namespace gabion::sync::sim
