@@ -4,7 +4,6 @@ and a git checkout with a build. Arguments choose cases."""
 import json
 import os
 import re
-import time
 import shutil
 import subprocess
 import sys
@@ -13,7 +12,7 @@ import unicodedata
 from disk_tenant import Tenant, succeeds
 from outcome import check, check_equal, need, run_test, wait_until
 from relay import Relay
-from server import Server
+from server import Server, pause
 from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
 
 
@@ -154,7 +153,7 @@ def ignore_rules(scene):
     laptop.says("ignore rule", "why", laptop.folder / "build/a.o")
 
     with open(laptop.folder / ".gabionignore", "wb") as file:  # as a slow editor saves it
-        time.sleep(0.2)
+        pause(0.2)
         file.write(b"build/\nnotes.txt\n")
     wait_until(lambda: "x.log" in scene.disk.walk(), SECONDS, "a file is uploaded when its rule goes")
     laptop.write({"notes.txt": b"changed"})
