@@ -32,7 +32,7 @@ Scanner::Scanner(Tree& tree, Files& files, const Clock& clock) : tree_(tree), fi
   for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
     const Placing& intent = *item->placing;
     if (item->kind == Kind::folder) placed_folders_[{intent.base.place.parent, intent.base.place.name}] = item->key;
-    if (item->kind == Kind::file) placed_files_[intent.identity.inode] = item->key;
+    if (item->kind == Kind::file) placed_files_.emplace(intent.identity.inode, item->key);
   }
   round_began_ = round_ended_ = clock_.now();
   mark_everything();
@@ -191,16 +191,17 @@ ItemPtr Scanner::find_moved(const Entry& entry) const {
 }
 
 ItemPtr Scanner::find_placed(Key folder, const Entry& entry) const {
-  ItemPtr item;
   if (entry.kind == Kind::folder && !placed_folders_.empty() && !find_moved(entry)) {
-    if (const auto found = placed_folders_.find({folder, entry.name}); found != placed_folders_.end())
-      item = tree_.get(found->second);
-  } else if (entry.kind == Kind::file && entry.stamp.identity.inode != 0) {
-    if (const auto found = placed_files_.find(entry.stamp.identity.inode); found != placed_files_.end())
-      item = tree_.get(found->second);
+    const auto found = placed_folders_.find({folder, entry.name});
+    ItemPtr item = found != placed_folders_.end() ? tree_.get(found->second) : nullptr;
+    return item && item->placing ? item : nullptr;
   }
-  const bool matches = item && item->placing && (entry.kind == Kind::folder || item->placing->identity == entry.stamp.identity);
-  return matches ? item : nullptr;
+  if (entry.kind != Kind::file || entry.stamp.identity.inode == 0) return nullptr;
+  for (auto [found, end] = placed_files_.equal_range(entry.stamp.identity.inode); found != end; ++found) {
+    ItemPtr item = tree_.get(found->second);
+    if (item && item->placing && item->placing->identity == entry.stamp.identity) return item;
+  }
+  return nullptr;
 }
 
 void Scanner::attach(Key folder, const Entry& entry) {

@@ -66,7 +66,7 @@ class Scanner {
   std::unordered_map<Key, TimePoint> missing_;  // since when
   TimePoint concludes_at_;                      // when the next round can decide on what is missing
   // The intents that an earlier process has left.
-  std::map<std::uint64_t, Key> placed_files_;  // by inode
+  std::multimap<std::uint64_t, Key> placed_files_;  // by inode, which a later download may have reused
   std::map<std::pair<Key, std::string>, Key> placed_folders_;
 
   std::optional<TimePoint> first_complete_;  // the end of the first round that read all it had to

@@ -25,6 +25,10 @@ TEST_CASE("the invariants of a sync hold in random runs") {
   }
 }
 
+TEST_CASE("a download that was placed before a crash is recognized when an earlier intent names the same inode") {
+  CHECK(simulate(956'610) == "");
+}
+
 TEST_CASE("the simulation notices every safety rule that is switched off") {
   constexpr std::uint64_t kSeedsMax = 50'000;
   for (auto bug = static_cast<int>(Bug::sync_upload_unconditionally); bug <= static_cast<int>(Bug::sync_no_swap); ++bug) {
