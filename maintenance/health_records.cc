@@ -3,7 +3,6 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::string_view kHealthRecords = "health/";
 constexpr std::size_t kHealthRecordsPerPage = 1000;
 
 }  // namespace
@@ -29,7 +28,7 @@ task<Result<void>> HealthRecords::visit(Context ctx, std::string prefix, Visitor
 void HealthRecords::apply(const metadata::RecordPage& page) {
   if (page.anew) records_.clear();
   for (const metadata::Record& record : page.records) {
-    if (!record.key().starts_with(kHealthRecords)) continue;
+    if (!record.key().starts_with(folder_)) continue;
     if (record.erased())
       records_.erase(record.key());
     else
@@ -52,6 +51,20 @@ task<Result<void>> HealthRecords::write(Context ctx, std::string key, std::strin
   record.set_value(std::move(value));
   CO_TRY(const metadata::CommandResult result, co_await metadata_.commit(ctx, std::move(command)));
   if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the metadata rejected a health record");
+  co_return Result<void>();
+}
+
+task<Result<void>> HealthRecords::replace(Context ctx, std::string key, std::uint64_t revision, std::string value) {
+  metadata::Command command;
+  metadata::RecordCheck& check = *command.mutable_change_records()->add_checks();
+  check.set_key(key);
+  check.set_revision(revision);
+  metadata::Record& record = *command.mutable_change_records()->add_records();
+  record.set_key(key);
+  record.set_value(std::move(value));
+  CO_TRY(const metadata::CommandResult result, co_await metadata_.commit(ctx, std::move(command)));
+  if (result.outcome() == metadata::STALE) co_return Error(Errc::conflict, "the record " + key + " was changed meanwhile");
+  if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the metadata rejected the record " + key);
   co_return Result<void>();
 }
 

@@ -1,5 +1,6 @@
-// HealthRecords reads and writes the records of group 0 whose keys start with "health/" (health.proto). They are durable, and
-// every node sees the same ones. It keeps a copy in memory and fetches only what changed. Thread-safe; `metadata` outlives it.
+// HealthRecords reads and writes the records of group 0 whose keys start with "health/" (health.proto), or with the folder
+// of another background service. They are durable, and every node sees the same ones. It keeps a copy in memory and fetches only
+// what changed. Thread-safe; `metadata` outlives it.
 #pragma once
 
 #include <functional>
@@ -19,7 +20,8 @@ inline constexpr std::string_view kScrubRecords = "health/scrub/";
 
 class HealthRecords {
  public:
-  explicit HealthRecords(metadata::Metadata& metadata) : metadata_(metadata) {}
+  explicit HealthRecords(metadata::Metadata& metadata, std::string folder = "health/")
+      : metadata_(metadata), folder_(std::move(folder)) {}
 
   template <class Message>
   struct Stored {
@@ -45,6 +47,8 @@ class HealthRecords {
   task<Result<std::size_t>> count(Context ctx, std::string prefix);
 
   task<Result<void>> write(Context ctx, std::string key, std::string value);
+  // conflict: the record has another revision by now (0: there is none).
+  task<Result<void>> replace(Context ctx, std::string key, std::uint64_t revision, std::string value);
   // Does nothing when the record has another revision by now.
   task<Result<void>> erase(Context ctx, std::string key, std::uint64_t revision);
 
@@ -54,6 +58,7 @@ class HealthRecords {
   void apply(const metadata::RecordPage& page);  // with the lock held
 
   metadata::Metadata& metadata_;
+  const std::string folder_;
   std::mutex mutex_;
   std::map<std::string, metadata::Record> records_;  // guarded by mutex_, as the next
   metadata::RecordPosition position_;

@@ -22,6 +22,7 @@
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_port.h"
 #include "server/cluster/enrolment.h"
+#include "server/cluster/fence_watch.h"
 #include "server/cluster/joining.h"
 #include "server/cluster/local_drives.h"
 #include "server/cluster/node_metadata.h"
@@ -52,6 +53,8 @@ class Storage {
 
   metadata::Metadata& metadata() { return metadata_->metadata(); }
   gateway::data::DataStore& data() { return *blocks_; }
+  gateway::data::BlockStore& blocks() { return *blocks_; }  // the same, for background work that is paced
+  gateway::data::KeyStore& keys() { return *keys_; }
   gateway::data::MemoryBudget& memory() { return *memory_; }
   // Why only a restart can help (server/liveness.h), or nullptr. Thread-safe.
   const char* failure() const { return failure_; }
@@ -64,6 +67,8 @@ class Storage {
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
   gateway::http::Handler& administration() { return administration_->http(); }
   AdminAnswers& admin_api() { return administration_->api(); }
+  void add_admin_part(AdminPart& part) { admin_parts_.add(part); }
+  const AskNode& ask_other_node() const { return administration_->ask_node(); }
   void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
     administration_->serve_disks(layer, links);
   }
@@ -79,6 +84,7 @@ class Storage {
   Result<erasure::Profile> wanted_profile() const;
   Result<void> enter(Enrolled enrolled, const GetEnv& getenv);
   Result<void> open_metadata(bool founding, bool fresh);
+  void watch_for_fence();
   Result<void> listen();
   Result<metadata::Metadata::VersionedClusterState> wait_for_cluster();
   Result<void> check_class(const metadata::ClusterState& state) const;
@@ -96,6 +102,7 @@ class Storage {
 
   Result<void> open_administration();
   void open_rotation();
+  void hear(const metadata::Record& record);  // one of group 0 that is not an account
   // Where this node finds them at its next start. On the background executor.
   task<Result<void>> keep_master_keys(std::vector<SecretKey> keys);
   task<Result<void>> wrap_authority_anew(Context ctx);
@@ -126,7 +133,7 @@ class Storage {
   const std::size_t io_threads_;
   ClusterId cluster_;
   Secrets secrets_;
-  OpaqueIds version_ids_;
+  const OpaqueIds version_ids_{SecretKey()};
   NodeId self_{};
   Membership membership_;  // used on the background executor once start() was called, before by the thread that opens
   Event membership_changed_;
@@ -135,6 +142,7 @@ class Storage {
   std::atomic<metadata::Level> level_{0};
   std::atomic<const char*> failure_{nullptr};
 
+  AdminParts admin_parts_;
   Gate gate_;
   std::atomic<bool> stopping_{false};
   asio::thread_pool readers_{4};
@@ -146,6 +154,7 @@ class Storage {
   std::unique_ptr<NodeAudit> audit_;
   std::unique_ptr<ClusterPort> port_;
   std::unique_ptr<NodeMetadata> metadata_;
+  std::unique_ptr<FenceWatch> fence_watch_;  // of a metadata member
   std::unique_ptr<ClusterLayout> layout_;
   std::unique_ptr<ClusterDuties> duties_;
   std::unique_ptr<JoinService> join_service_;

@@ -14,7 +14,8 @@ void Storage::open_rotation() {
   };
   options.wrap_anew = {[this](Context ctx) { return tenancy_->accounts().seal_anew(ctx); },
                        [this](Context ctx) { return keys_->wrap_keys_anew(ctx); },
-                       [this](Context ctx) { return wrap_authority_anew(ctx); }};
+                       [this](Context ctx) { return wrap_authority_anew(ctx); },
+                       [this](Context ctx) { return admin_parts_.reseal(ctx); }};
   options.self = [this] { return self(); };
   options.leader = [this] { return metadata_->leader(); };
   options.catch_up = [this](Context ctx) { return tenancy_->directory().catch_up(ctx); };
@@ -25,6 +26,14 @@ void Storage::open_rotation() {
   options.clock = &clock_;
   options.rng = &rng_;
   rotation_ = std::make_unique<MasterKeyRotation>(std::move(options));
+}
+
+void Storage::hear(const metadata::Record& record) {
+  rotation_->hear(record);
+  if (record.key() != gateway::data::kIdsRecord) return;
+  // A restore brings the secret of the cluster that was backed up.
+  const auto secret = unwrap_key(secrets_.master_key, record.value(), gateway::data::kIdsPurpose);
+  if (secret) version_ids_.replace(*secret);
 }
 
 task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {

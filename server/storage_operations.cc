@@ -49,6 +49,7 @@ Result<void> Storage::open_administration() {
   };
   options.master_key = [this](Context ctx, boost::json::object question) { return rotation_->answer(ctx, std::move(question)); };
   options.key_destroyed = [this](std::string_view wrapped) { return keys_->is_destroyed(wrapped); };
+  options.parts = &admin_parts_;
   options.metadata = &metadata();
   options.clock = &clock_;
   options.rng = &rng_;
@@ -63,6 +64,7 @@ Result<void> Storage::open_administration() {
   administration.keys.backups = [this](Context ctx, gateway::data::Destruction what) {
     return rotation_->backups(ctx, std::move(what));
   };
+  administration.keys.parts = &admin_parts_;
   administration.region = config_.region;
   administration.audit = audit();
   administration.books = [this] { return started_ ? &tenancy_->bookkeeper().books() : nullptr; };

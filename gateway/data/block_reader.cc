@@ -20,8 +20,8 @@ Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& k
   return plain.slice(offset, length);
 }
 
-BlockReader::BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins)
-    : session_(std::make_shared<Session>(core, ctx, std::move(pins))), sources_(std::move(sources)) {}
+BlockReader::BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins, KeyStore::Use use)
+    : session_(std::make_shared<Session>(core, ctx, std::move(pins), use)), sources_(std::move(sources)) {}
 
 Result<void> BlockReader::open_source(ReadSource source) {
   TRY_OK(check_read_range(source.manifest, source.offset, source.length));
@@ -76,9 +76,12 @@ std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {
   return piece;
 }
 
-// A long read ends where its key is destroyed or disabled meanwhile.
+// A client's long read ends where its key is destroyed or disabled meanwhile.
 task<void> BlockReader::read_piece(std::shared_ptr<Session> session, std::shared_ptr<Piece> piece) {
-  const auto allowed = co_await session->core.deps.keys.check(session->ctx, piece->open->manifest.wrapped_key());
+  Result<void> allowed;
+  if (session->use == KeyStore::Use::clients) {
+    allowed = co_await session->core.deps.keys.check(session->ctx, piece->open->manifest.wrapped_key());
+  }
   if (!allowed) {
     piece->result = allowed.error();
     piece->done.set();

@@ -24,16 +24,17 @@ Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& k
 
 class BlockReader final : public Reader {
  public:
-  BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins);
+  BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins, KeyStore::Use use);
   task<Result<Bytes>> next() override;
 
  private:
   // What outlives the reader while fetches are under way.
   struct Session {
-    Session(Core& c, Context x, std::vector<Pins::Pin> p) : core(c), ctx(x), pins(std::move(p)) {}
+    Session(Core& c, Context x, std::vector<Pins::Pin> p, KeyStore::Use u) : core(c), ctx(x), pins(std::move(p)), use(u) {}
     Core& core;
     const Context ctx;
     const std::vector<Pins::Pin> pins;
+    const KeyStore::Use use;
     const std::shared_ptr<AvoidedDrives> avoided = std::make_shared<AvoidedDrives>();
   };
   // One fetch: a part of one block.

@@ -81,14 +81,14 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write_deduplicated(Context ctx
   co_return writer;
 }
 
-task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
-                                                       metadata::Manifest manifest, std::uint64_t offset,
-                                                       std::uint64_t length) {
+task<Result<std::unique_ptr<Reader>>> BlockStore::read_for(KeyStore::Use use, Context ctx, metadata::GroupId group,
+                                                           metadata::ManifestId id, metadata::Manifest manifest,
+                                                           std::uint64_t offset, std::uint64_t length) {
   if (offset > manifest.size() || length > manifest.size() - offset) {
     co_return Error(Errc::invalid, "the range to read lies outside the object");
   }
   if (length != 0 && manifest.slices().empty() && !manifest.inline_data().empty()) {
-    CO_TRY(const SecretKey key, co_await core_.deps.keys.open_data_key(ctx, manifest.wrapped_key(), KeyStore::Use::clients));
+    CO_TRY(const SecretKey key, co_await core_.deps.keys.open_data_key(ctx, manifest.wrapped_key(), use));
     co_return std::unique_ptr<Reader>(std::make_unique<InlineReader>(read_inline(manifest, key, offset, length)));
   }
   std::deque<ReadSource> sources;
@@ -111,9 +111,9 @@ task<Result<std::unique_ptr<Reader>>> BlockStore::read(Context ctx, metadata::Gr
   }
   // At once, too: by the time the last one is read its wrapping may be by a version that was destroyed after a rotation.
   for (ReadSource& source : sources) {
-    CO_TRY(source.key, co_await core_.deps.keys.open_data_key(ctx, source.manifest.wrapped_key(), KeyStore::Use::clients));
+    CO_TRY(source.key, co_await core_.deps.keys.open_data_key(ctx, source.manifest.wrapped_key(), use));
   }
-  std::unique_ptr<Reader> reader = std::make_unique<BlockReader>(core_, ctx, std::move(sources), std::move(pins));
+  std::unique_ptr<Reader> reader = std::make_unique<BlockReader>(core_, ctx, std::move(sources), std::move(pins), use);
   co_return reader;
 }
 

@@ -27,7 +27,14 @@ class BlockStore final : public DataStore {
                                                            DeduplicationScope scope) override;
   bool has_class(std::string_view name) const override { return core_.deps.placement.view()->classes.contains(name); }
   task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
-                                             metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length) override;
+                                             metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length) override {
+    return read_for(KeyStore::Use::clients, ctx, group, id, std::move(manifest), offset, length);
+  }
+  task<Result<std::unique_ptr<Reader>>> read_for_upkeep(Context ctx, metadata::GroupId group, metadata::ManifestId id,
+                                                        metadata::Manifest manifest, std::uint64_t offset,
+                                                        std::uint64_t length) override {
+    return read_for(KeyStore::Use::upkeep, ctx, group, id, std::move(manifest), offset, length);
+  }
   task<Result<std::vector<metadata::WrappedAnew>>> wrap_for_others(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                                                    metadata::Manifest manifest, std::uint64_t offset,
                                                                    std::uint64_t length) override;
@@ -36,10 +43,13 @@ class BlockStore final : public DataStore {
 
   // For Repairer and Collector, and for registering the metrics.
   Core& core() { return core_; }
+  // In `group`, or in the one that a split has moved it to.
+  task<Result<metadata::Manifest>> find_manifest(Context ctx, metadata::GroupId group, metadata::ManifestId id);
 
  private:
+  task<Result<std::unique_ptr<Reader>>> read_for(KeyStore::Use use, Context ctx, metadata::GroupId group, metadata::ManifestId id,
+                                                 metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length);
   task<Result<void>> find_manifests(Context ctx, metadata::GroupId group, std::deque<ReadSource>& sources);
-  task<Result<metadata::Manifest>> find_manifest(Context ctx, metadata::GroupId group, metadata::ManifestId id);
 
   Core core_;
 };

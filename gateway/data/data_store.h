@@ -102,6 +102,12 @@ class DataStore {
   virtual task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                                      metadata::Manifest manifest, std::uint64_t offset,
                                                      std::uint64_t length) = 0;
+  // As read(), but also under a key that is disabled: for backups, which must not lose what clients cannot read for now.
+  virtual task<Result<std::unique_ptr<Reader>>> read_for_upkeep(Context ctx, metadata::GroupId group, metadata::ManifestId id,
+                                                                metadata::Manifest manifest, std::uint64_t offset,
+                                                                std::uint64_t length) {
+    return read(ctx, group, id, std::move(manifest), offset, length);
+  }
 };
 
 }  // namespace gabion::gateway::data

@@ -10,8 +10,10 @@
 #include "common/text.h"
 #include "server/admin/accounts_api.h"
 #include "server/admin/admin_json.h"
+#include "server/admin/admin_part.h"
 #include "server/admin/cluster_api.h"
 #include "server/admin/disks_api.h"
+#include "server/admin/json_texts.h"
 #include "server/admin/keys_api.h"
 #include "server/admin/openapi.h"
 #include "server/admin/traffic_api.h"
@@ -92,7 +94,22 @@ AdminAnswer admin_error(const Error& error) {
   return answer;
 }
 
+Result<object> answered_body(const AdminAnswer& answer) {
+  boost::system::error_code code;
+  auto parsed = boost::json::parse(answer.body, code);
+  if (code || !parsed.is_object()) return Error(Errc::unavailable, "another node sent an invalid response");
+  object& body = parsed.get_object();
+  const auto* error = body.if_contains("error");
+  if (error == nullptr || !error->is_object()) return std::move(body);
+  std::string message = text_or_none(error->get_object(), "message");
+  for (const Errc known : {Errc::invalid, Errc::not_found, Errc::denied, Errc::conflict, Errc::unknown_outcome, Errc::internal}) {
+    if (named(known).code == text_or_none(error->get_object(), "code")) return Error(known, std::move(message));
+  }
+  return Error(Errc::unavailable, std::move(message));
+}
+
 task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
+  if (parts_ != nullptr && parts_->serving(request.path) != nullptr) co_return co_await answer_here(ctx, std::move(request));
   if (request.path == kOpenApiPath) {
     if (request.method == "GET") co_return answer_with(describe_admin_api());
     co_return admin_error(Error(Errc::invalid, fmt::format("method {} is not allowed for {}", request.method, request.path)));
@@ -137,6 +154,10 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
 }
 
 task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {
+  if (AdminPart* const part = parts_ == nullptr ? nullptr : parts_->serving(request.path)) {
+    auto done = co_await answer_at_this_node(*part, ctx, std::move(request));
+    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
+  }
   if (traffic_ != nullptr && request.path == TrafficApi::kOwnPath) {
     const auto body = body_of(request);
     auto rates = body ? traffic_->answer_node(*body) : body;

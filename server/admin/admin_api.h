@@ -100,7 +100,11 @@ inline constexpr std::size_t kAdminBodyMax = 64 * 1024;
 // An error as every path of the API tells it: {"apiVersion":..., "error":{"code":..., "message":...}}.
 AdminAnswer admin_error(const Error& error);
 
+// The body of another node's answer, or the error that it names.
+Result<boost::json::object> answered_body(const AdminAnswer& answer);
+
 class AccountsApi;
+class AdminParts;
 class DisksApi;
 class UsageApi;
 class KeysApi;
@@ -126,6 +130,7 @@ class AdminApi final : public AdminAnswers {
   // Before the first request. Without it there are no routes of disks.
   void serve_disks(DisksApi& disks) { disks_ = &disks; }
   void serve_traffic(TrafficApi& traffic) { traffic_ = &traffic; }
+  void serve_parts(const AdminParts& parts) { parts_ = &parts; }
 
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;
   // For a request that another node has sent here: it is not sent on, and may be one that only nodes ask each other.
@@ -140,6 +145,7 @@ class AdminApi final : public AdminAnswers {
   UpgradeApi* const upgrade_;
   DisksApi* disks_ = nullptr;
   TrafficApi* traffic_ = nullptr;
+  const AdminParts* parts_ = nullptr;
 };
 
 }  // namespace gabion::serve

@@ -146,6 +146,15 @@ object cluster_json(const ClusterView& view) {
   for (const JobView& job : view.jobs) {
     if (job.state == JobState::running || job.state == JobState::paused) out.jobs.push_back(job_json(job));
   }
+  for (const BackupView& backup : view.backups) {
+    if (!out.backups) out.backups.emplace();
+    doc::BackupSummary& summary = out.backups->emplace_back();
+    summary.name = backup.name;
+    summary.state = backup.state;
+    summary.lag_seconds = backup.lag_seconds;
+    if (backup.protected_until != 0) summary.protected_until = doc::Time{backup.protected_until};
+    if (backup.last_good_drill != 0) summary.last_good_drill = doc::Time{backup.last_good_drill};
+  }
   return doc::write(out);
 }
 

@@ -26,16 +26,18 @@ ClusterControlOptions Administration::with_ask(ClusterControlOptions options, As
 }
 
 Administration::Administration(Options options)
-    : control_(with_ask(options.control, ask_through(options.peers, options.control.clock))),
+    : ask_(ask_through(options.peers, options.control.clock)),
+      control_(with_ask(options.control, ask_)),
       accounts_(*options.accounts, *options.directory, options.limiter),
       usage_(*options.control.metadata, std::move(options.books), std::move(options.prices), *options.control.clock),
       keys_(options.keys),
-      upgrade_(*options.control.metadata, control_, ask_through(options.peers, options.control.clock), *options.control.clock),
-      traffic_(*options.control.metadata, control_, ask_through(options.peers, options.control.clock), *options.control.clock),
+      upgrade_(*options.control.metadata, control_, ask_, *options.control.clock),
+      traffic_(*options.control.metadata, control_, ask_, *options.control.clock),
       disk_parts_{options.control.metadata, options.accounts, options.directory},
-      api_(control_, ask_through(options.peers, options.control.clock), &accounts_, &usage_, &keys_, &upgrade_),
+      api_(control_, ask_, &accounts_, &usage_, &keys_, &upgrade_),
       front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {
   api_.serve_traffic(traffic_);
+  if (options.control.parts != nullptr) api_.serve_parts(*options.control.parts);
 }
 
 void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {

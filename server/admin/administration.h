@@ -35,6 +35,8 @@ class Administration final : public rpc::Handler {
   // Adds the routes of disks, before the first request. Both must outlive the requests.
   void serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links);
 
+  // Sends a request to another node, which answers it itself.
+  const AskNode& ask_node() const { return ask_; }
   TrafficApi& traffic() { return traffic_; }
   AdminAnswers& api() { return api_; }
   gateway::http::Handler& http() { return front_; }
@@ -45,6 +47,7 @@ class Administration final : public rpc::Handler {
   static ClusterControlOptions with_ask(ClusterControlOptions options, AskNode ask);
   static AskNode ask_through(rpc::Peers* peers, Clock* clock);
 
+  const AskNode ask_;
   NodeClusterControl control_;
   AccountsApi accounts_;
   UsageApi usage_;

@@ -70,6 +70,22 @@ Result<metadata::DriveInfo> drive_in(const boost::json::object& body, NodeId nod
   return out;
 }
 
+// The buckets whose names begin with "$" are the cluster's own. What cannot be read in time stays in the figures.
+task<void> leave_out_internal(metadata::Metadata& metadata, Context ctx, metadata::Statistics& all) {
+  constexpr std::size_t kInternalBucketsMax = 100;
+  const auto page = co_await metadata.bucket_page(ctx, "$", kInternalBucketsMax);
+  if (!page) co_return;
+  metadata::CountRequest request;
+  for (const metadata::Bucket& bucket : page->buckets) {
+    if (bucket.name().starts_with('$')) request.buckets.push_back(bucket.id());
+  }
+  all.buckets -= std::min<std::uint64_t>(all.buckets, request.buckets.size());
+  if (request.buckets.empty()) co_return;
+  const auto counted = co_await metadata.counts(ctx, std::move(request));
+  if (!counted) co_return;
+  for (const metadata::BucketCount& count : counted->counts) all.objects -= std::min(all.objects, count.objects);
+}
+
 }  // namespace
 
 // --- Looking ---
@@ -85,10 +101,14 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
     all.doomed_pending += counted.doomed_pending;
     metadata::add_deduplicated(all.deduplicated, counted.deduplicated);
   }
+  Context briefly = ctx;
+  briefly.deadline = std::min(ctx.deadline, options_.clock->now() + kCountTimeOfOne);
+  co_await leave_out_internal(*options_.metadata, briefly, all);
   CO_TRY(ClusterView view, view_of_state(state, options_.reports(), all, leader(), options_.clock->wall()));
   view.groups = std::move(groups);
   const SurveySources sources{*options_.metadata, records_, *options_.clock, options_.key_destroyed};
   CO_CHECK(co_await survey_stored(sources, ctx, state.state, view));
+  if (options_.parts != nullptr) co_await options_.parts->report(ctx, view);
   co_return view;
 }
 

@@ -11,6 +11,7 @@
 #include "metadata/metadata.h"
 #include "metadata/raft/raft.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_part.h"
 #include "server/admin/cluster_ranges.h"
 #include "server/admin/layout_change.h"
 #include "server/admin/node_report.h"
@@ -39,6 +40,7 @@ struct ClusterControlOptions {
   Rng* rng = nullptr;
   std::uint64_t bytes_per_second = 0;  // that one node moves
   std::function<task<Result<boost::json::object>>(Context, boost::json::object)> master_key;
+  const AdminParts* parts = nullptr;
 };
 
 class NodeClusterControl final : public ClusterControl {

@@ -183,6 +183,14 @@ struct Notice {
 };
 BOOST_DESCRIBE_STRUCT(Notice, (), (code, message, drives))
 
+struct BackupSummary {
+  std::string name, state;
+  std::optional<Time> protected_until;  // absent until the first pass is complete
+  std::uint64_t lag_seconds = 0;
+  std::optional<Time> last_good_drill;
+};
+BOOST_DESCRIBE_STRUCT(BackupSummary, (), (name, state, protected_until, lag_seconds, last_good_drill))
+
 struct ClusterStatus {
   std::string cluster;
   std::uint64_t version = 0;
@@ -199,11 +207,12 @@ struct ClusterStatus {
   std::vector<Problem> problems;
   std::vector<Notice> notices;
   std::vector<Job> jobs;
+  std::optional<std::vector<BackupSummary>> backups;  // absent: there are none
 };
 BOOST_DESCRIBE_STRUCT(ClusterStatus, (),
                       (cluster, version, clustered, leader, nodes, nodes_up, drives, drives_up, metadata_members,
                        metadata_members_up, groups, groups_led, storage_class, ring_epoch, buckets, objects,
-                       repair_waiting_blocks, capacity, redundancy, authority, health, problems, notices, jobs))
+                       repair_waiting_blocks, capacity, redundancy, authority, health, problems, notices, jobs, backups))
 
 // --- Nodes and drives ---
 

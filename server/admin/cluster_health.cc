@@ -94,6 +94,15 @@ void integrity_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
 }
 
+void vault_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (!node.vault_failing) continue;
+    out.push_back({Health::warn, "VAULT_FAILING",
+                   fmt::format("{} would be sealed after a restart: Vault does not decrypt its master key", to_string(node.id)),
+                   "check the node's log; restore Vault, or replace the node's token or secret ID"});
+  }
+}
+
 void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.audit_failing) {
@@ -181,10 +190,12 @@ std::vector<Problem> problems(const ClusterView& view) {
   node_problems(view, out);
   drive_problems(view, out);
   audit_problems(view, out);
+  vault_problems(view, out);
   clock_problems(view, out);
   job_problems(view, out);
   authority_problems(view, out);
   add_voter_and_space_problems(view, out);
+  out.insert(out.end(), view.reported.begin(), view.reported.end());
   return errors_first(out);
 }
 

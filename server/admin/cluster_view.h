@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
+#include "server/admin/problem.h"
 #include "server/admin/stored_view.h"
 
 namespace gabion::serve {
@@ -33,6 +34,7 @@ struct NodeView {
   unsigned metadata_copies = 0;  // drives that hold its metadata; 0: none, or not reported
   bool audit_failing = false;    // its audit log cannot be written
   std::uint64_t audit_lost = 0;  // records since it started
+  bool vault_failing = false;    // Vault would not decrypt its master key at its next start
   std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
   std::uint64_t foreign_rows = 0;  // rows of another key that its metadata store returned since it started
   std::vector<FullDriveView> full_metadata_drives;
@@ -145,6 +147,14 @@ struct DeduplicatedView {
   std::uint64_t stored = 0, saved = 0;
 };
 
+struct BackupView {
+  std::string name;
+  std::string state;
+  WallMicros protected_until = 0;  // every change before this time is in the repository; 0: the first pass is not complete
+  std::uint64_t lag_seconds = 0;
+  WallMicros last_good_drill = 0;  // 0: none
+};
+
 // Everything at one moment.
 struct ClusterView {
   ClusterId id;
@@ -162,6 +172,8 @@ struct ClusterView {
   AuthorityView authority;
   std::vector<DeduplicatedView> deduplicated;
   std::vector<RaftGroupView> groups;  // of the metadata, ascending
+  std::vector<BackupView> backups;
+  std::vector<Problem> reported;  // by the services of admin_part.h
 };
 
 // A secret with which one node may join.

@@ -230,6 +230,9 @@ task<Result<object>> show_receipt(KeysCall& call) {
   CO_TRY(object backups, co_await call.options.backups(call.ctx, *what));
   const auto known = call.options.keys->known();
   ReceiptFacts facts{*known, {}, call.options.grace, call.options.erase_within, call.options.clock->wall(), std::move(backups)};
+  if (call.options.parts != nullptr) {
+    CO_TRY(facts.copies, co_await call.options.parts->receipt_members(call.ctx, *what));
+  }
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     if (node.metadata() && !node.out()) facts.metadata_nodes.push_back(NodeId{node.id()});
   }

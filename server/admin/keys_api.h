@@ -10,6 +10,7 @@
 #include "gateway/audit/chain.h"
 #include "gateway/iam/accounts.h"
 #include "maintenance/destroyer.h"
+#include "server/admin/admin_part.h"
 #include "server/admin/operation.h"
 
 namespace gabion::serve {
@@ -25,6 +26,7 @@ struct KeysApiOptions {
   Duration erase_within{};  // of the drives
   const gateway::iam::CredentialSource* tenants = nullptr;
   std::function<task<Result<boost::json::object>>(Context, gateway::data::Destruction)> backups = {};  // as a receipt has them
+  const AdminParts* parts = nullptr;
 };
 
 class KeysApi {

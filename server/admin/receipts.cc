@@ -85,6 +85,7 @@ std::string make_receipt(const Destruction& what, const ReceiptFacts& facts, con
     if (what.removed_us() != 0) add_blocks(what, facts, out);
   }
   out["backups"] = facts.backups;
+  for (const auto& member : facts.copies) out[member.key()] = member.value();
   out["issued"] = iso_date(facts.now);
   out["publicKey"] = key.public_key();
   std::string text = boost::json::serialize(out);

@@ -18,6 +18,7 @@ struct ReceiptFacts {
   Duration erase_within;               // after that
   WallMicros now = 0;
   boost::json::object backups;  // see master_key_history.h
+  boost::json::object copies = {};  // further members: see AdminPart::add_to_receipt()
 };
 
 std::string make_receipt(const gateway::data::Destruction& what, const ReceiptFacts& facts,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { client, eventually, given, go, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
 import { adminJson, applyPlan, button, choose, commandIn, dialogOf, inspectPages, shell, submit } from "./cluster_support.mjs";
@@ -98,6 +98,21 @@ async function auditLog() {
   await dialogOf(page).getByText(HOSTILE_NAMES[0], { exact: true }).waitFor();
 }
 
+async function backups() {
+  const [repository, passphrase] = [join(given.directory, "repository"), join(given.directory, "passphrase")];
+  writeFileSync(passphrase, "a long passphrase");
+  await adminJson(`backup add nightly ${repository} --passphrase-file ${passphrase}`);
+  await adminJson("backup now --wait");
+  const page = await open(given.root, "/cluster");
+  await page.getByRole("row", { name: /^nightly Up to date .* None yet$/ }).waitFor();
+  renameSync(repository, `${repository}.away`);
+  await adminJson("backup now");
+  await page.getByRole("row", { name: /^nightly Waiting/ }).waitFor();
+  await page.getByRole("heading", { name: "A backup cannot continue" }).waitFor();
+  await inspect(page, "cluster-health-backup");
+  renameSync(`${repository}.away`, repository);
+}
+
 async function inChineseOnAPhone() {
   await inspectPages(await open(given.root, "/cluster", { language: "zh-CN", phone: true, dark: true }), "standalone");
 }
@@ -112,4 +127,4 @@ async function addNode() {
   writeFileSync(given.joinFile, await commandIn(page));
 }
 
-await run(onlyForOperators, addDrive, tenants, auditLog, inChineseOnAPhone, addNode);
+await run(onlyForOperators, addDrive, tenants, auditLog, backups, inChineseOnAPhone, addNode);

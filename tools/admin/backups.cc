@@ -41,6 +41,25 @@ std::string remains_text(const boost::json::object& backups) {
                      state == "keyInUse" ? "" : ", once the receipt says keyInUse");
 }
 
+std::string repositories_text(const boost::json::object& receipt) {
+  std::string out;
+  for (const auto& item : list_of(receipt, "repositories")) {
+    if (!item.is_object()) continue;
+    const auto& repository = item.get_object();
+    const std::string state = text_of(repository, "state"), until = text_of(repository, "retainedUntil");
+    out += fmt::format("the repository {} ", text_of(repository, "target"));
+    if (state == "purged") {
+      out += "is purged; copies of it are not\n";
+    } else if (state == "unmanaged") {
+      out += "of a removed backup keeps the data until it is deleted\n";
+    } else {
+      out += fmt::format("keeps the data{}. To remove it: gabion admin backup purge {}\n", until.empty() ? "" : " until " + until,
+                         text_of(receipt, "id"));
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 boost::json::object receipt_in(const boost::json::object& body) {
@@ -54,7 +73,7 @@ int check_backups(Session& session, BackupsWish wish) {
   const Answer key = session.client.get(kMasterKeyPath);
   if (key.exit != Exit::ok) return session.fail(key);
   if (!flag_of(key.body, "onDrives")) {
-    session.terminal.err(fmt::format("with --backups {}\n", kBackupsWarning));
+    session.terminal.err(fmt::format("with --backups, backup repositories are purged and {}\n", kBackupsWarning));
     return static_cast<int>(Exit::ok);
   }
   return session.fail(Exit::refused, "nothing was destroyed: a node has stored this master key on its drives, so backups of them "
@@ -104,7 +123,7 @@ int revoke_backups(Session& session, const std::string& order, BackupsWish wish)
 
 std::string backups_text(const boost::json::object& receipt) {
   const auto& backups = object_of(receipt, "backups");
-  const std::string text = "older copies of the drives " + remains_text(backups) + "\n";
+  const std::string text = repositories_text(receipt) + "older copies of the drives " + remains_text(backups) + "\n";
   const std::string plain = text_of(backups, "exceptWithCopiesFromBefore");
   return plain.empty() ? text : fmt::format("{}but copies made before {} contain their master key\n", text, plain);
 }

@@ -46,7 +46,7 @@ void add_kms(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVe
                            [](Session& session, const KeysGiven& wanted) {
                              return kms_delete(session, wanted.name, wanted.days);
                            });
-  remove->add_option("--days", given->days, "waiting period in days, 7 to 30")->capture_default_str();
+  remove->add_option("--days", given->days, "waiting period in days, 7 to 30")->transform(typed_days())->capture_default_str();
   CLI::App* destroy = named("destroy", "Destroy a key immediately; prints a receipt",
                             [](Session& session, const KeysGiven& wanted) {
     return kms_destroy(session, wanted.name, wanted.wish.confirm, wanted.wish.backups);
@@ -92,7 +92,7 @@ void add_receipt(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const A
 
 CLI::Option* add_backups_flags(CLI::App& command, BackupsWish& wish) {
   CLI::Option* backups = command.add_flag("--backups", wish.revoke,
-                                          "also destroy it in backups: " + std::string(kBackupsWarning));
+                                          "also purge it from backup repositories; " + std::string(kBackupsWarning));
   command.add_flag("--trim-vault", wish.trim_vault, kTrimVaultHelp)->needs(backups);
   return backups;
 }

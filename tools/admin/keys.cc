@@ -1,10 +1,12 @@
 // The key store, what is destroyed for good, and receipts of that.
 #include <fmt/format.h>
 
-#include <fstream>
 
 #include "common/encoding.h"
+#include "common/text_file.h"
+#include "common/typed.h"
 #include "gateway/audit/chain.h"
+#include "tools/admin/backup_commands.h"
 #include "tools/admin/backups.h"
 #include "tools/admin/confirm.h"
 #include "tools/admin/key_commands.h"
@@ -44,6 +46,8 @@ int follow_order(Session& session, Answer order, BackupsWish backups) {
     order = session.client.get("kms/destructions/" + id);
     if (order.exit != Exit::ok) return session.fail(order);
   }
+  const int purged = backups.revoke ? purge_repositories(session, id) : static_cast<int>(Exit::ok);
+  if (purged == static_cast<int>(Exit::interrupted)) return purged;
   const int revoked = backups.revoke ? revoke_backups(session, id, backups) : static_cast<int>(Exit::ok);
   if (revoked == static_cast<int>(Exit::interrupted)) return revoked;
   for (int i = 0;; ++i) {
@@ -53,7 +57,7 @@ int follow_order(Session& session, Answer order, BackupsWish backups) {
     if (!list_of(receipt, "tracesLeftOn").empty() && i < kTracePolls && session.client.pause(kPoll)) continue;
     session.terminal.out(text_of(answer.body, "receipt") + "\n");
     session.note(backups_text(receipt));
-    return revoked;
+    return revoked != static_cast<int>(Exit::ok) ? revoked : purged;
   }
 }
 
@@ -151,15 +155,18 @@ int receipt_key(Session& session) {
 
 int receipt_show(Session& session, const std::string& id) {
   const Answer answer = session.client.get("kms/receipts/" + percent_encode(id, Slash::encode));
-  const int shown = session.show(answer, [](const auto& body) { return text_of(body, "receipt") + "\n"; });
+  const int shown = session.show(answer, [](const auto&) { return std::string(); });
+  // Unescaped, as it was signed.
+  if (answer.exit == Exit::ok && !session.options.json) session.terminal.out(text_of(answer.body, "receipt") + "\n");
   if (answer.exit == Exit::ok) session.note(backups_text(receipt_in(answer.body)));
   return shown;
 }
 
 int receipt_verify(Session& session, const std::string& file, const std::string& key) {
-  std::ifstream in(file, std::ios::binary);
-  std::string line;
-  if (!in || !std::getline(in, line)) return session.fail(Exit::usage, fmt::format("{} cannot be read", file));
+  constexpr std::size_t kReceiptBytesMax = 16 << 20;
+  const auto text = read_text_file(file, kReceiptBytesMax);
+  if (!text) return session.fail(Exit::usage, text.error().message);
+  const std::string line(strip(strip(*text).substr(0, strip(*text).find('\n'))));
   boost::system::error_code code;
   const auto parsed = boost::json::parse(line, code);
   const bool receipt = !code && parsed.is_object() && text_of(parsed.get_object(), "kind") == "DestructionReceipt";

@@ -4,6 +4,7 @@ import { Badge, Button, Card, Command, Icon, Loaded, Name, Notice, Page, Stat, T
 import { common, formatBytes, formatNumber, href, messageOf, useLoad } from "../kit";
 import { commandLine, ServerText } from "./action";
 import { get, REFRESH_MS } from "./api";
+import { BackupsCard } from "./backups";
 import { CapacityCard } from "./capacity";
 import { JobProgress } from "./job";
 import { explain } from "./problems";
@@ -127,6 +128,7 @@ function Status({ status }: { status: Admin.ClusterStatus }) {
           ))}
         </Card>
       )}
+      {status.backups && <BackupsCard backups={status.backups} />}
       <div class="columns">
         <CapacityCard space={status.capacity} />
         <TrafficSummary />

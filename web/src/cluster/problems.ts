@@ -24,6 +24,13 @@ const TITLES = {
   CLOCK_WRONG: ["A clock is wrong", "节点时钟不准"],
   AUDIT_FAILING: ["The audit log cannot be written", "无法写入审计日志"],
   AUDIT_LOST: ["Audit records were lost", "有审计记录丢失"],
+  BACKUP_FAILING: ["A backup cannot continue", "备份无法继续"],
+  BACKUP_LAGGING: ["A backup is behind", "备份进度落后"],
+  BACKUP_INCOMPLETE: ["Some objects are not backed up", "部分对象未备份"],
+  BACKUP_GAP: ["A backup has missed some changes", "备份遗漏了部分变更"],
+  BACKUP_CHECK_FAILED: ["A backup failed its verification or prune", "备份的校验或清理失败"],
+  BACKUP_DRILL_FAILED: ["A restore drill failed", "恢复演练失败"],
+  BACKUP_UNTESTED: ["A backup has had no recent drill", "备份近期未经过恢复演练"],
   AUTHORITY_EXPIRES: ["The cluster's CA is due for rotation", "集群 CA 需要轮换"],
 } as const;
 
@@ -78,6 +85,13 @@ const REMEDIES = {
     "请查看节点日志。释放磁盘空间，或设置 audit.directory。",
   ],
   AUDIT_LOST: ["Make sure that the node can write its audit log.", "请确保该节点可以写入审计日志。"],
+  BACKUP_FAILING: ["Remove the cause. The backup then continues by itself.", "请排除原因，之后备份会自动继续。"],
+  BACKUP_LAGGING: ["Check the target's speed and the node that runs the backup.", "请检查备份目标的速度和执行备份的节点。"],
+  BACKUP_INCOMPLETE: ["Bring their drives back, or restore or delete these objects.", "请恢复相关硬盘，或恢复、删除这些对象。"],
+  BACKUP_GAP: ["Times before and after the gap can be restored.", "缺口之前和之后的时间点仍可恢复。"],
+  BACKUP_CHECK_FAILED: ["Verify the repository to see what is damaged.", "请校验备份仓库，查看损坏的内容。"],
+  BACKUP_DRILL_FAILED: ["Remove the cause, and run the drill again.", "请排除原因后重新演练。"],
+  BACKUP_UNTESTED: ["Run a drill.", "请执行一次恢复演练。"],
   AUTHORITY_EXPIRES: ["Rotate it. The nodes keep running.", "请轮换 CA，节点无需停机。"],
 } as const satisfies Record<Code, unknown>;
 

@@ -1,0 +1,251 @@
+#include "maintenance/backup/backups.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+
+#include "common/async.h"
+#include "common/disk/disk.h"
+#include "common/ids.h"
+#include "common/log.h"
+#include "maintenance/remotes/remotes.h"
+
+namespace gabion::backup {
+namespace {
+
+constexpr std::string_view kNamedRecords = "backup/name/";
+constexpr std::string_view kFormerRecords = "backup/former/";
+constexpr std::string_view kRepositoryKeyPurpose = "gabion backup repository key";
+constexpr int kChangeAttempts = 20;
+
+std::string named_record(std::string_view name, std::string_view kind) {
+  return fmt::format("{}{}/{}", kNamedRecords, name, kind);
+}
+
+std::string purge_records(std::string_view repository) { return fmt::format("backup/purge/{}/", repository); }
+
+Error no_such_backup(std::string_view name) {
+  return {Errc::not_found, fmt::format("there is no backup '{}'; see: gabion admin backup ls", name)};
+}
+
+// Its parent must exist, so that a mistyped path is noticed.
+Result<void> make_repository_directory(const std::filesystem::path& directory) {
+  std::error_code code;
+  if (std::filesystem::is_directory(directory, code)) return {};
+  TRY(const auto parent, PosixDisk::open_root(directory.parent_path().string()));
+  TRY_OK(parent->make_dir(directory.filename().string()));
+  return parent->sync_dir("");
+}
+
+}  // namespace
+
+bool covers(const Definition& definition, const metadata::Bucket& bucket) {
+  if (bucket.name().starts_with('$')) return false;
+  if (!definition.bucket().empty() && bucket.name() != definition.bucket()) return false;
+  return definition.tenant().empty() || bucket.owner() == definition.tenant();
+}
+
+std::string target_text(const Definition& definition) {
+  return definition.remote().empty() ? definition.directory() : definition.remote() + "/" + definition.remote_path();
+}
+
+Backups::Backups(Needs needs) : needs_(std::move(needs)), records_(needs_.metadata, "backup/") {}
+
+task<Result<std::vector<Backup>>> Backups::list(Context ctx) {
+  CO_TRY(const auto records, co_await records_.read<BackupRecord>(ctx, std::string(kNamedRecords)));
+  std::vector<Backup> out;
+  // The definition sorts before the other records of its name.
+  for (const auto& stored : records) {
+    const BackupRecord& record = stored.value;
+    if (record.has_definition()) out.emplace_back().definition = record.definition();
+    if (out.empty()) continue;
+    Backup& backup = out.back();
+    if (record.status().id() == backup.definition.id()) backup.status = record.status();
+    if (record.drill().id() == backup.definition.id()) backup.drill = record.drill();
+  }
+  co_return out;
+}
+
+task<Result<Backup>> Backups::find(Context ctx, std::string name) {
+  CO_TRY(auto all, co_await list(ctx));
+  for (Backup& backup : all) {
+    if (backup.definition.name() == name && backup.definition.removed_us() == 0) co_return std::move(backup);
+  }
+  co_return no_such_backup(name);
+}
+
+task<Result<std::vector<Definition>>> Backups::former(Context ctx) {
+  CO_TRY(const auto records, co_await records_.read<BackupRecord>(ctx, std::string(kFormerRecords)));
+  std::vector<Definition> out;
+  out.reserve(records.size());
+  for (const auto& stored : records) out.push_back(stored.value.definition());
+  co_return out;
+}
+
+task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx, const Definition& definition,
+                                                                     std::function<bool()> stopping) {
+  if (definition.remote().empty()) {
+    auto open_root = [directory = definition.directory()] { return PosixDisk::open_root(directory); };
+    CO_TRY(std::shared_ptr<Disk> disk, co_await offload(needs_.blocking, std::move(open_root)));
+    co_return repository::directory_target(std::move(disk), needs_.blocking);
+  }
+  CO_TRY(auto client, co_await needs_.remotes.client(ctx, definition.remote()));
+  if (stopping) client = s3client::with_stopping(std::move(client), std::move(stopping));
+  const std::string& path = definition.remote_path();
+  const std::size_t end = std::min(path.find('/'), path.size());
+  co_return repository::s3_target(std::move(client), path.substr(0, end), path.substr(end), needs_.blocking);
+}
+
+task<Result<repository::Repository>> Backups::open(Context ctx, Definition definition, std::function<bool()> stopping) {
+  CO_TRY(const SecretKey key, unwrap_key(needs_.master, definition.sealed_key(), kRepositoryKeyPurpose));
+  auto target = co_await target_of(ctx, definition, std::move(stopping));
+  Error error;
+  if (target) {
+    const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
+    auto opened = co_await repository::Repository::open_with_key(environment, *std::move(target), key);
+    if (opened) co_return opened;
+    error = opened.error();
+  } else {
+    error = target.error();
+  }
+  if (error.code != Errc::not_found) co_return Error(error.code, fmt::format("{}: {}", target_text(definition), error.message));
+  co_return Error(Errc::unavailable, fmt::format("the repository is missing from {}{}: {}", target_text(definition),
+                                                 definition.remote().empty() ? " (is it mounted?)" : "", error.message));
+}
+
+task<Result<void>> Backups::check_unused(Context ctx, const Definition& definition) {
+  CO_TRY(const auto all, co_await list(ctx));
+  const std::string target = target_text(definition) + "/";
+  for (const Backup& backup : all) {
+    const Definition& other = backup.definition;
+    const std::string_view leaving = other.removed_us() != 0 ? ", and is still being removed" : "";
+    if (other.name() == definition.name()) {
+      co_return Error(Errc::already_exists, fmt::format("a backup '{}' exists{}", other.name(), leaving));
+    }
+    const std::string used = target_text(other) + "/";
+    const bool apart = other.node() != 0 && definition.node() != 0 && other.node() != definition.node() && other.remote().empty();
+    if (other.repository() == definition.repository() || (!apart && (used.starts_with(target) || target.starts_with(used)))) {
+      co_return Error(Errc::conflict, fmt::format("the backup '{}' uses {}{}", other.name(), target_text(other), leaving));
+    }
+  }
+  co_return Result<void>();
+}
+
+// Prunes and receipts rely on a repository having one cluster and one scope.
+task<Result<void>> Backups::adopt(Context ctx, Definition& definition, const repository::Repository& repository) {
+  CO_TRY(const auto earlier, co_await former(ctx));
+  for (const Definition& old : earlier) {
+    if (old.repository() != definition.repository()) continue;
+    if (old.tenant() != definition.tenant() || old.bucket() != definition.bucket()) {
+      co_return Error(Errc::conflict,
+                      "this repository was made for another scope; give the same --tenant and --bucket, or use "
+                      "an empty target");
+    }
+    definition.set_since_us(old.since_us());
+    co_return Result<void>();
+  }
+  const auto config = co_await repository.config(std::nullopt);
+  if (!config && config.error().code == Errc::not_found) co_return Result<void>();
+  if (!config) co_return config.error();
+  co_return Error(Errc::conflict,
+                  "this repository holds a backup of another cluster; keep it for restores, and use an empty "
+                  "target for this cluster");
+}
+
+task<Result<Definition>> Backups::add(Context ctx, Definition definition, std::string passphrase) {
+  CO_CHECK(co_await check_unused(ctx, definition));
+  if (definition.remote().empty()) {
+    auto make = [directory = definition.directory()] { return make_repository_directory(directory); };
+    CO_CHECK(co_await offload(needs_.blocking, std::move(make)));
+  }
+  CO_TRY(auto target, co_await target_of(ctx, definition, nullptr));
+  const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
+  CO_TRY(const auto repository, co_await repository::Repository::create(environment, std::move(target), std::move(passphrase)));
+  definition.set_id(Id<struct BackupTag>::random(needs_.rng).to_hex());
+  definition.set_created_us(needs_.clock.wall());
+  definition.set_since_us(definition.created_us());
+  definition.set_repository(repository.id());
+  CO_CHECK(co_await check_unused(ctx, definition));
+  CO_CHECK(co_await adopt(ctx, definition, repository));
+  definition.set_sealed_key(wrap_key(needs_.master, repository.key(), kRepositoryKeyPurpose, needs_.rng));
+  BackupRecord record;
+  *record.mutable_definition() = definition;
+  CO_CHECK(co_await records_.replace(ctx, named_record(definition.name(), "definition"), 0, record.SerializeAsString()));
+  CO_CHECK(co_await erase_under(ctx, std::string(kFormerRecords) + definition.repository()));
+  co_return definition;
+}
+
+task<Result<Definition>> Backups::change(Context ctx, std::string name, Edit edit) {
+  const std::string key = named_record(name, "definition");
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(auto found, co_await records_.read<BackupRecord>(ctx, key));
+    if (found.empty()) co_return no_such_backup(name);
+    BackupRecord& record = found.front().value;
+    const std::string before = record.SerializeAsString();
+    edit(*record.mutable_definition());
+    if (record.SerializeAsString() == before) co_return record.definition();
+    const auto replaced = co_await records_.replace(ctx, key, found.front().revision, record.SerializeAsString());
+    if (replaced) co_return record.definition();
+    if (replaced.error().code != Errc::conflict || attempt == kChangeAttempts) co_return replaced.error();
+  }
+}
+
+// The last key goes first, so that a definition outlives the other records of its name.
+task<Result<void>> Backups::erase_under(Context ctx, std::string prefix) {
+  CO_TRY(const auto found, co_await records_.read<BackupRecord>(ctx, std::move(prefix)));
+  for (auto stored = found.rbegin(); stored != found.rend(); ++stored) {
+    CO_CHECK(co_await records_.erase(ctx, stored->key, stored->revision));
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> Backups::erase(Context ctx, Definition definition) {
+  BackupRecord record;
+  *record.mutable_definition() = definition;
+  record.mutable_definition()->clear_sealed_key();
+  CO_CHECK(co_await records_.write(ctx, std::string(kFormerRecords) + definition.repository(), record.SerializeAsString()));
+  co_return co_await erase_under(ctx, named_record(definition.name(), ""));
+}
+
+task<Result<void>> Backups::reseal(Context ctx) {
+  CO_TRY(const auto all, co_await list(ctx));
+  for (const Backup& backup : all) {
+    Result<bool> resealed = false;
+    const Edit edit = [&](Definition& definition) {
+      resealed = wrap_anew(needs_.master, *definition.mutable_sealed_key(), kRepositoryKeyPurpose, needs_.rng);
+    };
+    const auto changed = co_await change(ctx, backup.definition.name(), edit);
+    if (!changed && changed.error().code != Errc::not_found) co_return changed.error();
+    // It was of no use before either, and must not stop the rotation.
+    if (!resealed) LOG(warn, "backup", "no master key opens a repository key", field("backup", backup.definition.name()));
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> Backups::write_status(Context ctx, std::string name, Status status) {
+  BackupRecord record;
+  *record.mutable_status() = std::move(status);
+  co_return co_await records_.write(ctx, named_record(name, "status"), record.SerializeAsString());
+}
+
+task<Result<void>> Backups::write_drill(Context ctx, std::string name, DrillStatus drill) {
+  BackupRecord record;
+  *record.mutable_drill() = std::move(drill);
+  co_return co_await records_.write(ctx, named_record(name, "drill"), record.SerializeAsString());
+}
+
+task<Result<std::vector<Outcome>>> Backups::purges(Context ctx, std::string repository) {
+  CO_TRY(auto records, co_await records_.read<Outcome>(ctx, purge_records(repository)));
+  std::vector<Outcome> out;
+  out.reserve(records.size());
+  for (auto& stored : records) out.push_back(std::move(stored.value));
+  co_return out;
+}
+
+task<Result<void>> Backups::write_purge(Context ctx, std::string repository, Outcome purge) {
+  co_return co_await records_.write(ctx, purge_records(repository) + purge.order(), purge.SerializeAsString());
+}
+
+}  // namespace gabion::backup

@@ -1,0 +1,80 @@
+// Backups are the definitions that operators have made, with what their workers and drills report: records of group 0
+// (backup.proto). Every call reads the current records. Thread-safe; everything handed in outlives it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/crypto/master_keys.h"
+#include "common/rng.h"
+#include "maintenance/backup/backup.pb.h"
+#include "maintenance/backup/repository/repository.h"
+#include "maintenance/health_records.h"
+
+namespace gabion::remotes {
+class Remotes;
+}
+
+namespace gabion::backup {
+
+struct Backup {
+  Backup() = default;
+  Definition definition;
+  Status status;  // empty until its worker has reported
+  DrillStatus drill;
+};
+
+bool covers(const Definition& definition, const metadata::Bucket& bucket);
+std::string target_text(const Definition& definition);  // "/mnt/backup", "offsite/bucket"
+
+class Backups {
+ public:
+  struct Needs {
+    metadata::Metadata& metadata;
+    remotes::Remotes& remotes;
+    MasterKeys master;
+    Clock& clock;
+    Rng& rng;
+    Executor blocking;  // for files, scrypt and compression
+  };
+  explicit Backups(Needs needs);
+
+  // By name, with those that are being removed.
+  task<Result<std::vector<Backup>>> list(Context ctx);
+  // not_found, with a text for the operator; also for one that is being removed.
+  task<Result<Backup>> find(Context ctx, std::string name);
+  // Removed backups, whose repositories may still exist.
+  task<Result<std::vector<Definition>>> former(Context ctx);
+
+  // Only where the definition's `node` is 0 or this node. Open it again after a failure, to get a remote's updated credentials.
+  // An empty or foreign target is an error. Requests to a remote end when `stopping` is true; any thread may call it.
+  task<Result<repository::Repository>> open(Context ctx, Definition definition, std::function<bool()> stopping = {});
+
+  // Creates the repository, or continues one of this cluster that the passphrase opens. Fills in ids, times and the key.
+  task<Result<Definition>> add(Context ctx, Definition definition, std::string passphrase);
+  using Edit = std::function<void(Definition&)>;  // it may be called several times
+  task<Result<Definition>> change(Context ctx, std::string name, Edit edit);
+  task<Result<void>> erase(Context ctx, Definition definition);
+  task<Result<void>> reseal(Context ctx);
+
+  task<Result<void>> write_status(Context ctx, std::string name, Status status);
+  task<Result<void>> write_drill(Context ctx, std::string name, DrillStatus drill);
+
+  // Those that are wanted or finished, of the repository with this id.
+  task<Result<std::vector<Outcome>>> purges(Context ctx, std::string repository);
+  task<Result<void>> write_purge(Context ctx, std::string repository, Outcome purge);
+
+ private:
+  task<Result<std::shared_ptr<repository::Target>>> target_of(Context ctx, const Definition& definition,
+                                                              std::function<bool()> stopping);
+  task<Result<void>> check_unused(Context ctx, const Definition& definition);
+  task<Result<void>> adopt(Context ctx, Definition& definition, const repository::Repository& repository);
+  task<Result<void>> erase_under(Context ctx, std::string prefix);
+
+  const Needs needs_;
+  gateway::data::HealthRecords records_;
+};
+
+}  // namespace gabion::backup

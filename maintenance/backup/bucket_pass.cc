@@ -1,0 +1,220 @@
+#include "maintenance/backup/bucket_pass.h"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+
+#include "maintenance/backup/row_writer.h"
+
+namespace gabion::backup {
+namespace {
+
+using gateway::upkeep::FeedBatch;
+using gateway::upkeep::FeedCursor;
+using gateway::upkeep::FeedItem;
+using gateway::upkeep::VersionFeed;
+
+constexpr std::size_t kUnreadableListed = 100;
+constexpr std::uint64_t kBatchBytes = 256 * MiB;
+constexpr std::size_t kReasonBytesMax = 200;
+constexpr std::size_t kFolderDigits = 16;
+constexpr Duration kDrivePatience = std::chrono::seconds(30);  // long enough for a node to restart
+
+VersionFeed feed_of(const Work& work, const Definition& definition, metadata::BucketId bucket) {
+  return {work.metadata, bucket, "backup/" + definition.id()};
+}
+
+class BucketPass {
+ public:
+  BucketPass(const Work& work, const Definition& definition, repository::Writer& writer, const PassOrder& order);
+  task<Result<Passed>> run();
+
+ private:
+  task<Result<FeedBatch>> next_batch();
+  task<Result<void>> take_batch();
+  task<Result<void>> write(const std::vector<FeedItem>& items, Duration patience);
+  void note_unreadable(const std::vector<FeedItem>& items, const std::vector<repository::Damage>& missing);
+  task<Result<void>> try_unreadable();
+  task<Result<void>> commit();
+  bool needs_scan() const;
+  RowWriter::Options row_options();
+
+  const Work& work_;
+  repository::Writer& writer_;
+  const PassOrder& order_;
+  const VersionFeed feed_;
+  RowWriter rows_;
+  BucketCursor cursor_;
+  FeedCursor position_;
+  WallMicros through_ = 0;
+  bool caught_up_ = false;
+};
+
+BucketPass::BucketPass(const Work& work, const Definition& definition, repository::Writer& writer, const PassOrder& order)
+    : work_(work),
+      writer_(writer),
+      order_(order),
+      feed_(feed_of(work, definition, order.info.bucket().id())),
+      rows_(work, writer, row_options()) {
+  // The cursor of an earlier backup into this repository belongs to another follower.
+  if (cursor_.ParseFromString(writer.cursor()) && cursor_.id() == definition.id() && position_.ParseFromString(cursor_.feed())) {
+    return;
+  }
+  cursor_.Clear();
+  position_.Clear();
+  cursor_.set_id(definition.id());
+}
+
+RowWriter::Options BucketPass::row_options() {
+  RowWriter::Options options;
+  options.stopping = order_.stopping;
+  options.count_bytes = [this](std::uint64_t bytes) {
+    work_.bytes.add(bytes);
+    order_.progress({.bytes = bytes, .scanning = cursor_.scanning()});
+  };
+  return options;
+}
+
+// The list has the versions whose latest row lacks its content.
+void BucketPass::note_unreadable(const std::vector<FeedItem>& items, const std::vector<repository::Damage>& missing) {
+  if (missing.empty() && cursor_.unreadable().empty()) return;
+  using Identity = std::pair<std::string_view, std::uint64_t>;
+  std::map<Identity, const FeedItem*> latest;
+  for (const FeedItem& item : items) latest[Identity(item.stored_key, item.version.sequence())] = &item;
+  auto& listed = *cursor_.mutable_unreadable();
+  const auto is_written = [&latest](const Unreadable& one) {
+    return latest.contains(Identity(one.stored_key(), one.sequence()));
+  };
+  listed.erase(std::remove_if(listed.begin(), listed.end(), is_written), listed.end());
+  for (const repository::Damage& damage : missing) {
+    const auto found = latest.find(Identity(damage.key, damage.sequence));
+    if (found == latest.end() || found->second->removed) continue;
+    if (static_cast<std::size_t>(listed.size()) < kUnreadableListed) {
+      Unreadable& one = *listed.Add();
+      one.set_stored_key(damage.key);
+      one.set_sequence(damage.sequence);
+      one.set_time_us(found->second->order);
+      one.set_key(order_.info.disk() ? ".../" + damage.key.substr(std::min(kFolderDigits, damage.key.size())) : damage.key);
+      one.set_reason(damage.problem.substr(0, kReasonBytesMax));
+    } else {
+      cursor_.set_unlisted(cursor_.unlisted() + 1);
+    }
+    latest.erase(found);
+  }
+}
+
+task<Result<void>> BucketPass::write(const std::vector<FeedItem>& items, Duration patience) {
+  if (items.empty()) co_return Result<void>();
+  CO_TRY(const auto missing, co_await rows_.write(items, patience));
+  note_unreadable(items, missing);
+  co_return Result<void>();
+}
+
+// Commits lie between batches, so a batch of large objects is asked for again with fewer of them.
+task<Result<FeedBatch>> BucketPass::next_batch() {
+  CO_TRY(FeedBatch batch, co_await feed_.next(work_.soon(), position_));
+  std::size_t fitting = 0;
+  for (std::uint64_t bytes = 0; fitting < batch.items.size() && bytes < kBatchBytes; ++fitting) {
+    bytes += batch.items[fitting].version.size();
+  }
+  if (fitting == batch.items.size()) co_return batch;
+  CO_TRY(FeedBatch shorter, co_await feed_.next(work_.soon(), position_, fitting));
+  shorter.gap = shorter.gap || batch.gap;
+  co_return shorter;
+}
+
+task<Result<void>> BucketPass::take_batch() {
+  const WallMicros asked = work_.clock.wall();
+  CO_TRY(FeedBatch batch, co_await next_batch());
+  const WallMicros answered = work_.clock.wall();
+  if (batch.scan_began) {
+    writer_.begin_scan();
+    cursor_.clear_unreadable();
+    cursor_.clear_unlisted();
+    through_ = 0;
+  }
+  cursor_.set_scanning(batch.scan);
+  CO_CHECK(co_await write(batch.items, kDrivePatience));
+  if (batch.scan_ended) writer_.end_scan(answered);
+  const auto versions =
+      static_cast<std::uint64_t>(std::ranges::count_if(batch.items, [](const FeedItem& item) { return !item.removed; }));
+  work_.versions.add(versions);
+  order_.progress({.versions = versions, .scanning = batch.scan, .gap = batch.gap});
+  position_ = std::move(batch.cursor);
+  if (batch.scan) co_return Result<void>();
+  if (!batch.items.empty()) cursor_.set_time_us(std::max<WallMicros>(cursor_.time_us(), batch.items.back().order));
+  caught_up_ = batch.caught_up;
+  // The last point has every change that was delivered, even if another node's clock is ahead.
+  through_ = std::max<WallMicros>(through_, caught_up_ ? std::max<WallMicros>(asked, cursor_.time_us()) : batch.reached);
+  co_return Result<void>();
+}
+
+// A row is written again with the time that it had, so that earlier points get the content too.
+task<Result<void>> BucketPass::try_unreadable() {
+  std::vector<FeedItem> items;
+  for (const Unreadable& one : cursor_.unreadable()) {
+    FeedCursor there = position_;
+    there.set_scanning(true);
+    there.set_scan_key(one.stored_key());
+    there.set_scan_below(one.sequence() + 1);
+    CO_TRY(FeedBatch batch, co_await feed_.next(work_.soon(), std::move(there), 1));
+    if (batch.items.empty()) continue;  // a change will remove it from the list
+    FeedItem& item = batch.items.front();
+    if (item.stored_key != one.stored_key() || item.version.sequence() != one.sequence()) continue;
+    item.order = one.time_us();
+    items.push_back(std::move(item));
+  }
+  co_return co_await write(items, Duration());
+}
+
+task<Result<void>> BucketPass::commit() {
+  cursor_.set_feed(position_.SerializeAsString());
+  repository::Commit commit;
+  commit.cursor = cursor_.SerializeAsString();
+  commit.through_us = through_;
+  const bool deleted = order_.info.deleted_us() != 0;
+  if (!order_.thorough && !deleted && commit.cursor == writer_.cursor()) co_return Result<void>();
+  CO_CHECK(co_await writer_.commit(std::move(commit)));
+  if (deleted) co_return co_await feed_.stop(work_.soon());
+  if (position_.scanning()) co_return Result<void>();
+  co_return co_await feed_.release(work_.soon(), position_);
+}
+
+// Some listed versions have become readable or are gone, so the unlisted ones may be too.
+bool BucketPass::needs_scan() const {
+  return order_.info.deleted_us() == 0 && cursor_.unlisted() != 0 &&
+         static_cast<std::size_t>(cursor_.unreadable_size()) < kUnreadableListed;
+}
+
+task<Result<Passed>> BucketPass::run() {
+  // The commit that says that the bucket is deleted must be its last one.
+  const bool deleted = order_.info.deleted_us() != 0;
+  const TimePoint end = deleted ? TimePoint::max() : work_.clock.now() + work_.interval;
+  if (needs_scan()) position_.Clear();
+  caught_up_ = deleted && position_.spans().empty();
+  while (!caught_up_ && work_.clock.now() < end) {
+    if (order_.stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
+    CO_CHECK(co_await take_batch());
+  }
+  if (caught_up_ && order_.thorough && !deleted) CO_CHECK(co_await try_unreadable());
+  CO_CHECK(co_await commit());
+  Passed out;
+  out.cursor = cursor_;
+  out.caught_up = caught_up_ && !needs_scan();
+  co_return out;
+}
+
+}  // namespace
+
+task<Result<Passed>> pass_bucket(const Work& work, Definition definition, repository::Repository repository, PassOrder order) {
+  CO_TRY(const auto writer, co_await repository::Writer::open(std::move(repository), order.info));
+  BucketPass pass(work, definition, *writer, order);
+  co_return co_await pass.run();
+}
+
+task<Result<void>> stop_following(const Work& work, Definition definition, metadata::BucketId bucket) {
+  const VersionFeed feed = feed_of(work, definition, bucket);
+  co_return co_await feed.stop(work.soon());
+}
+
+}  // namespace gabion::backup

@@ -1,0 +1,189 @@
+// The worker's verifications, prunes and purges, one at a time.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/log.h"
+#include "common/text.h"
+#include "maintenance/backup/condition.h"
+#include "maintenance/backup/purges.h"
+#include "maintenance/backup/row_writer.h"
+#include "maintenance/backup/worker.h"
+
+namespace gabion::backup {
+namespace {
+
+constexpr Duration kCareTick = std::chrono::milliseconds(100);
+constexpr Duration kPurgeRetry = std::chrono::seconds(1);
+constexpr std::uint64_t kPruneSeconds = 86400, kPruneRetrySeconds = 3600;
+// The status is one record of bounded size.
+constexpr int kFindingsMax = 100;
+constexpr std::size_t kFindingBytesMax = 1500;
+
+void add_finding(Outcome& outcome, std::string_view text) {
+  if (outcome.findings_size() < kFindingsMax) outcome.add_findings(std::string(text.substr(0, kFindingBytesMax)));
+}
+
+Outcome failed_outcome(const Error& error) {
+  Outcome outcome;
+  outcome.set_error(error.message);
+  return outcome;
+}
+
+std::string removed_text(const repository::Removed& removed) {
+  std::string text = fmt::format("dropped {} rows, rewrote {} packs, deleted {} files of {}", removed.rows,
+                                 removed.rewritten_packs, removed.files, format_size(removed.bytes));
+  if (removed.waiting_files != 0) text += fmt::format("; {} unused files are kept for a day", removed.waiting_files);
+  if (removed.locked_files != 0) text += fmt::format("; the target has locked {} unused files", removed.locked_files);
+  return text;
+}
+
+}  // namespace
+
+task<void> Worker::keep_caring() {
+  // An interrupted step has no outcome, so the next worker repeats it.
+  const auto finish = [this](Outcome& into, Outcome outcome, std::uint64_t number) {
+    if (stopping()) return;
+    into = std::move(outcome);
+    into.set_number(number);
+    into.set_finished_us(work_.clock.wall());
+    changed_ = true;
+    if (!into.error().empty()) {
+      LOG(warn, "backup", "a verification or prune failed", field("backup", definition_.name()), field("error", into.error()));
+    }
+  };
+  for (; !stopping(); co_await work_.clock.sleep(kCareTick)) {
+    if (const std::uint64_t wanted = definition_.purges_wanted(); wanted > purges_seen_) {
+      const auto done = co_await purge_wanted();
+      if (done) purges_seen_ = wanted;
+      if (!done) co_await rest(work_.clock, kPurgeRetry, stopping_function());
+    }
+    if (const std::uint64_t wanted = definition_.verifies_wanted(); wanted > status_.verify().number()) {
+      Outcome outcome = co_await verify();
+      finish(*status_.mutable_verify(), std::move(outcome), wanted);
+    }
+    const std::uint64_t age =
+        seconds_since(std::max(status_.prune().finished_us(), definition_.created_us()), work_.clock.wall());
+    const bool due = repository_ && age >= (status_.prune().error().empty() ? kPruneSeconds : kPruneRetrySeconds);
+    if (const std::uint64_t wanted = definition_.prunes_wanted(); due || wanted > status_.prune().number()) {
+      Outcome outcome = co_await prune();
+      finish(*status_.mutable_prune(), std::move(outcome), wanted);
+    }
+  }
+}
+
+task<Result<repository::Repository>> Worker::open_for_care() {
+  return work_.backups.open(work_.soon(), definition_, stopping_function());
+}
+
+repository::Pace Worker::pace() {
+  return [this](std::uint64_t bytes) { return take_bandwidth(work_, bytes, stopping_function()); };
+}
+
+task<Result<repository::Removed>> Worker::exclusively(metadata::BucketId id, task<Result<repository::Removed>> step) {
+  // The lanes leave the bucket alone from here on.
+  cared_for_ = id;
+  while (!stopping() && buckets_.contains(id) && buckets_.at(id).busy) co_await work_.clock.sleep(kCareTick);
+  Result<repository::Removed> removed = Error(Errc::cancelled, "the backup is stopping");
+  if (!stopping()) removed = co_await std::move(step);
+  cared_for_.reset();
+  co_return removed;
+}
+
+task<Outcome> Worker::verify() {
+  repository::VerifyOptions options;
+  options.read_share = definition_.read_share();
+  const auto repository = co_await open_for_care();
+  if (!repository) co_return failed_outcome(repository.error());
+  const auto verified = co_await repository::verify(*repository, std::move(options), pace());
+  if (!verified) co_return failed_outcome(verified.error());
+  Outcome outcome;
+  outcome.set_summary(fmt::format("checked {} versions in {} buckets, and read {} of them ({}): {} damaged", verified->versions,
+                                  verified->buckets, verified->read_versions, format_size(verified->read_bytes),
+                                  verified->damaged));
+  for (const repository::Damage& damage : verified->damage) add_finding(outcome, repository::describe(damage));
+  if (verified->damaged != 0) {
+    outcome.set_error(
+        fmt::format("{} objects or files are damaged or missing; `gabion backup verify` lists them all", verified->damaged));
+  }
+  co_return outcome;
+}
+
+task<Outcome> Worker::prune() {
+  const auto keep = repository::parse_keep(definition_.keep());
+  if (!keep) co_return failed_outcome(keep.error());
+  const auto repository = co_await open_for_care();
+  if (!repository) co_return failed_outcome(repository.error());
+  const auto saved = co_await repository->buckets();
+  if (!saved) co_return failed_outcome(saved.error());
+  Outcome outcome;
+  repository::Removed sum;
+  const auto take = [&](const std::string& subject, const Result<repository::Removed>& removed) {
+    if (removed) return add_removed(sum, *removed);
+    add_finding(outcome, fmt::format("{}: {}", subject, removed.error().message));
+    outcome.set_error(outcome.findings(0));
+  };
+  for (const repository::SavedBucket& bucket : *saved) {
+    if (stopping()) co_return outcome;
+    const auto removed =
+        co_await exclusively(bucket.info.bucket().id(), repository::prune_bucket(*repository, bucket.id, *keep, pace()));
+    take("bucket " + (bucket.info.bucket().name().empty() ? bucket.id : bucket.info.bucket().name()), removed);
+  }
+  if (outcome.error().empty()) take("configuration", co_await repository::prune_config(*repository, *keep, pace()));
+  outcome.set_summary(removed_text(sum));
+  co_return outcome;
+}
+
+task<Result<void>> Worker::purge_wanted() {
+  CO_TRY(auto purges, co_await work_.backups.purges(work_.soon(), definition_.repository()));
+  for (Outcome& wanted : purges) {
+    if (wanted.finished_us() != 0) continue;
+    const auto removed = co_await purge(wanted.order());
+    if (stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
+    if (removed) wanted.set_summary(removed_text(*removed));
+    if (!removed) wanted.set_error(removed.error().message);
+    wanted.set_finished_us(work_.clock.wall());
+    CO_CHECK(co_await work_.backups.write_purge(work_.soon(), definition_.repository(), wanted));
+  }
+  co_return Result<void>();
+}
+
+// Otherwise a later pass could bring back what was purged.
+task<Result<void>> Worker::wait_until_saved(const gateway::data::Destruction& what) {
+  const WallMicros time = work_.clock.wall();
+  survey_at_ = TimePoint::min();
+  for (; !stopping(); co_await work_.clock.sleep(kCareTick)) {
+    if (!survey_retry_.error.empty()) co_return Error(Errc::unavailable, survey_retry_.error);
+    bool saved = mark_.time >= time;
+    if (!saved) survey_at_ = TimePoint::min();
+    for (const auto& [id, bucket] : buckets_) {
+      const bool concerned = what.bucket().empty() ? what.tenant().empty() || bucket.info.bucket().owner() == what.tenant()
+                                                   : id == what.bucket_number();
+      if (!concerned || bucket.reached.time >= time) continue;
+      if (!bucket.retry.error.empty()) co_return Error(Errc::unavailable, bucket.retry.error);
+      saved = false;
+    }
+    if (saved) co_return Result<void>();
+  }
+  co_return Error(Errc::cancelled, "the backup is stopping");
+}
+
+task<Result<repository::Removed>> Worker::purge(std::string order) {
+  CO_TRY(const gateway::data::Destruction what, co_await find_order(work_.soon(), work_.keys, std::move(order)));
+  CO_CHECK(co_await wait_until_saved(what));
+  CO_TRY(const repository::Repository repository, co_await open_for_care());
+  CO_TRY(const auto saved, co_await repository.buckets());
+  repository::Removed sum;
+  for (const repository::SavedBucket& bucket : saved) {
+    // Its newest commit may have what the order destroyed.
+    if (!bucket.problem.empty() && (bucket.info.bucket().id() == 0 || concerns(what, bucket))) {
+      co_return Error(Errc::corrupt, bucket.problem);
+    }
+    if (!concerns(what, bucket)) continue;
+    CO_TRY(const auto removed, co_await exclusively(bucket.info.bucket().id(), backup::purge(repository, what, bucket, pace())));
+    add_removed(sum, removed);
+  }
+  co_return sum;
+}
+
+}  // namespace gabion::backup

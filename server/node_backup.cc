@@ -1,0 +1,60 @@
+#include "server/node_backup.h"
+
+#include <algorithm>
+
+#include "maintenance/backup/restore/capture.h"
+#include "maintenance/remotes/remotes.h"
+#include "server/storage.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::size_t kBackupThreads = 4;
+constexpr std::size_t kBackupLanesMax = 4;
+constexpr std::size_t kBudgetPerBackupLane = 512 * MiB;  // a lane needs up to 200 MiB beside the budget
+
+task<Result<std::vector<std::string>>> backups_using(backup::Backups& backups, Context ctx, std::string remote) {
+  CO_TRY(const auto all, co_await backups.list(ctx));
+  std::vector<std::string> uses;
+  for (const backup::Backup& one : all) {
+    if (one.definition.remote() == remote && one.definition.removed_us() == 0) uses.push_back("backup " + one.definition.name());
+  }
+  co_return uses;
+}
+
+auto snapshots_of(Storage& storage, remotes::Remotes& remotes, Clock& clock) {
+  const backup::restore::Capture::Needs needs{storage.metadata(), storage.data(), remotes, storage.secrets().master_key, clock};
+  return [needs](const backup::Definition& definition) -> backup::Snapshots {
+    const auto capture = std::make_shared<backup::restore::Capture>(needs, definition.tenant(), definition.bucket());
+    return [capture](Context ctx) { return capture->snapshot(ctx); };
+  };
+}
+
+}  // namespace
+
+NodeBackup::NodeBackup(const Config& config, Storage& storage, remotes::Remotes& remotes, Clock& clock, Rng& rng,
+                       MetricsRegistry& registry)
+    : limit_(storage.blocks().core().work_limit),
+      blocking_(kBackupThreads),
+      backups_({storage.metadata(), remotes, storage.secrets().master_key, clock, rng, blocking_.get_executor()}),
+      supervisor_({backups_, storage.metadata(), storage.blocks(), storage.keys(), clock,
+                   static_cast<std::uint32_t>(storage.self()), std::chrono::seconds(config.backup_interval_seconds),
+                   std::clamp<std::size_t>(storage.memory().capacity() / kBudgetPerBackupLane, 1, kBackupLanesMax),
+                   snapshots_of(storage, remotes, clock), versions_, bytes_}),
+      api_({backups_, storage.metadata(), storage.keys(), storage.tenancy().accounts(), storage.tenancy().directory(), clock,
+            storage.self(), storage.ask_other_node(), std::chrono::seconds(config.backup_interval_seconds), config.drives,
+            [this] { supervisor_.wake(); }}),
+      thread_("backup", kMovingNiceness) {
+  supervisor_.add_to(registry);
+  storage.add_admin_part(api_);
+  remotes.add_user([this](Context ctx, std::string remote) { return backups_using(backups_, ctx, std::move(remote)); });
+}
+
+void NodeBackup::start() { supervisor_.start(thread_.executor()); }
+
+void NodeBackup::stop() {
+  limit_.set(0);  // nothing waits for its turn any more
+  block_on(thread_.executor(), supervisor_.stop());
+}
+
+}  // namespace gabion::serve

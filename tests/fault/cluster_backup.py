@@ -1,0 +1,79 @@
+"""Backups in a cluster: another node continues when the worker's node dies, a bound backup is served through any node, and objects
+on drives that are away are named, do not stop the rest, and are saved when the drives return."""
+
+from backups import JOB_FAILED, check_saved, points, saved, status, wait_no_problem, wait_problem
+from disaster import Repository, flush, moment
+from disk_tenant import succeeds
+from operator_cli import admin, admin_json, founder, joiner, wait_status
+from outcome import check, check_equal, run_test, say, wait_until
+from payload import stream
+from server import Server
+
+DATA = stream(1, 300_000)
+
+
+def takeover(directory):
+    repository = Repository(directory)
+    nodes = {"n1": founder(directory / "n1", 2)}
+    for name in ("n2", "n3"):
+        nodes[name] = joiner(nodes["n1"], directory / name, 2).start()
+    wait_status(nodes["n1"], lambda now: now["health"] == "ok" and not now["jobs"] and now["metadataMembersUp"] == 3, "a whole cluster")
+    succeeds(nodes["n1"].s3().create_bucket("data"))
+    repository.add(nodes["n1"])
+    admin(nodes["n1"], "backup", "add", "bound", str(directory / "usb"), "--passphrase-file", str(repository.passphrase), "--node", "n3")
+    admin(nodes["n2"], "backup", "now", "bound", "--wait")
+    check_equal(admin_json(nodes["n2"], "backup", "status", "bound")["worker"], "n3", "the node of a bound backup")
+    check_equal(len(admin_json(nodes["n2"], "backup", "points", "bound")["items"]), 1, "the points of a bound backup")
+    admin(nodes["n2"], "backup", "rm", "bound", "--yes")
+
+    dead = status(nodes["n1"])["worker"]
+    nodes.pop(dead).kill()
+    server = next(iter(nodes.values()))
+    wait_until(lambda: server.s3().put("data", "key", DATA).ok, 60, "the cluster takes writes")
+    then = moment()
+    succeeds(server.s3().put("data", "key", b"overwritten"))
+    flush(server)
+    check(status(server)["worker"] in nodes, "the dead node still has the backup")
+    check_equal(len(points(server)), 1, "the ranges of points")
+    check(saved(server, "data", "--at", then) == {"key": DATA}, "an object from before the takeover")
+    for node in nodes.values():
+        node.kill()
+
+
+def unreadable(directory):
+    repository = Repository(directory)
+    with Server(directory / "server") as server:
+        s3 = server.s3()
+        succeeds(s3.create_bucket("data"))
+        for key, data in (("a", b"inline"), ("b\x1b[2J", DATA), ("c", b"inline too")):
+            succeeds(s3.put("data", key, data))
+        server.stop()
+        for drive in server.drives[3:]:
+            drive.rename(drive.with_suffix(".away"))
+            drive.mkdir()
+        server.start(wait=False)
+        wait_until(lambda: admin(server, "backup", "ls", code=None).returncode == 0, 60, "the server answers")
+        admin(server, "backup", "add", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
+        said = admin(server, "backup", "now", "--wait", code=JOB_FAILED).stdout
+        check("unreadable\tdata/b\\x1b[2J" in said and "3 versions" in said, f"the unreadable object: {said}")
+        wait_problem(server, "BACKUP_INCOMPLETE", "1 versions")
+        then = moment()
+        server.stop()
+        for drive in server.drives[3:]:
+            drive.rmdir()
+            drive.with_suffix(".away").rename(drive)
+        server.start()
+        flush(server)
+        wait_no_problem(server)
+        check_saved(server, "data", "after the drives have returned")
+        check(saved(server, "data", "--at", then)["b\x1b[2J"] == DATA, "the object at a time when it was unreadable")
+
+
+def body(directory):
+    for case in (unreadable, takeover):
+        say(case.__name__)
+        case(directory / case.__name__)
+
+
+if __name__ == "__main__":
+    run_test(body)

@@ -1,0 +1,31 @@
+// `gabion admin backup`, except restore and drill. Each function returns the exit code. An empty name stands for the only backup.
+#pragma once
+
+#include <string>
+
+#include "tools/admin/session.h"
+
+namespace gabion::admin {
+
+struct BackupWish {
+  std::string name, target, passphrase_file, tenant, bucket, keep, node;
+  std::string read;   // of verify: "5%"
+  std::string order;  // of purge
+};
+
+int backup_add(Session& session, const BackupWish& wish);
+int backup_list(Session& session, const BackupWish& wish);
+int backup_remove(Session& session, const BackupWish& wish);
+int backup_status(Session& session, const BackupWish& wish);
+int backup_now(Session& session, const BackupWish& wish);
+int backup_points(Session& session, const BackupWish& wish);
+int backup_verify(Session& session, const BackupWish& wish);
+int backup_prune(Session& session, const BackupWish& wish);
+int backup_purge(Session& session, const BackupWish& wish);
+
+// Purges every repository that the order's receipt lists as retained. Writes nothing to standard output.
+int purge_repositories(Session& session, const std::string& order);
+// The line of `cluster status` for one backup, after its first column.
+std::string backup_line(const Session& session, const boost::json::object& summary);
+
+}  // namespace gabion::admin

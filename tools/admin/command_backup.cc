@@ -1,0 +1,120 @@
+// The command line of backups.
+#include <memory>
+
+#include "tools/admin/backup_commands.h"
+#include "tools/admin/command_line.h"
+#include "tools/admin/restore.h"
+
+namespace gabion::admin {
+namespace {
+
+class BackupNoun {
+ public:
+  BackupNoun(CLI::App& app, Options& options, const AddVerb& verb)
+      : options_(options),
+        verb_(verb),
+        noun_(app.add_subcommand("backup", "Manage backups and restore from them")->require_subcommand(1)) {}
+
+  void definitions();
+  void operations();
+  void restores();
+
+ private:
+  using Run = int (*)(Session&, const BackupWish&);
+
+  CLI::App* command(const char* name, const char* help, Run run);
+  CLI::App* of_backup(const char* name, const char* help, Run run);
+  void wait_flag(CLI::App* command, const char* help);
+
+  Options& options_;
+  const AddVerb& verb_;
+  CLI::App* const noun_;
+  const std::shared_ptr<BackupWish> given_ = std::make_shared<BackupWish>();
+};
+
+CLI::App* BackupNoun::command(const char* name, const char* help, Run run) {
+  return verb_(noun_, name, help, [given = given_, run](Session& session) { return run(session, *given); });
+}
+
+CLI::App* BackupNoun::of_backup(const char* name, const char* help, Run run) {
+  CLI::App* added = command(name, help, run);
+  added->add_option("NAME", given_->name, "backup name; may be omitted if there is only one");
+  return added;
+}
+
+void BackupNoun::wait_flag(CLI::App* command, const char* help) { command->add_flag("--wait{0}", options_.wait_text, help); }
+
+void BackupNoun::definitions() {
+  CLI::App* add = command("add", "Start a continuous backup of the cluster, a tenant or a bucket", backup_add);
+  add->add_option("NAME", given_->name, "a name for the backup")->required();
+  add->add_option("TARGET", given_->target, "a directory on the nodes, or REMOTE/BUCKET[/PREFIX]")->required();
+  add->add_option("--passphrase-file", given_->passphrase_file, "file with the repository's passphrase")->required();
+  add->add_option("--tenant", given_->tenant, "only this tenant; with --bucket, the bucket's tenant");
+  add->add_option("--bucket", given_->bucket, "only this bucket or disk");
+  add->add_option("--keep", given_->keep, "days of every second, then weekly and monthly points; default: 14d,8w,12m");
+  add->add_option("--node", given_->node, "the only node that reaches the target, e.g. n3");
+  command("ls", "List backups", backup_list);
+  CLI::App* remove = command("rm", "Stop a backup; its repository stays", backup_remove);
+  remove->add_option("NAME", given_->name, "backup name")->required();
+  remove->add_flag("-y,--yes", options_.yes, "remove without confirmation");
+}
+
+void BackupNoun::operations() {
+  constexpr const char* kLimitHelp = "--wait=TIME stops waiting after that time";
+  command("status", "Show lag, failures and the last drill", backup_status)
+      ->add_option("NAME", given_->name, "backup name; default: all");
+  wait_flag(of_backup("now", "Back up all changes so far without waiting for the next minute", backup_now),
+            "wait until it finishes; --wait=TIME stops waiting after that time");
+  of_backup("points", "List the times that can be restored", backup_points);
+  CLI::App* verify = of_backup("verify", "Check that the repository is complete and intact", backup_verify);
+  verify->add_option("--read", given_->read, "also read this share of the contents, e.g. 5%");
+  wait_flag(verify, kLimitHelp);
+  wait_flag(of_backup("prune", "Remove what --keep does not keep; also runs daily", backup_prune), kLimitHelp);
+  CLI::App* purge = command("purge", "Remove destroyed data from all repositories; prints the receipt", backup_purge);
+  purge->add_option("ORDER", given_->order, "ID of the destruction, as its receipt shows it")->required();
+  wait_flag(purge, kLimitHelp);
+}
+
+void BackupNoun::restores() {
+  const auto wish = std::make_shared<RestoreWish>();
+  CLI::App* restore = verb_(noun_, "restore", "Restore a bucket or disk, or a whole backup onto an empty cluster",
+                            [wish](Session& session) { return backup_restore(session, *wish); });
+  restore->add_option("NAME", wish->name, "backup name; with --status, --cancel and --resume, a restore such as R-1");
+  auto* bucket = restore->add_option("--bucket", wish->bucket, "the bucket or disk; it may have been deleted since");
+  restore->add_option("--tenant", wish->tenant, "the bucket's tenant")->needs(bucket);
+  restore->add_option("--prefix", wish->prefix, "only keys that begin with this")->needs(bucket);
+  auto* at = restore->add_option("--at", wish->at, "2026-12-18T21:15:44+01:00, 2026-12-18 (UTC), '2h ago' or latest");
+  auto* to = restore->add_option("--to", wish->to, "restore all versions into a new bucket of this name")->needs(bucket);
+  restore->add_flag("--in-place", wish->in_place, "make the bucket's current objects those of that time")
+      ->needs(bucket)
+      ->excludes(to);
+  auto* cluster = restore->add_flag("--cluster", wish->cluster, "restore everything in the repository")->excludes(bucket);
+  restore->add_option("--from", wish->from, "the repository: a directory on the node, or https://HOST/BUCKET[/PREFIX]")
+      ->needs(cluster);
+  restore->add_option("--passphrase-file", wish->passphrase_file, "file with the repository's passphrase")->needs(cluster);
+  auto* dry_run = restore->add_flag("--dry-run", options_.dry_run, "only show what would be restored");
+  restore->add_flag("-y,--yes", options_.yes, "do not ask for confirmation");
+  wait_flag(restore, "wait until it finishes; --wait=SECONDS stops waiting after that time");
+  auto* status = restore->add_flag("--status", wish->status, "list the restores, or show one with its failures");
+  auto* cancel =
+      restore->add_flag("--cancel", wish->cancel, "stop a restore; repeating its command continues it")->excludes(status);
+  auto* resume = restore->add_flag("--resume", wish->resume, "turn on the lifecycle and other rules of the restored buckets");
+  resume->excludes(status, cancel);
+  for (CLI::Option* other : {status, cancel, resume}) other->excludes(bucket, cluster, at, dry_run);
+
+  CLI::App* drill = verb_(noun_, "drill", "Restore a sample into a hidden bucket as a test; also runs weekly",
+                          [wish](Session& session) { return backup_drill(session, *wish); });
+  drill->add_option("NAME", wish->name, "backup name")->required();
+  wait_flag(drill, "wait until it finishes; --wait=SECONDS stops waiting after that time");
+}
+
+}  // namespace
+
+void add_backup_commands(CLI::App& app, Options& options, const AddVerb& verb) {
+  BackupNoun noun(app, options, verb);
+  noun.definitions();
+  noun.operations();
+  noun.restores();
+}
+
+}  // namespace gabion::admin
