@@ -31,8 +31,8 @@ class Tool:
         self.passphrase.write_text("correct horse\n")
 
     def run(self, *arguments, code=0, says=""):
-        done = subprocess.run([binary(), "backup", *map(str, arguments), "--from", self.source, "--passphrase-file", self.passphrase],
-                              env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
+        command = [binary(), "backup", *map(str, arguments), "--from", self.source, "--passphrase-file", self.passphrase]
+        done = subprocess.run(command, env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
         self.errors = done.stderr.decode()
         check_equal(done.returncode, code, f"the exit code of {arguments}, which said {self.errors!r}")
         check(says in self.errors, f"{arguments} said {self.errors!r}, not {says!r}")
@@ -51,13 +51,15 @@ def tree(folder):
 
 def reads_everything(tool, out):
     buckets = tool.lines("ls")
-    check_equal([(b["bucket"], b["kind"], b["state"]) for b in buckets], [("photos", "bucket", "ok"), ("team", "disk", "ok")], "ls")
+    check_equal([(b["bucket"], b["kind"], b["state"]) for b in buckets],
+                [("photos", "bucket", "ok"), ("team", "disk", "ok")], "the buckets")
     check_equal(buckets[0]["points"], [{"from": "2026-01-01T00:00:00.000Z", "to": "2026-01-02T00:00:00.000Z"}], "the points")
     check_equal(tool.keys("--bucket", buckets[1]["id"]), ["final/", "final/run.sh"], "the disk after its folder was renamed")
     check_equal(tool.keys("--bucket", "team", "--at", EARLY), ["drafts/", "drafts/run.sh"], "the disk before")
     tool.run("get", "--bucket", "photos", "--at", EARLY, "--output", out)
     check_equal(tree(out), {"cat.jpg": leaf(1, 4000), "notes/a.txt": leaf(2, 700), "empty": b"", "gone": leaf(3, 10)}, "get")
-    check_equal(tool.lines("verify"), [{"buckets": 2, "versions": 18, "readVersions": 18, "readBytes": 4805, "damaged": 0}], "verify")
+    summary = {"buckets": 2, "versions": 18, "readVersions": 18, "readBytes": 4805, "damaged": 0}
+    check_equal(tool.lines("verify"), [summary], "verify")
 
 
 def selects(tool, out):
@@ -80,7 +82,7 @@ def selects(tool, out):
     check_equal(tool.lines("verify", "--bucket", "team", "--read", "0%")[0]["readVersions"], 0, "contents read for 0%")
     tool.run("get", "--bucket", "team", "--output", out)
     status = (out / "final" / "run.sh").stat()
-    check_equal((status.st_mode & 0o7777, status.st_mtime_ns), (0o700, 1_500_000_000_123_456_789), "mode without setuid, and time")
+    check_equal((status.st_mode & 0o7777, status.st_mtime_ns), (0o700, 1_500_000_000_123_456_789), "mode (no setuid) and time")
 
 
 def odd_keys_stay_inside(tool, directory):
@@ -88,11 +90,11 @@ def odd_keys_stay_inside(tool, directory):
     (out / "odd").mkdir(parents=True)
     outside.mkdir()
     (out / "odd" / "link").symlink_to(outside)
-    tool.run("get", "--bucket", "photos", "--output", out, code=1, says="odd/sse-c is not written: it is encrypted with its client's key")
+    tool.run("get", "--bucket", "photos", "--output", out, code=1, says="odd/sse-c is not written: it is encrypted")
     for key in ("/absolute", "odd/../../escape", "odd//twice", "odd/file/below", "odd/link/inside", "odd/" + "n" * 300):
         check(f"{key} is not written" in tool.errors, f"{key} is not named in {tool.errors!r}")
-    check_equal(sorted(tree(directory)), [f"deep/out/{key}" for key in ("cat.jpg", "notes/a.txt", "odd/\x1b[2J\nline", "odd/file")],
-                "the files")
+    written = ("cat.jpg", "notes/a.txt", "odd/\x1b[2J\nline", "odd/file")
+    check_equal(sorted(tree(directory)), [f"deep/out/{key}" for key in written], "the files")
     check(b"\x1b" not in tool.run("ls", "--bucket", "photos"), "ls prints a control character")
 
 
@@ -117,7 +119,8 @@ def damage(directory):
     first = max((copy / "packs").glob("*-1/*"), key=os.path.getsize)
     first.write_bytes(bytes([first.read_bytes()[0] ^ 1]) + first.read_bytes()[1:])
     found = tool.lines("verify", code=1)
-    check_equal([(line["bucket"], line["key"]) for line in found[:-1]], [("photos", "cat.jpg"), ("team", "final/run.sh")], "damage")
+    check_equal([(line["bucket"], line["key"]) for line in found[:-1]],
+                [("photos", "cat.jpg"), ("team", "final/run.sh")], "the damaged objects")
     tool.run("get", "--bucket", "photos", "--at", EARLY, "--output", directory / "rest", code=1, says="cat.jpg is not written")
     check_equal(sorted(tree(directory / "rest")), ["empty", "gone", "notes/a.txt"], "what is left")
 
@@ -134,12 +137,13 @@ def from_a_bucket(directory):
         Tool(directory, "s3://vault/site a", variables).run("verify")
         Tool(directory, "s3://vault/other", variables).run("ls", code=2, says="the location is empty")
         Tool(directory, "s3://nothing", variables).run("ls", code=2, says="NoSuchBucket")
-        Tool(directory, "s3://vault", {**variables, "AWS_SECRET_ACCESS_KEY": "wrong"}).run("ls", code=2, says="SignatureDoesNotMatch")
+        wrong = {**variables, "AWS_SECRET_ACCESS_KEY": "wrong"}
+        Tool(directory, "s3://vault", wrong).run("ls", code=2, says="SignatureDoesNotMatch")
         for name in tree(RECORDED):
             if name.startswith("packs/"):
                 check(s3.put("vault", f"site a/{name}", b"x").ok, name)
-        Tool(directory, "s3://vault/site a", variables).run("get", "--bucket", "photos", "--key", "notes/a.txt", "-o", "-", code=1,
-                                                           says="cut short")
+        tool = Tool(directory, "s3://vault/site a", variables)
+        tool.run("get", "--bucket", "photos", "--key", "notes/a.txt", "-o", "-", code=1, says="cut short")
 
 
 def main(directory):

@@ -1,0 +1,159 @@
+#include <algorithm>
+#include <limits>
+
+#include "maintenance/backup/repository/compaction.h"
+#include "maintenance/backup/repository/keep.h"
+#include "maintenance/backup/repository/reader.h"
+#include "maintenance/backup/repository/sweep.h"
+
+namespace gabion::repository {
+namespace {
+
+// An older head does not name all files that are needed, so nothing may be deleted by it.
+task<Result<std::shared_ptr<Shelf>>> load_newest(Repository repository, std::string id) {
+  CO_TRY(auto shelf, co_await Shelf::load_readable(std::move(repository), std::move(id)));
+  if (!shelf->problem().empty()) co_return Error(Errc::corrupt, shelf->problem());
+  co_return shelf;
+}
+
+task<Result<Removed>> compact_and_sweep(Shelf& shelf, History::Unwanted unwanted, Pace pace) {
+  const bool is_purge = unwanted != nullptr;
+  Removed removed;
+  Compaction compaction(shelf, std::move(unwanted), pace);
+  CO_TRY(auto packs, co_await compaction.run(removed));
+  if (is_purge) {
+    CO_CHECK(co_await sweep_now(shelf, std::move(packs), pace, removed));
+  } else {
+    CO_CHECK(co_await sweep_later(shelf, std::move(packs), pace, removed));
+  }
+  co_return removed;
+}
+
+// Where an object is stored. The rows of a disk also know their file by its node.
+struct Whereabouts {
+  std::set<std::string> stored_keys, nodes;
+};
+
+task<Result<Whereabouts>> locate(Repository repository, SavedBucket bucket, std::string key, WallMicros before) {
+  Whereabouts found;
+  if (!bucket.info.disk()) {
+    found.stored_keys.insert(std::move(key));
+    co_return found;
+  }
+  if (bucket.points.empty()) co_return Error(Errc::unavailable, "the disk's first full backup has not finished");
+  Query query;
+  query.prefix = key;
+  query.at = bucket.points.front().from_us();
+  for (const Interval& point : bucket.points) {
+    if (point.from_us() <= before) query.at = std::min<WallMicros>(before, point.to_us());
+  }
+  CO_TRY(const auto reader, co_await Reader::open(std::move(repository), bucket.id, std::move(query)));
+  for (bool more = true; more;) {
+    CO_TRY(const Batch batch, co_await reader->next());
+    if (!batch.damage.empty()) co_return Error(Errc::corrupt, describe(batch.damage.front()));
+    more = !batch.last;
+    for (const Entry& entry : batch.entries) {
+      more = more && entry.key == key;
+      // Without its row, everything below a folder would be lost.
+      if (entry.key != key || key.ends_with('/')) break;
+      found.stored_keys.insert(entry.row.stored_key());
+      if (!entry.row.version().entry().node().empty()) found.nodes.insert(entry.row.version().entry().node());
+    }
+  }
+  co_return found;
+}
+
+}  // namespace
+
+task<Result<Removed>> prune_bucket(Repository repository, std::string bucket_id, Keep keep, Pace pace) {
+  CO_TRY(const auto shelf, co_await load_newest(repository, std::move(bucket_id)));
+  Head& head = shelf->head();
+  if (head.purged_us() != 0) co_return Removed();
+  const WallMicros now = repository.environment().clock->wall();
+  const std::vector<Interval> kept = kept_points(shelf->summary(), keep, now);
+  head.mutable_intervals()->Assign(kept.begin(), kept.end());
+  if (head.info().deleted_us() != 0 && head.info().deleted_us() < window_start(keep, now)) {
+    // No points will follow, so the last scan keeps only what the points need.
+    head.set_scan(head.scan() + 1);
+    head.clear_scan_ended_us();
+  }
+  co_return co_await compact_and_sweep(*shelf, History::Unwanted(), std::move(pace));
+}
+
+task<Result<Removed>> prune_config(Repository repository, Keep keep, Pace pace) {
+  Removed removed;
+  const auto loaded = co_await load_newest(repository, kConfigShelf);
+  if (!loaded && loaded.error().code == Errc::not_found) co_return removed;
+  CO_TRY(const auto shelf, loaded);
+
+  const WallMicros now = repository.environment().clock->wall();
+  constexpr WallMicros kNever = std::numeric_limits<WallMicros>::max();
+  std::set<std::pair<WallMicros, WallMicros>> needed = {{window_start(keep, now), kNever}};
+  for (const WallMicros time : anniversaries(keep, now)) needed.emplace(time, time);
+  CO_TRY(const auto buckets, co_await repository.buckets());
+  for (const SavedBucket& bucket : buckets) {
+    if (!bucket.problem.empty()) co_return Error(Errc::corrupt, bucket.problem);
+    for (const Interval& point : bucket.points) needed.emplace(point.from_us(), point.to_us());
+  }
+
+  Cursor cursor(*shelf, shelf->head().catalogue(), Cursor::OnDamage::fail, Cursor::Caching::no);
+  RunWriter writer(*shelf, Filters::none);
+  CO_CHECK(co_await cursor.seek(std::string(), std::string()));
+  for (WallMicros until = kNever; cursor.valid();) {
+    if (cursor.key().size() != sizeof until) co_return Error(Errc::corrupt, "a configuration snapshot has no time");
+    const WallMicros time = ~load_be64(cursor.key().data());
+    if (std::ranges::any_of(needed, [&](const auto& span) { return span.first < until && span.second >= time; })) {
+      CO_CHECK(co_await writer.add(cursor.key(), cursor.value()));
+    } else {
+      ++removed.rows;
+    }
+    until = time;
+    CO_CHECK(co_await pace_by(pace, cursor.value().size()));
+    CO_CHECK(co_await cursor.next());
+  }
+  shelf->head().clear_catalogue();
+  CO_CHECK(co_await writer.finish(*shelf->head().mutable_catalogue()));
+  CO_CHECK(co_await sweep_later(*shelf, std::set<std::string>(), std::move(pace), removed));
+  co_return removed;
+}
+
+task<Result<Removed>> purge_bucket(Repository repository, std::string bucket_id, Pace pace) {
+  Removed removed;
+  CO_TRY(const auto shelf, co_await Shelf::load(repository, std::move(bucket_id)));
+  if (!shelf->exists()) co_return removed;
+  const Head old = std::exchange(shelf->head(), Head());
+  BucketInfo& info = *shelf->head().mutable_info();
+  info.set_cluster(old.info().cluster());
+  info.mutable_bucket()->set_id(old.info().bucket().id());
+  info.mutable_bucket()->set_owner(old.info().bucket().owner());
+  shelf->head().set_purged_us(old.purged_us() != 0 ? old.purged_us() : repository.environment().clock->wall());
+  CO_CHECK(co_await sweep_now(*shelf, std::set<std::string>(), std::move(pace), removed));
+  co_return removed;
+}
+
+task<Result<Removed>> purge_key(Repository repository, std::string bucket_id, std::string kms_key) {
+  if (kms_key.empty()) co_return Error(Errc::invalid, "a purge needs the id of a KMS key");
+  CO_TRY(const auto shelf, co_await load_newest(std::move(repository), std::move(bucket_id)));
+  for (DataKey& key : *shelf->head().mutable_keys()) {
+    if (key.kms_key() == kms_key) key.set_purged(true);
+  }
+  Removed removed;
+  CO_CHECK(co_await sweep_keys_now(*shelf, removed));
+  co_return removed;
+}
+
+task<Result<Removed>> purge_object(Repository repository, std::string bucket_id, std::string key, WallMicros before, Pace pace) {
+  CO_TRY(const auto shelf, co_await load_newest(repository, std::move(bucket_id)));
+  if (shelf->head().purged_us() != 0) co_return co_await purge_bucket(repository, shelf->summary().id, std::move(pace));
+  Whereabouts found;
+  if (!shelf->head().catalogue().empty()) {
+    CO_TRY(found, co_await locate(repository, shelf->summary(), std::move(key), before));
+  }
+  const auto unwanted = [&](const Row& row) {
+    return row.version().modified_us() <= before &&
+           (found.stored_keys.contains(row.stored_key()) || found.nodes.contains(row.version().entry().node()));
+  };
+  co_return co_await compact_and_sweep(*shelf, unwanted, std::move(pace));
+}
+
+}  // namespace gabion::repository

@@ -1,0 +1,23 @@
+// The last step of a prune or purge: it commits the shelf's head, and deletes files that this head does not need. The commit
+// fences off every writer that was open before, so no later head can name such a file.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "maintenance/backup/repository/care.h"
+#include "maintenance/backup/repository/shelf.h"
+
+namespace gabion::repository {
+
+task<Result<void>> pace_by(const Pace& pace, std::uint64_t bytes);
+
+// `packs`: the paths of those that the catalogue names. A file is deleted once it has been unused for a day, so that readers of
+// older heads can finish.
+task<Result<void>> sweep_later(Shelf& shelf, std::set<std::string> packs, Pace pace, Removed& removed);
+// Deletes at once, keys first.
+task<Result<void>> sweep_now(Shelf& shelf, std::set<std::string> packs, Pace pace, Removed& removed);
+// The same for key files alone. It does nothing if all of them are in use.
+task<Result<void>> sweep_keys_now(Shelf& shelf, Removed& removed);
+
+}  // namespace gabion::repository

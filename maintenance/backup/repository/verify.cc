@@ -1,0 +1,261 @@
+#include <fmt/format.h>
+
+#include <map>
+#include <set>
+
+#include "common/encoding.h"
+#include "maintenance/backup/repository/catalogue.h"
+#include "maintenance/backup/repository/packs.h"
+#include "maintenance/backup/repository/sweep.h"
+#include "maintenance/backup/repository/unlock.h"
+
+namespace gabion::repository {
+namespace {
+
+constexpr std::size_t kSampledRows = 1000;
+constexpr std::size_t kNamedFoldersMax = 1'000'000;
+constexpr std::size_t kPathDepthMax = 1024;
+
+task<Result<Bytes>> decode_format(std::string id, Bytes stored) {
+  if (stored.text() != format_text(id)) co_return Error(Errc::corrupt, "it does not describe this repository");
+  co_return stored;
+}
+
+task<Result<Bytes>> decode_unlock(Bytes stored) {
+  CO_CHECK(parse_unlock(stored.text()));
+  co_return stored;
+}
+
+class Verifier {
+ public:
+  Verifier(Repository repository, VerifyOptions options, Pace pace)
+      : repository_(std::move(repository)), options_(std::move(options)), pace_(std::move(pace)) {}
+
+  task<Result<Verified>> run() {
+    std::vector<std::string> ids(1, options_.bucket_id);
+    if (options_.bucket_id.empty()) {
+      CO_CHECK(co_await check_root());
+      CO_TRY(ids, co_await shelf_ids(repository_));
+    }
+    for (const std::string& id : ids) {
+      CO_TRY(shelf_, co_await Shelf::load(repository_, id));
+      if (!shelf_->exists() && !options_.bucket_id.empty()) {
+        co_return Error(Errc::not_found, fmt::format("the repository has no bucket with the id {}", id));
+      }
+      if (!shelf_->problem().empty()) report_file(shelf_->problem());
+      if (shelf_->head_name().empty()) continue;
+      CO_CHECK(co_await check_files());
+      if (id == kConfigShelf || shelf_->head().purged_us() != 0) continue;
+      ++verified_.buckets;
+      CO_CHECK(co_await check_rows());
+    }
+    co_return std::move(verified_);
+  }
+
+ private:
+  void report(Damage damage) {
+    if (options_.report) options_.report(damage);
+    if (++verified_.damaged <= Verified::kListedMax) verified_.damage.push_back(std::move(damage));
+  }
+
+  void report_file(std::string problem) {
+    if (!reported_.insert(problem).second) return;
+    Damage damage = shelf_ ? shelf_->damage(std::string()) : Damage();
+    damage.problem = std::move(problem);
+    report(std::move(damage));
+  }
+
+  // `last_written`: no other file vouches for this one, so its copy alone may be an interrupted write.
+  task<Result<void>> check_twin(Twin twin, bool last_written) {
+    const auto original = co_await read_one(repository_.target(), twin, false);
+    const auto copy = co_await read_one(repository_.target(), twin, true);
+    for (const Result<Bytes>* one : {&original, &copy}) {
+      if (*one) continue;
+      if (one->error().code != Errc::corrupt) co_return one->error();
+      if (last_written && copy && one->error().message == twin.name + " is missing") continue;
+      report_file(one->error().message + (original || copy ? "; its other copy is readable" : ""));
+    }
+    co_return co_await pace_by(pace_, 2 * (original ? original->size() : 0));
+  }
+
+  task<Result<void>> check_root() {
+    Twin twin;
+    twin.name = kFormatFile;
+    twin.length = kSmallFileMax;
+    twin.decode = [id = repository_.id()](Bytes stored) { return decode_format(id, std::move(stored)); };
+    CO_CHECK(co_await check_twin(twin, true));
+    CO_TRY(const auto files, co_await repository_.target().list(kUnlockFolder, Target::kAll));
+    std::set<std::string> names;
+    for (const FileInfo& file : files) {
+      if (hex_decode(original_name(file.name))) names.emplace(original_name(file.name));
+    }
+    if (names.empty()) report_file("the unlock files are missing, so no passphrase opens the repository");
+    twin.decode = decode_unlock;
+    for (const std::string& name : names) {
+      twin.name = fmt::format("{}/{}", kUnlockFolder, name);
+      // One of several may be left from an interrupted creation.
+      CO_CHECK(co_await check_twin(twin, names.size() > 1));
+    }
+    co_return Result<void>();
+  }
+
+  task<Result<void>> check_frame(std::string file, std::uint32_t offset, std::uint32_t length) {
+    auto twin = co_await shelf_->table_frame(std::move(file), offset, length);
+    if (twin) co_return co_await check_twin(*std::move(twin), false);
+    co_return twin.error().code == Errc::corrupt ? Result<void>() : Result<void>(twin.error());  // reported with its key
+  }
+
+  task<Result<void>> check_files() {
+    const Head& head = shelf_->head();
+    CO_CHECK(co_await check_twin(shelf_->head_file(shelf_->head_name()), true));
+    for (const DataKey& key : head.keys()) {
+      if (!key.purged()) CO_CHECK(co_await check_twin(shelf_->key_file(key), false));
+    }
+    for (const Runs* runs : {&head.catalogue(), &head.index(), &head.unused()}) {
+      for (const Run& run : *runs) {
+        if (run.has_list()) CO_CHECK(co_await check_frame(run.list().file(), run.list().offset(), run.list().length()));
+        const auto blocks = co_await blocks_of(*shelf_, run);
+        if (!blocks && blocks.error().code == Errc::corrupt) continue;
+        CO_CHECK(blocks);
+        for (const Block& block : (*blocks)->blocks()) {
+          CO_CHECK(co_await check_frame(block.file(), block.offset(), block.length()));
+          if (block.filter_length() == 0) continue;
+          CO_CHECK(co_await check_frame(block.file(), block.offset() + block.length(), block.filter_length()));
+        }
+      }
+    }
+    co_return Result<void>();
+  }
+
+  // Finds the last stored key of each folder of a disk. Only damage needs them.
+  task<Result<void>> load_folders() {
+    folders_.emplace();
+    History history(*shelf_, Cursor::OnDamage::skip, History::Unwanted());
+    for (;;) {
+      CO_TRY(const bool more, co_await history.next());
+      if (!more || folders_->size() >= kNamedFoldersMax) co_return Result<void>();
+      const Row& row = history.row();
+      if (row.removed() || !row.stored_key().ends_with('/')) continue;
+      auto& [sequence, stored_key] = (*folders_)[fmt::format("{:016x}", row.version().entry().folder())];
+      if (row.version().sequence() < sequence) continue;
+      sequence = row.version().sequence();
+      stored_key = row.stored_key();
+    }
+  }
+
+  task<Result<void>> report_row(const Row& row, std::string problem) {
+    Damage damage = shelf_->damage(std::move(problem));
+    damage.key = row.stored_key();
+    damage.sequence = row.version().sequence();
+    if (shelf_->head().info().disk()) {
+      if (!folders_) CO_CHECK(co_await load_folders());
+      for (std::size_t depth = 0; depth < kPathDepthMax; ++depth) {
+        const auto parent = folders_->find(damage.key.substr(0, kFolderDigits));
+        if (parent == folders_->end()) break;
+        damage.key.replace(0, kFolderDigits, parent->second.second);
+      }
+      if (damage.key.starts_with(std::string(kFolderDigits, '0'))) damage.key.erase(0, kFolderDigits);
+    }
+    report(std::move(damage));
+    co_return Result<void>();
+  }
+
+  // What is wrong with a row, as far as that shows without reading its content.
+  task<Result<void>> check_presence(const Row& row) {
+    if (!row.missing().empty()) co_return Error(Errc::corrupt, "its content was not backed up: " + row.missing());
+    for (const Extent& extent : row.extents()) {
+      CO_CHECK(co_await shelf_->key(extent.stored().key()));
+      for (const Piece& piece : extent.stored().pieces()) {
+        const std::string path = shelf_->path(kPacks, piece.pack());
+        const auto size = packs_.find(path);
+        if (size == packs_.end()) co_return Error(Errc::corrupt, path + " is missing");
+        if (size->second < std::uint64_t{piece.offset()} + piece.length()) co_return Error(Errc::corrupt, path + " is cut short");
+      }
+    }
+    co_return Result<void>();
+  }
+
+  task<Result<void>> read_rows(std::vector<Row> rows) {
+    std::vector<const Piece*> pieces;
+    for (const Row& row : rows) add_small_pieces(*shelf_, row, pieces);
+    CO_TRY(const auto prefetched, co_await Prefetched::fetch(*shelf_, std::move(pieces)));
+    for (const Row& row : rows) {
+      ++verified_.read_versions;
+      const auto content = content_of(shelf_, row, prefetched);
+      for (;;) {
+        const auto bytes = co_await content();
+        if (!bytes && bytes.error().code != Errc::corrupt) co_return bytes.error();
+        if (!bytes) CO_CHECK(co_await report_row(row, bytes.error().message));
+        if (!bytes || bytes->empty()) break;
+        verified_.read_bytes += bytes->size();
+        CO_CHECK(co_await pace_by(pace_, bytes->size()));
+      }
+    }
+    co_return Result<void>();
+  }
+
+  // Tells a version with its content from others. Changes of attributes repeat it.
+  static std::string content_identity(const Row& row) {
+    std::string identity = fmt::format("{}/{}/{}", row.stored_key(), row.version().sequence(), row.missing());
+    for (const Extent& extent : row.extents()) identity += extent.stored().salt();
+    return identity;
+  }
+
+  bool is_sampled() const {
+    constexpr std::uint64_t kScale = 1'000'000'000;
+    if (options_.read_share <= 0 || options_.read_share >= 1) return options_.read_share >= 1;
+    return static_cast<double>(repository_.environment().rng->below(kScale)) < options_.read_share * kScale;
+  }
+
+  task<Result<void>> check_rows() {
+    folders_.reset();
+    packs_.clear();
+    CO_TRY(const auto files, co_await repository_.target().list(shelf_->folder(kPacks), Target::kAll));
+    for (const FileInfo& file : files) packs_.emplace(shelf_->folder(kPacks) + "/" + file.name, file.size);
+    History history(*shelf_, Cursor::OnDamage::skip, History::Unwanted());
+    std::vector<Row> sample;
+    std::uint64_t sample_bytes = 0;
+    std::string previous;
+    for (;;) {
+      CO_TRY(const bool more, co_await history.next());
+      for (const Cursor::Hole& hole : history.take_holes()) report(damage_of(*shelf_, hole));
+      if (!more || sample.size() >= kSampledRows || sample_bytes >= Prefetched::kBytes) {
+        CO_CHECK(co_await read_rows(std::exchange(sample, {})));
+        sample_bytes = 0;
+      }
+      if (!more) co_return Result<void>();
+      Row& row = history.row();
+      // A scan meets versions that are deleted before it ends. No point has those.
+      if (row.removed() || (!row.missing().empty() && !history.restorable())) continue;
+      if (std::exchange(previous, content_identity(row)) == content_identity(row)) continue;
+      if (++verified_.versions % kSampledRows == 0) CO_CHECK(co_await pace_by(pace_, 0));
+      if (is_purged(*shelf_, row)) continue;
+      const auto present = co_await check_presence(row);
+      if (!present && present.error().code != Errc::corrupt) co_return present;
+      if (!present) {
+        CO_CHECK(co_await report_row(row, present.error().message));
+      } else if (is_sampled()) {
+        sample_bytes += row.ByteSizeLong() + row.version().size();
+        sample.push_back(std::move(row));
+      }
+    }
+  }
+
+  const Repository repository_;
+  const VerifyOptions options_;
+  const Pace pace_;
+  Verified verified_;
+  std::set<std::string> reported_;  // problems of files, which each of their frames would repeat
+  std::shared_ptr<Shelf> shelf_;
+  std::map<std::string, std::uint64_t> packs_;  // their sizes, by path
+  std::optional<std::map<std::string, std::pair<std::uint64_t, std::string>>> folders_;
+};
+
+}  // namespace
+
+task<Result<Verified>> verify(Repository repository, VerifyOptions options, Pace pace) {
+  Verifier verifier(std::move(repository), std::move(options), std::move(pace));
+  co_return co_await verifier.run();
+}
+
+}  // namespace gabion::repository

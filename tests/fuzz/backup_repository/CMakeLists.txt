@@ -1,0 +1,1 @@
+gabion_fuzz(fuzz_backup_repository SOURCES fuzz_backup_repository.cc LINK backup_repository)
