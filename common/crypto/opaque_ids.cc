@@ -4,7 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
+#include <list>
 #include <memory>
+#include <mutex>
 #include <span>
 
 #include "common/check.h"
@@ -52,11 +55,32 @@ bool is_hidden(std::string_view id) {
 
 }  // namespace
 
+// Readers take no lock, so replaced secrets stay in memory.
+struct OpaqueIds::State {
+  std::mutex mutex;
+  std::list<SecretKey> secrets;  // guarded by mutex
+  std::atomic<const SecretKey*> current{nullptr};
+};
+
+OpaqueIds::OpaqueIds(const SecretKey& secret) : state_(std::make_shared<State>()) { replace(secret); }
+
+void OpaqueIds::replace(const SecretKey& secret) const {
+  GABION_CHECK(state_ != nullptr, "the secret of default-constructed ids is replaced");
+  const std::lock_guard lock(state_->mutex);
+  if (!state_->secrets.empty() && as_text(state_->secrets.back().view()) == as_text(secret.view())) return;
+  state_->current = &state_->secrets.emplace_back(secret);
+}
+
+const SecretKey& OpaqueIds::secret() const {
+  static const SecretKey kZeros;
+  return state_ ? *state_->current : kZeros;
+}
+
 std::string OpaqueIds::text(std::string_view id) const {
   if (!is_hidden(id)) return hex_encode(as_bytes(id));
   Block block{};  // the zeros behind the id tell ours from what somebody made up
   std::copy(id.begin(), id.end(), block.begin());
-  const Block sealed = apply_aes(secret_, Direction::encrypt, block);
+  const Block sealed = apply_aes(secret(), Direction::encrypt, block);
   return hex_encode(std::as_bytes(std::span(sealed)));
 }
 
@@ -68,7 +92,7 @@ std::optional<std::string> OpaqueIds::parse(std::string_view text) const {
   if (raw->size() != kAesBlockBytes) return std::nullopt;
   Block sealed;
   std::copy(raw->begin(), raw->end(), sealed.begin());
-  const Block block = apply_aes(secret_, Direction::decrypt, sealed);
+  const Block block = apply_aes(secret(), Direction::decrypt, sealed);
   const std::string all(block.begin(), block.end());
   const std::string id = all.substr(0, kBytes);
   const bool is_ours = is_hidden(id) && all.find_first_not_of('\0', kBytes) == std::string::npos;

@@ -14,12 +14,14 @@ class Resealing {
  public:
   Resealing(const SecretBox& box, Rng& rng) : box_(box), rng_(rng) {}
 
-  template <class Keys>
-  bool reseal_keys(Keys& keys) {
+  template <class Entity>
+  bool reseal_all(Entity& entity) {
     bool changed = false;
-    for (AccessKey& key : keys) changed |= reseal(*key.mutable_secret(), key.id());
+    for_each_secret(entity, [&](std::string& sealed, const std::string& owner) { changed |= reseal(sealed, owner); });
     return changed;
   }
+
+ private:
   bool reseal(std::string& sealed, const std::string& owner) {
     const auto changed = box_.seal_anew(sealed, owner, rng_);
     // It was of no use before either, and must not keep the others.
@@ -27,17 +29,13 @@ class Resealing {
     return changed && *changed;
   }
 
- private:
   const SecretBox& box_;
   Rng& rng_;
 };
 
 // False: the change is full, and there may be more to do.
 bool reseal_some(TenantData& data, Resealing resealing) {
-  resealing.reseal_keys(*data.tenant.mutable_keys());
-  Tenant& tenant = data.tenant;
-  if (!tenant.swift().empty()) resealing.reseal(*tenant.mutable_swift(), swift_owner(tenant));
-  if (!tenant.document_key().empty()) resealing.reseal(*tenant.mutable_document_key(), document_key_owner(tenant));
+  resealing.reseal_all(data.tenant);
   std::size_t records = 0, bytes = 0;
   const auto fills_change = [&](const auto& entity) {
     bytes += entity.ByteSizeLong();
@@ -46,16 +44,14 @@ bool reseal_some(TenantData& data, Resealing resealing) {
   const auto users = data.users.all();
   for (const auto& [name, user] : users) {
     User changed = *user;
-    bool resealed = resealing.reseal_keys(*changed.mutable_keys());
-    if (user->has_password()) resealed |= resealing.reseal(*changed.mutable_password()->mutable_verifier(), user->id());
-    if (!resealed) continue;
+    if (!resealing.reseal_all(changed)) continue;
     data.users.put(std::move(changed));
     if (fills_change(*user)) return false;
   }
   const auto devices = data.devices.all();
   for (const auto& [name, device] : devices) {
     MfaDevice changed = *device;
-    if (!resealing.reseal(*changed.mutable_seed(), changed.id())) continue;
+    if (!resealing.reseal_all(changed)) continue;
     data.devices.put(std::move(changed));
     if (fills_change(*device)) return false;
   }

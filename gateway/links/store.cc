@@ -19,7 +19,7 @@ namespace {
 constexpr int kCommitAttempts = 40;  // against other gateways
 constexpr std::uint64_t kBackoffMillisMax = 50;
 
-std::string link_page(std::string_view id) { return std::string("link/").append(id); }
+std::string link_page(std::string_view id) { return std::string(kLinkPages).append(id); }
 
 }  // namespace
 

@@ -29,6 +29,7 @@ class Books;
 namespace gabion::gateway::links {
 
 inline constexpr std::string_view kLinksBucket = "$links";
+inline constexpr std::string_view kLinkPages = "link/";
 
 struct IndexEntry {
   IndexEntry() = default;

@@ -8,6 +8,7 @@
 #include "common/text.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/objects/container_acl.h"
+#include "gateway/objects/container_secrets.h"
 #include "gateway/objects/versions.h"
 #include "gateway/swift/account/account_settings.h"
 #include "gateway/swift/formats.h"
@@ -20,10 +21,6 @@ namespace {
 constexpr std::string_view kSyncKey = "sync-key";
 
 // Binds a sealed TempURL key to its container. Part of the stored format.
-std::string secret_purpose(const metadata::Bucket& bucket, std::string_view name) {
-  return fmt::format("swift/{}/{}", objects::name_in_tenant(bucket.name()), name);
-}
-
 Outcome<std::optional<std::string>> take_container_quota(MetadataChanges& metadata, std::string_view kind) {
   auto item = metadata.extract(fmt::format("quota-{}", kind));
   if (!item) return std::optional<std::string>();
@@ -124,7 +121,7 @@ task<Outcome<>> change_container(const Service& service, Request& request, Conta
   CO_CHECK(check_versioning_choice(request, changes, is_owner));
   for (auto& [name, value] : changes.secrets) {
     if (!value) continue;
-    const std::string purpose = secret_purpose(request.bucket.record, name);
+    const std::string purpose = objects::container_secret_purpose(request.bucket.record.name(), name);
     auto sealed = co_await service.accounts.seal_secret(request.context, request.tenant, *value, purpose);
     if (!sealed) co_return account_failure(request, sealed.error());
     value = *std::move(sealed);
@@ -175,7 +172,7 @@ task<Outcome<Pairs>> open_container_secrets(const Service& service, const object
   iam::CredentialSource& credentials = service.layer.credentials();
   Pairs secrets = bucket.container->secrets();
   for (metadata::Pair& secret : secrets) {
-    const std::string purpose = secret_purpose(bucket.record, secret.name());
+    const std::string purpose = objects::container_secret_purpose(bucket.record.name(), secret.name());
     auto opened = credentials.open_secret(bucket.record.owner(), secret.value(), purpose);
     if (!opened && opened.error().code == Errc::not_found && co_await credentials.catch_up(call.context)) {
       opened = credentials.open_secret(bucket.record.owner(), secret.value(), purpose);

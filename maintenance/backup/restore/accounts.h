@@ -1,0 +1,28 @@
+// Restores what a snapshot has beside its buckets. Every step can be repeated. The arguments outlive the tasks.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "maintenance/backup/restore/services.h"
+#include "maintenance/backup/restore/snapshot.pb.h"
+
+namespace gabion::backup::restore {
+
+using Notes = std::vector<std::string>;  // what came out differently, for the operator
+
+// denied, naming something that it has, unless the cluster has no bucket and no account.
+task<Result<void>> check_empty(const Services& services);
+
+// With the secret of version ids, which every node adopts within a second.
+task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot);
+task<Result<void>> restore_remotes(const Services& services, const Snapshot& snapshot, Notes& notes);
+// A class that needs more drives than the cluster has gets the profile of STANDARD.
+task<Result<void>> restore_classes(const Services& services, const Snapshot& snapshot, Notes& notes);
+
+// Makes an enabled key for each name that has none. `tenant`: only its keys that are not destroyed; empty: all.
+task<Result<void>> create_keys(const Services& services, const Snapshot& newest, std::string tenant);
+// Gives each key its state in `then`. A key that has been destroyed since is destroyed again.
+task<Result<void>> restore_key_states(const Services& services, const Snapshot& then, const Snapshot& newest, Notes& notes);
+
+}  // namespace gabion::backup::restore

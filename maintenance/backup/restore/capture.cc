@@ -1,0 +1,293 @@
+#include "maintenance/backup/restore/capture.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "common/log.h"
+#include "gateway/data/keys/known_keys.h"
+#include "gateway/iam/accounts.pb.h"
+#include "gateway/iam/record_names.h"
+#include "gateway/iam/secret_box.h"
+#include "gateway/links/store.h"
+#include "gateway/objects/container.pb.h"
+#include "gateway/objects/container_secrets.h"
+#include "gateway/upkeep/claims.h"
+#include "gateway/usage/books.h"
+#include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/remotes.h"
+
+namespace gabion::backup::restore {
+
+class Capture::Reader {
+ public:
+  Reader(Needs needs, std::string tenant, std::string bucket)
+      : needs_(std::move(needs)),
+        tenant_(std::move(tenant)),
+        bucket_(std::move(bucket)),
+        box_(needs_.master),
+        records_(needs_.metadata, needs_.clock, ""),
+        links_(needs_.metadata, needs_.data, std::string(gateway::links::kLinksBucket)) {}
+
+  task<Result<std::string>> snapshot(Context ctx);
+  task<Result<std::string>> destructions(Context ctx);
+
+ private:
+  struct Cached {
+    std::uint64_t revision = 0;
+    std::string content;
+  };
+
+  bool is_cluster() const { return tenant_.empty() && bucket_.empty(); }
+  bool covers(const std::string& tenant) const { return is_cluster() || owners_.contains(tenant); }
+  bool covers(const metadata::Bucket& bucket) const;
+
+  task<Result<void>> add_buckets(Context ctx, Snapshot& out);
+  task<Result<void>> add_links(Context ctx, Snapshot& out);
+  task<Result<void>> add_remotes(Context ctx, Snapshot& out);
+  Result<void> add_accounts(Snapshot& out);
+  Result<void> add_keys(Snapshot& out) const;
+  void open_documents(Snapshot& out) const;
+  task<Result<void>> read_link(Context ctx, metadata::ListedObject page, Snapshot& out);
+
+  const Needs needs_;
+  const std::string tenant_, bucket_;
+  const gateway::iam::SecretBox box_;
+  gateway::upkeep::Claims records_;
+  gateway::usage::Books links_;
+  std::map<std::string, Cached> cache_, previous_;  // documents and links, of this snapshot and of the one before
+  std::set<std::string> owners_;                    // the tenants in a scope that is not the cluster
+  std::set<metadata::BucketId> buckets_;
+  std::map<std::string, std::string> document_keys_;  // by tenant
+};
+
+bool Capture::Reader::covers(const metadata::Bucket& bucket) const {
+  if (bucket.name().starts_with('$')) return false;
+  return (bucket_.empty() || bucket.name() == bucket_) && (tenant_.empty() || bucket.owner() == tenant_);
+}
+
+// Buckets are read before the accounts, so that the owner and the keys of every bucket are in the snapshot.
+task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
+  Snapshot out;
+  out.set_format(kSnapshotFormat);
+  previous_ = std::exchange(cache_, {});
+  CO_CHECK(co_await add_buckets(ctx, out));
+  CO_CHECK(co_await add_links(ctx, out));
+  previous_.clear();
+  CO_CHECK(co_await add_remotes(ctx, out));
+  CO_TRY(const auto cluster, co_await needs_.metadata.cluster_state(ctx));
+  out.set_cluster(cluster.state.cluster_id());
+  *out.mutable_classes() = cluster.state.classes();
+  CO_CHECK(co_await records_.catch_up(ctx));
+  CO_CHECK(add_accounts(out));
+  CO_CHECK(add_keys(out));
+  open_documents(out);
+  co_return out.SerializeAsString();
+}
+
+task<Result<std::string>> Capture::Reader::destructions(Context ctx) {
+  Snapshot out;
+  out.set_format(kSnapshotFormat);
+  CO_CHECK(co_await records_.catch_up(ctx));
+  CO_CHECK(add_keys(out));
+  co_return out.SerializeAsString();
+}
+
+task<Result<void>> Capture::Reader::add_buckets(Context ctx, Snapshot& out) {
+  CO_TRY(std::vector<metadata::Bucket> all, co_await needs_.metadata.buckets(ctx));
+  buckets_.clear();
+  if (!tenant_.empty()) owners_.insert(tenant_);
+  for (metadata::Bucket& bucket : all) {
+    if (!covers(bucket)) continue;
+    google::protobuf::RepeatedPtrField<metadata::Document> listed;
+    listed.Swap(bucket.mutable_documents());
+    for (const metadata::Document& document : listed) {
+      const std::string name = fmt::format("document/{}/{}", bucket.id(), static_cast<int>(document.kind()));
+      Cached cached = std::move(previous_[name]);
+      if (cached.revision != document.revision()) {
+        auto read = co_await needs_.metadata.document(ctx, bucket.id(), document.kind());
+        if (!read && read.error().code == Errc::not_found) continue;  // removed since the listing
+        if (!read) co_return read.error();
+        cached.revision = read->revision();
+        cached.content = std::move(*read->mutable_content());
+      }
+      metadata::Document& saved = *bucket.add_documents();
+      saved.set_kind(document.kind());
+      saved.set_content(cached.content);
+      cache_[name] = std::move(cached);
+    }
+    bucket.clear_generation();
+    owners_.insert(bucket.owner());
+    buckets_.insert(bucket.id());
+    *out.add_buckets() = std::move(bucket);
+  }
+  // The destruction of a deleted bucket's tenant or keys must still reach its backup.
+  if (!bucket_.empty() && owners_.empty()) {
+    owners_.emplace(gateway::objects::parse_bucket_name(bucket_, gateway::iam::kDefaultTenant).tenant);
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> Capture::Reader::add_links(Context ctx, Snapshot& out) {
+  const auto bucket = co_await needs_.metadata.bucket(ctx, std::string(gateway::links::kLinksBucket));
+  if (!bucket) co_return bucket.error().code == Errc::not_found ? Result<void>() : bucket.error();
+  metadata::ListRequest request;
+  request.bucket = bucket->id();
+  request.prefix = gateway::links::kLinkPages;
+  for (bool more = true; more;) {
+    CO_TRY(const metadata::ObjectPage page, co_await needs_.metadata.list_objects(ctx, request));
+    for (const metadata::ListedObject& object : page.objects) CO_CHECK(co_await read_link(ctx, object, out));
+    request.after = page.last;
+    request.broken_off = page.broken_off;
+    more = page.truncated;
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> Capture::Reader::read_link(Context ctx, metadata::ListedObject page, Snapshot& out) {
+  Cached cached = std::move(previous_[page.key]);
+  if (cached.revision != page.modified) {
+    auto read = co_await links_.read(ctx, page.key);
+    if (!read) co_return read.error().code == Errc::not_found ? Result<void>() : read.error();
+    cached.revision = page.modified;
+    cached.content = *std::move(read);
+  }
+  gateway::links::Record link;
+  if (!link.ParseFromString(cached.content)) co_return Error(Errc::corrupt, "cannot decode the share link " + page.key);
+  if (buckets_.contains(link.bucket())) out.add_links(cached.content);
+  cache_[page.key] = std::move(cached);
+  co_return Result<void>();
+}
+
+task<Result<void>> Capture::Reader::add_remotes(Context ctx, Snapshot& out) {
+  if (!bucket_.empty()) co_return Result<void>();
+  CO_TRY(const std::vector<remotes::Remote> all, co_await needs_.remotes.list(ctx));
+  for (const remotes::Remote& remote : all) {
+    if (!covers(remote.tenant)) continue;
+    SavedRemote& saved = *out.add_remotes();
+    saved.set_name(remote.name);
+    saved.set_tenant(remote.tenant);
+    saved.set_url(remote.settings.url);
+    saved.set_region(remote.settings.region);
+    saved.set_access_key(remote.settings.access_key);
+    saved.set_secret_key(remote.settings.secret_key);
+    saved.set_session_token(remote.settings.session_token);
+    saved.set_ca_text(remote.settings.ca_text);
+  }
+  co_return Result<void>();
+}
+
+// A bucket's backup has no credentials: only its tenant's record without access keys, and the bucket's limits.
+Result<void> Capture::Reader::add_accounts(Snapshot& out) {
+  namespace iam = gateway::iam;
+  // A secret that no master key opens is of no use in this cluster either, and must not stop the backup.
+  const Convert open = [this](std::string& secret, const std::string& owner) {
+    auto opened = box_.open(secret, owner);
+    if (!opened) LOG(warn, "backup", "a secret cannot be decrypted with any master key", field("owner", owner));
+    secret = opened ? *std::move(opened) : std::string();
+  };
+  std::set<std::string, std::less<>> ids;
+  if (covers(std::string(iam::kDefaultTenant))) ids.emplace(iam::kDefaultTenant);
+  for (const auto& [key, stored] : records_.all()) {
+    iam::Tenant tenant;
+    if (iam::parse_record_name(key).kind != "tenant" || !tenant.ParseFromString(stored.value)) continue;
+    if (covers(tenant.name())) ids.insert(tenant.id());
+  }
+  document_keys_.clear();
+  for (const auto& [key, stored] : records_.all()) {
+    const iam::RecordName name = iam::parse_record_name(key);
+    if (name.kind.empty() || name.kind == "used" || !(is_cluster() || (name.kind != "gone" && ids.contains(name.tenant))))
+      continue;
+    const bool is_limits = name.kind == "bucket" && name.name == gateway::objects::name_in_tenant(bucket_);
+    if (!bucket_.empty() && name.kind != "tenant" && !is_limits) continue;
+    metadata::Record& record = *out.add_accounts();
+    record.set_key(key);
+    record.set_value(stored.value);
+    TRY_OK(convert_account_secrets(record, open));
+    iam::Tenant tenant;
+    if (name.kind != "tenant" || !tenant.ParseFromString(record.value())) continue;
+    document_keys_[tenant.name()] = tenant.document_key();
+    tenant.clear_document_key();
+    if (!bucket_.empty()) {
+      tenant.clear_keys();
+      tenant.clear_swift();
+    }
+    record.set_value(tenant.SerializeAsString());
+  }
+  return {};
+}
+
+Result<void> Capture::Reader::add_keys(Snapshot& out) const {
+  namespace data = gateway::data;
+  data::KnownKeys known;
+  for (const auto& [key, stored] : records_.all()) {
+    metadata::Record record;
+    record.set_key(key);
+    record.set_revision(stored.revision);
+    if (key.starts_with("kms/")) record.set_value(stored.value);
+    known.take(record, needs_.master);
+  }
+  TRY(const SecretKey ids, unwrap_key(needs_.master, known.ids.value(), data::kIdsPurpose));
+  out.set_ids_secret(std::string(as_text(ids.view())));
+  for (const auto& [id, key] : known.keys) {
+    const data::KeyRecord& record = key->record;
+    // The keys of buckets and of the cluster's own books are made again at their first use.
+    if (record.bucket() != 0 || record.tenant().starts_with('$') || !covers(record.tenant())) continue;
+    SavedKey& saved = *out.add_keys();
+    saved.set_tenant(record.tenant());
+    saved.set_name(record.name());
+    saved.set_state(record.state());
+    saved.set_created_us(record.created_us());
+    saved.set_delete_at_us(record.delete_at_us());
+    if (record.state() == data::KEY_DESTROYED) saved.set_destroyed_us(record.versions().rbegin()->destroyed_us());
+  }
+  for (const auto& [id, order] : known.destructions) {
+    const bool applies = bucket_.empty() || order->bucket().empty() ? covers(order->tenant()) : order->bucket() == bucket_;
+    if (order->tenant().empty() || !applies) continue;
+    SavedOrder& saved = *out.add_orders();
+    saved.set_tenant(order->tenant());
+    saved.set_bucket(order->bucket());
+    saved.set_bucket_id(order->bucket_number());
+    saved.set_object(order->object());
+    saved.set_removed_us(order->removed_us());
+  }
+  return {};
+}
+
+void Capture::Reader::open_documents(Snapshot& out) const {
+  for (metadata::Bucket& bucket : *out.mutable_buckets()) {
+    for (metadata::Document& document : *bucket.mutable_documents()) {
+      gateway::objects::Container container;
+      if (document.kind() != metadata::DOCUMENT_SWIFT || !container.ParseFromString(document.content())) continue;
+      const auto raw = document_keys_.find(bucket.owner());
+      const auto key = SecretKey::from_raw(raw == document_keys_.end() ? std::string() : raw->second);
+      google::protobuf::RepeatedPtrField<metadata::Pair> sealed;
+      sealed.Swap(container.mutable_secrets());
+      for (metadata::Pair& secret : sealed) {
+        const std::string purpose = gateway::objects::container_secret_purpose(bucket.name(), secret.name());
+        auto opened = key ? unwrap(*key, secret.value(), purpose) : key.error();
+        if (!opened) {
+          LOG(warn, "backup", "a secret of a Swift container cannot be decrypted", field("bucket", bucket.name()));
+          continue;
+        }
+        secret.set_value(*std::move(opened));
+        *container.add_secrets() = std::move(secret);
+      }
+      document.set_content(container.SerializeAsString());
+    }
+  }
+}
+
+Capture::Capture(Needs needs, std::string tenant, std::string bucket)
+    : reader_(std::make_unique<Reader>(std::move(needs), std::move(tenant), std::move(bucket))) {}
+
+Capture::~Capture() = default;
+
+task<Result<std::string>> Capture::snapshot(Context ctx) { return reader_->snapshot(ctx); }
+
+task<Result<std::string>> Capture::destructions(Context ctx) { return reader_->destructions(ctx); }
+
+}  // namespace gabion::backup::restore

@@ -1,0 +1,195 @@
+#include "maintenance/backup/restore/in_place.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "maintenance/backup/restore/pass.h"
+#include "maintenance/backup/restore/window.h"
+
+namespace gabion::backup::restore {
+namespace {
+
+using With = metadata::Metadata::With;
+
+// What clients can tell two versions apart by, besides their ids and times.
+std::string appearance(const metadata::Version& version) {
+  metadata::Version seen;
+  seen.set_size(version.size());
+  seen.set_etag(version.etag());
+  seen.set_content_type(version.content_type());
+  *seen.mutable_headers() = version.headers();
+  *seen.mutable_user_metadata() = version.user_metadata();
+  *seen.mutable_tags() = version.tags();
+  seen.set_acl(version.acl());
+  seen.set_encryption(version.encryption());
+  if (version.has_link()) *seen.mutable_link() = version.link();
+  return seen.SerializeAsString();
+}
+
+class InPlace {
+ public:
+  InPlace(const Services& services, Tracker& tracker, const Source& source, const metadata::Bucket& target)
+      : services_(services),
+        tracker_(tracker),
+        target_(target),
+        dry_run_(tracker.job().dry_run()),
+        began_(tracker.job().started_us()),
+        pass_(services, tracker, source, source.buckets.front()),
+        window_(services, tracker) {}
+
+  task<Result<void>> run(bool deletes) {
+    auto fed = co_await (deletes ? feed_deletions() : feed_writes());
+    co_return co_await window_.close(std::move(fed));
+  }
+
+ private:
+  task<Result<void>> feed_deletions();
+  task<Result<void>> feed_writes();
+  task<Result<std::optional<repository::Entry>>> next_object();
+  task<Result<std::optional<metadata::Version>>> newest_version(std::string key) const;
+  task<Result<Yield>> remove(std::string key) const;
+  task<Result<Yield>> write(repository::Entry entry) const;
+  loader::Item new_version(const repository::Entry& entry, const std::optional<metadata::Version>& live) const;
+
+  const Services& services_;
+  Tracker& tracker_;
+  const metadata::Bucket& target_;
+  const bool dry_run_;
+  const WallMicros began_;
+  Pass pass_;
+  Window window_;
+};
+
+task<Result<std::optional<repository::Entry>>> InPlace::next_object() {
+  for (;;) {
+    CO_TRY(auto entry, co_await pass_.next());
+    if (!entry || is_current_object(*entry)) co_return entry;
+  }
+}
+
+task<Result<void>> InPlace::feed_deletions() {
+  metadata::ListRequest request;
+  request.bucket = target_.id();
+  request.prefix = tracker_.job().prefix();
+  request.after = tracker_.progress().after();
+  CO_CHECK(co_await pass_.open(request.prefix, request.after, false));
+  CO_TRY(auto saved, co_await next_object());
+  for (bool more = true; more;) {
+    CO_TRY(const metadata::ObjectPage page, co_await services_.metadata.list_objects(services_.soon(), request));
+    for (const metadata::ListedObject& live : page.objects) {
+      while (saved && saved->key < live.key) {
+        CO_TRY(saved, co_await next_object());
+      }
+      if (pass_.has_met_damage()) {
+        tracker_.progress().set_keeps_unknown(true);
+        co_return Result<void>();
+      }
+      if (!saved || saved->key != live.key) CO_CHECK(co_await window_.add(live.key, 0, remove(live.key)));
+    }
+    CO_CHECK(tracker_.check());
+    request.after = page.last;
+    request.broken_off = page.broken_off;
+    more = page.truncated;
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> InPlace::feed_writes() {
+  CO_CHECK(co_await pass_.open(tracker_.job().prefix(), tracker_.progress().after(), false));
+  for (;;) {
+    CO_TRY(auto entry, co_await next_object());
+    window_.carry(pass_.take_damage());
+    if (!entry) co_return Result<void>();
+    const std::string key = entry->key;
+    const std::uint64_t size = entry->row.version().size();
+    CO_TRY(const Window::Ticket ticket, co_await window_.add(key, size, write(*std::move(entry))));
+    // A file that came first would give its folder another node id.
+    if (metadata::is_disk(target_.id()) && key.ends_with('/')) CO_CHECK(co_await window_.wait_for(ticket));
+  }
+}
+
+// nullopt: the key has no object now.
+task<Result<std::optional<metadata::Version>>> InPlace::newest_version(std::string key) const {
+  std::optional<metadata::Version> version;
+  auto found = co_await services_.metadata.object(services_.soon(), target_.id(), std::move(key), With::version);
+  if (!found && found.error().code != Errc::not_found) co_return found.error();
+  if (found && !found->version.delete_marker()) version = std::move(found->version);
+  co_return version;
+}
+
+task<Result<Yield>> InPlace::remove(std::string key) const {
+  Yield yield;
+  CO_TRY(const auto live, co_await newest_version(key));
+  if (!live || live->modified_us() >= began_) co_return yield;
+  if (dry_run_) {
+    yield.report(Finding::WOULD_DELETE, target_.name(), std::move(key));
+  } else {
+    metadata::Command command;
+    metadata::DeleteObject& deletion = *command.mutable_delete_object();
+    deletion.set_bucket(target_.id());
+    deletion.set_key(std::move(key));
+    deletion.set_versioning(target_.versioning());
+    deletion.mutable_conditions()->set_if_sequence(live->sequence());
+    CO_TRY(const auto result, co_await services_.metadata.commit(services_.soon(), std::move(command)));
+    if (result.outcome() == metadata::NO_SUCH_BUCKET) co_return bucket_gone(target_.name());
+    if (result.outcome() != metadata::APPLIED) co_return yield;  // a client has written it meanwhile
+  }
+  yield.tally.set_deleted(1);
+  co_return yield;
+}
+
+loader::Item InPlace::new_version(const repository::Entry& entry, const std::optional<metadata::Version>& live) const {
+  loader::Item item = Pass::item_of(entry);
+  item.identity = target_.versioning() == metadata::VERSIONING_ENABLED ? loader::Identity::fresh : loader::Identity::fresh_null;
+  if (live) item.after = live->sequence();
+  // The version may still be there as a noncurrent one. The loader compares its ETag.
+  item.same_as = loader::VersionRef{entry.key, item.version.version_id()};
+  metadata::Version& version = item.version;
+  version.clear_version_id();
+  version.clear_modified_us();
+  version.clear_posted_us();
+  version.clear_source();
+  if (!target_.object_lock()) version.clear_lock();
+  if (version.delete_at_us() <= services_.clock.wall()) version.clear_delete_at_us();
+  if (version.has_entry() && live) version.mutable_entry()->clear_node();
+  return item;
+}
+
+task<Result<Yield>> InPlace::write(repository::Entry entry) const {
+  Yield yield;
+  const metadata::Version& saved = entry.row.version();
+  yield.count_passed(saved);
+  CO_TRY(const auto live, co_await newest_version(entry.key));
+  const bool is_same = live && appearance(*live) == appearance(saved), is_later = live && live->modified_us() >= began_;
+  if (is_same && is_later) {
+    yield.count_restored(saved);  // before an interruption
+  } else if (is_same || is_later) {
+    yield.tally.set_unchanged(1);
+  } else if (pass_.admits(entry, yield)) {
+    if (dry_run_) {
+      yield.report(Finding::WOULD_WRITE, target_.name(), entry.key);
+      yield.count_restored(saved);
+    } else {
+      loader::Item item = new_version(entry, live);
+      CO_CHECK(co_await pass_.load(target_, std::move(entry), std::move(item), yield));
+    }
+  }
+  co_return yield;
+}
+
+}  // namespace
+
+task<Result<void>> delete_later_objects(const Services& services, Tracker& tracker, const Source& source,
+                                        const metadata::Bucket& target) {
+  InPlace pass(services, tracker, source, target);
+  co_return co_await pass.run(true);
+}
+
+task<Result<void>> write_earlier_objects(const Services& services, Tracker& tracker, const Source& source,
+                                         const metadata::Bucket& target) {
+  InPlace pass(services, tracker, source, target);
+  co_return co_await pass.run(false);
+}
+
+}  // namespace gabion::backup::restore

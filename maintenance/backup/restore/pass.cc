@@ -1,0 +1,178 @@
+#include "maintenance/backup/restore/pass.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <utility>
+
+#include "gateway/iam/directory.h"
+
+namespace gabion::backup::restore {
+namespace {
+
+constexpr int kLoadAttempts = 4;
+constexpr Duration kFirstLoadPause = std::chrono::milliseconds(250);
+// A larger version takes long, and must not keep its batch's contents in memory meanwhile.
+constexpr std::uint64_t kPrefetchedMax = 4 * MiB;
+
+// Only damage is final. A target that refuses the credentials or has lost its mount may work again.
+Error of_target(const Error& error) {
+  return error.code == Errc::corrupt || error.code == Errc::invalid ? error : Error(Errc::unavailable, error.message);
+}
+
+}  // namespace
+
+bool is_hidden_folder(const repository::Entry& entry) {
+  const metadata::Version& version = entry.row.version();
+  return version.has_entry() && version.delete_marker() && version.version_id().empty();
+}
+
+bool is_current_object(const repository::Entry& entry) { return entry.latest && !entry.row.version().delete_marker(); }
+
+// The repository's stream from an offset.
+class Pass::Stream final : public gateway::data::Reader {
+ public:
+  struct Witness {
+    bool failed = false;
+    std::optional<Digest> digest;
+  };
+
+  Stream(std::function<task<Result<Bytes>>()> content, std::uint64_t offset, Tracker& tracker, Witness& witness)
+      : content_(std::move(content)), to_skip_(offset), tracker_(tracker), witness_(witness) {}
+
+  task<Result<Bytes>> next() override {
+    for (;;) {
+      CO_CHECK(tracker_.check());
+      auto piece = co_await content_();
+      witness_.failed = !piece;
+      if (!piece) co_return of_target(piece.error());
+      const std::size_t skipped = std::min<std::uint64_t>(to_skip_, piece->size());
+      to_skip_ -= skipped;
+      if (skipped != 0 && skipped == piece->size()) continue;
+      Bytes rest = piece->slice(skipped, piece->size() - skipped);
+      tracker_.count_read(rest.size());
+      if (witness_.digest) witness_.digest->update(rest.view());
+      co_return rest;
+    }
+  }
+
+ private:
+  const std::function<task<Result<Bytes>>()> content_;
+  std::uint64_t to_skip_;
+  Tracker& tracker_;
+  Witness& witness_;
+};
+
+task<Result<void>> Pass::open(std::string prefix, std::string after, bool with_contents) {
+  repository::Query query;
+  query.at = tracker_.job().at_us();
+  query.prefix = std::move(prefix);
+  query.after = std::move(after);
+  query.contents = with_contents;
+  auto opened = co_await repository::Reader::open(source_.repository, bucket_.id, std::move(query));
+  if (!opened) co_return of_target(opened.error());
+  reader_ = *std::move(opened);
+  co_return Result<void>();
+}
+
+task<Result<std::optional<repository::Entry>>> Pass::next() {
+  std::optional<repository::Entry> entry;
+  while (place_ == batch_.entries.size()) {
+    if (batch_.last) co_return entry;
+    CO_CHECK(tracker_.check());
+    auto batch = co_await reader_->next();
+    if (!batch) co_return of_target(batch.error());
+    if (!batch->damage.empty()) CO_CHECK(co_await check_target());
+    batch_ = *std::move(batch);
+    place_ = 0;
+    for (const repository::Damage& damage : batch_.damage) damage_.fail(bucket_.saved.name(), damage.key, damage.problem);
+    has_met_damage_ |= !batch_.damage.empty();
+  }
+  entry = std::move(batch_.entries[place_++]);
+  if (entry->row.version().size() > kPrefetchedMax) entry->prefetched.reset();
+  co_return entry;
+}
+
+Yield Pass::take_damage() { return std::exchange(damage_, Yield()); }
+
+bool Pass::is_destroyed(const repository::Entry& entry) const {
+  return entry.purged || source_.destroyed.covers(bucket_.saved, entry.key, entry.row.version());
+}
+
+bool Pass::admits(const repository::Entry& entry, Yield& yield) const {
+  if (is_destroyed(entry)) {
+    yield.tally.set_destroyed(yield.tally.destroyed() + 1);
+    return false;
+  }
+  if (!entry.row.missing().empty()) fail(entry, "its content was not backed up: " + entry.row.missing(), yield);
+  return entry.row.missing().empty();
+}
+
+void Pass::fail(const repository::Entry& entry, std::string reason, Yield& yield) const {
+  Finding& finding = yield.fail(bucket_.saved.name(), entry.key, std::move(reason));
+  if (!entry.row.version().version_id().empty()) finding.set_version_id(entry.row.version().version_id());
+}
+
+loader::Item Pass::item_of(const repository::Entry& entry) {
+  loader::Item item;
+  item.key = entry.key;
+  item.version = entry.row.version();
+  item.parts.assign(entry.row.parts().begin(), entry.row.parts().end());
+  // An imported ETag need not be a digest.
+  item.opaque_etag = item.version.has_source();
+  return item;
+}
+
+// In a directory that has lost its mount, every file is missing.
+task<Result<void>> Pass::check_target() const {
+  const auto files = co_await source_.repository.target().list("", 1);
+  if (!files) co_return Error(Errc::unavailable, files.error().message);
+  if (files->empty()) co_return Error(Errc::unavailable, "the repository is empty; is it still mounted?");
+  co_return Result<void>();
+}
+
+task<Result<void>> Pass::check_bucket(const metadata::Bucket& target) const {
+  const auto now = co_await services_.metadata.bucket(services_.soon(), target.name());
+  if (!now && now.error().code != Errc::not_found) co_return now.error();
+  if (now && now->id() == target.id()) co_return Result<void>();
+  co_return bucket_gone(target.name());
+}
+
+task<Result<bool>> Pass::load(const metadata::Bucket& target, repository::Entry entry, loader::Item item, Yield& yield,
+                              std::string* read) const {
+  const loader::Loader loader(services_.metadata, services_.data, services_.directory, services_.clock, services_.rng);
+  Stream::Witness witness;
+  item.content = [&](std::uint64_t offset) -> task<Result<std::unique_ptr<gateway::data::Reader>>> {
+    std::unique_ptr<gateway::data::Reader> stream = std::make_unique<Stream>(reader_->content(entry), offset, tracker_, witness);
+    co_return stream;
+  };
+  for (int attempt = 1;; ++attempt) {
+    CO_CHECK(tracker_.check());
+    witness.failed = false;
+    if (read != nullptr) witness.digest.emplace(DigestKind::sha256);
+    const auto loaded = co_await loader.load(target, item);
+    if (loaded) break;
+    const Error& error = loaded.error();
+    if (is_passing(error) && attempt < kLoadAttempts) {
+      co_await services_.clock.sleep(kFirstLoadPause * (1 << attempt));
+      continue;
+    }
+    // One file that cannot be read must not hold up the rest, but a cluster that cannot write must not lose objects.
+    if (is_passing(error) && !witness.failed) co_return error;
+    if (witness.failed) CO_CHECK(co_await check_target());
+    if (error.code == Errc::not_found) CO_CHECK(co_await check_bucket(target));
+    fail(entry, error.message, yield);
+    co_return false;
+  }
+  if (read != nullptr) *read = witness.digest->finish();
+  yield.count_restored(entry.row.version());
+  co_return true;
+}
+
+Error bucket_gone(std::string_view name) {
+  return {Errc::conflict, fmt::format("the bucket '{}' was deleted during the restore", name)};
+}
+
+}  // namespace gabion::backup::restore

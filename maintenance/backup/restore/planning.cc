@@ -1,0 +1,258 @@
+#include "maintenance/backup/restore/planning.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "common/exact_date.h"
+#include "gateway/iam/directory.h"
+#include "gateway/objects/names.h"
+#include "maintenance/backup/backups.h"
+#include "maintenance/backup/restore/accounts.h"
+#include "maintenance/backup/restore/run.h"
+#include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/backup/restore/source.h"
+#include "metadata/level.h"
+
+namespace gabion::backup::restore {
+namespace {
+
+using Range = std::pair<WallMicros, WallMicros>;
+
+constexpr std::size_t kRangesNamed = 4;
+constexpr std::size_t kPrefixMax = 1024;
+
+bool contains(const std::vector<Range>& ranges, WallMicros at) {
+  return std::ranges::any_of(ranges, [at](const Range& range) { return range.first <= at && at <= range.second; });
+}
+
+// A bucket that exists has not changed between its last point and `known_until`.
+std::vector<Range> ranges_of(const repository::SavedBucket& bucket, WallMicros known_until) {
+  std::vector<Range> out;
+  out.reserve(bucket.points.size());
+  for (const repository::Interval& interval : bucket.points) out.emplace_back(interval.from_us(), interval.to_us());
+  if (!out.empty() && bucket.info.deleted_us() == 0) out.back().second = std::max(out.back().second, known_until);
+  return out;
+}
+
+// Names the ranges around the time.
+Error outside(std::string_view what, WallMicros at, std::vector<Range> ranges) {
+  std::ranges::sort(ranges);
+  std::vector<Range> merged;
+  for (const Range& range : ranges) {
+    if (merged.empty() || range.first > merged.back().second) merged.push_back(range);
+    merged.back().second = std::max(merged.back().second, range.second);
+  }
+  const auto next = static_cast<std::size_t>(std::ranges::upper_bound(merged, Range(at, at)) - merged.begin());
+  std::string text;
+  for (std::size_t i = next - std::min(next, kRangesNamed / 2); i < std::min(merged.size(), next + kRangesNamed / 2); ++i) {
+    const auto [from, to] = merged[i];
+    text += text.empty() ? "" : ", ";
+    text += from == to ? "at " + exact_date(from) : fmt::format("from {} to {}", exact_date(from), exact_date(to));
+  }
+  return {Errc::invalid, fmt::format("{} cannot be restored as of {}; it can be restored {}", what, exact_date(at), text)};
+}
+
+bool has_same_time(const Job& earlier, const Job& job) {
+  return earlier.at_text() == job.at_text() || earlier.at_us() == job.at_us();
+}
+
+Error other_time(const Job& earlier) {
+  const std::string name = job_name(earlier.id());
+  const std::string way_out =
+      earlier.state() == STATE_RUNNING ? "; to stop it: gabion admin backup restore --cancel " + name : "";
+  return {Errc::conflict, fmt::format("{} has restored here as of {}{}", name, exact_date(earlier.at_us()), way_out)};
+}
+
+task<Result<void>> check_level(const Services& services) {
+  CO_TRY(const auto current, co_await services.metadata.cluster_state(services.soon()));
+  if (current.state.level() >= metadata::kLevelImports) co_return Result<void>();
+  co_return Error(Errc::denied, "a restore needs a finished upgrade: run `gabion admin upgrade finish`");
+}
+
+// --- The cluster ---
+
+task<Result<WallMicros>> cluster_time(repository::Repository repository, repository::Config newest,
+                                      std::optional<WallMicros> at) {
+  CO_TRY(const auto buckets, co_await repository.buckets());
+  WallMicros end = newest.time_us;
+  for (const repository::SavedBucket& bucket : buckets) {
+    end = std::max({end, bucket.info.deleted_us(), bucket.points.empty() ? 0 : bucket.points.back().to_us()});
+  }
+  if (!at) co_return end;
+  std::vector<Range> ranges(1, Range(newest.time_us, end));
+  for (const repository::SavedBucket& bucket : buckets) std::ranges::copy(ranges_of(bucket, end), std::back_inserter(ranges));
+  if (!contains(ranges, *at)) co_return outside("the cluster", *at, std::move(ranges));
+  co_return *at;
+}
+
+task<Result<Plan>> plan_cluster(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
+  if (!wish.location.directory.empty()) job.set_node(services.self);
+  CO_TRY(const auto repository, co_await unlock_repository(services, wish.location, wish.passphrase, *job.mutable_location()));
+  CO_TRY(repository::Config newest, co_await repository.config(std::nullopt));
+  CO_CHECK(parse_snapshot(newest.content));
+  CO_TRY(const WallMicros at, co_await cluster_time(repository, std::move(newest), wish.at));
+  job.set_at_us(at);
+  Plan plan;
+  const auto empty = co_await check_empty(services);
+  if (!empty && empty.error().code != Errc::denied) co_return empty.error();
+  for (const Job& earlier : known | std::views::reverse) {
+    if (earlier.kind() != KIND_CLUSTER || earlier.dry_run() || job.dry_run() || (empty && earlier.state() != STATE_RUNNING))
+      continue;
+    if (earlier.location().repository_id() != job.location().repository_id()) {
+      co_return Error(Errc::conflict, fmt::format("{} has restored another repository here", job_name(earlier.id())));
+    }
+    if (!has_same_time(earlier, job)) co_return other_time(earlier);
+    plan.job = earlier;
+    plan.job.set_node(job.node());
+    *plan.job.mutable_location() = job.location();
+    co_return plan;
+  }
+  if (!job.dry_run()) {
+    CO_CHECK(empty);
+    plan.question = fmt::format("This fills the cluster with the accounts and buckets of {} as of {}.",
+                                location_text(job.location()), exact_date(at));
+  }
+  plan.job = std::move(job);
+  co_return plan;
+}
+
+// --- One bucket ---
+
+// Several buckets may have had the name. Sets the job's time and source.
+task<Result<metadata::Bucket>> choose_bucket(repository::Repository repository, WallMicros known_until,
+                                             std::optional<WallMicros> at, Job& job) {
+  CO_TRY(const auto buckets, co_await repository.buckets());
+  const repository::SavedBucket* chosen = nullptr;
+  std::vector<Range> all;
+  std::string lacking = fmt::format("the backup {} has no bucket '{}'", job.backup(), job.bucket());
+  for (const repository::SavedBucket& bucket : buckets) {
+    if (bucket.info.bucket().name().empty() && !bucket.problem.empty()) lacking += "; " + bucket.problem;
+    if (bucket.info.bucket().name() != job.bucket()) continue;
+    const std::vector<Range> ranges = ranges_of(bucket, known_until);
+    if (ranges.empty()) {
+      const char* const why = bucket.info.deleted_us() != 0 ? "none is kept any more" : "its first pass has not finished";
+      lacking = fmt::format("the backup {} has no point of '{}': {}", job.backup(), job.bucket(),
+                            bucket.problem.empty() ? why : bucket.problem);
+      continue;
+    }
+    std::ranges::copy(ranges, std::back_inserter(all));
+    if (at ? !contains(ranges, *at) : ranges.back().second < job.at_us()) continue;
+    chosen = &bucket;
+    job.set_at_us(at.value_or(ranges.back().second));
+  }
+  if (all.empty()) co_return Error(Errc::not_found, lacking);
+  if (chosen == nullptr) co_return outside(fmt::format("'{}'", job.bucket()), *at, std::move(all));
+  job.set_source(chosen->id);
+  co_return chosen->info.bucket();
+}
+
+Result<void> name_buckets(const Services& services, const Wish& wish, const Definition& definition, Job& job) {
+  namespace objects = gateway::objects;
+  std::string tenant = wish.tenant.empty() ? definition.tenant() : wish.tenant;
+  if (tenant.empty()) tenant = objects::parse_bucket_name(definition.bucket(), gateway::iam::kDefaultTenant).tenant;
+  const objects::BucketName name = objects::parse_bucket_name(wish.bucket, tenant);
+  job.set_bucket(objects::bucket_record(services.directory, name));
+  job.set_target(job.bucket());
+  if (wish.to.empty()) return {};
+  const objects::BucketName to = objects::parse_bucket_name(wish.to, name.tenant);
+  if (to.tenant != name.tenant) return Error(Errc::invalid, "a bucket is restored within its tenant");
+  if (to.bucket != name.bucket && !objects::is_valid_bucket_name(to.bucket)) {
+    return Error(Errc::invalid, fmt::format("'{}' is not a valid bucket name", to.bucket));
+  }
+  job.set_target(objects::bucket_record(services.directory, to));
+  return {};
+}
+
+// The job that writes to the target, or has made it. nullptr: there is none.
+const Job* earlier_job(const std::vector<Job>& known, const Job& job, const metadata::Bucket& saved,
+                       const metadata::Bucket* live) {
+  for (const Job& earlier : known | std::views::reverse) {
+    if (earlier.dry_run() || job.dry_run() || earlier.kind() == KIND_DRILL) continue;
+    if (earlier.state() == STATE_RUNNING && earlier.target() == job.target() && !earlier.has_ended_as()) return &earlier;
+    const bool has_made_it = earlier.kind() == KIND_COPY && earlier.target() == job.target() && live != nullptr &&
+                             live->created_us() == creation_time(earlier, saved);
+    const bool is_wanted_again = job.kind() == KIND_COPY || has_same_time(earlier, job);
+    if (has_made_it && earlier.state() != STATE_DONE && is_wanted_again) return &earlier;
+  }
+  return nullptr;
+}
+
+Result<std::string> prepare_in_place(const metadata::Bucket& saved, const metadata::Bucket& live, Job& job) {
+  if (live.owner() != saved.owner() || metadata::is_disk(live.id()) != metadata::is_disk(saved.id())) {
+    return Error(Errc::conflict, fmt::format("'{}' has another owner or kind than it had then; restore with --to", live.name()));
+  }
+  job.set_target_id(live.id());
+  if (live.versioning() == metadata::VERSIONING_ENABLED || job.dry_run()) return std::string();
+  return fmt::format("'{}' keeps no versions: what was written{} after {} is overwritten or deleted for good.", live.name(),
+                     job.prefix().empty() ? "" : fmt::format(" under '{}'", job.prefix()), exact_date(job.at_us()));
+}
+
+task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
+  if (wish.prefix.size() > kPrefixMax) co_return Error(Errc::invalid, "the prefix is longer than 1024 bytes");
+  CO_TRY(const Backup backup, co_await services.backups.find(services.soon(), wish.backup));
+  CO_CHECK(co_await services.directory.catch_up(services.soon()));
+  job.set_kind(wish.to.empty() ? KIND_IN_PLACE : KIND_COPY);
+  job.set_backup(wish.backup);
+  job.set_node(backup.definition.node());
+  job.set_prefix(wish.prefix);
+  CO_CHECK(name_buckets(services, wish, backup.definition, job));
+  CO_TRY(const auto repository, co_await services.backups.open(services.soon(), backup.definition));
+  CO_TRY(const metadata::Bucket saved, co_await choose_bucket(repository, backup.status.protected_until_us(), wish.at, job));
+  const auto live = co_await services.metadata.bucket(services.soon(), job.target());
+  if (!live && live.error().code != Errc::not_found) co_return live.error();
+  Plan plan;
+  if (const Job* const earlier = earlier_job(known, job, saved, live ? &*live : nullptr)) {
+    const bool is_same = earlier->source() == job.source() && earlier->prefix() == job.prefix() && has_same_time(*earlier, job);
+    if (!is_same) co_return other_time(*earlier);
+    plan.job = *earlier;
+    co_return plan;
+  }
+  if (!live) {
+    if (!services.directory.has_tenant(saved.owner())) {
+      co_return Error(Errc::not_found,
+                      fmt::format("the tenant '{}' no longer exists; restore onto an empty cluster", saved.owner()));
+    }
+    job.set_kind(KIND_COPY);
+  } else if (job.kind() == KIND_COPY) {
+    co_return Error(Errc::already_exists, fmt::format("the bucket '{}' exists; --to takes a new name", job.target()));
+  } else {
+    CO_TRY(plan.question, prepare_in_place(saved, *live, job));
+  }
+  plan.job = std::move(job);
+  co_return plan;
+}
+
+}  // namespace
+
+task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::vector<Job>& known) {
+  CO_CHECK(co_await check_level(services));
+  Job job;
+  job.set_at_text(wish.at_text.empty() && wish.at ? exact_date(*wish.at) : wish.at_text);
+  job.set_dry_run(wish.dry_run);
+  if (wish.backup.empty()) co_return co_await plan_cluster(services, std::move(wish), std::move(job), known);
+  co_return co_await plan_bucket(services, std::move(wish), std::move(job), known);
+}
+
+task<Result<Plan>> plan_drill(const Services& services, std::string backup, const std::vector<Job>& known) {
+  CO_TRY(const Backup found, co_await services.backups.find(services.soon(), backup));
+  if (found.status.protected_until_us() == 0) {
+    co_return Error(Errc::conflict, fmt::format("the backup {} has not finished its first pass", backup));
+  }
+  Plan plan;
+  const auto running = std::ranges::find_if(
+      known, [&](const Job& job) { return job.kind() == KIND_DRILL && job.backup() == backup && job.state() == STATE_RUNNING; });
+  if (running != known.end()) {
+    plan.job = *running;
+    co_return plan;
+  }
+  plan.job.set_kind(KIND_DRILL);
+  plan.job.set_backup(std::move(backup));
+  plan.job.set_node(found.definition.node());
+  plan.job.set_at_us(found.status.protected_until_us());
+  co_return plan;
+}
+
+}  // namespace gabion::backup::restore

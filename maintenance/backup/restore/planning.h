@@ -1,0 +1,37 @@
+// Turns what an operator asks for into a job: finds the bucket and the time in the repository, and refuses what cannot work. It
+// changes nothing.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "maintenance/backup/repository/target.h"
+#include "maintenance/backup/restore/job.pb.h"
+#include "maintenance/backup/restore/services.h"
+
+namespace gabion::backup::restore {
+
+struct Wish {
+  Wish() = default;
+  std::string backup;  // empty: the whole of the repository at `location`
+  repository::Location location;
+  std::string passphrase;
+  std::string tenant, bucket, prefix;  // `bucket` and `to` as clients name them
+  std::string to;                      // empty: in place
+  std::optional<WallMicros> at;        // nullopt: the latest
+  std::string at_text;
+  bool dry_run = false;
+};
+
+struct Plan {
+  Plan() = default;
+  Job job;               // with an id: the wish repeats this one
+  std::string question;  // what the operator must confirm; empty: nothing
+};
+
+// `known`: all jobs, by id. The references outlive the task.
+task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::vector<Job>& known);
+task<Result<Plan>> plan_drill(const Services& services, std::string backup, const std::vector<Job>& known);
+
+}  // namespace gabion::backup::restore

@@ -1,0 +1,168 @@
+#include "maintenance/backup/restore/source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "common/exact_date.h"
+#include "maintenance/backup/backups.h"
+#include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/snapshot.h"
+
+namespace gabion::backup::restore {
+namespace {
+
+constexpr std::string_view kLocationPurpose = "gabion restore location";
+
+repository::Environment environment_of(const Services& services) { return {services.clock, services.rng, services.blocking}; }
+
+task<Result<Snapshot>> read_snapshot(Source& source, std::optional<WallMicros> at) {
+  CO_TRY(repository::Config config, co_await source.repository.config(at));
+  if (!config.problem.empty()) {
+    std::string damage = "an older configuration is used, which may lack destruction orders: " + config.problem;
+    if (std::ranges::find(source.damage, damage) == source.damage.end()) source.damage.push_back(std::move(damage));
+  }
+  co_return parse_snapshot(config.content);
+}
+
+SourceBucket describe_bucket(metadata::Bucket saved, const repository::SavedBucket* stored, WallMicros at) {
+  SourceBucket out;
+  out.saved = std::move(saved);
+  if (stored != nullptr) out.problem = stored->problem;
+  out.is_damaged = !out.problem.empty();
+  if (stored == nullptr || stored->points.empty()) {
+    if (out.problem.empty()) out.problem = "the repository has no complete pass of this bucket";
+    return out;
+  }
+  const auto has_it = [at](const repository::Interval& each) { return each.from_us() <= at && at <= each.to_us(); };
+  if (at > stored->points.back().to_us() || std::ranges::any_of(stored->points, has_it))
+    out.id = stored->id;
+  else
+    out.problem = fmt::format("the repository does not have this bucket at {}", exact_date(at));
+  return out;
+}
+
+task<Result<void>> add_all_buckets(Source& source, WallMicros at) {
+  CO_TRY(const std::vector<repository::SavedBucket> all, co_await source.repository.buckets());
+  std::map<std::string, const repository::SavedBucket*> by_id;
+  for (const repository::SavedBucket& stored : all) by_id[stored.id] = &stored;
+  for (const metadata::Bucket& saved : source.then.buckets()) {
+    const repository::SavedBucket* const stored = by_id[repository::bucket_id(source.then.cluster(), saved.id())];
+    if (source.destroyed.covers(saved) || (stored != nullptr && stored->purged_us != 0)) {
+      source.notes.push_back(fmt::format("the bucket {} is left out, as it was destroyed", saved.name()));
+    } else if (stored == nullptr || stored->info.deleted_us() == 0 || stored->info.deleted_us() > at) {
+      source.buckets.push_back(describe_bucket(saved, stored, at));
+    }
+  }
+  co_return Result<void>();
+}
+
+const metadata::Bucket* find_saved(const Snapshot& snapshot, const repository::BucketInfo& info) {
+  const auto found = std::ranges::find(snapshot.buckets(), info.bucket().id(), &metadata::Bucket::id);
+  return found == snapshot.buckets().end() ? nullptr : &*found;
+}
+
+task<Result<void>> add_one_bucket(Source& source, const Job& job) {
+  CO_TRY(const repository::SavedBucket stored, co_await source.repository.bucket(job.source()));
+  if (stored.purged_us != 0 || source.destroyed.covers(stored.info.bucket())) {
+    co_return Error(Errc::denied, fmt::format("the bucket '{}' was destroyed, and is not restored", job.bucket()));
+  }
+  // The snapshot of a bucket's last moment may lack it already.
+  if (find_saved(source.then, stored.info) == nullptr && !stored.points.empty()) {
+    CO_TRY(source.then, co_await read_snapshot(source, stored.points.back().from_us()));
+  }
+  const metadata::Bucket* const saved = find_saved(source.then, stored.info);
+  SourceBucket& bucket =
+      source.buckets.emplace_back(describe_bucket(saved ? *saved : stored.info.bucket(), &stored, job.at_us()));
+  if (saved == nullptr) {
+    bucket.saved.clear_documents();
+    if (job.kind() == KIND_COPY) source.damage.emplace_back("the bucket's configuration, such as its policy, is missing");
+  }
+  co_return Result<void>();
+}
+
+}  // namespace
+
+task<Result<repository::Repository>> unlock_repository(const Services& services, repository::Location location,
+                                                       std::string passphrase, Location& out) {
+  CO_TRY(auto target, repository::open_target(location, services.clock, services.blocking));
+  CO_TRY(auto opened, co_await repository::Repository::open(environment_of(services), std::move(target), std::move(passphrase)));
+  out.set_directory(location.directory);
+  out.set_endpoint(location.endpoint);
+  out.set_bucket(location.bucket);
+  out.set_prefix(location.prefix);
+  out.set_region(location.region);
+  out.set_ca_text(location.ca_text);
+  out.set_repository_id(opened.id());
+  Credentials credentials;
+  credentials.set_repository_key(std::string(as_text(opened.key().view())));
+  credentials.set_access_key(location.access_key);
+  credentials.set_secret_key(location.secret_key);
+  credentials.set_session_token(location.session_token);
+  out.set_sealed(wrap(services.master, as_bytes(credentials.SerializeAsString()), kLocationPurpose, services.rng));
+  co_return opened;
+}
+
+task<Result<repository::Repository>> open_repository(const Services& services, const Job& job, std::function<bool()> stopping) {
+  if (!job.backup().empty()) {
+    CO_TRY(Backup backup, co_await services.backups.find(services.soon(), job.backup()));
+    co_return co_await services.backups.open(services.soon(), std::move(backup.definition), std::move(stopping));
+  }
+  const Location& stored = job.location();
+  CO_TRY(const std::string opened, unwrap(services.master, stored.sealed(), kLocationPurpose));
+  Credentials credentials;
+  if (!credentials.ParseFromString(opened)) co_return Error(Errc::corrupt, "cannot decode the repository's credentials");
+  CO_TRY(const SecretKey key, SecretKey::from_raw(credentials.repository_key()));
+  repository::Location location;
+  location.directory = stored.directory();
+  location.endpoint = stored.endpoint();
+  location.bucket = stored.bucket();
+  location.prefix = stored.prefix();
+  location.region = stored.region();
+  location.ca_text = stored.ca_text();
+  location.access_key = credentials.access_key();
+  location.secret_key = credentials.secret_key();
+  location.session_token = credentials.session_token();
+  CO_TRY(auto target, repository::open_target(location, services.clock, services.blocking));
+  co_return co_await repository::Repository::open_with_key(environment_of(services), std::move(target), key);
+}
+
+Result<bool> reseal_location(const Services& services, Location& location) {
+  return wrap_anew(services.master, *location.mutable_sealed(), kLocationPurpose, services.rng);
+}
+
+std::string location_text(const Location& location) {
+  if (!location.directory().empty()) return location.directory();
+  return fmt::format("{}/{}{}{}", location.endpoint(), location.bucket(), location.prefix().empty() ? "" : "/",
+                     location.prefix());
+}
+
+task<Result<Source>> open_source(const Services& services, const Job& job, std::function<bool()> stopping) {
+  if (!job.backup().empty()) CO_CHECK(co_await services.backups.find(services.soon(), job.backup()));
+  auto opened = co_await open_repository(services, job, std::move(stopping));
+  // The repository was there when the job began, so it may be mounted or accept the credentials again.
+  if (!opened) co_return Error(Errc::unavailable, opened.error().message);
+  Source source(*std::move(opened));
+  CO_TRY(source.newest, co_await read_snapshot(source, std::nullopt));
+  CO_TRY(source.then, co_await read_snapshot(source, job.at_us()));
+  source.destroyed.add(source.newest);
+  source.destroyed.add(source.then);
+  if (job.kind() != KIND_CLUSTER) {
+    // This cluster may have orders that the repository has not heard of yet.
+    Capture capture({services.metadata, services.data, services.remotes, services.master, services.clock}, "", "");
+    CO_TRY(const std::string live, co_await capture.destructions(services.soon()));
+    CO_TRY(const Snapshot orders, parse_snapshot(live));
+    source.destroyed.add(orders);
+  }
+  if (job.source().empty()) {
+    CO_CHECK(co_await add_all_buckets(source, job.at_us()));
+  } else {
+    CO_CHECK(co_await add_one_bucket(source, job));
+  }
+  co_return source;
+}
+
+}  // namespace gabion::backup::restore

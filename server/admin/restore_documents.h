@@ -1,0 +1,77 @@
+// The documents of the admin API about restores: see described.h.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+// Either `backup` with a bucket, or for the whole cluster a repository's directory or S3 location and its passphrase.
+struct BackupRestoreRequest {
+  std::optional<std::string> backup, tenant, bucket, prefix, to;
+  std::optional<bool> in_place;
+  std::optional<std::string> directory, passphrase;
+  std::optional<std::string> endpoint, repository_bucket, repository_prefix, access_key, secret_key, session_token, region,
+      ca_certificates;
+  std::optional<Time> at;                  // absent: the latest
+  std::optional<std::string> at_as_given;  // a request that repeats it continues the earlier restore
+  std::optional<bool> dry_run, confirmed;
+};
+BOOST_DESCRIBE_STRUCT(BackupRestoreRequest, (),
+                      (backup, tenant, bucket, prefix, to, in_place, directory, passphrase, endpoint, repository_bucket,
+                       repository_prefix, access_key, secret_key, session_token, region, ca_certificates, at, at_as_given,
+                       dry_run, confirmed))
+
+struct DrillRequest {
+  std::string backup;
+};
+BOOST_DESCRIBE_STRUCT(DrillRequest, (), (backup))
+
+// Nothing was started: send the request again with `confirmed`.
+struct RestoreQuestion {
+  std::string question;
+};
+BOOST_DESCRIBE_STRUCT(RestoreQuestion, (), (question))
+
+struct Restore {
+  std::string name;
+  std::string type;   // cluster, copy, in-place or drill
+  std::string state;  // running, done, incomplete, failed or cancelled
+  std::string phase;
+  bool dry_run = false;
+  std::optional<std::string> backup, from, bucket, prefix, to, current_bucket, node, problem;
+  std::string at;  // RFC 3339, to the microsecond
+  Time started;
+  std::optional<Time> finished;
+  double fraction = 0;
+  std::uint64_t total_versions = 0, total_bytes = 0;
+  std::uint64_t versions = 0, bytes = 0, unchanged = 0, deleted = 0, destroyed = 0, failed = 0;
+  std::uint64_t held_buckets = 0, finding_pages = 0;
+  std::vector<std::string> notes;
+};
+BOOST_DESCRIBE_STRUCT(Restore, (),
+                      (name, type, state, phase, dry_run, backup, from, bucket, prefix, to, current_bucket, node, problem, at,
+                       started, finished, fraction, total_versions, total_bytes, versions, bytes, unchanged, deleted, destroyed,
+                       failed, held_buckets, finding_pages, notes))
+
+struct RestoreList {
+  std::vector<Restore> items;
+};
+BOOST_DESCRIBE_STRUCT(RestoreList, (), (items))
+
+struct RestoreFinding {
+  std::string what;  // failed, write or delete
+  std::optional<std::string> bucket, key, version_id, reason;
+};
+BOOST_DESCRIBE_STRUCT(RestoreFinding, (), (what, bucket, key, version_id, reason))
+
+struct RestoreFindingList {
+  std::vector<RestoreFinding> items;
+};
+BOOST_DESCRIBE_STRUCT(RestoreFindingList, (), (items))
+
+}  // namespace gabion::serve::doc

@@ -1,0 +1,58 @@
+#include "server/node_restore.h"
+
+#include <utility>
+
+#include "common/async.h"
+#include "maintenance/backup/restore/restores.h"
+#include "server/admin/restore_api.h"
+#include "server/storage.h"
+
+namespace gabion::serve {
+namespace {
+
+backup::restore::Services restore_services(const NodeRestore::Needs& needs) {
+  Storage& storage = needs.storage;
+  return {storage.metadata(),
+          storage.data(),
+          storage.keys(),
+          storage.tenancy().directory(),
+          storage.tenancy().accounts(),
+          needs.remotes,
+          needs.backups,
+          storage.secrets().master_key,
+          needs.clock,
+          needs.rng,
+          static_cast<std::uint32_t>(storage.self()),
+          needs.blocking,
+          needs.io};
+}
+
+}  // namespace
+
+struct NodeRestore::Parts {
+  explicit Parts(const Needs& needs)
+      : restores(restore_services(needs), needs.config.lifecycle_day_seconds * 1'000'000),
+        api(restores, needs.storage.ask_other_node(), needs.storage.version_ids()) {}
+
+  backup::restore::Restores restores;
+  RestoreApi api;
+  IoThread thread{"restore"};
+  bool started = false;
+};
+
+NodeRestore::NodeRestore(const Needs& needs) : parts_(std::make_unique<Parts>(needs)) {
+  needs.storage.add_admin_part(parts_->api);
+}
+
+NodeRestore::~NodeRestore() = default;
+
+void NodeRestore::start() {
+  parts_->restores.start(parts_->thread.executor());
+  parts_->started = true;
+}
+
+void NodeRestore::stop() {
+  if (std::exchange(parts_->started, false)) block_on(parts_->thread.executor(), parts_->restores.stop());
+}
+
+}  // namespace gabion::serve

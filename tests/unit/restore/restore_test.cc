@@ -1,0 +1,130 @@
+#include <catch2/catch_test_macros.hpp>
+#include <string>
+
+#include "common/exact_date.h"
+#include "gateway/iam/accounts.pb.h"
+#include "gateway/iam_api/session.pb.h"
+#include "maintenance/backup/restore/buckets.h"
+#include "maintenance/backup/restore/destroyed.h"
+#include "maintenance/backup/restore/shared_contents.h"
+#include "maintenance/backup/restore/snapshot.h"
+
+namespace gabion::backup::restore {
+namespace {
+
+metadata::Bucket bucket_of(const std::string& owner, std::uint64_t id, WallMicros created) {
+  metadata::Bucket bucket;
+  bucket.set_name("photos");
+  bucket.set_owner(owner);
+  bucket.set_id(id);
+  bucket.set_created_us(created);
+  return bucket;
+}
+
+metadata::Version written_at(WallMicros time) {
+  metadata::Version version;
+  version.set_modified_us(time);
+  return version;
+}
+
+repository::Row row_of(std::uint64_t manifest, std::uint64_t size) {
+  repository::Row row;
+  row.mutable_version()->set_size(size);
+  row.add_extents()->set_manifest(manifest);
+  return row;
+}
+
+TEST_CASE("converting a user's secrets keeps the count of sign-outs") {
+  gateway::iam::User user;
+  user.set_id("AIDA1");
+  user.add_keys()->set_id("AKIA1");
+  user.mutable_password()->set_verifier("verifier");
+  gateway::iam::api::SignOuts sign_outs;
+  sign_outs.set_count(7);
+  metadata::Record record;
+  record.set_key("iam/user/T1/ann");
+  record.set_value(user.SerializeAsString() + sign_outs.SerializeAsString());
+  REQUIRE(convert_account_secrets(record, [](std::string& secret, const std::string& owner) { secret += " of " + owner; }));
+  REQUIRE(user.ParseFromString(record.value()));
+  CHECK(user.keys(0).secret() == " of AKIA1");
+  CHECK(user.password().verifier() == "verifier of AIDA1");
+  REQUIRE(sign_outs.ParseFromString(record.value()));
+  CHECK(sign_outs.count() == 7);
+}
+
+TEST_CASE("a snapshot of a newer format is refused") {
+  Snapshot snapshot;
+  snapshot.set_format(kSnapshotFormat + 1);
+  CHECK(parse_snapshot(snapshot.SerializeAsString()).error().code == Errc::invalid);
+  CHECK(parse_snapshot("").error().code == Errc::corrupt);
+}
+
+TEST_CASE("a destruction order spares what only has the same name") {
+  Snapshot snapshot;
+  SavedOrder& order = *snapshot.add_orders();
+  order.set_tenant("acme");
+  order.set_removed_us(100);
+  const auto destroyed = [&] {
+    Destroyed out;
+    out.add(snapshot);
+    return out;
+  };
+  CHECK(destroyed().covers(bucket_of("acme", 1, 50)));
+  CHECK_FALSE(destroyed().covers(bucket_of("acme", 2, 150)));
+  CHECK_FALSE(destroyed().covers(bucket_of("other", 3, 50)));
+
+  order.set_bucket("photos");
+  order.set_bucket_id(1);
+  CHECK(destroyed().covers(bucket_of("acme", 1, 50)));
+  CHECK_FALSE(destroyed().covers(bucket_of("acme", 4, 20)));
+
+  order.set_object("cat");
+  const metadata::Bucket bucket = bucket_of("acme", 1, 50);
+  CHECK_FALSE(destroyed().covers(bucket));
+  CHECK(destroyed().covers(bucket, "cat", written_at(60)));
+  CHECK_FALSE(destroyed().covers(bucket, "cat", written_at(160)));
+  CHECK_FALSE(destroyed().covers(bucket, "cats", written_at(60)));
+  order.clear_removed_us();
+  CHECK(destroyed().covers(bucket, "cat", written_at(160)));
+}
+
+TEST_CASE("a destroyed key takes only what was stored before its destruction") {
+  Snapshot snapshot;
+  snapshot.add_keys()->set_tenant("acme");
+  snapshot.mutable_keys(0)->set_destroyed_us(100);
+  Destroyed destroyed;
+  destroyed.add(snapshot);
+  metadata::Version version = written_at(60);
+  CHECK(destroyed.covers(bucket_of("acme", 1, 50), "cat", version));
+  CHECK_FALSE(destroyed.covers(bucket_of("other", 1, 50), "cat", version));
+  version.set_class_since_us(160);  // imported later
+  CHECK_FALSE(destroyed.covers(bucket_of("acme", 1, 50), "cat", version));
+}
+
+TEST_CASE("shared contents forget the smallest first") {
+  SharedContents contents(2);
+  CHECK_FALSE(contents.find_or_add("large", row_of(1, 90'000), 1));
+  CHECK_FALSE(contents.find_or_add("small", row_of(2, 10'000), 2));
+  CHECK_FALSE(contents.find_or_add("medium", row_of(3, 50'000), 3));
+  CHECK(contents.find_or_add("copy", row_of(1, 90'000), 4)->version.key == "large");
+  CHECK(contents.find_or_add("copy", row_of(3, 50'000), 5)->ticket == 3);
+  CHECK_FALSE(contents.find_or_add("copy", row_of(2, 10'000), 6));
+}
+
+TEST_CASE("a copied policy names the new bucket and nothing else changes") {
+  CHECK(
+      rename_in_policy(R"(["arn:aws:s3:::a","arn:aws:s3::acme:a/a/*","arn:aws:s3:::a\/x","arn:aws:s3:::ab","a"])", "a", "new") ==
+      R"(["arn:aws:s3:::new","arn:aws:s3::acme:new/a/*","arn:aws:s3:::new\/x","arn:aws:s3:::ab","a"])");
+}
+
+TEST_CASE("exact dates keep zones and fractions") {
+  const auto again = [](std::string_view text) { return exact_date(parse_exact_date(text).value_or(0)); };
+  CHECK(again("2026-12-18T21:15:44.1234567+01:00") == "2026-12-18T20:15:44.123456Z");
+  CHECK(again(" 2026-12-18 21:15:44,5 ") == "2026-12-18T21:15:44.500000Z");
+  CHECK(again("2026-12-18T21:15.5Z") == "2026-12-18T21:15:30.000000Z");
+  CHECK(again("2026-12-18") == "2026-12-18T00:00:00.000000Z");
+  CHECK_FALSE(parse_exact_date("2026-13-18"));
+}
+
+}  // namespace
+}  // namespace gabion::backup::restore
