@@ -6,6 +6,8 @@
 
 #include <atomic>
 
+#include "common/characters.h"
+
 namespace gabion::log {
 namespace {
 
@@ -46,15 +48,12 @@ spdlog::logger& logger() {
 
 // JSON string escaping; also used in text so that no value can forge a line.
 void append_escaped(std::string& out, std::string_view text) {
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out.push_back('\\');
-      out.push_back(c);
-    } else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      out.append(fmt::format("\\u{:04x}", static_cast<unsigned char>(c)));
-    } else {
-      out.push_back(c);
-    }
+  while (!text.empty()) {
+    const Character next = first_character(text);
+    if (next.code == '"' || next.code == '\\') out.push_back('\\');
+    if (!next.valid || next.is_control()) out.append(fmt::format("\\u{:04x}", static_cast<std::uint32_t>(next.code)));
+    else out.append(text.substr(0, next.bytes));
+    text.remove_prefix(next.bytes);
   }
 }
 

@@ -45,7 +45,8 @@ void MetricsRegistry::add(std::string name, std::string help, std::string labels
 }
 
 void MetricsRegistry::add(std::string name, std::string help, std::string labels, std::function<double()> read) {
-  add_entry({std::move(name), std::move(help), std::move(labels), "gauge",
+  const char* const type = name.ends_with("_total") ? "counter" : "gauge";
+  add_entry({std::move(name), std::move(help), std::move(labels), type,
              [read = std::move(read)](std::string& out, const Entry& e) {
                out += fmt::format("{}{} {}\n", e.name, braces(e.labels), read());
              }});

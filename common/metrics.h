@@ -57,7 +57,7 @@ class MetricsRegistry {
   void add(std::string name, std::string help, std::string labels, const Counter& counter);
   void add(std::string name, std::string help, std::string labels, const Gauge& gauge);
   void add(std::string name, std::string help, std::string labels, const Histogram& histogram);
-  // A gauge read when asked for. `read` runs on the thread that renders.
+  // Read when asked for: a counter if the name ends in _total, else a gauge. `read` runs on the thread that renders.
   void add(std::string name, std::string help, std::string labels, std::function<double()> read);
   // All with exactly these labels: what they tell of is gone.
   void remove(const std::string& labels);

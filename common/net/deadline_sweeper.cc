@@ -1,6 +1,7 @@
 #include "common/net/deadline_sweeper.h"
 
 #include "common/check.h"
+#include "common/sleep_unless.h"
 
 namespace gabion::net {
 
@@ -23,11 +24,8 @@ DeadlineSweeper::~DeadlineSweeper() {
 }
 
 task<void> DeadlineSweeper::run() {
-  constexpr Duration kStopCheck = std::chrono::milliseconds(100);  // a server that stops waits for this loop
   while (!stopped_) {
-    for (Duration left = interval_; left > Duration::zero() && !stopped_; left -= kStopCheck) {
-      co_await clock_.sleep(std::min(left, kStopCheck));
-    }
+    co_await sleep_unless(clock_, interval_, [this]() -> bool { return stopped_; });
     sweep(clock_.now());
   }
 }

@@ -1,0 +1,169 @@
+#include "server/config/local_server.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <vector>
+
+#include "common/bytes.h"
+#include "common/disk/disk.h"
+#include "common/log.h"
+#include "common/text.h"
+#include "common/text_file.h"
+#include "common/typed.h"
+#include "server/config/addresses.h"
+#include "server/keys/environment.h"
+#include "server/keys/kept_text.h"
+#include "server/keys/secrets.h"
+
+namespace gabion::serve {
+namespace {
+
+using FileVariables = std::multimap<std::string, std::string>;
+using KeyPair = std::pair<std::string, std::string>;
+
+constexpr std::size_t kEnvironmentFileMax = 1 * MiB;
+constexpr const char* kNotedDrive = "DRIVE";
+
+std::string note_path(std::uint16_t port) { return fmt::format("/dev/shm/gabion-credentials-{}-{}", ::geteuid(), port); }
+
+Result<FileVariables> read_environment_file(const std::string& path) {
+  const auto text = read_text_file(path, kEnvironmentFileMax);
+  if (!text && text.error().code != Errc::not_found) return text.error();
+  return parse_environment_file(text ? *text : "");
+}
+
+// The last one of a name counts.
+auto lookup_in(const FileVariables& variables) {
+  return [&variables](const char* name) -> const char* {
+    return variables.contains(name) ? std::prev(variables.upper_bound(name))->second.c_str() : nullptr;
+  };
+}
+
+std::string installed_config() {
+  for (const char* path : {"/etc/gabion/gabion.toml", "/usr/local/etc/gabion/gabion.toml"}) {
+    if (::access(path, F_OK) == 0 || errno == EACCES) return path;
+  }
+  return {};
+}
+
+Result<FileVariables> variables_beside(const std::string& config_file) {
+  if (config_file.empty()) return FileVariables();
+  return read_environment_file(std::filesystem::path(config_file).replace_filename("environment"));
+}
+
+// This program's variables override those of the file.
+Result<Loaded> load_local(const std::string& config_file, const FileVariables& variables) {
+  return load(config_file, {}, [&](const char* name) {
+    const char* own = std::getenv(name);
+    return own != nullptr ? own : lookup_in(variables)(name);
+  });
+}
+
+Result<KeyPair> find_credentials(const FileVariables& variables, const std::vector<std::string>& drives) {
+  TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", lookup_in(variables)));
+  TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", lookup_in(variables)));
+  if (access && secret) return KeyPair(*access, *secret);
+  Error failure(Errc::not_found, "the drives have no credentials");
+  for (const std::string& path : drives) {
+    const auto drive = PosixDisk::open_root(path);
+    const auto readable = drive ? check_readable({drive->get()}, kCredentialsFile) : Result<void>(drive.error());
+    if (!readable && readable.error().code != Errc::not_found) failure = readable.error();
+    const std::string kept = readable ? read_kept({drive->get()}, kCredentialsFile).value_or("") : "";
+    const std::size_t colon = kept.find(':');
+    if (colon != std::string::npos) return KeyPair(kept.substr(0, colon), kept.substr(colon + 1));
+  }
+  return failure;
+}
+
+// Anybody can create files in /dev/shm, so only one of this user counts.
+Result<KeyPair> noted_credentials(std::uint16_t port) {
+  struct stat status{};
+  const bool is_own = ::lstat(note_path(port).c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_uid == ::geteuid();
+  if (!is_own) return Error(Errc::not_found, "no server of this user has that port");
+  TRY(const FileVariables noted, read_environment_file(note_path(port)));
+  std::vector<std::string> drives;
+  for (const auto& [name, value] : noted) {
+    if (name == kNotedDrive) drives.push_back(value);
+  }
+  return find_credentials(noted, drives);
+}
+
+}  // namespace
+
+FileVariables parse_environment_file(std::string_view text) {
+  constexpr std::string_view kExport = "export ";
+  FileVariables variables;
+  for (std::string_view line : split(text, '\n')) {
+    line = strip(line);
+    if (line.starts_with(kExport)) line.remove_prefix(kExport.size());
+    const std::size_t equals = line.find('=');
+    if (equals == std::string_view::npos || line.starts_with('#') || line.starts_with(';')) continue;
+    std::string_view value = strip(line.substr(equals + 1));
+    const bool is_quoted = value.size() >= 2 && value.front() == value.back() && (value.front() == '"' || value.front() == '\'');
+    if (is_quoted) value = value.substr(1, value.size() - 2);
+    variables.emplace(strip(line.substr(0, equals)), value);
+  }
+  return variables;
+}
+
+std::string local_admin_endpoint(const std::string& config_file) {
+  const std::string file = config_file.empty() ? installed_config() : config_file;
+  const auto variables = variables_beside(file);
+  const auto loaded = load_local(file, variables ? *variables : FileVariables());
+  const auto address = listen_address(loaded ? loaded->config.admin_listen : "");
+  if (!loaded || !address || address->port == 0) return {};
+  std::string host = address->host.empty() || address->host == "0.0.0.0" ? "127.0.0.1" : address->host;
+  if (host.find(':') != std::string::npos) host = host == "::" ? "[::1]" : "[" + host + "]";
+  return fmt::format("{}://{}:{}", loaded->config.speaks_tls() ? "https" : "http", host, address->port);
+}
+
+Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t admin_port) {
+  const bool is_named = !config_file.empty() || std::getenv("GABION_DRIVES") != nullptr;
+  if (config_file.empty()) {
+    auto noted = noted_credentials(admin_port);
+    if (noted || noted.error().code != Errc::not_found) return noted;
+  }
+  const std::string file = is_named ? config_file : installed_config();
+  TRY(const FileVariables variables, variables_beside(file));
+  auto loaded = load_local(file, variables);
+  if (!loaded) return Error(Errc::invalid, loaded.error().message);
+  TRY(const net::ListenAddress address, listen_address(loaded->config.admin_listen));
+  if (!is_named && address.port != admin_port) return Error(Errc::not_found, "the installed server has another port");
+  return find_credentials(variables, loaded->config.drives);
+}
+
+CredentialsNote::CredentialsNote(const Config& config, std::uint16_t admin_port) {
+  if (std::getenv("GABION_ROOT_SECRET_KEY") != nullptr) return;
+  std::string text;
+  const auto add = [&](std::string_view name, const std::string& path) {
+    std::error_code ignored;
+    text += fmt::format("{}=\"{}\"\n", name, std::filesystem::absolute(path, ignored).string());
+  };
+  if (const char* access = std::getenv("GABION_ROOT_ACCESS_KEY")) text = fmt::format("GABION_ROOT_ACCESS_KEY={}\n", access);
+  for (const char* name : {"GABION_ROOT_ACCESS_KEY_FILE", "GABION_ROOT_SECRET_KEY_FILE"}) {
+    if (const char* file = std::getenv(name)) add(name, file);
+  }
+  for (const std::string& drive : config.drives) add(kNotedDrive, drive);
+  const std::string path = note_path(admin_port);
+  ::unlink(path.c_str());
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  if (file >= 0) path_ = path;
+  if (file < 0 || ::write(file, text.data(), text.size()) < 0) {
+    LOG(info, "serve", "gabion admin will need credentials or --config",
+        field("error", errno_error(errno, "write", path).message));
+  }
+  if (file >= 0) ::close(file);
+}
+
+CredentialsNote::~CredentialsNote() {
+  if (!path_.empty()) ::unlink(path_.c_str());
+}
+
+}  // namespace gabion::serve

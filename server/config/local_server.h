@@ -1,0 +1,37 @@
+// How `gabion admin` finds the server on its own machine and that server's root credentials. It reads only files that its user
+// may read anyway. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "server/config/config.h"
+
+namespace gabion::serve {
+
+// The NAME=VALUE lines of a file such as systemd's EnvironmentFile.
+std::multimap<std::string, std::string> parse_environment_file(std::string_view text);
+
+// `config_file` is a server's configuration, beside which may be the file `environment`; empty: that of the installed service.
+// The URL of its admin port; empty if the configuration cannot be read.
+std::string local_admin_endpoint(const std::string& config_file);
+// Access key and secret key of the server with this admin port. not_found if none is known.
+Result<std::pair<std::string, std::string>> local_credentials(const std::string& config_file, std::uint16_t admin_port);
+
+// While it lives, a private file in /dev/shm tells other programs of the same user which files have the server's root
+// credentials. It holds paths and no secret. Credentials that came in variables are not announced.
+class CredentialsNote {
+ public:
+  CredentialsNote(const Config& config, std::uint16_t admin_port);
+  ~CredentialsNote();
+  CredentialsNote(const CredentialsNote&) = delete;
+  CredentialsNote& operator=(const CredentialsNote&) = delete;
+
+ private:
+  std::string path_;  // empty: none was written
+};
+
+}  // namespace gabion::serve

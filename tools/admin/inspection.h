@@ -1,0 +1,35 @@
+// The commands about buckets, objects and live requests, as those in commands.h.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "tools/admin/session.h"
+
+namespace gabion::admin {
+
+struct BucketWish {
+  std::string tenant = "default";
+  std::string name;  // "photos", "acme:photos", "s3://photos"; for an object also with "/KEY"
+  std::string key, version;
+  bool versioning = false, object_lock = false;
+};
+
+int bucket_list(Session& session, const BucketWish& wish);
+int bucket_show(Session& session, const BucketWish& wish);
+int bucket_create(Session& session, const BucketWish& wish);
+int bucket_remove(Session& session, const BucketWish& wish);
+int object_stat(Session& session, const BucketWish& wish);
+int object_locate(Session& session, const BucketWish& wish);
+
+struct TraceWish {
+  std::map<std::string, std::string> filters;  // by the API's names; empty values are not sent
+  std::string status;                          // "404", "5xx", "400-499", ">=500"
+  bool errors = false;
+  std::string slower_than;               // "200ms", "2s"
+  std::uint64_t count = 0, seconds = 0;  // after which it ends; 0: no limit
+};
+int trace_requests(Session& session, const TraceWish& wish);
+
+}  // namespace gabion::admin

@@ -1,0 +1,37 @@
+// Which server a command goes to, and with which credentials. The first of these that exists gives the credentials: --context,
+// the GABION_ROOT_* variables or their _FILE forms, the current context, the AWS_* variables, the server on this machine. Blocks.
+#pragma once
+
+#include <string>
+
+#include "client/s3/endpoint.h"
+#include "client/s3/signer.h"
+#include "common/curl/client.h"
+#include "tools/admin/admin.h"
+
+namespace gabion::admin {
+
+inline constexpr const char* kDefaultEndpoint = "http://127.0.0.1:9001";
+
+// What the command line gave; empty: nothing.
+struct TargetWish {
+  std::string endpoint, context, config;
+  curl::Options trust;
+};
+
+struct Target {
+  bench::Endpoint endpoint;
+  bench::Credentials credentials;
+  curl::Options trust;
+  std::string source;  // of the credentials: "the context prod"
+};
+
+// "node1:9001" is "http://node1:9001".
+std::string with_scheme(const std::string& endpoint);
+Result<bench::Endpoint> admin_endpoint(const std::string& endpoint);
+// Of GABION_ROOT_* or else AWS_*; the keys that are not set stay empty.
+Result<bench::Credentials> credentials_of_variables();
+// denied if there are no credentials.
+Result<Target> find_target(const TargetWish& wish, const Machine& machine);
+
+}  // namespace gabion::admin

@@ -1,0 +1,109 @@
+// Live requests.
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "common/characters.h"
+#include "common/rng.h"
+#include "common/text.h"
+#include "common/typed.h"
+#include "tools/admin/inspection.h"
+
+namespace gabion::admin {
+namespace {
+
+constexpr Duration kTracePoll = std::chrono::milliseconds(250);
+constexpr std::uint64_t kStatusMax = 999;
+
+std::optional<std::pair<std::uint64_t, std::uint64_t>> status_range(const std::string& typed) {
+  const std::string text = to_lower(strip(typed));
+  std::optional<std::uint64_t> least = parse_u64(text), most = least;
+  if (text.size() == 3 && text.ends_with("xx")) {
+    least = parse_u64(text.substr(0, 1) + "00");
+    most = parse_u64(text.substr(0, 1) + "99");
+  } else if (text.starts_with(">=")) {
+    least = parse_u64(strip(std::string_view(text).substr(2)));
+    most = kStatusMax;
+  } else if (const std::size_t dash = text.find('-'); dash != std::string::npos) {
+    least = parse_u64(text.substr(0, dash));
+    most = parse_u64(text.substr(dash + 1));
+  }
+  if (!least || !most || *least < 100 || *least > *most || *most > kStatusMax) return std::nullopt;
+  return std::pair(*least, *most);
+}
+
+Result<boost::json::object> trace_question(const TraceWish& wish) {
+  boost::json::object body;
+  SystemRng rng;
+  body["listener"] = fmt::format("{:x}", rng.below(~std::uint64_t{0}));
+  for (const auto& [name, value] : wish.filters) {
+    if (!value.empty()) body[name] = value;
+  }
+  if (wish.errors || !wish.status.empty()) {
+    const auto range = status_range(wish.errors ? ">=400" : wish.status);
+    if (!range) return Error(Errc::invalid, fmt::format("--status: '{}' is not like 404, 5xx, 400-499 or >=500", wish.status));
+    body["statusMin"] = range->first;
+    body["statusMax"] = range->second;
+  }
+  if (!wish.slower_than.empty()) {
+    const auto millis = parse_milliseconds(wish.slower_than);
+    if (!millis) return Error(Errc::invalid, fmt::format("--slower-than: '{}' is not a time like 200ms or 2s", wish.slower_than));
+    body["slowerThanMicros"] = std::min(*millis, ~std::uint64_t{0} / 1000) * 1000;
+  }
+  return body;
+}
+
+std::string trace_line(const Session& session, const boost::json::object& request) {
+  if (session.options.json) return printable_json(boost::json::serialize(request)) + "\n";
+  const auto text = [&](std::string_view name) { return or_dash(printable(text_of(request, name))); };
+  const WallMicros start = number_of(request, "startMicros");
+  const std::string time = fmt::format("{}.{:03}Z", iso_date(start).substr(0, 19), start / 1000 % 1000);
+  const std::string path = request.contains("key") ? text("bucket") + "/" + text("key") : text("bucket");
+  const std::string principal = text("principal");
+  const std::string user =
+      request.contains("tenant") ? text("tenant") + "/" + principal.substr(principal.find_last_of(":/") + 1) : "-";
+  const double millis = static_cast<double>(number_of(request, "durationMicros")) / 1000;
+  const std::uint64_t status = number_of(request, "status"), in = number_of(request, "bytesIn"),
+                      out = number_of(request, "bytesOut");
+  if (!session.terminal.out_is_terminal) {
+    return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\t{:.1f}\t{}\t{}\t{}\t{}\t{}\t{}\n", time, text("node"), status, text("api"),
+                       text("operation"), path, millis, in, out, user, text("source"), text("requestId"), text("error"));
+  }
+  return fmt::format("{}  {:<3} {:3} {:>9.1f} ms {:>10}  {:<6} {:<22} {}  {} {}{}\n", time.substr(11), text("node"), status,
+                     millis, session.size(in + out), text("api"), text("operation"), path, user, text("source"),
+                     request.contains("error") ? "  " + text("error") : "");
+}
+
+}  // namespace
+
+int trace_requests(Session& session, const TraceWish& wish) {
+  const auto question = trace_question(wish);
+  if (!question) return session.fail(Exit::usage, question.error().message);
+  const TimePoint start = session.clock.now();
+  std::uint64_t shown = 0;
+  std::string silent;
+  for (bool first = true;; first = false) {
+    const Answer answer = session.client.post("trace", *question);
+    if (answer.exit == Exit::interrupted) break;
+    if (answer.exit != Exit::ok) return session.fail(answer);
+    if (first) session.note("tracing; Ctrl-C ends it\n");
+    std::string lines;
+    for (const auto& item : list_of(answer.body, "items")) {
+      if (item.is_object() && (wish.count == 0 || shown++ < wish.count)) lines += trace_line(session, item.get_object());
+    }
+    session.terminal.out(lines);
+    if (const std::uint64_t dropped = number_of(answer.body, "dropped")) {
+      session.terminal.err(fmt::format("gabion admin: {} more requests were not shown; use a filter\n", dropped));
+    }
+    const std::string before = std::exchange(silent, joined(list_of(answer.body, "silentNodes"), ", "));
+    if (!silent.empty() && silent != before) session.terminal.err(fmt::format("gabion admin: no trace from {}\n", silent));
+    const auto seconds = static_cast<std::uint64_t>((session.clock.now() - start) / std::chrono::seconds(1));
+    if ((wish.count != 0 && shown >= wish.count) || (wish.seconds != 0 && seconds >= wish.seconds))
+      return static_cast<int>(Exit::ok);
+    if (!session.client.pause(kTracePoll)) break;
+  }
+  return static_cast<int>(Exit::interrupted);
+}
+
+}  // namespace gabion::admin
