@@ -3,7 +3,7 @@
 #include "common/crypto/crc.h"
 #include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
-#include "metadata/state/tree.h"
+#include "metadata/state/apply_imported.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -162,12 +162,10 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
   TRY(auto stored, find_upload(tx, command.bucket(), command.key(), command.upload_id()));
   if (!stored) return remembered(tx, command);
   const std::string& key = command.target().empty() ? command.key() : command.target();
-  TRY(const Predecessors before, find_predecessors(tx, command.bucket(), key, command.versioning()));
-  Tree tree(tx, step, command.bucket());
-  if (is_disk(command.bucket())) {
-    TRY(auto obstacle, tree.check_addition(before, key, command.conditions(), stored->upload.attributes().entry().node()));
-    if (obstacle) return *std::move(obstacle);
-  }
+  TRY(const Predecessors before, predecessors_of(tx, command, key));
+  if (is_original(before) && !has_identity(command.bucket(), stored->upload.attributes())) return refuse(STALE, "identity");
+  TRY(auto obstacle, check_place(tx, step, command.bucket(), key, stored->upload.attributes(), before, command.conditions()));
+  if (obstacle) return *std::move(obstacle);
   TRY(auto refusal, check_conditions(tx, command, *stored, before.visible()));
   if (refusal) return *std::move(refusal);
   if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
@@ -175,9 +173,16 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
   TRY(const auto whole, load_parts(tx, *std::move(stored)));
   const Selection selection = select_parts(command, whole);
   if (selection.refusal) return *selection.refusal;
+  const Imported& imported = command.imported();
+  if (imported.restates_parts() && !imported.parts().empty()) {
+    std::uint64_t uploaded = 0;
+    for (const Part* part : selection.listed) uploaded += part->size();
+    if (size_of(imported.parts()) != uploaded) return invalid_part(0);
+  }
 
   Manifest manifest;
   for (const Part* part : selection.listed) TRY_OK(append_part(tx, step, *part, manifest));
+  if (imported.restates_parts()) *manifest.mutable_parts() = imported.parts();
   tx.write(Table::manifests, keys::manifest(step.made), manifest);
   TRY_OK(remove_upload(tx, command.bucket(), whole));
   TRY_OK(discount_parts(tx, step, command.bucket(), whole));
@@ -195,8 +200,7 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
     version.mutable_lock()->set_mode(command.version().lock().mode());
     version.mutable_lock()->set_until_us(command.version().lock().until_us());
   }
-  TRY_OK(is_disk(command.bucket()) ? tree.add_version(before, key, version, false)
-                                   : add_version(tx, step, command.bucket(), key, version, before));
+  TRY_OK(place_version(tx, step, command.bucket(), key, version, before, false));
   forget(tx, std::move(forgettable));
   CommandResult result;
   result.mutable_version()->Swap(&version);

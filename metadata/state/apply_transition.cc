@@ -80,7 +80,8 @@ Result<bool> replace_piece(Transaction& tx, const Step& step, TransitionVersion&
 Result<void> change_class(Transaction& tx, const Step& step, const TransitionVersion& command, Version& version) {
   TRY_OK(discount_version(tx, step, command.bucket(), version));
   version.set_storage_class(command.storage_class());
-  version.set_class_since_us(std::max({step.time_us, version.modified_us(), version.class_since_us()}));
+  const WallMicros made = version.has_source() ? 0 : version.modified_us();  // another server's clock does not count
+  version.set_class_since_us(std::max({step.time_us, made, version.class_since_us()}));
   return count_version(tx, command.bucket(), version);
 }
 

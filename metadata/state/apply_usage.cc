@@ -20,6 +20,8 @@ struct Stored {
   bool is_part = false;
 };
 Stored stored(const Version& version) {
+  // The time of a foreign original may be in the future.
+  if (version.has_source()) return {version.size(), version.class_since_us(), false};
   return {version.size(), std::max(version.modified_us(), version.class_since_us()), false};
 }
 Stored stored(const Part& part) { return {part.size(), part.modified_us(), true}; }

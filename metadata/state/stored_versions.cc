@@ -4,6 +4,7 @@
 // row in `other` tells its sequence.
 // All that is stored of objects comes through add_version(), and goes through remove_version() or as what add_version() replaces.
 #include "metadata/state/apply.h"
+#include "metadata/state/apply_imported.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/expiry.h"
 #include "metadata/state/tree.h"
@@ -144,14 +145,15 @@ Result<Predecessors> find_predecessors(Transaction& tx, BucketId bucket, const s
 
 Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version,
                          const Predecessors& before) {
-  version.set_sequence(++tx.totals().sequence);
-  if (before.versioning != VERSIONING_ENABLED) version.clear_version_id();
-  else if (step.origin == nullptr) version.set_version_id(encode_sequence(version.sequence()));
-  else version.set_version_id(keys::version_id(version.sequence()));
-  // Clocks may be set back; what clients see of a key must not be.
-  version.set_modified_us(before.current ? std::max(step.time_us, before.current->modified_us()) : step.time_us);
-  version.clear_class_since_us();
-  version.clear_posted_us();
+  if (is_original(before)) {
+    take_sequence_after(tx, version);
+  } else {
+    version.set_sequence(++tx.totals().sequence);
+    if (before.versioning != VERSIONING_ENABLED) version.clear_version_id();
+    else if (step.origin == nullptr) version.set_version_id(encode_sequence(version.sequence()));
+    else version.set_version_id(keys::version_id(version.sequence()));
+  }
+  set_times(step, before.imported, before.current ? &*before.current : nullptr, version);
   if (before.current) unindex_expiry(tx, bucket, key, *before.current);
   index_expiry(tx, step, bucket, key, version);
   TRY_OK(count_change(tx, bucket, key, before.current ? &*before.current : nullptr, &version));
@@ -165,6 +167,17 @@ Result<void> add_version(Transaction& tx, const Step& step, BucketId bucket, con
   if (replaced == nullptr) return {};
   TRY_OK(discount_version(tx, step, bucket, *replaced));
   return forget(tx, step, *replaced);
+}
+
+Result<void> add_older_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version) {
+  take_sequence_after(tx, version);
+  set_times(step, &Imported::default_instance(), nullptr, version);
+  set_aside(tx, bucket, key, version);
+  JournalEntry entry = journal_entry(tx, step, key, JOURNAL_PUT, version);
+  entry.set_internal(true);
+  tx.write(Table::journal, keys::journal(bucket, entry.sequence()), entry);
+  ++tx.totals().objects;
+  return count_version(tx, bucket, version);
 }
 
 void write_version(Transaction& tx, BucketId bucket, const std::string& key, const StoredVersion& stored) {

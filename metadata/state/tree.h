@@ -38,6 +38,8 @@ class Tree {
 
   // As add_version() of flat buckets. See PutObject.new_folder.
   Result<void> add_version(const Predecessors& before, const std::string& path, Version& version, bool new_folder);
+  // Stores a row of Imported.original, after check_place().
+  Result<void> restore(const Predecessors& before, const std::string& path, Version& version);
   // Deletes a file or an explicit folder, and returns its delete marker.
   Result<Version> add_marker(const Predecessors& before, const std::string& path, const std::string& deletion);
   // As delete_version() of flat buckets.
@@ -72,6 +74,7 @@ class Tree {
 
   Result<void> add_file(tree::Walk& walk, const std::string& path, const Version* old, Version& version);
   Result<void> add_folder(tree::Walk& walk, const std::string& path, const Version* old, Version& version);
+  Result<void> restore_folders(tree::Walk& walk, const std::string& path, const Imported& imported);
   Version folder_marker(const Version& old, const std::string& deletion) const;
   // A free name for the deleted folder at the path; empty if the paths below it would get too long.
   Result<std::string> name_aside(const tree::Walk& walk, const std::string& path, const Version& folder);

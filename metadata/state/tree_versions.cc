@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/bytes.h"
+#include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/tree.h"
 
@@ -19,10 +20,7 @@ Result<void> Tree::add_version(const Predecessors& before, const std::string& pa
     if (!aside.empty()) rename_aside(walk, *std::exchange(old, nullptr), aside);
   }
   take_sequence(version);
-  // Clocks may be set back; what clients see of a key must not be.
-  version.set_modified_us(old != nullptr ? std::max(step_.time_us, old->modified_us()) : step_.time_us);
-  version.clear_class_since_us();
-  version.clear_posted_us();
+  set_times(step_, before.imported, old, version);
 
   DiskEntry sent;
   sent.Swap(version.mutable_entry());

@@ -10,16 +10,18 @@ namespace {
 Result<void> demand(bool holds, const char* otherwise) { return holds ? Result<void>() : Error(Errc::invalid, otherwise); }
 bool is_id_or_empty(const std::string& id) { return id.empty() || id.size() == tree::kNodeSize; }
 
-Result<void> check_disk_version(BucketId bucket, const std::string& path, const Version& version) {
+// Only an `original` version may be a delete marker.
+Result<void> check_disk_version(BucketId bucket, const std::string& path, const Version& version, bool original = false) {
   if (!is_disk(bucket)) return demand(!version.has_entry(), "only a disk has nodes");
   TRY_OK(demand(tree::is_valid_path(path), "a path has a name that a disk cannot have"));
   TRY_OK(demand(is_id_or_empty(version.entry().node()), "a node id is not 16 bytes"));
   TRY_OK(demand(version.checksum().algorithm() != SHA256 || version.checksum().value().size() == 32, "a digest is not 32 bytes"));
-  return demand(!version.has_link() && !version.has_lock() && !version.delete_marker(), "a disk has no links or locks");
+  TRY_OK(demand(original || !version.delete_marker(), "a file of a disk gets a delete marker only by its deletion"));
+  return demand(!version.has_link() && !version.has_lock(), "a disk has no links or locks");
 }
 
 Result<void> check_disk_put(const PutObject& put) {
-  TRY_OK(check_disk_version(put.bucket(), put.key(), put.version()));
+  TRY_OK(check_disk_version(put.bucket(), put.key(), put.version(), put.imported().original()));
   if (!is_disk(put.bucket())) return {};
   const bool has_content = put.has_manifest() || put.has_share() || put.version().size() != 0;
   TRY_OK(demand(!tree::is_folder(put.key()) || !has_content, "a folder has no content"));

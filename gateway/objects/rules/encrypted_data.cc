@@ -56,9 +56,6 @@ CustomerCipher cipher_of(const Encryption& encryption, std::vector<Span> spans, 
   return CustomerCipher(encryption.customer->key, encryption.stored.nonce(), std::move(spans), offset);
 }
 
-// Of an object that is larger, its first so many bytes are deduplicated alone: its list of blocks is read with each GET.
-constexpr std::uint64_t kDeduplicatedMax = 64 * GiB;
-
 // nullopt: what the request writes is stored on its own. So it is for guests in another tenant's bucket, who could tell by the
 // time that it takes what that one has; for what a client's key has made random; and for what is appended, which is one piece.
 std::optional<data::DeduplicationScope> deduplication_scope(const Backend& backend, const Call& call,
@@ -68,16 +65,21 @@ std::optional<data::DeduplicationScope> deduplication_scope(const Backend& backe
   const iam::Identity* const who = call.identity.get();
   if (encryption.customer || who == nullptr || who->tenant != bucket.owner()) return std::nullopt;
   if (!to.may_deduplicate || encryption.part * size > kDeduplicatedMax) return std::nullopt;
-  data::DeduplicationScope scope;
-  scope.within_bucket = !backend.credentials.deduplicates(bucket.owner(), parse_bucket_name(bucket.name(), {}).bucket);
-  if (scope.within_bucket && !metadata::is_disk(bucket.id())) return std::nullopt;
-  scope.domain = bucket.owner();
-  scope.bucket = bucket.id();
-  scope.key = to.key;
-  return scope;
+  return scope_of_bucket(backend.credentials, bucket, to.key);
 }
 
 }  // namespace
+
+std::optional<data::DeduplicationScope> scope_of_bucket(const iam::CredentialSource& accounts, const metadata::Bucket& bucket,
+                                                        std::string_view key) {
+  data::DeduplicationScope scope;
+  scope.within_bucket = !accounts.deduplicates(bucket.owner(), parse_bucket_name(bucket.name(), {}).bucket);
+  if (scope.within_bucket && !metadata::is_disk(bucket.id())) return std::nullopt;
+  scope.domain = bucket.owner();
+  scope.bucket = bucket.id();
+  scope.key = key;
+  return scope;
+}
 
 std::vector<Span> spans_of(const metadata::Manifest& manifest) {
   std::vector<Span> spans;

@@ -33,4 +33,10 @@ task<Outcome<std::unique_ptr<Reader>>> open_reader(const Backend& backend, const
 
 std::vector<Span> spans_of(const metadata::Manifest& manifest);
 
+// Of an object that is larger, its first so many bytes are deduplicated alone: its list of blocks is read with each GET.
+inline constexpr std::uint64_t kDeduplicatedMax = 64 * GiB;
+// nullopt: the bucket does not deduplicate.
+std::optional<data::DeduplicationScope> scope_of_bucket(const iam::CredentialSource& accounts, const metadata::Bucket& bucket,
+                                                        std::string_view key);
+
 }  // namespace gabion::gateway::objects

@@ -135,6 +135,39 @@ std::multiset<std::uint64_t> contents_of(const KvStore& store, BucketId disk) {
   return out;
 }
 
+// For each path below the folder, the commands that restore its rows into `disk`, the current one first.
+void add_restores(const StoredTree& stored, BucketId disk, std::uint64_t folder, const std::string& path,
+                  const std::vector<DiskEntry>& above, std::vector<std::vector<Command>>& out) {
+  for (const auto& [key, versions] : stored) {
+    if (tree::folder_in(key) != folder) continue;
+    const std::string full = path + std::string(tree::name_in(key));
+    std::vector<Command> commands;
+    for (const Version& version : versions) {
+      if (tree::is_hidden(version)) continue;
+      PutObject& op = *commands.emplace_back(put(disk, full, std::string(version.size(), 'x'))).mutable_put_object();
+      *op.mutable_version() = version;
+      op.mutable_imported()->set_original(true);
+      op.mutable_imported()->mutable_folders()->Add(above.begin(), above.end());
+    }
+    out.push_back(std::move(commands));
+    if (!tree::is_folder(key)) continue;
+    std::vector<DiskEntry> folders = above;
+    folders.push_back(versions.front().entry());
+    add_restores(stored, disk, folders.back().folder(), full, folders, out);
+  }
+}
+
+std::vector<std::string> description_of(const DiskWorld& w) {
+  std::vector<std::string> out;
+  for (const ListedVersion& it : w.versions(w.disk, {}, 1000)) {
+    out.push_back(fmt::format("{} {} {} {} {}", it.key, it.version_id, it.modified, it.superseded, it.etag));
+  }
+  for (const TreeEntry& it : all_entries(w.group, tree_read(w.disk, TREE_NODES))) {
+    out.push_back(fmt::format("{} {} {}", it.state().node(), it.state().parent(), it.state().name()));
+  }
+  return out;
+}
+
 }  // namespace
 
 TEST_CASE("random commands keep a disk's tree, indexes and feed consistent, and a refusal changes nothing") {
@@ -191,6 +224,39 @@ TEST_CASE("random commands keep a disk's tree, indexes and feed consistent, and 
     CHECK(w.group.outcome(delete_bucket("disk")) == APPLIED);
   }
   for (const Outcome outcome : {APPLIED, NAME_TAKEN, NODE_MISMATCH, NO_SUCH_KEY}) CHECK(outcomes[outcome] > 5);
+}
+
+TEST_CASE("a disk that is restored row by row has the same nodes, versions and trash, in whatever order the paths come") {
+  for (std::uint64_t seed = 0; seed < 12; ++seed) {
+    CAPTURE(seed);
+    DiskWorld from, to;
+    RandomPaths paths{std::mt19937_64(seed)};
+    for (int i = 0; i < 150; ++i) from.group.apply(random_change(paths, from, i));
+    std::vector<std::vector<Command>> keys;
+    add_restores(stored_tree(from.group.store(), from.disk), to.disk, tree::kRootFolder, {}, {}, keys);
+    if (seed % 2 == 1) std::ranges::shuffle(keys, paths.random);
+
+    FeedReplica replica;
+    for (const std::vector<Command>& versions : keys) {
+      if (versions.size() > 1) REQUIRE(to.group.apply(versions.back()).detail() == "order");
+      for (const Command& command : versions) {
+        CAPTURE(command.put_object().key());
+        REQUIRE(to.group.outcome(command) == APPLIED);
+        REQUIRE(to.group.apply(command).detail() == "loaded");
+        REQUIRE(check_tree(to.group, to.disk) == to.group.totals().objects);
+        replica.follow(to.group, to.disk);
+      }
+    }
+    CHECK(description_of(to) == description_of(from));
+    CHECK(to.paths(TREE_TRASH) == from.paths(TREE_TRASH));
+    CHECK(contents_of(to.group.store(), to.disk) == contents_of(from.group.store(), from.disk));
+    for (int i = 0; i < 50; ++i) {
+      to.group.apply(random_change(paths, to, i));
+      REQUIRE(check_tree(to.group, to.disk) == to.group.totals().objects);
+      replica.follow(to.group, to.disk);
+    }
+    check_references(to.group.store());
+  }
 }
 
 TEST_CASE("a disk is listed and read as a flat bucket that got the same commands") {

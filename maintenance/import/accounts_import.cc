@@ -1,0 +1,101 @@
+#include "maintenance/import/accounts_import.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+#include <utility>
+
+#include "common/text.h"
+#include "gateway/iam/names.h"
+
+namespace gabion::importer {
+namespace {
+
+namespace iam = gateway::iam;
+
+constexpr std::string_view kImportedPath = "/imported/";
+
+// nullptr: there is none. Names that differ only in case are the same here, but were not at the source.
+template <class T>
+Result<const T*> find_imported(const iam::Named<T>& entities, std::string_view kind, const std::string& name) {
+  const T* const entity = entities.find(name);
+  if (entity == nullptr || (entity->path() == kImportedPath && entity->name() == name)) return entity;
+  return Error(Errc::already_exists, fmt::format("the tenant has another {} named '{}'", kind, entity->name()));
+}
+
+template <class T>
+Result<void> require_imported(const iam::Named<T>& entities, std::string_view kind, const std::string& name) {
+  TRY(const T* const entity, find_imported(entities, kind, name));
+  if (entity == nullptr) return Error(Errc::not_found, fmt::format("the {} '{}' is not imported", kind, name));
+  return {};
+}
+
+template <class T>
+Result<void> set_policies(const iam::TenantData& data, const ImportedAccount& account, T& entity) {
+  if (account.policies.size() > iam::kAttachedMax) {
+    return Error(Errc::too_large, fmt::format("it has more than {} policies", iam::kAttachedMax));
+  }
+  entity.clear_attached();
+  for (const std::string& name : account.policies) {
+    TRY_OK(require_imported(data.policies, "policy", name));
+    entity.add_attached(iam::make_arn(data.tenant.name(), "policy", kImportedPath, name));
+  }
+  return {};
+}
+
+iam::NewEntity imported_entity(const ImportedAccount& account) {
+  return iam::NewEntity(account.name, std::string(kImportedPath));
+}
+
+}  // namespace
+
+task<Result<void>> import_policy(iam::Accounts& accounts, Context ctx, iam::Actor actor, ImportedAccount policy) {
+  CO_TRY(const iam::TenantPtr tenant, co_await accounts.tenant(ctx, actor.tenant));
+  CO_TRY(const iam::ManagedPolicy* const known, find_imported(tenant->data().policies, "policy", policy.name));
+  if (known == nullptr) {
+    CO_CHECK(co_await accounts.create_policy(ctx, actor, imported_entity(policy), policy.document, {}));
+    co_return Result<void>();
+  }
+  const std::string arn = iam::make_arn(actor.tenant, "policy", kImportedPath, policy.name);
+  std::uint32_t oldest_unused = 0;
+  for (const iam::PolicyVersion& version : known->versions()) {
+    const bool is_current = version.number() == known->current();
+    if (is_current && version.document() == policy.document) co_return Result<void>();
+    if (!is_current && oldest_unused == 0) oldest_unused = version.number();
+  }
+  if (std::cmp_greater_equal(known->versions_size(), iam::kPolicyVersionsMax)) {
+    CO_CHECK(co_await accounts.delete_policy_version(ctx, actor, arn, oldest_unused));
+  }
+  CO_CHECK(co_await accounts.add_policy_version(ctx, actor, arn, policy.document, true));
+  co_return Result<void>();
+}
+
+task<Result<void>> import_group(iam::Accounts& accounts, Context ctx, iam::Actor actor, ImportedAccount group) {
+  const auto created = co_await accounts.create_group(ctx, actor, imported_entity(group));
+  if (!created && created.error().code != Errc::already_exists) co_return created.error();
+  co_return co_await accounts.change(ctx, actor, [&group](iam::TenantData& data) -> Result<void> {
+    TRY_OK(require_imported(data.groups, "group", group.name));
+    return set_policies(data, group, *data.groups.edit(group.name));
+  });
+}
+
+task<Result<void>> import_user(iam::Accounts& accounts, Context ctx, iam::Actor actor, ImportedAccount user) {
+  if (user.groups.size() > iam::kGroupsOfUserMax) {
+    co_return Error(Errc::too_large, fmt::format("it is in more than {} groups", iam::kGroupsOfUserMax));
+  }
+  const auto created = co_await accounts.create_user(ctx, actor, imported_entity(user));
+  if (!created && created.error().code != Errc::already_exists) co_return created.error();
+  co_return co_await accounts.change(ctx, actor, [&user](iam::TenantData& data) -> Result<void> {
+    TRY_OK(require_imported(data.users, "user", user.name));
+    iam::User& entity = *data.users.edit(user.name);
+    entity.set_disabled(user.disabled);
+    entity.clear_groups();
+    for (const std::string& name : user.groups) {
+      TRY_OK(require_imported(data.groups, "group", name));
+      entity.add_groups(to_lower(name));
+    }
+    return set_policies(data, user, entity);
+  });
+}
+
+}  // namespace gabion::importer

@@ -1,0 +1,248 @@
+#include "maintenance/import/bucket_setup.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "gateway/aws/xml.h"
+#include "gateway/iam/directory.h"
+#include "gateway/objects/bucket_documents.h"
+#include "gateway/objects/names.h"
+#include "gateway/objects/rules/key_choice.h"
+#include "gateway/s3/encryption.h"
+#include "maintenance/import/local_s3.h"
+
+namespace gabion::importer {
+namespace {
+
+struct Setting {
+  std::string_view query;
+  metadata::DocumentKind kind;
+};
+constexpr Setting kEncryptionSetting{"encryption", metadata::DOCUMENT_ENCRYPTION};
+constexpr Setting kLifecycleSetting{"lifecycle", metadata::DOCUMENT_LIFECYCLE};
+constexpr Setting kCopiedSettings[] = {{"policy", metadata::DOCUMENT_POLICY},
+                                       {"publicAccessBlock", metadata::DOCUMENT_PUBLIC_ACCESS},
+                                       {"cors", metadata::DOCUMENT_CORS},
+                                       {"tagging", metadata::DOCUMENT_TAGGING},
+                                       {"website", metadata::DOCUMENT_WEBSITE}};
+
+// They name targets or accounts of the source. `sign` is in the answer if the setting is in use.
+struct UncopiedSetting {
+  std::string_view query, root, sign;
+};
+constexpr UncopiedSetting kUncopiedSettings[] = {{"notification", "NotificationConfiguration", "<Event>"},
+                                                 {"replication", "ReplicationConfiguration", "<Rule>"},
+                                                 {"logging", "BucketLoggingStatus", "<LoggingEnabled>"},
+                                                 {"acl", "AccessControlPolicy", "<URI>"}};
+
+// Comments do not count: MinIO has its unused elements in one.
+bool is_in_use(const UncopiedSetting& setting, std::string answer) {
+  const auto document = gateway::s3::XmlDocument::parse(std::move(answer), setting.root);
+  return !document || document->canonical().find(setting.sign) != std::string::npos;
+}
+
+class BucketSetup {
+ public:
+  BucketSetup(Job& job, std::string name) : job_(job) { pair_.name = std::move(name); }
+
+  task<Result<BucketPair>> run();
+  task<Result<void>> enable_lifecycle();
+
+ private:
+  using Text = std::optional<std::string>;
+
+  bool copies_settings() const { return job_.step() != STEP_VERIFY && !job_.progress.done(); }
+  // Otherwise the bucket was here before, and keeps the settings that it has.
+  bool was_created() const { return pair_.record.created_us() >= job_.order.started_us(); }
+  bool has(metadata::DocumentKind kind) const { return gateway::objects::document_revision(pair_.record, kind) != 0; }
+  void note(std::string_view query, std::string_view why) const {
+    job_.note(pair_.name, {}, fmt::format("its {} configuration is not copied: {}", query, why));
+  }
+
+  task<Result<Text>> read(std::string_view query) const;
+  task<Result<void>> send(std::string method, std::string_view query, std::string body) const;
+  task<Result<void>> look_up();
+  task<Result<void>> copy_versioning(std::string status);
+  task<Result<void>> copy_lock();
+  task<Result<void>> check_key_exists(std::string configuration) const;
+  task<Result<void>> copy(Setting setting) const;
+  task<Result<void>> check_lifecycle() const;
+  task<Result<void>> name_uncopied() const;
+  task<Result<void>> choose_encryption();
+
+  Job& job_;
+  BucketPair pair_;
+};
+
+// Absent: the bucket has none, or the server knows no such setting.
+task<Result<BucketSetup::Text>> BucketSetup::read(std::string_view query) const {
+  s3client::Request request("GET", s3client::ObjectName(pair_.name, {}));
+  request.query.emplace(query, "");
+  auto answer = co_await job_.source->call(std::move(request));
+  if (answer) co_return answer->body.empty() ? Text() : Text(std::move(answer->body));
+  const Errc code = answer.error().code;
+  if (code == Errc::invalid || (code == Errc::not_found && s3client::error_code(answer.error()) != "NoSuchBucket"))
+    co_return Text();
+  co_return answer.error();
+}
+
+task<Result<void>> BucketSetup::send(std::string method, std::string_view query, std::string body) const {
+  const gateway::iam::TenantPtr tenant = job_.services.accounts.tenant(job_.order.tenant());
+  if (!tenant) co_return Error(Errc::denied, fmt::format("there is no tenant '{}'", job_.order.tenant()));
+  auto root = gateway::iam::root_of(tenant->name(), tenant->data().tenant.id());
+  std::string target = fmt::format("/{}{}{}", pair_.name, query.empty() ? "" : "?", query);
+  co_return co_await job_.services.local.send(job_.soon(), std::move(root), std::move(method), std::move(target),
+                                              std::move(body));
+}
+
+task<Result<void>> BucketSetup::look_up() {
+  const std::string& tenant = job_.order.tenant();
+  const std::string record =
+      gateway::objects::bucket_record(job_.services.accounts, gateway::objects::BucketName{tenant, pair_.name});
+  auto found = co_await job_.services.metadata.bucket(job_.soon(), record);
+  if (!found && found.error().code == Errc::not_found) co_return Error(Errc::not_found, "the bucket is missing here");
+  CO_TRY(pair_.record, std::move(found));
+  if (pair_.record.owner() != tenant) co_return Error(Errc::invalid, "another tenant has a bucket of this name");
+  if (metadata::is_disk(pair_.record.id())) co_return Error(Errc::invalid, "a disk has this name here");
+  co_return Result<void>();
+}
+
+task<Result<void>> BucketSetup::copy_versioning(std::string status) {
+  const metadata::Versioning wanted = status == "Enabled" ? metadata::VERSIONING_ENABLED : metadata::VERSIONING_SUSPENDED;
+  const bool is_set = pair_.record.versioning() != metadata::VERSIONING_NEVER;
+  if (status.empty() || pair_.record.versioning() == wanted || (is_set && !was_created())) co_return Result<void>();
+  std::string body = fmt::format("<VersioningConfiguration><Status>{}</Status></VersioningConfiguration>",
+                                 wanted == metadata::VERSIONING_ENABLED ? "Enabled" : "Suspended");
+  CO_CHECK(co_await send("PUT", "versioning", std::move(body)));
+  co_return co_await look_up();
+}
+
+// Without it nothing is imported, as the locks of the versions could be neither read nor changed.
+task<Result<void>> BucketSetup::copy_lock() {
+  if (pair_.record.object_lock() && !(copies_settings() && was_created())) co_return Result<void>();
+  CO_TRY(Text configuration, co_await read("object-lock"));
+  if (!configuration) co_return Result<void>();
+  const auto document = gateway::s3::XmlDocument::parse(*configuration, "ObjectLockConfiguration");
+  if (!document) co_return Error(Errc::invalid, "its object lock configuration cannot be read");
+  if (document->root().child("ObjectLockEnabled").text().empty()) co_return Result<void>();
+  CO_CHECK(co_await send("PUT", "object-lock", *std::move(configuration)));
+  co_return co_await look_up();
+}
+
+// With a default key that does not exist, every write would fail.
+task<Result<void>> BucketSetup::check_key_exists(std::string configuration) const {
+  auto parsed = gateway::s3::parse_bucket_encryption(std::move(configuration), job_.order.tenant());
+  if (!parsed) co_return Error(Errc::invalid, parsed.error().message);
+  gateway::objects::Encryption encryption;
+  encryption.stored = *std::move(parsed);
+  const auto writer = co_await job_.services.data.write(job_.soon(), gateway::objects::key_name(pair_.record, encryption), 0);
+  if (writer) co_return Result<void>();
+  if (writer.error().code != Errc::not_found) co_return writer.error();
+  co_return Error(Errc::invalid, fmt::format("the tenant has no key '{}', so its own key is used", encryption.stored.key()));
+}
+
+task<Result<void>> BucketSetup::copy(Setting setting) const {
+  auto text = co_await read(setting.query);
+  Result<void> copied;
+  if (!text) {
+    if (text.error().code != Errc::denied) co_return text.error();
+    copied = Error(Errc::invalid, "the source refuses to show it: " + text.error().message);
+  } else if (has(setting.kind) && !was_created()) {
+    if (*text) copied = Error(Errc::invalid, "the bucket was here before, and has its own");
+  } else if (!*text) {
+    if (has(setting.kind)) copied = co_await send("DELETE", setting.query, {});
+  } else {
+    if (setting.kind == metadata::DOCUMENT_ENCRYPTION) copied = co_await check_key_exists(**text);
+    if (copied) copied = co_await send("PUT", setting.query, **std::move(text));
+  }
+  if (!copied && copied.error().code != Errc::invalid) co_return copied;
+  if (!copied) note(setting.query, copied.error().message);
+  co_return Result<void>();
+}
+
+// Tells early what enable_lifecycle() would refuse.
+task<Result<void>> BucketSetup::check_lifecycle() const {
+  auto text = co_await read(kLifecycleSetting.query);
+  if (!text) co_return text.error().code == Errc::denied ? Result<void>() : text.error();
+  const auto checked = *text ? job_.services.local.check_lifecycle(**std::move(text)) : Result<void>();
+  if (!checked) note(kLifecycleSetting.query, checked.error().message);
+  co_return Result<void>();
+}
+
+task<Result<void>> BucketSetup::name_uncopied() const {
+  for (const UncopiedSetting& setting : kUncopiedSettings) {
+    const auto text = co_await read(setting.query);
+    if (!text && text.error().code != Errc::denied) co_return text.error();
+    if (!text) note(setting.query, "the source refuses to show it");
+    if (text && *text && is_in_use(setting, **text)) note(setting.query, "set it up again here");
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> BucketSetup::choose_encryption() {
+  const auto document = co_await job_.services.metadata.document(job_.soon(), pair_.record.id(), metadata::DOCUMENT_ENCRYPTION);
+  if (!document) co_return document.error().code == Errc::not_found ? Result<void>() : document.error();
+  gateway::objects::Encryption encryption;
+  encryption.stored = *gateway::objects::decode_default_encryption(document->content());
+  encryption.stored.clear_key_id();
+  metadata::Version version;
+  gateway::objects::keep_encryption(encryption, version);
+  pair_.encryption = version.encryption();
+  co_return Result<void>();
+}
+
+task<Result<BucketPair>> BucketSetup::run() {
+  if (!gateway::objects::is_valid_bucket_name(pair_.name)) co_return Error(Errc::invalid, "a bucket cannot have this name here");
+  pair_.origin = fmt::format("import:{}/{}", job_.order.remote(), pair_.name);
+  CO_TRY(Text versioning, co_await read("versioning"));
+  std::string status;
+  if (versioning) {
+    const auto document = gateway::s3::XmlDocument::parse(*std::move(versioning), "VersioningConfiguration");
+    if (!document) co_return Error(Errc::unavailable, "the source's answer to GetBucketVersioning cannot be read");
+    status = document->root().child("Status").text();
+    if (document->root().child("MfaDelete").text() == "Enabled") note("MFA delete", "set it up again here");
+  }
+  pair_.lists_versions = status == "Enabled" || status == "Suspended";
+  if (!pair_.lists_versions) status.clear();
+  auto found = co_await look_up();
+  const bool is_new = job_.step() != STEP_VERIFY && !found && found.error().code == Errc::not_found;
+  if (is_new) {
+    CO_CHECK(co_await send("PUT", {}, {}));
+    found = co_await look_up();
+  }
+  CO_CHECK(found);
+  if (job_.step() == STEP_VERIFY) co_return pair_;
+  CO_CHECK(co_await copy_versioning(std::move(status)));
+  if (pair_.lists_versions) CO_CHECK(co_await copy_lock());
+  // A bucket that appears while the import follows gets its settings, too.
+  if (copies_settings() || is_new) {
+    for (const Setting& setting : kCopiedSettings) CO_CHECK(co_await copy(setting));
+    CO_CHECK(co_await copy(kEncryptionSetting));
+    CO_CHECK(co_await check_lifecycle());
+    CO_CHECK(co_await name_uncopied());
+  }
+  CO_CHECK(co_await choose_encryption());
+  co_return pair_;
+}
+
+task<Result<void>> BucketSetup::enable_lifecycle() {
+  CO_CHECK(co_await look_up());
+  co_return co_await copy(kLifecycleSetting);
+}
+
+}  // namespace
+
+task<Result<BucketPair>> set_up_bucket(Job& job, std::string name) {
+  BucketSetup setup(job, std::move(name));
+  co_return co_await setup.run();
+}
+
+task<Result<void>> enable_lifecycle(Job& job, std::string name) {
+  BucketSetup setup(job, std::move(name));
+  co_return co_await setup.enable_lifecycle();
+}
+
+}  // namespace gabion::importer

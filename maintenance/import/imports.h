@@ -1,0 +1,75 @@
+// Imports keeps the orders of operators in group 0, one for each remote, and carries them out on whichever node holds the post.
+// Thread-safe, but for start() and stop(). What it is given outlives it. See docs/design/import.md.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/async.h"
+#include "gateway/upkeep/claims.h"
+#include "maintenance/health_records.h"
+#include "maintenance/import/job.h"
+
+namespace gabion::remotes {
+class Remotes;
+}
+
+namespace gabion::importer {
+
+inline constexpr std::string_view kOrderRecords = "import/order/";
+inline constexpr std::string_view kProgressRecords = "import/progress/";
+
+struct Import {
+  Import() = default;
+  bool is_busy() const { return progress.serial() != order.serial() || !progress.done(); }  // with the ordered step
+  bool has_work() const { return is_busy() || order.follow_seconds() != 0; }
+  bool is_finished() const { return order.was_finished() || (order.step() == STEP_FINISH && !is_busy()); }
+
+  Order order;
+  Progress progress;  // empty until a node has begun
+  std::uint64_t order_revision = 0, progress_revision = 0;
+};
+
+class Imports {
+ public:
+  Imports(Services services, remotes::Remotes& remotes, std::uint32_t node);
+  ~Imports();
+
+  void start(const Executor& executor);  // of one thread
+  task<void> stop();                     // on that executor
+
+  task<Result<std::vector<Import>>> list(Context ctx);  // by remote
+  task<Result<Import>> find(Context ctx, std::string remote);
+  // Takes remote, tenant, buckets and follow_seconds. An import of the remote that is not finished gets these buckets as well.
+  task<Result<Import>> begin(Context ctx, Order wanted);
+  // Takes remote, step, reads_content and skips_attributes.
+  task<Result<Import>> order_step(Context ctx, Order wanted);
+  // Forgets the import. What it has copied stays.
+  task<Result<Import>> cancel(Context ctx, std::string remote);
+
+ private:
+  struct Running;
+
+  task<Result<void>> check_source(Context ctx, const Order& order);
+  task<Result<Import>> write(Context ctx, Import import);
+  task<void> work();
+  task<Result<void>> tend(gateway::upkeep::Claims& claims, gateway::upkeep::Post& post);
+  task<Result<void>> save(Running& running);
+  task<void> run(Running& running);
+  task<Result<void>> connect(Job& job);
+
+  const Services services_;
+  remotes::Remotes& remotes_;
+  const std::uint32_t node_;
+  gateway::data::HealthRecords records_;
+  std::map<std::string, std::unique_ptr<Running>> running_;  // on the executor
+  std::atomic<bool> stopping_{false}, woken_{false};
+  Gate gate_, jobs_;
+};
+
+}  // namespace gabion::importer

@@ -1,0 +1,67 @@
+// Job is one order being carried out on this node, with what all its steps share. All its tasks run on one executor.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "client/s3/client.h"
+#include "maintenance/import/import.pb.h"
+#include "maintenance/loader/loader.h"
+
+namespace gabion::gateway::iam {
+class Directory;
+}
+
+namespace gabion::importer {
+
+class LocalS3;
+
+// All of them outlive the jobs.
+struct Services {
+  metadata::Metadata& metadata;
+  gateway::data::DataStore& data;
+  gateway::iam::Directory& accounts;
+  const LocalS3& local;
+  const loader::Loader& loader;
+  Clock& clock;
+  std::function<task<void>(std::uint64_t bytes)> pace;  // waits until background work may move so many
+};
+
+struct Job {
+  Job(const Services& of_node, Order given, Progress so_far)
+      : services(of_node), order(std::move(given)), progress(std::move(so_far)) {}
+
+  Step step() const { return progress.done() ? STEP_COPY : order.step(); }
+  Context soon() const;
+  Result<void> check_running() const;                 // cancelled once it is to stop
+  task<Result<void>> pause(Duration duration) const;  // likewise
+  void note(std::string_view bucket, std::string_view key, std::string_view reason);
+  // Also logs it, unless the pass only follows: the records name only the first findings.
+  void report(Tally& tally, const Finding& finding) const;
+
+  const Services& services;
+  const Order order;
+  Progress progress;
+  std::shared_ptr<s3client::Client> source;
+  const std::shared_ptr<std::atomic<bool>> stopping = std::make_shared<std::atomic<bool>>(false);
+};
+
+// A bucket of the source and its counterpart here, during one pass.
+struct BucketPair {
+  BucketPair() = default;
+  std::string name;
+  metadata::Bucket record;
+  bool lists_versions = false;  // the source's bucket has or had versioning
+  std::string origin;           // VersionSource.origin of what is imported from it
+  std::string encryption;       // Version.encryption of that
+  bool locks_are_readable = false;
+};
+
+Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason);
+void add_to(Tally& sum, const Tally& more);
+
+}  // namespace gabion::importer

@@ -1,0 +1,322 @@
+#include "maintenance/import/key_import.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "common/storage_classes.h"
+#include "gateway/iam/directory.h"
+#include "gateway/objects/names.h"
+#include "gateway/objects/versions.h"
+#include "maintenance/import/source_version.h"
+
+namespace gabion::importer {
+namespace {
+
+constexpr int kVersionAttempts = 3;
+constexpr std::uint64_t kLargeVersion = 1 * MiB;
+constexpr Duration kComparisonTime = std::chrono::hours(48);
+
+using Pairs = google::protobuf::RepeatedPtrField<metadata::Pair>;
+
+bool same_pairs(const Pairs& one, const Pairs& other) {
+  const auto sorted = [](const Pairs& pairs) {
+    std::multiset<std::pair<std::string, std::string>> out;
+    for (const metadata::Pair& pair : pairs) out.emplace(pair.name(), pair.value());
+    return out;
+  };
+  return sorted(one) == sorted(other);
+}
+
+bool same_retention(const metadata::Version& one, const metadata::Version& other) {
+  return one.lock().mode() == other.lock().mode() && one.lock().until_us() == other.lock().until_us();
+}
+
+bool same_metadata(const metadata::Version& one, const metadata::Version& other) {
+  return one.content_type() == other.content_type() && same_pairs(one.headers(), other.headers()) &&
+         same_pairs(one.user_metadata(), other.user_metadata());
+}
+
+// Empty if there are none.
+std::string differences(const metadata::Version& one, const metadata::Version& other) {
+  std::vector<std::string_view> names;
+  if (!same_metadata(one, other)) names.emplace_back("metadata");
+  if (!same_pairs(one.tags(), other.tags())) names.emplace_back("tags");
+  if (!same_retention(one, other)) names.emplace_back("retention");
+  if (one.lock().legal_hold() != other.lock().legal_hold()) names.emplace_back("legal hold");
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+bool concerns_only_the_version(const Error& error) {
+  return error.code == Errc::conflict || error.code == Errc::invalid || error.code == Errc::too_large ||
+         error.code == Errc::corrupt;
+}
+
+std::string unreadable(const Error& error) {
+  const std::string_view hint = error.code == Errc::invalid ? " (is it encrypted with a customer-provided key?)" : "";
+  return fmt::format("it cannot be read from the source{}: {}", hint, error.message);
+}
+
+}  // namespace
+
+KeyImport::KeyImport(Job& job, BucketPair& bucket, SourceVersions source, LocalVersions local, bool may_remove)
+    : job_(job),
+      bucket_(bucket),
+      source_(std::move(source)),
+      local_(std::move(local)),
+      may_remove_(may_remove),
+      key_(source_.empty() ? local_.front().key : source_.front().key),
+      imports_(source_.size()),
+      is_matched_(local_.size()) {
+  std::multimap<std::string, std::size_t> places;
+  for (std::size_t i = 0; i < local_.size(); ++i) places.emplace(signature_of(local_[i]), i);
+  for (std::size_t i = 0; i < source_.size(); ++i) {
+    tally_.set_versions(tally_.versions() + 1);
+    tally_.set_bytes(tally_.bytes() + source_[i].size);
+    const auto [first, end] = places.equal_range(signature_of(source_[i]));
+    if (first == end) continue;
+    imports_[i] = first->second;
+    is_matched_[first->second] = true;
+    places.erase(first);
+  }
+}
+
+bool KeyImport::has_work() const {
+  if (std::ranges::count(imports_, std::optional<std::size_t>()) != 0) return true;
+  if (job_.step() == STEP_COPY) return false;
+  return !job_.order.skips_attributes() || job_.order.reads_content() || local_.size() != source_.size();
+}
+
+bool KeyImport::has_large_version() const {
+  return std::ranges::any_of(source_, [](const s3client::Listed& version) { return version.size > kLargeVersion; });
+}
+
+void KeyImport::report(const std::string& version, std::string_view reason) {
+  job_.report(tally_, finding_of(bucket_.name, key_, version, reason));
+}
+
+// After an error of the source, listing the key again tells whether the source is away, has changed, or has a bad version.
+task<Result<KeyImport::Fate>> KeyImport::attempt(const s3client::Listed& listed, const Work& work) {
+  for (int round = 1;; ++round) {
+    CO_CHECK(job_.check_running());
+    SourceVersion source(job_, bucket_, listed);
+    const auto done = co_await work(source);
+    if (done) co_return Fate::done;
+    const Error& error = done.error();
+    CO_CHECK(job_.check_running());
+    if (!source.has_failed() && !concerns_only_the_version(error)) co_return error;
+    if (!source.has_failed() || error.code == Errc::invalid) {
+      report(listed.version, source.has_failed() ? unreadable(error) : error.message);
+      co_return Fate::failed;
+    }
+    CO_TRY(const SourceVersions now, co_await source_versions(job_, bucket_, key_));
+    const std::string signature = signature_of(listed);
+    if (std::ranges::none_of(now, [&](const s3client::Listed& other) { return signature_of(other) == signature; })) {
+      tally_.set_changing(tally_.changing() + 1);
+      co_return Fate::later;
+    }
+    const bool may_pass = s3client::retry_helps(error);
+    if (!may_pass || round == kVersionAttempts) {
+      report(listed.version, unreadable(error));
+      co_return may_pass&& job_.step() == STEP_COPY ? Fate::later : Fate::failed;
+    }
+    CO_CHECK(co_await job_.pause(std::chrono::milliseconds(500) * round));
+  }
+}
+
+task<Result<std::optional<metadata::Object>>> KeyImport::read_local(const metadata::ListedVersion& listed) const {
+  using With = metadata::Metadata::With;
+  const With with = job_.step() == STEP_VERIFY && job_.order.reads_content() ? With::manifest : With::version;
+  auto found = co_await job_.services.metadata.version(job_.soon(), bucket_.record.id(), key_, listed.version_id, with);
+  if (!found && found.error().code != Errc::not_found) co_return found.error();
+  std::optional<metadata::Object> out;
+  if (found && found->version.modified_us() == listed.modified && found->version.etag() == listed.etag) out = *std::move(found);
+  co_return out;
+}
+
+task<Result<void>> KeyImport::copy(SourceVersion& source, const s3client::Listed& listed) {
+  const Services& services = job_.services;
+  CO_TRY(loader::Item item, co_await source.item());
+  item.after = newest_sequence_;
+  metadata::Version& version = item.version;
+  version.mutable_source()->set_origin(bucket_.origin);
+  version.mutable_source()->set_version(listed.version);
+  if (!listed.delete_marker) {
+    const bool is_standard = class_text(listed.storage_class) == kStandardClass;
+    const bool has_class = !is_standard && services.data.has_class(listed.storage_class);
+    if (!is_standard && !has_class) {
+      job_.note(bucket_.name, {}, fmt::format("there is no storage class {} here: the default is used", listed.storage_class));
+    }
+    version.set_storage_class(has_class ? listed.storage_class : services.accounts.default_class(job_.order.tenant()));
+    version.set_encryption(bucket_.encryption);
+    if (!equals_ignoring_case(gateway::objects::etag_text(version), listed.etag)) {
+      job_.note(bucket_.name, {}, "ETags that are not MD5 digests are replaced");
+    }
+  }
+  auto loaded = co_await services.loader.load(bucket_.record, item);
+  // Some servers make up their ETags. Bytes that are the same when they are read twice were not damaged on the way.
+  if (!loaded && loaded.error().code == Errc::corrupt && !version.has_checksum()) {
+    CO_TRY(const auto reader, co_await source.open(0));
+    CO_TRY(*version.mutable_checksum(), co_await checksum_of(*reader));
+    loaded = co_await services.loader.load(bucket_.record, item);
+    if (loaded)
+      job_.note(bucket_.name, key_, "its ETag is not the MD5 of its content; both are copied as the source serves them");
+  }
+  CO_CHECK(loaded);
+  newest_sequence_ = loaded->version.sequence();
+  job_.progress.set_copied_versions(job_.progress.copied_versions() + 1);
+  job_.progress.set_copied_bytes(job_.progress.copied_bytes() + loaded->bytes);
+  co_return Result<void>();
+}
+
+// The first reason is usually that it still cannot be read.
+task<Result<void>> KeyImport::explain_gap(SourceVersion& source, const s3client::Listed& listed) {
+  if (!listed.delete_marker) CO_CHECK(co_await source.attributes());
+  if (job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it is missing here");
+  co_return Error(Errc::conflict, "newer versions are imported already: delete all versions of the key here to import it again");
+}
+
+task<Result<void>> KeyImport::copy_missing() {
+  std::size_t first_new = source_.size();
+  while (first_new != 0 && !imports_[first_new - 1] && job_.step() != STEP_VERIFY) --first_new;
+  for (std::size_t i = 0; i < first_new; ++i) {
+    const Work work = [this, i](SourceVersion& source) { return explain_gap(source, source_[i]); };
+    if (!imports_[i]) CO_CHECK(co_await attempt(source_[i], work));
+  }
+  if (first_new == source_.size()) co_return Result<void>();
+  if (!local_.empty()) {
+    CO_TRY(const auto newest, co_await read_local(local_.back()));
+    if (!newest || !(is_matched_.back() || is_import(newest->version))) {
+      report(source_.back().version, "the key was written here, and is left as it is");
+      co_return Result<void>();
+    }
+    newest_sequence_ = newest->version.sequence();
+  }
+  for (std::size_t i = first_new; i < source_.size(); ++i) {
+    const Work work = [this, i](SourceVersion& source) { return copy(source, source_[i]); };
+    CO_TRY(const Fate fate, co_await attempt(source_[i], work));
+    if (fate == Fate::later) break;  // newer versions would take its place in the order
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> KeyImport::compare_content(SourceVersion& source, metadata::Object object) {
+  const std::uint64_t size = object.version.size();
+  CO_TRY(const auto theirs, co_await source.open(0));
+  CO_TRY(const metadata::Checksum expected, co_await checksum_of(*theirs));
+  Context ctx = job_.soon();
+  ctx.deadline = job_.services.clock.now() + kComparisonTime;
+  CO_TRY(const auto ours,
+         co_await job_.services.data.read(ctx, object.group, object.version.manifest(), std::move(object.manifest), 0, size));
+  CO_TRY(const metadata::Checksum found, co_await checksum_of(*ours));
+  if (found.value() != expected.value()) co_return Error(Errc::corrupt, "its content differs");
+  co_return Result<void>();
+}
+
+task<Result<void>> KeyImport::update(const metadata::Version& have, const metadata::Version& want, bool is_current) {
+  metadata::Command command;
+  metadata::ChangeVersion& change = *command.mutable_change_version();
+  change.set_bucket(bucket_.record.id());
+  change.set_key(key_);
+  change.set_if_sequence(have.sequence());
+  *change.mutable_tags()->mutable_tags() = want.tags();
+  change.set_bypass_governance(true);
+  if (!same_retention(have, want)) *change.mutable_retention() = want.lock();
+  if (have.lock().legal_hold() != want.lock().legal_hold()) change.set_legal_hold(want.lock().legal_hold());
+  if (same_metadata(have, want)) {
+    change.set_version_id(have.version_id());
+  } else if (is_current) {
+    change.mutable_attributes()->set_content_type(want.content_type());
+    *change.mutable_attributes()->mutable_headers() = want.headers();
+    *change.mutable_attributes()->mutable_user_metadata() = want.user_metadata();
+  } else {
+    co_return Error(Errc::conflict, "its metadata has changed, and it is not the current version");
+  }
+  CO_TRY(const auto result, co_await job_.services.metadata.commit(job_.soon(), std::move(command)));
+  if (result.outcome() != metadata::APPLIED) {
+    const std::string_view why = result.outcome() == metadata::LOCKED ? "it is locked here" : "it was changed here meanwhile";
+    co_return Error(Errc::conflict, fmt::format("it differs in {}, and {}", differences(have, want), why));
+  }
+  job_.progress.set_updated_versions(job_.progress.updated_versions() + 1);
+  co_return Result<void>();
+}
+
+task<Result<void>> KeyImport::compare(SourceVersion& source, const metadata::ListedVersion& listed) {
+  CO_TRY(auto object, co_await read_local(listed));
+  if (!object) co_return Result<void>();  // a client has replaced it
+  if (!job_.order.skips_attributes()) {
+    CO_TRY(const metadata::Version want, co_await source.attributes());
+    const std::string differing = differences(object->version, want);
+    if (!differing.empty() && job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it differs in " + differing);
+    if (!differing.empty() && is_import(object->version)) CO_CHECK(co_await update(object->version, want, listed.current));
+  }
+  if (job_.step() != STEP_VERIFY || !job_.order.reads_content() || listed.size == 0) co_return Result<void>();
+  co_return co_await compare_content(source, *std::move(object));
+}
+
+task<Result<void>> KeyImport::remove(const metadata::Version& version) {
+  metadata::Command command;
+  metadata::DeleteObject& deletion = *command.mutable_delete_object();
+  deletion.set_bucket(bucket_.record.id());
+  deletion.set_key(key_);
+  deletion.set_versioning(bucket_.record.versioning());
+  deletion.set_version_id(version.version_id());
+  deletion.mutable_conditions()->set_if_sequence(version.sequence());
+  CO_TRY(const auto result, co_await job_.services.metadata.commit(job_.soon(), std::move(command)));
+  if (result.outcome() == metadata::APPLIED) job_.progress.set_removed_versions(job_.progress.removed_versions() + 1);
+  if (result.outcome() == metadata::LOCKED)
+    report(version.source().version(), "the source no longer has it, but it is locked here");
+  co_return Result<void>();
+}
+
+// A long listing can miss a version, so the source is asked again for just this key.
+task<Result<void>> KeyImport::remove_surplus() {
+  std::optional<std::set<std::string>> at_source;
+  for (std::size_t i = 0; i < local_.size(); ++i) {
+    if (is_matched_[i]) continue;
+    CO_TRY(const auto object, co_await read_local(local_[i]));
+    if (!object || !is_import(object->version)) continue;
+    if (!at_source) {
+      CO_TRY(const SourceVersions now, co_await source_versions(job_, bucket_, key_));
+      at_source.emplace();
+      for (const s3client::Listed& version : now) at_source->insert(signature_of(version));
+    }
+    if (at_source->contains(signature_of(local_[i])) || at_source->size() > kVersionsOfKeyMax) continue;
+    const std::string& id = object->version.source().version();
+    if (job_.step() == STEP_VERIFY) {
+      report(id, "the source no longer has it");
+    } else if (may_remove_) {
+      CO_CHECK(co_await remove(object->version));
+    } else {
+      report(id, "the source no longer has it; it is kept because the source's bucket is empty");
+    }
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> KeyImport::run() {
+  const bool is_storable = !key_.empty() && gateway::objects::check_key(key_) && !gateway::objects::climbs_out(key_);
+  if (!source_.empty() && !is_storable) {
+    report({}, "a key must be UTF-8 of at most 1024 bytes, and must not lead out of the bucket with '..'");
+    co_return Result<void>();
+  }
+  if (std::max(source_.size(), local_.size()) > kVersionsOfKeyMax) {
+    report({}, fmt::format("the key has more than {} versions", kVersionsOfKeyMax));
+    co_return Result<void>();
+  }
+  const bool compares = job_.step() != STEP_COPY && (!job_.order.skips_attributes() || job_.order.reads_content());
+  for (std::size_t i = 0; compares && i < source_.size(); ++i) {
+    const Work work = [this, i](SourceVersion& source) { return compare(source, local_[*imports_[i]]); };
+    if (imports_[i] && !source_[i].delete_marker) CO_CHECK(co_await attempt(source_[i], work));
+  }
+  CO_CHECK(co_await copy_missing());
+  if (job_.step() != STEP_COPY) CO_CHECK(co_await remove_surplus());
+  co_return Result<void>();
+}
+
+}  // namespace gabion::importer

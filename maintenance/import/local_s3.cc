@@ -1,0 +1,118 @@
+#include "maintenance/import/local_s3.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <vector>
+
+#include "gateway/s3/access.h"
+#include "gateway/s3/bucket/lifecycle_body.h"
+#include "gateway/s3/object_headers.h"
+#include "gateway/s3/routes.h"
+#include "gateway/s3/tags.h"
+
+namespace gabion::importer {
+namespace {
+
+namespace http = gateway::http;
+namespace s3 = gateway::s3;
+
+// A request in memory, whose response is dropped.
+class LocalExchange final : public http::Exchange {
+ public:
+  LocalExchange(Context ctx, http::RequestHead head, std::string body)
+      : ctx_(ctx), head_(std::move(head)), body_(std::move(body)) {}
+
+  const http::RequestHead& head() const override { return head_; }
+  Context context() const override { return ctx_; }
+  const std::string& request_id() const override { return id_; }
+  task<Result<ByteView>> read_body() override { co_return std::exchange(was_read_, true) ? ByteView() : as_bytes(body_); }
+  task<Result<void>> reserve_memory(http::BodyMemoryUse, std::size_t) override { co_return Result<void>(); }
+  const std::vector<http::Header>& trailers() const override { return trailers_; }
+  void set_header(std::string_view, std::string_view) override {}
+  task<Result<void>> respond(int status, std::string) override { return begin(status, 0); }
+  task<Result<void>> begin(int status, std::uint64_t) override {
+    status_ = status;
+    co_return Result<void>();
+  }
+  task<Result<void>> write(Bytes) override { co_return Result<void>(); }
+  bool responded() const override { return status_ != 0; }
+  int status() const override { return status_; }
+  std::uint64_t bytes_in() const override { return body_.size(); }
+  std::uint64_t bytes_out() const override { return 0; }
+
+ private:
+  const Context ctx_;
+  const http::RequestHead head_;
+  const std::string body_;
+  const std::string id_ = "import";
+  const std::vector<http::Header> trailers_;
+  bool was_read_ = false;
+  int status_ = 0;
+};
+
+Error error_of(const s3::S3Error& error) {
+  std::string text = fmt::format("{}: {}", error.code->name, error.message);
+  for (const auto& [name, value] : error.details) text += fmt::format(" ({}: {})", name, value);
+  const bool passes = error.code->status >= 500 && error.code != &s3::kNotImplemented;
+  return {passes ? Errc::unavailable : Errc::invalid, std::move(text)};
+}
+
+task<s3::S3Result<>> run_locally(const s3::Service& service, s3::Request& request) {
+  CO_TRY(request.uri, s3::RequestTarget::parse(request.head.target));
+  CO_TRY(request.target, s3::find_target(request.uri.path, {}, {}));
+  CO_TRY(request.route, s3::find_route(request));
+  CO_CHECK(co_await s3::admit(service, request));
+  co_return co_await request.route->run(service, request);
+}
+
+}  // namespace
+
+task<Result<void>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
+                                 std::string body) const {
+  http::RequestHead head;
+  head.method = std::move(method);
+  head.target = std::move(target);
+  head.content_length = body.size();
+  head.encrypted = true;  // it crosses no network
+  head.headers.push_back({"user-agent", "gabion-import"});
+  head.headers.push_back({"x-amz-confirm-remove-self-bucket-access", "true"});
+  LocalExchange exchange(ctx, std::move(head), std::move(body));
+  gateway::objects::Envelope envelope(layer_, exchange);
+  s3::Request request(envelope.exchange());
+  envelope.attach(request);
+  request.identity = std::move(root);
+  const s3::Service service{
+      options_, layer_, layer_.buckets, layer_.objects, layer_.uploads, layer_.credentials(), layer_.clock(), layer_.rng(), {}};
+  const auto result = co_await run_locally(service, request);
+  co_await envelope.finish(result);
+  if (!result) co_return error_of(result.error());
+  co_return Result<void>();
+}
+
+Result<void> LocalS3::check_lifecycle(std::string body) const {
+  const auto rules = s3::parse_lifecycle(std::move(body), layer_.rng());
+  if (!rules) return error_of(rules.error());
+  return {};
+}
+
+Result<void> read_stored_headers(const s3client::Fields& headers, metadata::Version& version) {
+  http::RequestHead head;
+  head.headers.reserve(headers.size());
+  for (const auto& [name, value] : headers) head.headers.push_back({name, value});
+  LocalExchange exchange({}, std::move(head), {});
+  const s3::Request request(exchange);
+  const auto read = s3::read_object_headers(request, version);
+  // Metadata that the source has accepted is kept, whatever its size.
+  if (!read && read.error().code != &s3::kMetadataTooLarge) return error_of(read.error());
+  return {};
+}
+
+Result<void> read_tags(std::string body, metadata::Version& version) {
+  auto tags = s3::parse_tagging(std::move(body), s3::kBucketTagsMax);
+  if (!tags) return error_of(tags.error());
+  version.mutable_tags()->Swap(&*tags);
+  return {};
+}
+
+}  // namespace gabion::importer

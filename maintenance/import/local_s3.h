@@ -1,0 +1,41 @@
+// LocalS3 runs S3's own operations in this process, as the root of a tenant, so that what an import takes from the source passes
+// the same parsers and checks as a client's request. Thread-safe; what it is given outlives it.
+#pragma once
+
+#include <string>
+
+#include "client/s3/client.h"
+#include "common/context.h"
+#include "gateway/iam/identity.h"
+#include "metadata/records.pb.h"
+
+namespace gabion::gateway::objects {
+class Layer;
+}
+namespace gabion::gateway::s3 {
+struct Options;
+}
+
+namespace gabion::importer {
+
+class LocalS3 {
+ public:
+  LocalS3(const gateway::s3::Options& options, const gateway::objects::Layer& layer) : options_(options), layer_(layer) {}
+
+  // `target` is "/bucket?policy". invalid, with S3's message, if the request is refused; unavailable if it may succeed later.
+  task<Result<void>> send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
+                          std::string body) const;
+  // Whether lifecycle rules can be read, without putting them into effect.
+  Result<void> check_lifecycle(std::string body) const;
+
+ private:
+  const gateway::s3::Options& options_;
+  const gateway::objects::Layer& layer_;
+};
+
+// The content type, stored headers and user metadata among the headers of an answer.
+Result<void> read_stored_headers(const s3client::Fields& headers, metadata::Version& version);
+// From the answer to GetObjectTagging.
+Result<void> read_tags(std::string body, metadata::Version& version);
+
+}  // namespace gabion::importer

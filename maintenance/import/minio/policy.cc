@@ -1,0 +1,130 @@
+#include "maintenance/import/minio/policy.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <set>
+#include <string_view>
+#include <utility>
+
+namespace gabion::minio {
+namespace {
+
+using Texts = std::set<std::string>;
+
+constexpr std::string_view kBucketArn = "arn:aws:s3:::";
+// MinIO checks the first action where AWS checks the second.
+constexpr std::pair<std::string_view, std::string_view> kImpliedActions[] = {
+    {"s3:GetObject", "s3:GetObjectVersion"},
+    {"s3:DeleteObject", "s3:DeleteObjectVersion"},
+    {"s3:ListBucket", "s3:ListBucketVersions"},
+    {"s3:GetObjectTagging", "s3:GetObjectVersionTagging"},
+    {"s3:PutObjectTagging", "s3:PutObjectVersionTagging"},
+    {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"},
+};
+
+boost::json::array as_list(const boost::json::value* value) {
+  if (value == nullptr || value->is_null()) return {};
+  if (value->is_array()) return value->get_array();
+  boost::json::array one;
+  one.push_back(*value);
+  return one;
+}
+
+Result<Texts> texts_in(const boost::json::object& statement, std::string_view name) {
+  Texts texts;
+  for (const boost::json::value& item : as_list(statement.if_contains(name))) {
+    if (!item.is_string()) return Error(Errc::invalid, fmt::format("{} is not a list of texts", name));
+    texts.emplace(item.get_string());
+  }
+  return texts;
+}
+
+// "*" must not reach this server's IAM API.
+Texts s3_actions(const Texts& actions, Texts& dropped) {
+  Texts kept;
+  for (const std::string& action : actions) {
+    if (action != "*" && !action.starts_with("s3:")) {
+      dropped.insert(action);
+      continue;
+    }
+    kept.insert(action == "*" ? "s3:*" : action);
+    for (const auto& [checked, implied] : kImpliedActions) {
+      if (action == checked) kept.emplace(implied);
+    }
+  }
+  return kept;
+}
+
+// MinIO matches a bucket as "BUCKET/", so "BUCKET/*" covers the bucket itself. A wildcard in its name may stand for a slash, and
+// the shorter pattern would then cover more objects.
+Texts s3_resources(const Texts& resources) {
+  Texts out;
+  for (const std::string& resource : resources) {
+    out.insert(resource == "*" ? std::string(kBucketArn) + "*" : resource);
+    const std::size_t slash = resource.find('/');
+    if (!resource.starts_with(kBucketArn) || slash == std::string::npos) continue;
+    const std::string_view bucket = std::string_view(resource).substr(0, slash);
+    const std::size_t wildcard = bucket.find_first_of("*?");
+    const bool covers_no_more = wildcard == std::string_view::npos || (wildcard == slash - 1 && bucket.back() == '*');
+    if (covers_no_more && resource.substr(slash) == "/*") out.emplace(bucket);
+  }
+  return out;
+}
+
+void set_texts(boost::json::object& statement, std::string_view name, const Texts& texts) {
+  if (texts.empty()) return;
+  boost::json::array& list = statement[name].emplace_array();
+  for (const std::string& text : texts) list.emplace_back(text);
+}
+
+Result<void> add_statement(const boost::json::object& given, Policy& policy, Texts& dropped) {
+  const boost::json::value* const effect = given.if_contains("Effect");
+  if (effect == nullptr || (*effect != "Allow" && *effect != "Deny")) return Error(Errc::invalid, "a statement has no effect");
+  TRY(const Texts actions, texts_in(given, "Action"));
+  TRY(const Texts other_actions, texts_in(given, "NotAction"));
+  TRY(const Texts resources, texts_in(given, "Resource"));
+  TRY(const Texts other_resources, texts_in(given, "NotResource"));
+  Texts kept = s3_actions(actions, dropped);
+  Texts unused;
+  const Texts excepted = s3_actions(other_actions, unused);
+  if (!other_actions.empty() && excepted.empty()) kept.emplace("s3:*");
+  if ((kept.empty() && excepted.empty()) || (resources.empty() && other_resources.empty())) return {};
+  if (*effect == "Allow" && !excepted.empty() && !other_resources.empty()) {
+    return Error(Errc::invalid, "an Allow with both NotAction and NotResource would reach the IAM API");
+  }
+  boost::json::object statement;
+  statement["Effect"] = *effect;
+  set_texts(statement, "Action", kept);
+  set_texts(statement, "NotAction", excepted);
+  set_texts(statement, "Resource", s3_resources(resources));
+  set_texts(statement, "NotResource", s3_resources(other_resources));
+  const boost::json::value* const condition = given.if_contains("Condition");
+  if (condition != nullptr && !condition->is_null()) statement["Condition"] = *condition;
+  policy.statements.push_back(std::move(statement));
+  policy.denies = policy.denies || *effect == "Deny";
+  return {};
+}
+
+}  // namespace
+
+Result<Policy> translate_policy(const boost::json::value& document) {
+  if (!document.is_object()) return Error(Errc::invalid, "it is not a JSON object");
+  Policy policy;
+  Texts dropped;
+  for (const boost::json::value& statement : as_list(document.get_object().if_contains("Statement"))) {
+    if (!statement.is_object()) return Error(Errc::invalid, "a statement is not a JSON object");
+    TRY_OK(add_statement(statement.get_object(), policy, dropped));
+  }
+  policy.dropped.assign(dropped.begin(), dropped.end());
+  return policy;
+}
+
+std::string policy_text(const boost::json::array& statements) {
+  boost::json::object document;
+  document["Version"] = "2012-10-17";
+  document["Statement"] = statements;
+  return boost::json::serialize(document);
+}
+
+}  // namespace gabion::minio

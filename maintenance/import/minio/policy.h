@@ -1,0 +1,25 @@
+// Rewrites a policy of MinIO so that it means the same under AWS's rules, which Gabion follows. Pure.
+// Source: https://github.com/minio/pkg/tree/main/policy, and checkRequestAuthType in MinIO's cmd/auth-handler.go
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <boost/json/value.hpp>
+#include <string>
+#include <vector>
+
+#include "common/result.h"
+
+namespace gabion::minio {
+
+struct Policy {
+  Policy() = default;
+  boost::json::array statements;     // none if it has no S3 action
+  std::vector<std::string> dropped;  // actions of MinIO's own APIs, such as admin:*
+  bool denies = false;
+};
+
+// invalid if it is not a policy.
+Result<Policy> translate_policy(const boost::json::value& document);
+std::string policy_text(const boost::json::array& statements);
+
+}  // namespace gabion::minio

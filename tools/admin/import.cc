@@ -1,0 +1,232 @@
+// `gabion admin import`: moving in from MinIO or another S3 server.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/encoding.h"
+#include "common/typed.h"
+#include "maintenance/import/minio/iam_export.h"
+#include "tools/admin/change.h"
+#include "tools/admin/command_line.h"
+
+namespace gabion::admin {
+namespace {
+
+struct ImportWish {
+  std::string remote, tenant, iam;
+  std::vector<std::string> buckets;
+  bool follow = false, read = false, skip_attributes = false;
+  std::uint64_t interval_seconds = 30;
+};
+
+std::string import_path(const std::string& remote) { return "imports/" + percent_encode(remote, Slash::encode); }
+
+std::string findings_text(const boost::json::array& findings, std::uint64_t count) {
+  std::string out;
+  for (const boost::json::value& item : findings) {
+    if (!item.is_object()) continue;
+    const boost::json::object& finding = item.get_object();
+    const std::string key = text_of(finding, "key"), version = text_of(finding, "version");
+    out += fmt::format("  {}{}{}{}: {}\n", text_of(finding, "bucket"), key.empty() ? "" : "/", key,
+                       version.empty() ? "" : fmt::format(" (version {})", version), text_of(finding, "reason"));
+  }
+  if (count > findings.size()) out += fmt::format("  and {} more, which the working node's log names\n", count - findings.size());
+  return out;
+}
+
+std::string pass_text(const Session& session, const boost::json::object& import, std::string_view member, std::string_view label,
+                      std::string_view findings_are) {
+  if (!import.contains(member)) return {};
+  const boost::json::object& pass = object_of(import, member);
+  const std::string when =
+      pass.contains("ended") ? ago(text_of(pass, "ended"), session.clock.wall()) : "at " + text_of(import, "bucket");
+  return fmt::format("{:<11}{}: {} versions, {}; {} {}\n{}", label, when, number_of(pass, "versions"),
+                     session.size(number_of(pass, "bytes")), number_of(pass, "findingCount"), findings_are,
+                     findings_text(list_of(pass, "findings"), number_of(pass, "findingCount")));
+}
+
+std::string import_text(const Session& session, const boost::json::object& import) {
+  const std::string buckets = joined(list_of(import, "buckets"), ", ");
+  std::string out = fmt::format("Import     from {} into the tenant {}: {}\nState      {}\n", text_of(import, "remote"),
+                                text_of(import, "tenant"), buckets.empty() ? "all buckets" : buckets, text_of(import, "state"));
+  if (import.contains("error")) {
+    out += fmt::format("Waiting    since {}: {}\n", text_of(import, "failingSince"), text_of(import, "error"));
+  }
+  out += fmt::format("Copied     {} versions, {}; {} updated, {} removed\n", number_of(import, "copiedVersions"),
+                     session.size(number_of(import, "copiedBytes")), number_of(import, "updatedVersions"),
+                     number_of(import, "removedVersions"));
+  if (flag_of(import, "busy")) out += pass_text(session, import, "pass", "This pass", "findings");
+  out += pass_text(session, import, "lastCopy", "Last pass", "not carried over");
+  out += pass_text(session, import, "verification", "Verified", "differ");
+  if (const std::uint64_t notes = number_of(import, "noteCount"); notes != 0) {
+    out += fmt::format("Notes      {}\n{}", notes, findings_text(list_of(import, "notes"), notes));
+  }
+  return out;
+}
+
+int show_import(Session& session, const Answer& answer) {
+  return session.show(answer, [&](const boost::json::object& import) { return import_text(session, import); });
+}
+
+// `judged` is the member whose findings make the command fail.
+int show_or_await(Session& session, const Answer& answer, std::string_view judged) {
+  if (answer.exit != Exit::ok || !session.options.wait) return show_import(session, answer);
+  const std::string remote = text_of(answer.body, "remote");
+  Followed followed;
+  followed.path = import_path(remote);
+  followed.what = "the import from " + remote;
+  followed.command = fmt::format("gabion admin import status {} --wait", remote);
+  followed.line = [&](const boost::json::object& import) {
+    return fmt::format("{} {}  {} versions seen  {} copied{}", text_of(import, "state"), text_of(import, "bucket"),
+                       number_of(object_of(import, "pass"), "versions"), session.size(number_of(import, "copiedBytes")),
+                       import.contains("error") ? "  waiting: " + text_of(import, "error").substr(0, 60) : "");
+  };
+  followed.end = [&](const boost::json::object& import) -> std::optional<int> {
+    if (flag_of(import, "busy")) return std::nullopt;
+    const int shown = show_import(session, {Exit::ok, {}, import});
+    const std::uint64_t count = number_of(object_of(import, judged), "findingCount");
+    if (count == 0) return shown;
+    return session.fail(Exit::job_failed,
+                        fmt::format("the pass is complete, but has {} finding{}", count, count == 1 ? "" : "s"));
+  };
+  return follow(session, followed);
+}
+
+// The import that the command names, or else the only one.
+Answer meant_import(Session& session, const ImportWish& wish) {
+  if (!wish.remote.empty()) return session.client.get(import_path(wish.remote));
+  Answer list = session.client.get("imports");
+  if (list.exit != Exit::ok) return list;
+  const boost::json::array& items = list_of(list.body, "items");
+  if (items.empty()) return {Exit::not_found, "there is no import; start one with: gabion admin import start", {}};
+  if (items.size() > 1 || !items.front().is_object()) return {Exit::usage, "there are several imports: name the remote", {}};
+  return session.client.get(import_path(text_of(items.front().get_object(), "remote")));
+}
+
+// Exit::job_failed if some were not carried over. The report goes to standard error, as the import's document follows it.
+Answer import_accounts(Session& session, const ImportWish& wish, const minio::IamExport& files) {
+  Answer last;
+  const auto report = minio::carry_over(files, session.clock.wall(), [&](boost::json::object account) -> Result<void> {
+    account["tenant"] = wish.tenant;
+    last = session.client.post("imported-accounts", account);
+    if (last.exit == Exit::ok) return {};
+    const bool is_refused = last.exit == Exit::usage || last.exit == Exit::conflict || last.exit == Exit::not_found;
+    return Error(is_refused ? Errc::invalid : Errc::unavailable, last.message);
+  });
+  if (!report) return last;
+  auto counts = report->imported;
+  session.note(fmt::format("Imported {} users, {} access keys, {} groups and {} policies.\n", counts["user"], counts["key"],
+                           counts["group"], counts["policy"]));
+  for (const minio::AccountNote& note : report->notes) {
+    const std::string_view label = note.is_missing ? "not carried over" : "note";
+    session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");
+  }
+  if (std::ranges::none_of(report->notes, &minio::AccountNote::is_missing)) return {};
+  return {Exit::job_failed, "some accounts were not carried over", {}};
+}
+
+int import_start(Session& session, const ImportWish& wish) {
+  std::optional<minio::IamExport> files;
+  if (!wish.iam.empty()) {
+    if (!session.client.is_private()) {
+      return session.fail(Exit::refused,
+                          "the secrets would be sent unencrypted; use an https:// endpoint, or run this on a node");
+    }
+    auto read = minio::read_iam_export(wish.iam);
+    if (!read) return session.fail(Exit::usage, fmt::format("--iam {}: {}", wish.iam, read.error().message));
+    files = *std::move(read);
+  }
+  boost::json::object request;
+  request["remote"] = wish.remote;
+  request["tenant"] = wish.tenant;
+  boost::json::array& buckets = request["buckets"].emplace_array();
+  for (const std::string& bucket : wish.buckets) buckets.emplace_back(strip(bucket));
+  request["followSeconds"] = wish.follow ? std::max<std::uint64_t>(wish.interval_seconds, 1) : 0;
+  const Answer started = session.client.post("imports", request);
+  if (started.exit != Exit::ok) return session.fail(started);
+  const Answer accounts = files ? import_accounts(session, wish, *files) : Answer();
+  if (accounts.exit != Exit::ok && accounts.exit != Exit::job_failed) return session.fail(accounts);
+  const int exit = show_or_await(session, started, "lastCopy");
+  return exit == 0 && accounts.exit != Exit::ok ? session.fail(accounts.exit, accounts.message) : exit;
+}
+
+int import_status(Session& session, const ImportWish& wish) {
+  if (!wish.remote.empty() || session.options.wait) return show_or_await(session, meant_import(session, wish), "lastCopy");
+  return session.show(session.client.get("imports"), [&](const boost::json::object& list) {
+    std::string out;
+    for (const boost::json::value& item : list_of(list, "items")) {
+      if (item.is_object()) out += (out.empty() ? "" : "\n") + import_text(session, item.get_object());
+    }
+    return out.empty() ? std::string("There is no import.\n") : out;
+  });
+}
+
+Answer post_import_step(Session& session, const ImportWish& wish, std::string_view step, const boost::json::object& request) {
+  Answer import = meant_import(session, wish);
+  if (import.exit != Exit::ok) return import;
+  return session.client.post(fmt::format("{}/{}", import_path(text_of(import.body, "remote")), step), request);
+}
+
+int import_verify(Session& session, const ImportWish& wish) {
+  boost::json::object request;
+  request["read"] = wish.read;
+  request["skipAttributes"] = wish.skip_attributes;
+  return show_or_await(session, post_import_step(session, wish, "verify", request), "verification");
+}
+
+int import_finish(Session& session, const ImportWish& wish) {
+  if (const Answer import = meant_import(session, wish); import.exit != Exit::ok) return session.fail(import);
+  constexpr std::string_view kQuestion =
+      "Imported versions that the source no longer has are deleted, and lifecycle rules take effect. Have all writers stopped?";
+  if (!session.options.yes && !session.terminal.confirm(kQuestion)) {
+    return session.fail(Exit::no_change, "the import was not finished; pass --yes to confirm without a terminal");
+  }
+  boost::json::object request;
+  request["skipAttributes"] = wish.skip_attributes;
+  return show_or_await(session, post_import_step(session, wish, "finish", request), "lastCopy");
+}
+
+int import_cancel(Session& session, const ImportWish& wish) {
+  return show_import(session, post_import_step(session, wish, "cancel", {}));
+}
+
+}  // namespace
+
+void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb) {
+  const auto wish = std::make_shared<ImportWish>();
+  CLI::App* const parent = app.add_subcommand("import", "Move in from MinIO or another S3 server")->require_subcommand(1);
+  const auto command = [&](const char* name, const char* help, int (*run)(Session&, const ImportWish&)) {
+    CLI::App* const added = verb(parent, name, help, [wish, run](Session& session) { return run(session, *wish); });
+    added->add_option("REMOTE", wish->remote, "the source, as named by `remote add`")->required(run == import_start);
+    if (run != import_cancel)
+      added->add_flag("--wait{0}", options.wait_text, "wait until the pass ends; --wait=SECONDS sets a limit");
+    return added;
+  };
+  constexpr const char* kSkipHelp = "compare only the listings, not the metadata, tags and locks of each version";
+  CLI::App* const start = command("start", "Copy buckets with their versions and settings in the background", import_start);
+  start->add_option("--tenant", wish->tenant, "tenant that gets the buckets and accounts")->required();
+  start->add_option("--bucket", wish->buckets, "bucket to import; repeatable; default: all")
+      ->allow_extra_args(false)
+      ->delimiter(',');
+  CLI::Option* const follow_flag = start->add_flag("--follow", wish->follow, "keep copying what is new until `finish`");
+  start->add_option("--interval", wish->interval_seconds, "time between the passes of --follow")
+      ->transform(typed_seconds())
+      ->capture_default_str()
+      ->needs(follow_flag);
+  start->add_option("--iam", wish->iam, "ZIP file or directory from `mc admin cluster iam export`, to take accounts from");
+  command("status", "Show the progress, and what was not carried over", import_status);
+  CLI::App* const verify = command("verify", "Compare both sides without changing anything", import_verify);
+  verify->add_flag("--read", wish->read, "also read and compare all contents");
+  verify->add_flag("--skip-attributes", wish->skip_attributes, kSkipHelp);
+  CLI::App* const finish = command("finish", "Make the last pass, after the source's writers have stopped", import_finish);
+  finish->add_flag("--skip-attributes", wish->skip_attributes, kSkipHelp);
+  finish->add_flag("--yes", options.yes, "do not ask for confirmation");
+  command("cancel", "Stop and forget an import; what it has copied stays", import_cancel);
+}
+
+}  // namespace gabion::admin
