@@ -162,11 +162,7 @@ struct Performance {
 
 json::object result_json(const OpaqueIds& ids, Kind kind, const Outcome<Version>& result) {
   if (result) return kind == Kind::remove ? json::object() : written_json(ids, *result);
-  json::object error = error_json(result.error());
-  error["status"] = result.error().code->status;
-  json::object out;
-  out["error"] = std::move(error);
-  return out;
+  return failed_item_json(result.error());
 }
 
 task<Outcome<std::vector<Operation>>> read_operations(Request& request) {

@@ -67,4 +67,12 @@ Outcome<std::string> read_digest(std::string_view text) {
   return *std::move(raw);
 }
 
+json::object failed_item_json(const Failure& failure) {
+  json::object error = error_json(failure);
+  error["status"] = failure.code->status;
+  json::object out;
+  out["error"] = std::move(error);
+  return out;
+}
+
 }  // namespace gabion::gateway::disk

@@ -14,6 +14,8 @@ json::object entry_json(const OpaqueIds& ids, const objects::Entry& entry);
 // What a write has made: its node and revision.
 json::object written_json(const OpaqueIds& ids, const metadata::Version& version);
 json::object error_json(const Failure& failure);
+// The result of one item of a batch.
+json::object failed_item_json(const Failure& failure);
 // Adds `next` unless the page is the last.
 void set_next(const objects::EntryPage& page, json::object& body);
 

@@ -34,6 +34,7 @@ constexpr Route kRoutes[] = {
     {disk, "DELETE", "trash", "PurgeTrash", "path all", purge_trash},
     {disk, "POST", "rewind", "Rewind", "", rewind_disk},
     {disk, "POST", "operations", "RunOperations", "", run_operations},
+    {disk, "POST", "contents", "ReadContents", "", read_contents},
     {disk, "POST", "instant", "UploadInstantly", "", upload_instantly},
     {disk, "PUT", "delta", "UploadDelta", "base base_revision size digest path if_revision mtime_ns mode upload part",
      upload_delta},

@@ -58,8 +58,8 @@ std::span<const Route> all_routes();
 Route::Handler get_node, list_children, list_nodes, list_changes, search_names, list_history;
 // recovery.cc
 Route::Handler list_trash, purge_trash, rewind_disk;
-// operations.cc, instant.cc, delta.cc
-Route::Handler run_operations, upload_instantly, upload_delta;
+// operations.cc, contents.cc, instant.cc, delta.cc
+Route::Handler run_operations, read_contents, upload_instantly, upload_delta;
 // disks.cc, members.cc
 Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member;
 // usage.cc

@@ -136,6 +136,25 @@ def settings(tenant, disk):
     check_equal(failure(tenant.api.call("POST", "disks", {"name": "No Name"})), (400, "InvalidBucketName"), "an invalid name")
 
 
+def contents(tenant, disk):
+    disk.fill({"a": b"one", "empty": b"", "secret/b": b"two", "large": b"x" * (16 * 1024 + 1), "most": b"y" * (16 * 1024)})
+    first = disk.entry("a")["revision"]
+    succeeds(disk.s3.put(disk.name, "a", b"newer"))
+
+    def read(reader, *files):
+        results = reader.must("POST", "contents", {"files": list(files)})["results"]
+        return [base64.b64decode(each["data"]) if "data" in each else each["error"]["status"] for each in results]
+
+    wanted = [{"path": "a", "revision": first}, *({"path": path} for path in ("a", "empty", "most", "large", "missing"))]
+    check_equal(read(disk, *wanted), [b"one", b"newer", b"", b"y" * (16 * 1024), 400, 404], "the contents")
+    check_equal(failure(disk.call("POST", "contents", {"files": [{"path": "a"}] * 201})), INVALID, "too many files")
+    
+    deny = {"Effect": "Deny", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{disk.name}/secret/*"}
+    reader = tenant.user("reader", deny).disk(disk.name)
+    disk.share("reader", user="reader")
+    check_equal(read(reader, {"path": "a"}, {"path": "secret/b"}), [b"newer", 403], "the contents under a Deny")
+
+
 def reading(_tenant, disk):
     files = {f"docs/note-{number}.txt": b"x" * number for number in range(5)}
     cursor = disk.head()
@@ -229,7 +248,7 @@ def links(_tenant, disk):
     check_equal(sorted(link["id"] for link in disk.pages("links", "links")), sorted(made[1:]), "the links that are left")
 
 
-CASES = [description, undescribed, accounts, settings, reading, batches, uploads, recovery, links]
+CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, links]
 
 
 def body(directory):

@@ -20,12 +20,14 @@ MIB = 1 << 20
 
 def small_files_go_in_batches(scene):
     relay = Relay(scene.server.port)
-    laptop, desktop = scene.computer("laptop", relay.endpoint), scene.computer("desktop")
+    laptop, desktop = scene.computer("laptop", relay.endpoint), scene.computer("desktop", relay.endpoint)
     laptop.write({f"{i % 10}/{i}.txt": str(i).encode() for i in range(1000)})
     laptop.sync()
     writes = [line for line in relay.requests if not line.startswith("GET")]
     check(0 < len(writes) < 200, f"1,000 small files took {len(writes)} requests")
+    relay.reset()
     desktop.sync()
+    check(0 < len(relay.requests) < 200, f"downloading them took {len(relay.requests)} requests")
     check_same_tree(desktop.tree(), laptop.tree(), "the other computer")
 
 

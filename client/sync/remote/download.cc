@@ -1,6 +1,8 @@
 // Downloading a file. It continues where an earlier attempt or process has stopped.
 #include <fmt/format.h>
 
+#include <boost/json/serialize.hpp>
+
 #include "client/sync/remote/responses.h"
 #include "client/sync/remote/work.h"
 #include "common/encoding.h"
@@ -89,6 +91,29 @@ Outcome<JobOutput> download_file(const Work& work) {
   work.context.state.keep(*outline);
   TRY(Staged staged, writer->finish());
   return JobOutput{outline->digest(), std::move(staged)};
+}
+
+std::vector<std::optional<std::string>> fetch_contents(JobContext& context, Caller& caller, std::span<const Job> jobs) {
+  json::array files;
+  for (const Job& job : jobs) files.push_back(json::object{{"path", job.path}, {"revision", job.revision}});
+  Request request("POST", api_path(context.disk, "contents"), Access::read);
+  request.body = Body(json::serialize(json::object{{"files", std::move(files)}}));
+  request.obeys_limits = true;
+  const Outcome<json::object> document = caller.attempt_for_json(request);
+  auto contents = document ? read_contents(*document) : std::vector<std::optional<std::string>>();
+  contents.resize(jobs.size());
+  for (std::size_t i = 0; i < jobs.size(); ++i) {
+    if (contents[i] && sha256(as_bytes(*contents[i])) != jobs[i].digest) contents[i].reset();
+  }
+  return contents;
+}
+
+Outcome<JobOutput> stage_contents(const Work& work, std::string_view contents) {
+  TRY(const auto writer, work.context.files.stage(staging_name(work.job), contents.size()));
+  if (writer->size() != 0) TRY_OK(writer->clear());
+  TRY_OK(writer->append(as_bytes(contents)));
+  TRY(Staged staged, writer->finish());
+  return JobOutput{work.job.digest, std::move(staged)};
 }
 
 }  // namespace gabion::sync::remote

@@ -10,6 +10,9 @@ constexpr std::size_t kBatchJobsMax = 500;
 constexpr std::uint64_t kBatchBytesMax = 2 * MiB;
 // A smaller file whose attributes alone have changed is cheaper to send again in a batch than to copy with a request of its own.
 constexpr std::uint64_t kResentBytesMax = 16 * KiB;
+// The limits of the server's `contents` route.
+constexpr std::size_t kBatchDownloadsMax = 200;
+constexpr std::uint64_t kBatchDownloadBytesMax = 16 * KiB;
 constexpr Duration kIdleConnection = std::chrono::seconds(30);
 
 std::uint64_t bytes_of(const Job& job) {
@@ -50,7 +53,9 @@ JobPool::LaneKind JobPool::lane_for(const Job& job) {
   const bool is_large = bytes_of(job) > kSmallFileMax;
   switch (job.action) {
     case Job::Action::hash: return is_large ? LaneKind::large_hash : LaneKind::small_hash;
-    case Job::Action::download: return is_large ? LaneKind::large_download : LaneKind::small_transfer;
+    case Job::Action::download:
+      if (job.size <= kBatchDownloadBytesMax && !job.digest.empty()) return LaneKind::batch_download;
+      return is_large ? LaneKind::large_download : LaneKind::small_transfer;
     case Job::Action::upload:
       if (job.digest == job.replaced_digest && bytes_of(job) > kResentBytesMax && !is_large) return LaneKind::small_transfer;
       return is_large ? LaneKind::large_upload : LaneKind::batch;
@@ -159,9 +164,12 @@ void JobPool::serve(LaneKind kind, Worker& worker) {
 
 void JobPool::take_jobs(LaneKind kind, Worker& worker) {
   std::deque<Job>& queue = lane(kind).queue;
-  const std::size_t jobs_max = kind == LaneKind::batch ? kBatchJobsMax : 1;
+  const std::size_t jobs_max = kind == LaneKind::batch            ? kBatchJobsMax
+                               : kind == LaneKind::batch_download ? kBatchDownloadsMax
+                                                                  : 1;
+  const Direction direction = kind == LaneKind::batch_download ? Direction::down : Direction::up;
   // Under a bandwidth limit, a batch has about two seconds' worth, so that files are finished steadily.
-  const std::uint64_t bytes_max = std::min(kBatchBytesMax, 40 * context_.upstream.traffic.portion(Direction::up, kBatchBytesMax));
+  const std::uint64_t bytes_max = std::min(kBatchBytesMax, 40 * context_.upstream.traffic.portion(direction, kBatchBytesMax));
   std::uint64_t bytes = 0;
   do {
     bytes += bytes_of(queue.front());
@@ -183,12 +191,29 @@ std::vector<FinishedJob> JobPool::carry_out(LaneKind kind, Worker& worker) {
     for (std::size_t i = 0; i < results.size(); ++i) {
       finished.push_back(finished_job(worker.jobs[i].key, results[i] ? Outcome<JobOutput>(JobOutput()) : results[i].error()));
     }
+  } else if (worker.jobs.size() > 1) {
+    finished = download_together(worker);
   } else {
     const Work work{context_, worker.caller, first, worker.done};
     auto* const run = first.action == Job::Action::hash     ? hash_file
                       : first.action == Job::Action::upload ? upload_file
                                                             : download_file;
     finished.push_back(finished_job(first.key, run(work)));
+  }
+  return finished;
+}
+
+std::vector<FinishedJob> JobPool::download_together(Worker& worker) {
+  const auto contents = fetch_contents(context_, worker.caller, worker.jobs);
+  std::vector<FinishedJob> finished;
+  finished.reserve(worker.jobs.size());
+  for (std::size_t i = 0; i < worker.jobs.size(); ++i) {
+    const Work work{context_, worker.caller, worker.jobs[i], worker.done};
+    if (const auto outage = contents[i] ? std::nullopt : context_.upstream.reachability.outage()) {
+      finished.push_back({work.job.key, *outage});
+    } else {
+      finished.push_back(finished_job(work.job.key, contents[i] ? stage_contents(work, *contents[i]) : download_file(work)));
+    }
   }
   return finished;
 }

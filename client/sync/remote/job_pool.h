@@ -31,7 +31,7 @@ class JobPool final : public Jobs {
   std::vector<Transfer> transfers() const;
 
  private:
-  enum class LaneKind { small_hash, large_hash, batch, small_transfer, large_download, large_upload, count };
+  enum class LaneKind { small_hash, large_hash, batch, batch_download, small_transfer, large_download, large_upload, count };
 
   struct Worker {
     explicit Worker(Upstream& upstream);
@@ -54,6 +54,7 @@ class JobPool final : public Jobs {
   void serve(LaneKind kind, Worker& worker);
   void take_jobs(LaneKind kind, Worker& worker);
   std::vector<FinishedJob> carry_out(LaneKind kind, Worker& worker);
+  std::vector<FinishedJob> download_together(Worker& worker);
   // Unlocks.
   void report(std::unique_lock<std::mutex>& lock, std::vector<FinishedJob> finished);
   void interrupt_all();

@@ -188,6 +188,17 @@ Outcome<std::vector<Outcome<>>> read_results(const json::object& document, std::
   return results;
 }
 
+std::vector<std::optional<std::string>> read_contents(const json::object& document) {
+  std::vector<std::optional<std::string>> contents;
+  const json::value* const list = document.if_contains("results");
+  if (!list || !list->is_array()) return contents;
+  for (const json::value& element : list->get_array()) {
+    const json::value* const data = element.is_object() ? element.get_object().if_contains("data") : nullptr;
+    contents.push_back(data && data->is_string() ? base64_decode(data->get_string()) : std::nullopt);
+  }
+  return contents;
+}
+
 Outcome<DeviceKey> read_device_key(const json::object& document) {
   DeviceKey key;
   key.tenant = printable(text_in(document, "tenant"));

@@ -32,6 +32,9 @@ Outcome<FeedPage> read_changes(const json::object& document);
 // Of a batch of `count` operations.
 Outcome<std::vector<Outcome<>>> read_results(const json::object& document, std::size_t count);
 
+// Absent for each result that has no data.
+std::vector<std::optional<std::string>> read_contents(const json::object& document);
+
 Outcome<DeviceKey> read_device_key(const json::object& document);
 Outcome<std::vector<DiskInfo>> read_disks(const json::object& document);
 Outcome<Link> read_link(const json::object& document);

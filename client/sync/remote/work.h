@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <boost/json/object.hpp>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -43,6 +44,9 @@ Outcome<JobOutput> hash_file(const Work& work);
 
 // download.cc
 Outcome<JobOutput> download_file(const Work& work);
+// The contents of small files, from one request. Absent where that fails for any reason: download_file() then finds the cause.
+std::vector<std::optional<std::string>> fetch_contents(JobContext& context, Caller& caller, std::span<const Job> jobs);
+Outcome<JobOutput> stage_contents(const Work& work, std::string_view contents);
 
 // batch.cc: small uploads and all changes without content. Returns a result for each job.
 std::vector<Outcome<>> run_batch(JobContext& context, Caller& caller, std::span<const Job> jobs);

@@ -39,6 +39,7 @@ void check_json(std::string_view text) {
   if (const auto results = read_results(*document, 2)) {
     for (const Outcome<>& result : *results) check_shown(result ? "" : result.error().message);
   }
+  GABION_CHECK(read_contents(*document).empty() || document->contains("results"), "contents come from results");
   if (const auto key = read_device_key(*document)) check_token(key->access_key);
   if (const auto link = read_link(*document)) GABION_CHECK(link->url.starts_with("http"), "a link is a web address");
   if (const auto etag = read_etag(*document)) check_token(*etag);
