@@ -7,6 +7,7 @@
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/tree_reads.h"
+#include "metadata/state/version_log.h"
 #include "metadata/tree.pb.h"
 
 namespace gabion::metadata {
@@ -34,6 +35,7 @@ Purpose purpose_of(const Command& command) {
     case Command::kOpenBucket:
     case Command::kTrimRange:
     case Command::kTrimJournal:
+    case Command::kFollowBucket:
     case Command::kSetRings:
     case Command::kRaiseLevel:
     case Command::kCountCurrent:
@@ -281,6 +283,12 @@ task<Result<TreePage>> LocalGroup::tree(Context ctx, TreeRequest request) {
   const Where where = request.read() == TREE_FIND ? Where::cached_first : Where::reader;
   return read<TreePage>(ctx, where, [request = std::move(request)](const reads::State& state, ReadMode mode) {
     return reads::tree(state, request, mode);
+  });
+}
+
+task<Result<VersionLogPage>> LocalGroup::version_log(Context ctx, VersionLogRequest request) {
+  return read<VersionLogPage>(ctx, Where::reader, [request = std::move(request)](const reads::State& state, ReadMode) {
+    return reads::version_log(state, request);
   });
 }
 

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "metadata/remote/remote_metadata.h"
 #include "metadata/tree.pb.h"
+#include "metadata/version_log.pb.h"
 
 namespace gabion::metadata {
 namespace {
@@ -307,6 +308,11 @@ task<Result<Statistics>> ClusterMetadata::statistics(Context ctx) {
 task<Result<TreePage>> ClusterMetadata::tree(Context ctx, TreeRequest request) {
   return persist<TreePage>(ctx, Kind::read,
                            [request = std::move(request)](Metadata& to, Context c) { return to.tree(c, request); });
+}
+
+task<Result<VersionLogPage>> ClusterMetadata::version_log(Context ctx, VersionLogRequest request) {
+  return persist<VersionLogPage>(ctx, Kind::read,
+                                 [request = std::move(request)](Metadata& to, Context c) { return to.version_log(c, request); });
 }
 
 task<Result<ChangedBuckets>> ClusterMetadata::changed_buckets(Context ctx, GroupId group, ChangePosition since) {

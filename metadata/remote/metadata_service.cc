@@ -13,8 +13,9 @@ task<Result<std::string>> encoded(task<Result<Value>> work) {
   co_return wire::encode(value).SerializeAsString();
 }
 
-task<Result<std::string>> encoded(task<Result<TreePage>> work) {
-  CO_TRY(const TreePage page, co_await std::move(work));
+template <class Message>
+task<Result<std::string>> serialized(task<Result<Message>> work) {
+  CO_TRY(const Message page, co_await std::move(work));
   co_return page.SerializeAsString();
 }
 
@@ -68,7 +69,9 @@ task<Result<std::string>> MetadataService::read(Context ctx, Metadata& member, R
       const auto& of = request.bucket_page();
       co_return co_await encoded(member.bucket_page(ctx, of.after(), limited(of.limit())));
     }
-    case ReadRequest::kTree: co_return co_await encoded(member.tree(ctx, std::move(*request.mutable_tree())));
+    case ReadRequest::kTree: co_return co_await serialized(member.tree(ctx, std::move(*request.mutable_tree())));
+    case ReadRequest::kVersionLog:
+      co_return co_await serialized(member.version_log(ctx, std::move(*request.mutable_version_log())));
     case ReadRequest::kChangedBuckets:
       co_return co_await encoded(member.changed_buckets(ctx, request.group(), position_of(request.changed_buckets())));
     case ReadRequest::kDirectoryChanges:

@@ -236,6 +236,12 @@ task<Result<TreePage>> RemoteMetadata::tree(Context ctx, TreeRequest wanted) {
   return read<TreePage, TreePage>(ctx, std::move(request));
 }
 
+task<Result<VersionLogPage>> RemoteMetadata::version_log(Context ctx, VersionLogRequest wanted) {
+  ReadRequest request;
+  *request.mutable_version_log() = std::move(wanted);
+  return read<VersionLogPage, VersionLogPage>(ctx, std::move(request));
+}
+
 task<Result<ChangedBuckets>> RemoteMetadata::changed_buckets(Context ctx, GroupId, ChangePosition since) {
   ReadRequest request;
   ReadRequest::OfChanges& of = *request.mutable_changed_buckets();

@@ -29,6 +29,7 @@ std::optional<KeyOfCommand> key_of(const Command& command) {
     case Command::kCompleteUpload: return key_in(command.complete_upload());
     case Command::kAbortUpload: return key_in(command.abort_upload());
     case Command::kChangeVersion: return key_in(command.change_version());
+    case Command::kFollowBucket: return key_in(command.follow_bucket());
     case Command::kKeepBlock: return key_in(command.keep_block());
     case Command::kTransitionVersion: return key_in(command.transition_version());
     default: return std::nullopt;

@@ -8,6 +8,7 @@
 #include "metadata/deduplicated.h"
 #include "metadata/remote/routed_asking.h"
 #include "metadata/tree.pb.h"
+#include "metadata/version_log.pb.h"
 
 namespace gabion::metadata {
 namespace {
@@ -126,6 +127,13 @@ task<Result<TreePage>> RoutedMetadata::tree(Context ctx, TreeRequest request) {
   return ask_by_key<TreePage>(ctx, disk, {}, [request = std::move(request)](ClusterMetadata& to, Context c, const std::string&) {
     return to.tree(c, request);
   });
+}
+
+task<Result<VersionLogPage>> RoutedMetadata::version_log(Context ctx, VersionLogRequest request) {
+  return ask_by_key<VersionLogPage>(ctx, request.bucket(), request.key(),
+                                    [request](ClusterMetadata& to, Context c, const std::string&) {
+                                      return to.version_log(c, request);
+                                    });
 }
 
 task<Result<ChangedBuckets>> RoutedMetadata::changed_buckets(Context ctx, GroupId group_id, ChangePosition since) {

@@ -222,6 +222,7 @@ JournalPage decode(JournalList message) {
 }
 
 TreePage decode(TreePage message) { return message; }
+VersionLogPage decode(VersionLogPage message) { return message; }
 
 RepairList encode(const std::vector<RepairIntent>& value) {
   RepairList message;

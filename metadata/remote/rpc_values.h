@@ -61,6 +61,7 @@ BucketPage decode(BucketPageAnswer message);
 ChangedBuckets decode(const ChangedBucketsAnswer& message);
 DirectoryChanges decode(DirectoryChangesAnswer message);
 TreePage decode(TreePage message);
+VersionLogPage decode(VersionLogPage message);
 CommandResult decode(CommandResult message);
 
 }  // namespace gabion::metadata::wire

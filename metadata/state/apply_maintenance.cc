@@ -5,11 +5,10 @@
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/journal_bounds.h"
+#include "metadata/state/version_log.h"
 
 namespace gabion::metadata::apply {
-namespace {
 
-// False if the bucket was deleted, or is another group's as a whole.
 Result<bool> may_be_followed(Transaction& tx, BucketId bucket) {
   if (!tx.range()->touches(bucket)) return false;
   if (tx.range()->group == kRootGroup) return tx.exists(Table::other, keys::bucket_by_id(bucket));
@@ -17,8 +16,6 @@ Result<bool> may_be_followed(Transaction& tx, BucketId bucket) {
   TRY_OK(tx.read(Table::other, keys::access(bucket), access));
   return !access.gone();
 }
-
-}  // namespace
 
 Result<CommandResult> add_repairs(Transaction& tx, const Step& step, AddRepairs& command) {
   for (const RepairIntent& intent : command.intents()) {
@@ -83,6 +80,10 @@ Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoo
 
 // The oldest entries of each bucket, also of buckets that are gone.
 Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJournal& command) {
+  CommandResult result;
+  TRY(const bool trimmed_versions, trim_version_logs(tx, step, command.before_us()));
+  result.set_more(trimmed_versions);
+  if (trimmed_versions) return result;
   std::vector<std::string> old;
   std::map<BucketId, std::string> marks;
   BucketId bucket = 0;
@@ -109,7 +110,6 @@ Result<CommandResult> trim_journal(Transaction& tx, const Step& step, TrimJourna
     TRY_OK(tx.seek_queue(Table::journal, *rows, next, {}));
   }
   TRY_OK(rows->status());
-  CommandResult result;
   result.set_more(old.size() == command.limit() && command.limit() != 0);
   for (std::string& key : old) tx.erase(Table::journal, std::move(key));
   for (auto& [trimmed, mark] : marks) tx.put(Table::other, keys::trim_mark(trimmed), std::move(mark));

@@ -3,13 +3,24 @@
 #include "common/encoding.h"
 #include "common/planted_bugs.h"
 #include "metadata/state/apply.h"
-#include "metadata/state/tree.h"
+#include "metadata/state/apply_imported.h"
 
 namespace gabion::metadata::apply {
 namespace {
 
 bool any_equals(const google::protobuf::RepeatedPtrField<std::string>& texts, const std::string& etag) {
   return std::find(texts.begin(), texts.end(), etag) != texts.end();
+}
+
+// A command that came twice without being recognised brings the blocks of the version that it replaces. If that manifest outlives
+// the version, as one does that a follower holds, its removal would later collect blocks that are in use.
+Result<bool> repeats_shared_manifest(Transaction& tx, const Manifest& manifest, const Version* replaced) {
+  if (tx.totals().level < kLevelFollowers || manifest.blocks().empty()) return false;
+  if (replaced == nullptr || replaced->manifest() == 0 || replaced->size() != manifest.size()) return false;
+  TRY(const bool shared, is_shared(tx, replaced->manifest()));
+  Manifest old;
+  if (shared) TRY_OK(tx.read(Table::manifests, keys::manifest(replaced->manifest()), old));
+  return !old.blocks().empty() && old.blocks(0).id() == manifest.blocks(0).id();
 }
 
 }  // namespace
@@ -46,12 +57,9 @@ Result<void> add_manifest(Transaction& tx, const Step& step, PutObject& command)
 Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& command) {
   TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
-  TRY(const Predecessors before, find_predecessors(tx, command.bucket(), command.key(), command.versioning()));
-  Tree tree(tx, step, command.bucket());
-  if (is_disk(command.bucket())) {
-    TRY(auto refusal, tree.check_addition(before, command.key(), command.conditions(), command.version().entry().node()));
-    if (refusal) return *std::move(refusal);
-  }
+  TRY(const Predecessors before, predecessors_of(tx, command, command.key()));
+  TRY(auto obstacle, check_place(tx, step, command.bucket(), command.key(), command.version(), before, command.conditions()));
+  if (obstacle) return *std::move(obstacle);
   if (auto refusal = check_write(command.conditions(), before.visible())) return *std::move(refusal);
   if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
   if (placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE);
@@ -74,11 +82,11 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
     TRY_OK(wrap_shared(tx, command.wrapped()));
     version.set_manifest(shared);
   } else if (command.has_manifest()) {
-    version.set_manifest(step.made);
-    TRY_OK(add_manifest(tx, step, command));
+    TRY(const bool repeated, repeats_shared_manifest(tx, command.manifest(), before.replaced()));
+    version.set_manifest(repeated ? before.replaced()->manifest() : step.made);
+    TRY_OK(repeated ? add_reference(tx, version.manifest()) : add_manifest(tx, step, command));
   }
-  TRY_OK(is_disk(command.bucket()) ? tree.add_version(before, command.key(), version, command.new_folder())
-                                   : add_version(tx, step, command.bucket(), command.key(), version, before));
+  TRY_OK(place_version(tx, step, command.bucket(), command.key(), version, before, command.new_folder()));
   CommandResult result;
   result.mutable_version()->Swap(&version);
   return result;

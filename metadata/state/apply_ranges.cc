@@ -35,6 +35,7 @@ bool belongs_elsewhere(const GroupRange& range, const Command& command) {
     case Command::kChangeVersion: return elsewhere(range, command.change_version());
     case Command::kKeepBlock: return elsewhere(range, command.keep_block());
     case Command::kTransitionVersion: return elsewhere(range, command.transition_version());
+    case Command::kFollowBucket: return elsewhere(range, command.follow_bucket());
     case Command::kCreateBucket:
     case Command::kDeleteBucket:
     case Command::kForgetBuckets:

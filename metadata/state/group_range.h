@@ -23,6 +23,10 @@ struct GroupRange {
   }
   // Any key of the bucket.
   bool touches(BucketId bucket) const;
+  // The key of the bucket at which the range ends; empty: it ends at none.
+  std::string end_in(BucketId bucket) const {
+    return !to.empty() && load_be64(to.data()) == bucket ? to.substr(sizeof(BucketId)) : std::string();
+  }
   friend bool operator==(const GroupRange&, const GroupRange&) = default;
 };
 

@@ -19,9 +19,12 @@ constexpr char kExpiry = 'E';
 constexpr char kCopiesRefused = 'f';
 constexpr char kKeyFence = 'F';
 constexpr char kOwnRange = 'g';
+constexpr char kSkipped = 'G';
 constexpr char kDigest = 'H';
 constexpr char kUncounted = 'i';
 constexpr char kTrimMark = 'j';
+constexpr char kFollowers = 'J';
+constexpr char kVersionLog = 'L';
 constexpr char kNode = 'N';
 constexpr char kFolder = 'T';
 constexpr char kMovedContent = 'V';
@@ -230,7 +233,13 @@ std::string folder(BucketId disk, std::uint64_t number) { return numbered_in(kFo
 std::string digests(BucketId disk, std::string_view digest) { return in_bucket(kDigest, disk, digest); }
 std::string moved_content(BucketId disk, std::uint64_t content) { return numbered_in(kMovedContent, disk, content); }
 std::array<std::string, 4> all_disk_indexes() { return {{{kDigest}, {kNode}, {kFolder}, {kMovedContent}}}; }
+std::string followers(BucketId bucket) { return numbered(kFollowers, bucket); }
+std::string all_followers() { return {kFollowers}; }
+std::string version_log(BucketId bucket, std::uint64_t order) { return numbered_in(kVersionLog, bucket, order); }
+std::string version_log_of(BucketId bucket) { return numbered(kVersionLog, bucket); }
+std::string all_version_logs() { return {kVersionLog}; }
 std::string all_trim_marks() { return {kTrimMark}; }
+std::string skipped() { return {kSkipped}; }
 std::string uncounted() { return {kUncounted}; }
 std::string expiry_from(WallMicros sweep_at) { return numbered(kExpiry, sweep_at); }
 std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key) {

@@ -95,9 +95,13 @@ std::string kept_blocks(std::string_view write);                     // prefix
 std::string deduplicated(std::string_view domain);
 std::string count(BucketId bucket);                                  // see counts.h, as the next
 std::string uncounted();
+std::string skipped();                                               // see Transaction::skipped()
 std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key);  // see expiry.h
 std::string expiry_from(WallMicros sweep_at);                                    // the first row of this time or later
 std::string trim_mark(BucketId bucket);                                          // see journal_bounds.h
+std::string followers(BucketId bucket);                                          // see version_log.h, as the next two
+std::string version_log(BucketId bucket, std::uint64_t order);
+std::string version_log_of(BucketId bucket);                                     // prefix
 // The indexes of a disk. The values of the first two are stored keys (tree_rows.h).
 std::string node(BucketId disk, std::string_view id);             // of each live file and folder
 std::string folder(BucketId disk, std::uint64_t number);          // of each folder that has a row
@@ -131,6 +135,8 @@ std::string all_usage();
 std::string all_ended_usage();
 std::string all_counts();
 std::string all_trim_marks();
+std::string all_followers();
+std::string all_version_logs();
 
 // The parts of upload_order(): nullopt when it is not one.
 struct UploadOrder {

@@ -55,10 +55,13 @@ void RecentChanges::begin_write(const Changes& changes, std::uint64_t index) {
     if (value && row.size() >= keys::kBucketSize) add(row.data());
   }
   const std::string usage = keys::all_usage();
+  const std::string logs = keys::all_version_logs();
   const std::string directory = keys::all_buckets();
   for (const auto& [row, value] : changes[static_cast<std::size_t>(Table::other)]) {
     if (row.starts_with(usage) && row.size() >= usage.size() + keys::kBucketSize) {
       add(row.data() + usage.size());
+    } else if (value && row.starts_with(logs)) {
+      add(row.data() + logs.size());
     } else if (row.starts_with(directory)) {
       const std::lock_guard lock(mutex_);
       names_.note(row.substr(directory.size()), index);

@@ -2,10 +2,19 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/version_log.h"
 #include "metadata/state/wire.h"
 
 namespace gabion::metadata {
 namespace {
+
+Result<CommandResult> skip_lost_numbers(Transaction& tx) {
+  constexpr std::uint64_t kLostNumbersMax = std::uint64_t{1} << 36;  // a week of 100,000 commands a second
+  TRY_OK(apply::remove_all_followers(tx));
+  tx.set_skipped(tx.skipped() + kLostNumbersMax);
+  tx.totals().sequence += kLostNumbersMax;
+  return CommandResult();
+}
 
 Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command& command) {
   switch (command.op_case()) {
@@ -49,6 +58,8 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
     case Command::kRaiseLevel: return apply::raise_level(tx, command.raise_level());
     case Command::kCountCurrent: return apply::count_current(tx, command.count_current());
+    case Command::kFollowBucket: return apply::follow_bucket(tx, step, command.follow_bucket());
+    case Command::kSkipLostNumbers: return skip_lost_numbers(tx);
     case Command::OP_NOT_SET: break;
   }
   return Error(Errc::internal, "a command without an operation was dispatched");
@@ -117,14 +128,15 @@ Result<std::string> StateMachine::apply(std::uint64_t index, std::string_view co
     return known.error();
   }
   apply::Step step;
-  step.index = index;
+  step.index = index + tx_.skipped();
   step.time_us = command_.time_us();
-  step.made = manifest_id(range()->group, index);
+  step.made = manifest_id(range()->group, step.index);
   if (command_.has_origin()) step.origin = &command_.origin();
   tx_.begin();
   TRY(auto result, apply::find_remembered(tx_, command_.id()));
   if (!result) {
     TRY(const CommandResult decided, decide(tx_, step, command_));
+    TRY_OK(apply::log_versions(tx_, step));
     result = decided.SerializeAsString();
     // Who is sent on to another group says the same there, and perhaps here again.
     if (decided.outcome() != MOVED) TRY_OK(apply::remember(tx_, command_.id(), *result));

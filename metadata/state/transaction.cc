@@ -4,6 +4,7 @@
 
 #include "common/planted_bugs.h"
 #include "metadata/state/bound_rows.h"
+#include "metadata/version_log.pb.h"
 
 namespace gabion::metadata {
 namespace {
@@ -74,7 +75,56 @@ Result<void> Transaction::load() {
   TRY(const bool divided, read(Table::other, keys::own_range(), own));
   if (divided) range_ = range_of(own);
   TRY_OK(get(Table::other, keys::uncounted(), uncounted_));
-  return {};
+  TRY(const bool has_skipped, get(Table::other, keys::skipped(), scratch_));
+  if (has_skipped && scratch_.size() != sizeof skipped_) return Error(Errc::corrupt, "the count of skipped numbers is damaged");
+  skipped_ = has_skipped ? load_be64(scratch_.data()) : 0;
+  return load_followed();
+}
+
+void Transaction::set_skipped(std::uint64_t skipped) {
+  skipped_ = skipped;
+  std::string row;
+  append_be64(row, skipped);
+  put(Table::other, keys::skipped(), std::move(row));
+}
+
+Result<void> Transaction::load_followed() {
+  followed_.clear();
+  TRY(const auto rows, scan_unchanged(Table::other, keys::all_followers(), keys::successor(keys::all_followers())));
+  for (; rows->valid(); rows->next()) {
+    Followers row;
+    if (!row.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
+      return Error(Errc::corrupt, "the followers of a bucket are damaged");
+    }
+    set_followed(load_be64(rows->key().data() + 1), !row.followers().empty());
+  }
+  return rows->status();
+}
+
+void Transaction::set_followed(BucketId bucket, bool followed) {
+  if (followed) followed_.insert(bucket);
+  else followed_.erase(bucket);
+}
+
+void Transaction::track(const std::string& object_row) {
+  if (followed_.empty() || !is_followed(load_be64(object_row.data())) || !range_->owns(object_row)) return;
+  const auto [place, is_first] = tracked_.try_emplace(object_row);
+  const TableChanges& pending = changes_[static_cast<std::size_t>(Table::objects)];
+  if (const auto changed = pending.find(object_row); is_first && changed != pending.end()) place->second.emplace(changed->second);
+}
+
+// The store is as it was before the command, because nothing is written once a command has changed something.
+Result<std::map<std::string, Row>> Transaction::take_followed_rows() {
+  std::map<std::string, Row> rows;
+  for (auto& [row, pending] : std::exchange(tracked_, {})) {
+    Row& before = rows[row];
+    if (!pending) {
+      TRY(before, store_.get(Table::objects, row, ReadMode::wait));
+    } else if (*pending) {
+      TRY(before, unbind_row(Table::objects, row, **std::move(pending), ReadMode::wait));
+    }
+  }
+  return rows;
 }
 
 void Transaction::set_range(const OwnRange& own) {
@@ -121,6 +171,7 @@ Result<bool> Transaction::get(Table table, std::string_view key, std::string& va
 }
 
 void Transaction::put(Table table, std::string key, std::string value) {
+  if (table == Table::objects) track(key);
   if (totals_.level >= kLevelBoundRows) value = bind_row(table, key, std::move(value));
   empty_[static_cast<std::size_t>(table)].note_row(key);
   changes_[static_cast<std::size_t>(table)].insert_or_assign(std::move(key), std::move(value));
@@ -128,6 +179,7 @@ void Transaction::put(Table table, std::string key, std::string value) {
 }
 
 void Transaction::erase(Table table, std::string key) {
+  if (table == Table::objects) track(key);
   changes_[static_cast<std::size_t>(table)].insert_or_assign(std::move(key), std::nullopt);
   pending_ = changed_ = true;
 }

@@ -2,7 +2,9 @@
 // commands as one batch together with the totals, of which the applied index is one. Used by one thread.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_set>
 
@@ -91,13 +93,23 @@ class Transaction {
   // The row of the objects table from which on nothing is counted yet (counts.h); empty: everything is counted.
   const std::string& uncounted() const { return uncounted_; }
   void set_uncounted(std::string row);
+  // What is added to the index of a command to make ids and revisions: see SkipLostNumbers.
+  std::uint64_t skipped() const { return skipped_; }
+  void set_skipped(std::uint64_t skipped);
   // Buckets that were found to be taken: saves a lookup for each command.
   std::unordered_set<std::uint64_t>& known_buckets() { return known_buckets_; }
+  // Changes of the objects of a followed bucket are tracked, as far as the group owns them: see version_log.h.
+  bool is_followed(BucketId bucket) const { return followed_.contains(bucket); }
+  void set_followed(BucketId bucket, bool followed);
+  // The rows that were changed since the last call, with the values that they had before.
+  Result<std::map<std::string, Row>> take_followed_rows();
   // By the command that is being applied.
   int& slices_dropped() { return slices_dropped_; }
 
  private:
   Result<void> write_pending();
+  Result<void> load_followed();
+  void track(const std::string& object_row);
 
   KvStore& store_;
   Changes changes_;
@@ -111,7 +123,10 @@ class Transaction {
   int slices_dropped_ = 0;
   std::string scratch_;
   std::string uncounted_;
+  std::uint64_t skipped_ = 0;
   std::unordered_set<std::uint64_t> known_buckets_;
+  std::unordered_set<BucketId> followed_;
+  std::map<std::string, std::optional<Row>> tracked_;  // each with what the pending batch had of it, if anything
 };
 
 }  // namespace gabion::metadata

@@ -16,6 +16,7 @@
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
 #include "metadata/state/tree_reads.h"
+#include "metadata/state/version_log.h"
 #include "metadata/tree.pb.h"
 #include "tests/support/memory_kv.h"
 
@@ -164,6 +165,10 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest request) override {
     if (on_read) on_read("tree");
     co_return metadata::reads::tree(state(), request, ReadMode::wait);
+  }
+  task<Result<metadata::VersionLogPage>> version_log(Context, metadata::VersionLogRequest request) override {
+    if (on_read) on_read("version_log");
+    co_return metadata::reads::version_log(state(), request);
   }
   task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition since) override {
     co_return machine_->recent_changes()->buckets_since(since);

@@ -5,6 +5,7 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/stored_usage.h"
+#include "metadata/version_log.pb.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::metadata::test {
@@ -383,6 +384,11 @@ inline void check_references(const KvStore& store) {
                       [&](const std::string&, const KeptBlock& kept) { ++counted[kept.manifest()]; });
   for_each<Manifest>(store, Table::other, keys::all_slices_aside(), 0, [&](const std::string&, const Manifest& aside) {
     for (const Slice& slice : aside.slices()) ++counted[slice.manifest()];
+  });
+  for_each<VersionLogEntry>(store, Table::other, keys::all_version_logs(), 0, [&](const std::string&, const auto& entry) {
+    for (const VersionChange& change : entry.changes()) {
+      if (change.version().manifest() != 0) ++counted[change.version().manifest()];
+    }
   });
   std::map<ManifestId, Manifest> manifests;
   for_each<Manifest>(store, Table::manifests, "", 0, [&](const std::string& key, const Manifest& manifest) {
