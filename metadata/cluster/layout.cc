@@ -195,6 +195,7 @@ Result<Change> drain_node(ClusterState state, NodeId id, const Facts& facts) {
 Result<Change> undrain_node(ClusterState state, NodeId id, const Facts& facts) {
   const ClusterState before = state;
   TRY(NodeInfo* const node, need_node(state, id));
+  if (node->fenced()) return Error(Errc::denied, fmt::format("node {} is fenced off and cannot rejoin", to_string(id)));
   node->set_draining(false);
   node->set_out(false);
   forget_drain(state, id);

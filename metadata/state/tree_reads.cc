@@ -304,7 +304,9 @@ class TreeReader {
     TRY(const Totals totals, decode_totals(stored.value_or("")));
     page_.set_head(bounds.head);
     page_.set_trimmed(bounds.trimmed);
-    page_.set_cluster(std::string(totals.cluster.raw()));
+    // Once the end of the log may have been lost, this is another history, as that of a restored cluster is.
+    TRY(const Row skipped, get_(Table::other, keys::skipped()));
+    page_.set_cluster(std::string(totals.cluster.raw()) + skipped.value_or(""));
     return bounds;
   }
 

@@ -47,7 +47,8 @@ Result<cluster::Change> without_node(ClusterState state, NodeId node, const Plan
 
 // Its data is made anew by the others at once, and what it has is not looked at any more.
 Result<cluster::Change> give_up_node(const ClusterState& state, NodeId node, const PlanFacts& known) {
-  if (std::find(known.up.begin(), known.up.end(), node) == known.up.end()) {
+  const metadata::NodeInfo* const info = cluster::find_node(state, node);
+  if ((info != nullptr && info->fenced()) || std::find(known.up.begin(), known.up.end(), node) == known.up.end()) {
     return cluster::mark_node_out(state, node, known.facts);
   }
   return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago; drain it instead: gabion admin node drain {0}",

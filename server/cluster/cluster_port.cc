@@ -12,10 +12,13 @@ static_assert(rpc::kProtocolVersion == rpc::kOldestProtocolVersion + metadata::k
 
 void Gatekeeper::set_nodes(const metadata::ClusterState& state) {
   std::set<NodeId> nodes;
-  for (const metadata::NodeInfo& node : state.nodes()) nodes.insert(NodeId{node.id()});
+  for (const metadata::NodeInfo& node : state.nodes()) {
+    if (!node.fenced()) nodes.insert(NodeId{node.id()});
+  }
   const std::lock_guard lock(mutex_);
   nodes_ = std::move(nodes);
   newest_ = NodeId{state.last_node()};
+  recovered_ = state.recovered_us() != 0;
 }
 
 Result<void> Gatekeeper::check(NodeId node) const {
@@ -23,6 +26,7 @@ Result<void> Gatekeeper::check(NodeId node) const {
   if (node == NodeId{} || nodes_.empty() || nodes_.contains(node)) return {};
   // One that has just joined is newer than all that this node has heard of: it comes again.
   if (node > newest_) return Error(Errc::unavailable, to_string(node) + " is not yet known to this node");
+  if (recovered_) return Error(Errc::denied, fmt::format("{} was removed from the cluster, or {}", to_string(node), kFencedOff));
   return Error(Errc::denied, to_string(node) + " was removed from the cluster");
 }
 
@@ -90,6 +94,7 @@ void ClusterPort::set_peers(const metadata::ClusterState& state) {
   gatekeeper_.set_nodes(state);
   std::vector<rpc::PeerAddress> addresses;
   for (const metadata::NodeInfo& node : state.nodes()) {
+    if (node.fenced()) continue;
     auto address = peer_address(NodeId{node.id()}, node.address());
     if (address) {
       addresses.push_back(*std::move(address));

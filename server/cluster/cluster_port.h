@@ -16,6 +16,9 @@
 
 namespace gabion::serve {
 
+// How the refusal of a node ends that must stop: see fence_watch.h.
+inline constexpr std::string_view kFencedOff = "was fenced off when the metadata was recovered without it";
+
 // Lets only nodes of the cluster through: the certificate of one that was removed is good for up to a year. Strangers are let
 // through, as they may only join. Thread-safe.
 class Gatekeeper final : public rpc::Handler {
@@ -32,6 +35,7 @@ class Gatekeeper final : public rpc::Handler {
   mutable std::mutex mutex_;
   std::set<NodeId> nodes_;  // empty: not known yet
   NodeId newest_{};         // that ever joined
+  bool recovered_ = false;  // from one metadata member, at some time
 };
 
 class ClusterPort final : public rpc::Peers {

@@ -6,8 +6,10 @@
 
 #include "common/async.h"
 #include "common/log.h"
+#include "server/cluster/cluster_port.h"
 #include "server/cluster/joining.h"
 #include "server/cluster/retry.h"
+#include "server/keys/kept_text.h"
 
 namespace gabion::serve {
 namespace {
@@ -105,6 +107,13 @@ std::vector<Disk*> metadata_disks_of(const std::vector<OpenDrive>& drives) {
   return disks;
 }
 
+Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
+  const ClusterOfNew refuse = [](std::optional<ClusterId>, const std::vector<Disk*>&) -> Result<ClusterId> {
+    return Error(Errc::invalid, "the drives are empty: check that the disks are mounted");
+  };
+  return open_drives(with_added_drives(config), erasure::default_profile(config.drives.size()), refuse, clock, rng);
+}
+
 Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std::function<const char*(const char*)>& getenv,
                        const std::shared_ptr<MasterKeyPlace>& place,
                        const Executor& executor, Clock& clock, Rng& rng) {
@@ -133,6 +142,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   out.drives = std::move(set.drives);
   out.replacements = std::move(set.replacements);
   TRY(auto known, read_membership(disks_of(out.drives)));
+  if (!known && !out.fresh) TRY_OK(check_readable(disks_of(out.drives), kMembershipFile));
   if (joined) TRY_OK(keep_secrets(*joined, out.drives, getenv, place));
   if (joined) out.membership = membership_of(*joined, config);
   else if (known) out.membership = *std::move(known);
@@ -142,6 +152,12 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
                                 kMembershipFile));
   if (out.membership.cluster() != out.cluster.raw()) {
     return Error(Errc::invalid, "the drives given belong to two clusters");
+  }
+  if (out.membership.fenced()) {
+    return Error(Errc::invalid, fmt::format("this node {}; empty its drives to use them again", kFencedOff));
+  }
+  if (out.membership.recovering()) {
+    return Error(Errc::invalid, "`gabion recover-metadata` was interrupted on these drives: run it again");
   }
   out.founding = out.fresh && out.membership.certificate().empty();
   if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), out.membership));

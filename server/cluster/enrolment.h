@@ -26,6 +26,9 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
                        const std::shared_ptr<MasterKeyPlace>& place,
                        const Executor& executor, Clock& clock, Rng& rng);
 
+// The drives of a node that exists, for a command that runs while the node is stopped. It formats nothing.
+Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng);
+
 // The disks of these drives: all, or those that hold metadata and secrets.
 std::vector<Disk*> disks_of(const std::vector<OpenDrive>& drives);
 std::vector<Disk*> metadata_disks_of(const std::vector<OpenDrive>& drives);

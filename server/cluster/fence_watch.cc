@@ -1,0 +1,31 @@
+#include "server/cluster/fence_watch.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace gabion::serve {
+
+task<Result<rpc::Reply>> probe_node(ClusterPort& port, NodeId node, TimePoint deadline) {
+  rpc::Channel* const channel = port.find(node);
+  if (channel == nullptr) co_return Error(Errc::unavailable, "the node is unknown");
+  Context ctx;
+  ctx.deadline = deadline;
+  co_return co_await channel->call(ctx, rpc::Method::metadata_read, {}, {});
+}
+
+// The first rounds come before two fenced nodes can have elected a leader.
+task<void> FenceWatch::run() {
+  constexpr Duration kStep = std::chrono::milliseconds(100);
+  constexpr Duration kProbeTime = std::chrono::milliseconds(500);
+  constexpr Duration kLongestPause = std::chrono::seconds(5);
+  for (Duration pause = kStep; !stopping_; pause = std::min(2 * pause, kLongestPause)) {
+    for (const NodeId node : options_.members()) {
+      if (stopping_) co_return;
+      const auto reply = co_await probe_node(options_.port, node, options_.clock.now() + kProbeTime);
+      if (!reply && reply.error().message.ends_with(kFencedOff)) options_.fenced(node);
+    }
+    for (Duration slept{}; slept < pause && !stopping_; slept += kStep) co_await options_.clock.sleep(kStep);
+  }
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,255 @@
+#include "server/cluster/metadata_recovery.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "common/async.h"
+#include "common/text.h"
+#include "metadata/cluster/layout.h"
+#include "metadata/cluster/ranges.h"
+#include "metadata/level.h"
+#include "metadata/raft/last_member.h"
+#include "server/cluster/enrolment.h"
+#include "server/cluster/fence_watch.h"
+#include "server/cluster/node_metadata.h"
+
+namespace gabion::serve {
+namespace {
+
+using metadata::ClusterState;
+using metadata::raft::LoggedGroup;
+
+std::string names_of(const std::set<NodeId>& nodes) {
+  std::vector<std::string> names;
+  names.reserve(nodes.size());
+  for (const NodeId node : nodes) names.push_back(to_string(node));
+  return fmt::format("{}", fmt::join(names, ","));
+}
+
+Result<NodeId> find_lost_node(const Membership& membership, std::string_view name) {
+  for (const metadata::NodeInfo& node : membership.state().nodes()) {
+    const NodeId id{node.id()};
+    if (!equals_ignoring_case(name, to_string(id)) && name != std::to_string(node.id())) continue;
+    if (id == node_of(membership)) return Error(Errc::invalid, fmt::format("{} is this node, and cannot be lost", name));
+    if (node.fenced() && !membership.recovering()) {
+      return Error(Errc::invalid, fmt::format("the metadata has already been recovered without {}", name));
+    }
+    return id;
+  }
+  return Error(Errc::invalid, fmt::format("the cluster has no node '{}'", name));
+}
+
+// The nodes must be named exactly, so that the operator has thought of each of them.
+Result<void> check_lost_voters(const Membership& membership, const std::vector<LoggedGroup>& groups,
+                               const std::set<NodeId>& lost) {
+  std::set<NodeId> others;
+  for (const LoggedGroup& group : groups) {
+    const auto is_self = [&](const metadata::raft::Member& member) { return member.node == node_of(membership); };
+    if (std::ranges::none_of(group.members, is_self)) {
+      return Error(Errc::invalid, fmt::format("this node is not a member of metadata group {}", group.group));
+    }
+    for (const metadata::raft::Member& member : group.members) {
+      if (!is_self(member) && member.role == metadata::raft::MemberRole::voter) others.insert(member.node);
+    }
+  }
+  // An interrupted recovery has changed the members of some groups already.
+  if (membership.recovering() ? std::ranges::includes(lost, others) && !lost.empty() : others == lost && !lost.empty()) return {};
+  if (others.empty() && !membership.recovering()) {
+    return Error(Errc::invalid, "this node is the only voting member of the metadata, so there is nothing to recover");
+  }
+  return Error(Errc::invalid, fmt::format("the other voting members are {0}. If they are all lost for good, give --lost {0}; "
+                                          "otherwise start one of them, which restores the quorum without any loss",
+                                          names_of(others)));
+}
+
+Result<void> check_has_groups(const ClusterState& state, const std::vector<LoggedGroup>& groups) {
+  TRY(const auto table, metadata::cluster::RangeTable::of(state));
+  std::set<metadata::GroupId> unknown;
+  for (const LoggedGroup& group : groups) unknown.insert(group.group);
+  for (const metadata::GroupId id : table.groups()) {
+    const bool is_pending = std::ranges::count(state.splits(), id, &metadata::PendingSplit::child) != 0;
+    if (unknown.erase(id) != 0 || is_pending) continue;
+    return Error(Errc::invalid, fmt::format("this node has no copy of metadata group {}: restore a backup instead", id));
+  }
+  if (unknown.empty()) return {};
+  return Error(Errc::invalid, fmt::format("this node does not know which keys metadata group {} has: restore a backup instead",
+                                          *unknown.begin()));
+}
+
+std::string describe_losses(const Membership& membership, const std::vector<LoggedGroup>& groups, const std::set<NodeId>& lost) {
+  std::string text = fmt::format("Surviving member: {}. Lost members: {}.\n", to_string(node_of(membership)), names_of(lost));
+  for (const LoggedGroup& group : groups) {
+    metadata::Command last;
+    const bool is_dated = last.ParseFromString(group.last_command) && last.time_us() != 0;
+    text += fmt::format("Group {}: the log ends with entry {}. Changes acknowledged after {} may be lost.\n", group.group,
+                        group.last_index, is_dated ? iso_date(last.time_us()) : "this node's last checkpoint");
+  }
+  text +=
+      "Objects, accounts and settings that were written later are gone, and those that were deleted later are listed again.\n"
+      "If this node was down while drives or nodes were added or removed, restore a backup instead.\n"
+      "The lost members can never rejoin, and the shards on their drives count as lost.\n";
+  if (membership.state().level() < metadata::kNewestLevel) {
+    text += "Recovery also finishes the upgrade: every remaining node must run this version of Gabion.\n";
+  }
+  return text;
+}
+
+void fence_nodes(ClusterState& state, const std::set<NodeId>& lost) {
+  for (metadata::NodeInfo& node : *state.mutable_nodes()) {
+    if (!lost.contains(NodeId{node.id()})) continue;
+    node.set_fenced(true);
+    node.set_metadata(false);
+  }
+}
+
+class MetadataRecovery {
+ public:
+  explicit MetadataRecovery(const Config& config) : config_(config) {}
+  ~MetadataRecovery() { wait(port_.stop(Duration::zero())); }
+
+  Result<std::string> run(const std::vector<std::string>& names, bool confirmed) {
+    TRY_OK(open());
+    for (const std::string& name : names) {
+      TRY(const NodeId node, find_lost_node(membership_, trim(name)));
+      lost_.insert(node);
+    }
+    TRY(const auto log, open_log());
+    TRY(const auto groups, wait(metadata::raft::survey_groups(*log, worker_.executor(), clock_)));
+    TRY_OK(check_lost_voters(membership_, groups, lost_));
+    TRY_OK(check_has_groups(membership_.state(), groups));
+    TRY_OK(wait(check_unreachable()));
+    return describe_losses(membership_, groups, lost_) + (confirmed ? "" : "Nothing was changed. To recover, add --yes.\n");
+  }
+
+  // The node does not serve until this has ended, so an interrupted recovery is run again.
+  Result<void> carry_out() {
+    membership_.set_recovering(true);
+    fence_nodes(*membership_.mutable_state(), lost_);
+    TRY_OK(write_membership(drives_.disks(), membership_));
+    port_.set_peers(membership_.state());
+    TRY_OK(force_members());
+    NodeMetadata metadata({config_, port_, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry_});
+    TRY_OK(metadata.open_member(node_of(membership_), cluster_, NodeMetadata::Start::restart));
+    const Result<void> continued = wait(continue_groups(*metadata.member()));
+    wait(metadata.stop());
+    TRY_OK(continued);
+    membership_.set_recovering(false);
+    return write_membership(drives_.disks(), membership_);
+  }
+
+ private:
+  template <class Value>
+  Value wait(task<Value> work) {
+    return block_on(worker_.executor(), std::move(work));
+  }
+
+  Result<void> open() {
+    TRY(DriveSet set, reopen_drives(config_, clock_, rng_));
+    TRY(auto known, read_membership(disks_of(set.drives)));
+    if (!known || !known->metadata()) return Error(Errc::invalid, "these drives are not those of a metadata member");
+    if (known->fenced()) return Error(Errc::denied, fmt::format("this node {}", kFencedOff));
+    if (known->certificate().empty()) return Error(Errc::invalid, "this node is standalone, so there is nothing to recover");
+    membership_ = *std::move(known);
+    cluster_ = set.cluster;
+    drives_.set_node(node_of(membership_));
+    drives_.adopt(std::move(set.drives));
+    TRY_OK(port_.connect({cluster_, node_of(membership_)}, credentials_of(membership_)));
+    port_.set_peers(membership_.state());
+    return {};
+  }
+
+  Result<std::unique_ptr<metadata::MirroredLog>> open_log() {
+    metadata::LogOptions options;
+    for (const auto& drive : drives_.all()) {
+      if (drive->open.identity.metadata) options.drives.emplace_back(drive->id(), drive->open.disk.get(), drive->log->executor());
+    }
+    if (options.drives.empty()) return Error(Errc::unavailable, "none of the metadata drives is present");
+    return wait(metadata::MirroredLog::open(std::move(options), rng_));
+  }
+
+  Result<void> force_members() {
+    TRY(const auto log, open_log());
+    return wait(metadata::raft::become_only_member(*log, worker_.executor(), clock_, node_of(membership_)));
+  }
+
+  task<Result<void>> check_unreachable() {
+    const TimePoint until = clock_.now() + std::chrono::seconds(3);
+    while (clock_.now() < until) {
+      for (const NodeId node : lost_) {
+        const auto reply = co_await probe_node(port_, node, clock_.now() + std::chrono::seconds(1));
+        if (!reply) continue;
+        co_return Error(Errc::denied, fmt::format("{} is running. Start this node, and the two of them restore the quorum "
+                                                  "without any loss",
+                                                  to_string(node)));
+      }
+      co_await clock_.sleep(std::chrono::milliseconds(200));
+    }
+    co_return Result<void>();
+  }
+
+  task<Result<void>> commit_in(metadata::LocalGroup& group, metadata::Command command) {
+    command.set_time_us(clock_.wall());
+    CO_TRY(const auto result, co_await group.commit(Context(), std::move(command)));
+    if (result.outcome() == metadata::APPLIED) co_return Result<void>();
+    co_return Error(Errc::internal, fmt::format("metadata group {} refused a step of the recovery", group.id()));
+  }
+
+  task<Result<void>> continue_groups(metadata::LocalMetadata& member) {
+    metadata::Command raise, skip, set;
+    raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
+    skip.mutable_skip_lost_numbers();
+    for (metadata::LocalGroup* const group : member.groups()) {
+      CO_CHECK(co_await commit_in(*group, raise));
+      CO_CHECK(co_await commit_in(*group, skip));
+    }
+    CO_TRY(auto current, co_await member.root().cluster_state(Context()));
+    // The node may have heard of a change from the leader that its own log lacks.
+    if (membership_.version() > current.version) current.state = membership_.state();
+    fence_nodes(current.state, lost_);
+    current.state.set_level(metadata::kNewestLevel);
+    current.state.set_recovered_us(clock_.wall());
+    *set.mutable_set_cluster_state()->mutable_state() = std::move(current.state);
+    set.mutable_set_cluster_state()->set_expected_version(current.version);
+    CO_CHECK(co_await commit_in(member.root(), std::move(set)));
+    CO_TRY(auto recovered, co_await member.root().cluster_state(Context()));
+    *membership_.mutable_state() = std::move(recovered.state);
+    membership_.set_version(recovered.version);
+    co_return Result<void>();
+  }
+
+  const Config& config_;
+  RealClock clock_;
+  SystemRng rng_;
+  MetricsRegistry registry_;
+  IoThread worker_{"recovery"};
+  IoThread readers_{"readers"};
+  IoThread network_{"network"};
+  LocalDrives drives_{config_, clock_, registry_};
+  ClusterPort port_{{network_.executor()}, worker_.executor(), clock_, registry_};
+  ClusterId cluster_;
+  Membership membership_;
+  std::set<NodeId> lost_;
+};
+
+}  // namespace
+
+Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed) {
+  MetadataRecovery recovery(config);
+  TRY(std::string report, recovery.run(lost, confirmed));
+  if (!confirmed) return report;
+  TRY_OK(recovery.carry_out());
+  return report +
+         "The metadata is recovered. Next:\n"
+         "  1. Start this node, and restart every other remaining node.\n"
+         "  2. Add nodes with the metadata role until there are three.\n"
+         "  3. Give up each lost node: gabion admin node give-up NAME\n"
+         "  4. Find objects that cannot be read: gabion admin scrub start --deep\n";
+}
+
+}  // namespace gabion::serve
