@@ -63,6 +63,8 @@ find_package(BZip2 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
+pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd)  # RocksDB uses the variables that begin with zstd_
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 if(GABION_STATIC)
   set(gabion_rocksdb RocksDB::rocksdb)

@@ -30,116 +30,6 @@ Civil civil(WallMicros at) {
           static_cast<int>(std::chrono::weekday(day).c_encoding())};
 }
 
-std::optional<WallMicros> to_wall(int year, int month, int day, int hour, int minute, int second) {
-  const std::chrono::year_month_day ymd{std::chrono::year(year), std::chrono::month(static_cast<unsigned>(month)),
-                                        std::chrono::day(static_cast<unsigned>(day))};
-  if (!ymd.ok() || year < 1970 || hour > 23 || minute > 59 || second > 60) return std::nullopt;
-  const auto days = std::chrono::sys_days(ymd).time_since_epoch().count();
-  return (static_cast<WallMicros>(days) * 86400 + static_cast<WallMicros>(hour * 3600 + minute * 60 + second)) * kMicros;
-}
-
-// Reads text against a pattern of literals and fields. Each take_ moves forward or fails for good.
-class Scanner {
- public:
-  explicit Scanner(std::string_view text) : text_(text) {}
-  int number(std::size_t digits) {
-    int value = 0;
-    if (text_.size() < digits) return fail();
-    for (std::size_t i = 0; i < digits; ++i) {
-      if (text_[i] < '0' || text_[i] > '9') return fail();
-      value = value * 10 + (text_[i] - '0');
-    }
-    text_.remove_prefix(digits);
-    return value;
-  }
-  void literal(std::string_view expected) {
-    if (!text_.starts_with(expected)) ok_ = false;
-    else text_.remove_prefix(expected.size());
-  }
-  bool maybe(std::string_view expected) {
-    if (!text_.starts_with(expected)) return false;
-    text_.remove_prefix(expected.size());
-    return true;
-  }
-  int month() {
-    for (std::size_t i = 0; i < kMonths.size(); ++i) {
-      if (maybe(kMonths[i])) return static_cast<int>(i) + 1;
-    }
-    return fail();
-  }
-  void skip_past(std::string_view mark) {
-    const auto at = text_.find(mark);
-    if (at == std::string_view::npos) ok_ = false;
-    else text_.remove_prefix(at + mark.size());
-  }
-  void skip_digits() {
-    while (!text_.empty() && text_.front() >= '0' && text_.front() <= '9') text_.remove_prefix(1);
-  }
-  bool done() const { return ok_ && text_.empty(); }
-
- private:
-  int fail() {
-    ok_ = false;
-    return 0;
-  }
-  std::string_view text_;
-  bool ok_ = true;
-};
-
-std::optional<WallMicros> parse_imf_date(std::string_view text) {  // Sun, 06 Nov 1994 08:49:37 GMT
-  Scanner s(text);
-  s.skip_past(", ");
-  const int day = s.number(2);
-  s.literal(" ");
-  const int month = s.month();
-  s.literal(" ");
-  const int year = s.number(4);
-  s.literal(" ");
-  const int hour = s.number(2);
-  s.literal(":");
-  const int minute = s.number(2);
-  s.literal(":");
-  const int second = s.number(2);
-  if (!s.maybe(" GMT") && !s.maybe(" UTC")) s.literal(" +0000");
-  return s.done() ? to_wall(year, month, day, hour, minute, second) : std::nullopt;
-}
-
-std::optional<WallMicros> parse_rfc850_date(std::string_view text) {  // Sunday, 06-Nov-94 08:49:37 GMT
-  Scanner s(text);
-  s.skip_past(", ");
-  const int day = s.number(2);
-  s.literal("-");
-  const int month = s.month();
-  s.literal("-");
-  const int short_year = s.number(2);
-  s.literal(" ");
-  const int hour = s.number(2);
-  s.literal(":");
-  const int minute = s.number(2);
-  s.literal(":");
-  const int second = s.number(2);
-  s.literal(" GMT");
-  const int year = short_year + (short_year < 70 ? 2000 : 1900);
-  return s.done() ? to_wall(year, month, day, hour, minute, second) : std::nullopt;
-}
-
-std::optional<WallMicros> parse_asctime_date(std::string_view text) {  // Sun Nov  6 08:49:37 1994
-  Scanner s(text);
-  s.skip_past(" ");
-  const int month = s.month();
-  s.literal(" ");
-  const int day = s.maybe(" ") ? s.number(1) : s.number(2);
-  s.literal(" ");
-  const int hour = s.number(2);
-  s.literal(":");
-  const int minute = s.number(2);
-  s.literal(":");
-  const int second = s.number(2);
-  s.literal(" ");
-  const int year = s.number(4);
-  return s.done() ? to_wall(year, month, day, hour, minute, second) : std::nullopt;
-}
-
 void append_two(std::string& out, int value) {
   out.push_back(static_cast<char>('0' + value / 10));
   out.push_back(static_cast<char>('0' + value % 10));
@@ -186,26 +76,6 @@ std::optional<std::uint64_t> parse_u64(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size() || text.empty()) return std::nullopt;
-  return value;
-}
-
-std::optional<std::uint64_t> parse_size(std::string_view text) {
-  text = trim(text);
-  const auto digits_end = text.find_first_not_of("0123456789");
-  const auto number = parse_u64(text.substr(0, digits_end));
-  if (!number) return std::nullopt;
-  if (digits_end == std::string_view::npos) return number;
-  const std::string unit = to_lower(trim(text.substr(digits_end)));
-  static constexpr std::string_view kPrefixes = "kmgtp";
-  if (unit == "b") return number;
-  const auto power = kPrefixes.find(unit.front());
-  if (power == std::string_view::npos) return std::nullopt;
-  const std::string_view rest = std::string_view(unit).substr(1);
-  if (rest != "" && rest != "b" && rest != "ib") return std::nullopt;
-  std::uint64_t value = *number;
-  for (std::size_t i = 0; i <= power; ++i) {
-    if (__builtin_mul_overflow(value, rest == "b" ? 1000u : 1024u, &value)) return std::nullopt;
-  }
   return value;
 }
 
@@ -262,43 +132,6 @@ std::string amz_date(WallMicros at) {
   for (const int part : {c.hour, c.minute, c.second}) append_two(out, part);
   out += 'Z';
   return out;
-}
-
-std::optional<WallMicros> parse_http_date(std::string_view text) {
-  if (const auto at = parse_imf_date(text)) return at;
-  if (const auto at = parse_rfc850_date(text)) return at;
-  return parse_asctime_date(text);
-}
-
-std::optional<WallMicros> parse_iso_date(std::string_view text) {
-  Scanner s(text);
-  const int year = s.number(4);
-  s.literal("-");
-  const int month = s.number(2);
-  s.literal("-");
-  const int day = s.number(2);
-  s.literal("T");
-  const int hour = s.number(2);
-  s.literal(":");
-  const int minute = s.number(2);
-  s.literal(":");
-  const int second = s.number(2);
-  if (s.maybe(".")) s.skip_digits();
-  if (!s.maybe("Z")) s.literal("+00:00");
-  return s.done() ? to_wall(year, month, day, hour, minute, second) : std::nullopt;
-}
-
-std::optional<WallMicros> parse_amz_date(std::string_view text) {
-  Scanner s(text);
-  const int year = s.number(4);
-  const int month = s.number(2);
-  const int day = s.number(2);
-  s.literal("T");
-  const int hour = s.number(2);
-  const int minute = s.number(2);
-  const int second = s.number(2);
-  s.literal("Z");
-  return s.done() ? to_wall(year, month, day, hour, minute, second) : std::nullopt;
 }
 
 Result<std::vector<std::string>> expand_braces(std::string_view pattern) {

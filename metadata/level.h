@@ -16,6 +16,12 @@ inline constexpr Level kLevelBoundRows = 1;
 inline constexpr Level kLevelSwift = 1;
 // Also level 1: disks, and the mark that trimming leaves in a journal.
 inline constexpr Level kLevelDisks = 1;
+// Also level 1: followed buckets and their version log.
+inline constexpr Level kLevelFollowers = 1;
+// Also level 1: versions that keep their time and identity, for import, restore and replication.
+inline constexpr Level kLevelImports = 1;
+// Also level 1: the checksums from SHA512 on, Lock.hold_off, blocked encryption types, and listening to a bucket's events.
+inline constexpr Level kLevelClients = 1;
 
 inline constexpr Level kNewestLevel = 1;
 

@@ -26,18 +26,26 @@
 #include "metadata/level.h"
 #include "server/admin/admin_front.h"
 #include "server/admin/admin_handler.h"
+#include "server/admin/buckets_api.h"
 #include "server/admin/disk_call.h"
+#include "server/admin/trace_api.h"
 #include "server/body_memory.h"
 #include "server/config/addresses.h"
 #include "server/config/descriptors.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
+#include "server/config/local_server.h"
+#include "server/config/variables.h"
 #include "server/disk_quotas.h"
 #include "server/guarded_key.h"
 #include "server/liveness.h"
+#include "server/node_backup.h"
 #include "server/node_console.h"
+#include "server/node_import.h"
 #include "server/node_links.h"
+#include "server/node_replication.h"
 #include "server/node_reports.h"
+#include "server/node_restore.h"
 #include "server/node_swift.h"
 #include "server/node_webdav.h"
 #include "server/process_metrics.h"
@@ -62,6 +70,7 @@ class Front {
   Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry,
         gateway::console::Bundle bundle);
   Result<void> start(const Certificates& certificates);
+  void report_not_ready() { serving_ = false; }
   void stop(Duration grace);
   std::uint16_t port() const { return port_; }  // 0: this node is no gateway
   std::uint16_t admin_port() const { return admin_port_; }
@@ -100,7 +109,13 @@ class Front {
   const gateway::iam::api::Backend backend_;
   std::unique_ptr<NodeReports> reports_;
   gateway::objects::ChangeWatcher watcher_;
+  std::optional<TraceApi> trace_api_;
   std::unique_ptr<gateway::objects::Layer> layer_;
+  std::optional<NodeReplication> replication_;
+  std::optional<NodeImport> import_;
+  std::optional<NodeBackup> backup_;
+  std::optional<NodeRestore> restore_;
+  std::optional<BucketsApi> buckets_api_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::optional<gateway::s3::Replays> replays_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
@@ -136,6 +151,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.home_disks = config.disk_homes == "on";
   s3_options_.disk_history_days = static_cast<std::uint32_t>(config.disk_history_days);
   s3_options_.create_again = config.create_again == "yes";
+  s3_options_.any_region = config.any_region == "yes";
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
   for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name);
@@ -156,17 +172,28 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
     return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial), std::move(code));
   };
   companions.watcher = &watcher_;
+  companions.trace = &trace_api_.emplace(storage.metadata(), storage.self(), storage.ask_other_node(), clock).trace();
+  storage.add_admin_part(*trace_api_);
+  companions.level = [this] { return storage_.level(); };
   companions.access_log = &reports_->access_log();
   if (config.usage_durable == "yes") companions.settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
   companions.md5_lanes = [] { return t_md5_lanes; };
   layer_ = std::make_unique<gateway::objects::Layer>(s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng,
                                                      std::move(companions));
+  s3_options_.replication = &replication_.emplace(storage, *layer_, clock, rng, registry).for_s3();
+  import_.emplace(NodeImport::ImportNeeds{storage, replication_->remotes(), s3_options_, *layer_, clock, rng});
+  backup_.emplace(config, storage, replication_->remotes(), clock, rng, registry);
+  restore_.emplace(NodeRestore::Needs{config, storage, backup_->backups(), replication_->remotes(), clock, rng,
+                                      backup_->blocking(), threads.executors()});
   links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, bundle, names_bucket()}, registry);
   storage.administer_disks(*layer_, links_->links());
+  storage.add_admin_part(buckets_api_.emplace(
+      BucketsApi::Needs{storage.metadata(), storage.tenancy().accounts(), *layer_, storage.blocks().core().deps.placement}));
   const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
   s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
+  auth.any_region = s3_options_.any_region;
   auth.max_skew = s3_options_.max_skew;
   replays_.emplace(2 * auth.max_skew);
   admin_iam_ = std::make_unique<gateway::iam::api::QueryApi>(auth, backend_, *replays_, admin_, storage.audit(),
@@ -207,6 +234,10 @@ Result<void> Front::start(const Certificates& certificates) {
     return started;
   }
   if (refusals_) refusals_->start(threads_.executors().front());
+  replication_->start();
+  import_->start();
+  backup_->start();
+  restore_->start();
   serving_ = true;
   return {};
 }
@@ -316,6 +347,10 @@ void Front::stop(Duration grace) {
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
   block_on(executor, body_memory_.close());
   if (refusals_) block_on(executor, refusals_->stop());
+  restore_->stop();
+  backup_->stop();
+  import_->stop();
+  replication_->stop();
   reports_->stop();
 }
 
@@ -397,6 +432,8 @@ void wait_for_stop(const std::function<void()>& reload) {
   };
   wait();
   io.run();
+  signals.clear();  // or its destructor would restore the default actions
+  std::signal(SIGHUP, SIG_IGN);
   std::signal(SIGTERM, [](int) { std::_Exit(EXIT_FAILURE); });
   std::signal(SIGINT, [](int) { std::_Exit(EXIT_FAILURE); });
 }
@@ -406,6 +443,7 @@ void wait_for_stop(const std::function<void()>& reload) {
 int run_node(const Config& config, std::function<Result<Loaded>()> reload, gateway::console::Bundle bundle) {
   end_at_once_when_told();
   apply_log_settings(config);
+  for (const UnknownVariable& unknown : unknown_variables(environ)) LOG(warn, "serve", unknown.warning());
   if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
   RealClock machine;
   SteeredClock clock(machine);
@@ -418,7 +456,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   IoThreads threads("io", config.threads != 0 ? config.threads : usable_processors());
   const GetEnv getenv = [](const char* name) { return std::getenv(name); };
   Seal seal({config, certificates.tls(), threads.executors(), clock, rng, registry});
-  auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock);
+  auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock, registry);
   if (!key_place) return refuse(key_place.error());
   notify_status("opening the drives and waiting for a metadata quorum");
   auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry);
@@ -430,6 +468,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
     return refuse(started.error());
   }
   certificates.start();
+  const CredentialsNote note(config, front.admin_port());
   announce(config, **storage, front);
   notify_ready("serving");
 
@@ -438,7 +477,9 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
     else LOG(error, "serve", "the configuration was not reloaded", field("error", loaded.error().message));
     certificates.reload();
   });
+  front.report_not_ready();
   notify_stopping();
+  block_on(threads.executors().front(), clock.sleep(std::chrono::seconds(config.shutdown_delay_seconds)));
   certificates.stop();
   front.stop(std::chrono::seconds(config.shutdown_seconds));
   (*storage)->stop();

@@ -13,10 +13,12 @@ const EVP_MD* algorithm(DigestKind kind) {
   static EVP_MD* const md5 = EVP_MD_fetch(nullptr, "MD5", nullptr);
   static EVP_MD* const sha1 = EVP_MD_fetch(nullptr, "SHA1", nullptr);
   static EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  static EVP_MD* const sha512 = EVP_MD_fetch(nullptr, "SHA512", nullptr);
   switch (kind) {
     case DigestKind::md5: return md5;
     case DigestKind::sha1: return sha1;
     case DigestKind::sha256: return sha256;
+    case DigestKind::sha512: return sha512;
   }
   return sha256;
 }

@@ -10,7 +10,7 @@
 
 namespace gabion {
 
-enum class DigestKind { md5, sha1, sha256 };
+enum class DigestKind { md5, sha1, sha256, sha512 };
 
 class Digest {
  public:

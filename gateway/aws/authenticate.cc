@@ -84,7 +84,7 @@ S3Result<void> set_payload_mode(std::string_view value, Authentication& out) {
     out.payload = PayloadMode::streaming_unsigned_trailer;
   } else if (value == "STREAMING-AWS4-ECDSA-P256-SHA256-PAYLOAD" ||
              value == "STREAMING-AWS4-ECDSA-P256-SHA256-PAYLOAD-TRAILER") {
-    return S3Error(kNotImplemented).with("Header", "x-amz-content-sha256");
+    return signature_v4a("x-amz-content-sha256");
   } else if (value.size() == 64 && is_lower_hex(value)) {
     out.payload = PayloadMode::signed_hash;
     out.payload_hash = value;
@@ -119,6 +119,11 @@ S3Result<void> accept(const SignedRequest& request, const Credential& credential
   out.identity = credential.identity;
   if (credential.last_use) credential.last_use->note(request.now, request.service);
   return {};
+}
+
+S3Error signature_v4a(std::string_view header) {
+  return S3Error(kNotImplemented, std::string(header).append(" asks for Signature Version 4A, which is not supported."))
+      .with("Header", std::string(header));
 }
 
 S3Error unknown_access_key(const SignedRequest& request, std::string_view access_key) {
@@ -174,7 +179,7 @@ S3Result<Authentication> authenticate(const http::RequestHead& head, const Crede
   if (v2_query) return config.signature_v2 ? authenticate_v2_query(request) : v2_is_off();
   const std::string_view text = *authorization;
   if (text.starts_with("AWS4-HMAC-SHA256")) return authenticate_v4_header(request, text);
-  if (text.starts_with("AWS4-ECDSA-P256-SHA256")) return S3Error(kNotImplemented).with("Header", "Authorization");
+  if (text.starts_with("AWS4-ECDSA-P256-SHA256")) return signature_v4a("Authorization");
   if (text.starts_with("AWS ")) return config.signature_v2 ? authenticate_v2_header(request, text) : v2_is_off();
   return S3Error(kInvalidArgument, "Unsupported Authorization Type")
       .with("ArgumentName", "Authorization")

@@ -39,8 +39,6 @@ bool is_about_checksums(std::string_view name) {
 
 S3Result<const ChecksumKind*> kind_of_header(std::string_view name) {
   if (const ChecksumKind* kind = checksum_of_header(name)) return kind;
-  const auto kind = checksum_of_name(name.substr(kChecksumPrefix.size()));
-  if (!kind && kind.error().code == &kNotImplemented) return S3Error(kNotImplemented).with("Header", std::string(name));
   return S3Error(kInvalidRequest, "The algorithm type you specified in x-amz-checksum- header is invalid.");
 }
 
@@ -84,7 +82,7 @@ S3Result<void> read_trailer_header(const http::RequestHead& head, PayloadMode mo
 
 S3Result<void> check_sdk_algorithm(const http::RequestHead& head, const BodyPromise& promise) {
   const std::string* name = head.find("x-amz-sdk-checksum-algorithm");
-  if (!name) return {};
+  if (!name || name->empty()) return {};
   TRY(const ChecksumKind* kind, checksum_of_name(*name));
   if (!promise.checksum) {
     return S3Error(kInvalidRequest,

@@ -1,5 +1,5 @@
 // S3's object checksums as a client sends them: names, headers, values, and the computation over a body. Values are raw
-// bytes, big-endian for the CRCs; S3 writes them in base64. Pure; a ChecksumStream belongs to one task. What becomes of
+// bytes, big-endian for CRCs and xxHash; S3 writes them in base64. Pure; a ChecksumStream belongs to one task. What becomes of
 // the checksums of parts is in gateway/s3/checksums.h.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/checking-object-integrity.html
 #pragma once
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -23,12 +24,12 @@ struct ChecksumKind {
   std::size_t bytes;        // of a value
 };
 
+std::span<const ChecksumKind> checksum_kinds();
 // nullptr for CHECKSUM_NONE.
 const ChecksumKind* checksum_kind(metadata::ChecksumAlgorithm algorithm);
 // By header in lower case, or nullptr.
 const ChecksumKind* checksum_of_header(std::string_view header);
-// By name in any case. NotImplemented for one that S3 knows and this server does not (SHA512, MD5, XXHASH64, ...),
-// InvalidRequest for any other.
+// By name in any case; InvalidRequest for an unknown one.
 S3Result<const ChecksumKind*> checksum_of_name(std::string_view name);
 
 // The raw value of a header; nullopt unless it is base64 of exactly kind.bytes.

@@ -50,4 +50,10 @@ S3Error invalid_argument(std::string message, std::string_view name, std::string
       .with("ArgumentValue", is_valid_utf8(value) ? std::string(value) : std::string());
 }
 
+S3Error not_implemented(std::string_view what, std::string_view why) {
+  return S3Error(kNotImplemented, std::string(what).append(" is not supported. ").append(why))
+      .with("Header", std::string(what))
+      .with("additionalMessage", std::string(why));
+}
+
 }  // namespace gabion::gateway::s3

@@ -45,6 +45,8 @@ S3Error to_s3(const Error& error);
 
 // InvalidArgument, with the argument's name and, if XML can hold it, its value.
 S3Error invalid_argument(std::string message, std::string_view name, std::string_view value);
+// NotImplemented, with a message that names the header, parameter or element, and says why or what to use instead.
+S3Error not_implemented(std::string_view what, std::string_view why);
 
 inline constexpr ErrorCode kAccessDenied{"AccessDenied", 403, "Access Denied"};
 inline constexpr ErrorCode kAuthorizationHeaderMalformed{"AuthorizationHeaderMalformed", 400,

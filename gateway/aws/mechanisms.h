@@ -45,6 +45,7 @@ std::optional<Credential> find_credential(const SignedRequest& request, std::str
 // The signature is the credential's: it counts, unless it was a temporary one whose time is over (ExpiredToken).
 S3Result<void> accept(const SignedRequest& request, const Credential& credential, Authentication& out);
 S3Error unknown_access_key(const SignedRequest& request, std::string_view access_key);
+S3Error signature_v4a(std::string_view header);
 S3Error signature_does_not_match(std::string_view access_key, std::string_view provided, std::string string_to_sign);
 // Nothing when the time of a request is near enough; `sent` is how the request wrote it.
 S3Result<void> check_skew(const SignedRequest& request, WallMicros at, std::string_view sent);

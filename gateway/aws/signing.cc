@@ -60,12 +60,12 @@ void append_canonical_value(std::string& out, std::string_view value) {
 
 std::string canonical_request(const http::RequestHead& head, const RequestTarget& target,
                               std::string_view signed_headers, std::string_view payload_hash,
-                              std::string_view without) {
+                              std::string_view without, ValueOrder order) {
   std::string out;
   out.reserve(1024);
   out.append(head.method).append("\n");
   out.append(canonical_path(target)).append("\n");
-  out.append(canonical_query(target, without)).append("\n");
+  out.append(canonical_query(target, without, order)).append("\n");
   for (const std::string_view name : split(signed_headers, ';')) {
     const std::size_t line = out.size();
     out.append(name).append(":");

@@ -22,7 +22,7 @@ void append_canonical_value(std::string& out, std::string_view value);
 // that a signature over it cannot match. `without` names a query parameter to leave out.
 std::string canonical_request(const http::RequestHead& head, const RequestTarget& target,
                               std::string_view signed_headers, std::string_view payload_hash,
-                              std::string_view without = {});
+                              std::string_view without = {}, ValueOrder order = ValueOrder::sorted);
 
 std::string string_to_sign(std::string_view timestamp, std::string_view scope, std::string_view canonical_request);
 

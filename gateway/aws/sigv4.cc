@@ -55,7 +55,7 @@ bool split_credential(std::string_view credential, Claim& claim) {
 }
 
 bool is_our_region(std::string_view region, const AuthConfig& config) {
-  return region == config.region || region == "us-east-1" || region == "US";
+  return config.any_region || region == config.region || region == "us-east-1" || region == "US";
 }
 
 S3Result<void> check_credential(std::string_view credential, const SignedRequest& request, const Wording& wording,
@@ -139,8 +139,14 @@ S3Result<Authentication> verify_text(const SignedRequest& request, const Claim& 
 S3Result<Authentication> verify(const SignedRequest& request, const Claim& claim, Authentication out) {
   const std::string canonical = canonical_request(request.head, request.target, claim.signed_headers,
                                                   claim.payload_hash, claim.left_out);
-  auto verified = verify_text(request, claim, string_to_sign(claim.timestamp, claim.scope, canonical), std::move(out));
+  auto verified = verify_text(request, claim, string_to_sign(claim.timestamp, claim.scope, canonical), out);
   if (verified || verified.error().code != &kSignatureDoesNotMatch) return verified;
+  const std::string as_sent = canonical_request(request.head, request.target, claim.signed_headers, claim.payload_hash,
+                                                claim.left_out, ValueOrder::as_sent);
+  if (as_sent != canonical) {
+    auto again = verify_text(request, claim, string_to_sign(claim.timestamp, claim.scope, as_sent), std::move(out));
+    if (again || again.error().code != &kSignatureDoesNotMatch) return again;
+  }
   // Browsers send cookies to every port of a host: a page in anybody's bucket could read the console's in this answer.
   if (claim.signed_headers.find("cookie") != std::string_view::npos) return verified;
   return S3Error(verified.error())
@@ -230,7 +236,7 @@ S3Result<void> check_window(const SignedRequest& request, WallMicros from, std::
 
 S3Result<void> check_algorithm(std::string_view algorithm) {
   if (algorithm == kV4Algorithm) return {};
-  if (algorithm == "AWS4-ECDSA-P256-SHA256") return S3Error(kNotImplemented).with("Header", "X-Amz-Algorithm");
+  if (algorithm == "AWS4-ECDSA-P256-SHA256") return signature_v4a("X-Amz-Algorithm");
   return S3Error(kAuthorizationQueryParametersError,
                  "X-Amz-Algorithm only supports \"AWS4-HMAC-SHA256 and AWS4-ECDSA-P256-SHA256\"");
 }

@@ -56,14 +56,15 @@ const QueryParameter* RequestTarget::find(std::string_view name) const {
 
 std::string canonical_path(const RequestTarget& target) { return percent_encode(target.path, Slash::keep); }
 
-std::string canonical_query(const RequestTarget& target, std::string_view without) {
+std::string canonical_query(const RequestTarget& target, std::string_view without, ValueOrder order) {
   std::vector<std::pair<std::string, std::string>> encoded;
   encoded.reserve(target.query.size());
   for (const QueryParameter& parameter : target.query) {
     if (!without.empty() && parameter.name == without) continue;
     encoded.emplace_back(percent_encode(parameter.name, Slash::encode), percent_encode(parameter.value, Slash::encode));
   }
-  std::sort(encoded.begin(), encoded.end());
+  if (order == ValueOrder::sorted) std::sort(encoded.begin(), encoded.end());
+  else std::stable_sort(encoded.begin(), encoded.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   std::string out;
   for (const auto& [name, value] : encoded) {
     if (!out.empty()) out.push_back('&');

@@ -36,7 +36,9 @@ struct RequestTarget {
 std::string canonical_path(const RequestTarget& target);
 // Parameters sorted by encoded name, then encoded value; a name without '=' gets one. Parameters named `without` are left
 // out.
-std::string canonical_query(const RequestTarget& target, std::string_view without = {});
+// With ValueOrder::as_sent, the values of a repeated name keep their order, as minio-go signs them.
+enum class ValueOrder { sorted, as_sent };
+std::string canonical_query(const RequestTarget& target, std::string_view without = {}, ValueOrder order = ValueOrder::sorted);
 
 // The bucket that a Host names when it is below one of the domains (the longest that matches): "bucket" for
 // "bucket.s3.example.com:9000" below "s3.example.com". The port and the case of the domain do not matter.

@@ -12,12 +12,21 @@ bool contains(XmlNames names, std::string_view name) { return std::find(names.be
 
 }  // namespace
 
+S3Error malformed_xml(std::string_view why) {
+  return {kMalformedXML, std::string(kMalformedXML.message).append(": ").append(why)};
+}
+
+S3Error unexpected_element(const XmlElement& element, const XmlElement& parent) {
+  constexpr std::size_t kShownMax = 100;
+  return malformed_xml(std::string(element.name().substr(0, kShownMax)).append(" is not supported in ").append(parent.name()));
+}
+
 S3Result<XmlFields> fields_of(const XmlElement& element, XmlNames once, XmlNames repeated) {
   XmlFields out;
   for (const XmlElement& child : element.children()) {
     const std::string_view name = child.name();
-    const bool is_expected = contains(repeated, name) || (contains(once, name) && !out.contains(name));
-    if (!is_expected) return S3Error(kMalformedXML);
+    if (!contains(repeated, name) && !contains(once, name)) return unexpected_element(child, element);
+    if (!contains(repeated, name) && out.contains(name)) return malformed_xml(std::string(name).append(" may appear only once"));
     out.emplace(name, child);
   }
   return out;

@@ -15,6 +15,10 @@ namespace gabion::gateway::s3 {
 using XmlFields = std::multimap<std::string_view, XmlElement>;
 using XmlNames = std::initializer_list<std::string_view>;
 
+// MalformedXML, with a message that ends in the reason.
+S3Error malformed_xml(std::string_view why);
+S3Error unexpected_element(const XmlElement& element, const XmlElement& parent);
+
 // The children of an element by name, in the order of the document. MalformedXML for one that is neither `once` there nor
 // `repeated`.
 S3Result<XmlFields> fields_of(const XmlElement& element, XmlNames once, XmlNames repeated = {});

@@ -207,6 +207,15 @@ task<bool> SessionExchange::drain_body() {
   co_return parser_.body_done();
 }
 
+task<void> SessionExchange::linger() {
+  const SessionLimits& limits = host_.limits();
+  const TimePoint end = host_.clock().now() + limits.linger_time;
+  while (!parser_.body_done() && !draining_ && host_.clock().now() < end) {
+    drain_deadline_ = host_.clock().now() + limits.linger_pause;
+    if (!co_await next_piece()) break;
+  }
+}
+
 // --- Response ---
 
 void SessionExchange::set_header(std::string_view name, std::string_view value) {
@@ -354,9 +363,14 @@ task<bool> SessionExchange::finish() {
   if (!responded())
     co_await refuse(500, "InternalError", "We encountered an internal error. Please try again.");
   if (sends_body() && (open_ended_ || bytes_out_ != body_length_)) co_return false;
-  if (close_ || write_failed_ || body_failed_) co_return false;
-  if (parser_.body_done()) co_return true;
-  co_return co_await drain_body();
+  if (write_failed_ || body_failed_) co_return false;
+  if (parser_.body_done()) co_return !close_;
+  if (!close_) {
+    const bool drained = co_await drain_body();
+    if (drained || body_failed_) co_return drained;
+  }
+  if (!await_continue_ || !input_.empty()) co_await linger();
+  co_return false;
 }
 
 }  // namespace gabion::gateway::http

@@ -87,6 +87,7 @@ class SessionExchange final : public Exchange {
   task<Result<void>> send(std::span<const ByteView> pieces);
   task<Result<void>> send_head_with(ByteView first);
   task<bool> drain_body();
+  task<void> linger();
   void make_ids();
   task<Result<void>> send_chunk(ByteView data);
   void compose_head(int status, std::optional<std::uint64_t> content_length);

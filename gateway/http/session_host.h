@@ -31,6 +31,10 @@ struct SessionLimits {
   // A body that the handler has not read is thrown away within these, for the sake of the next request.
   std::size_t drain_bytes = 256 * KiB;
   Duration drain_time = std::chrono::seconds(5);
+  // A larger one ends the connection, but is still read and thrown away while it keeps coming. Otherwise a client that sends all
+  // before it reads, as nginx does, would get a reset instead of the response.
+  Duration linger_pause = std::chrono::seconds(2);
+  Duration linger_time = std::chrono::minutes(10);
   ParserLimits parser;
 };
 

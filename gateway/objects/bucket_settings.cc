@@ -3,12 +3,14 @@
 
 #include "common/check.h"
 #include "gateway/objects/delivery.h"
+#include "gateway/objects/encryption.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/bucket_rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/new_version.h"
 #include "gateway/policy/policy.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -44,6 +46,7 @@ constexpr DocumentActions kDocumentActions[] = {
     plain(metadata::DOCUMENT_NOTIFICATION, "s3:GetBucketNotification", "s3:PutBucketNotification"),
     plain(metadata::DOCUMENT_ENCRYPTION, "s3:GetEncryptionConfiguration", "s3:PutEncryptionConfiguration"),
     plain(metadata::DOCUMENT_INVENTORY, "s3:GetInventoryConfiguration", "s3:PutInventoryConfiguration"),
+    plain(metadata::DOCUMENT_REPLICATION, "s3:GetReplicationConfiguration", "s3:PutReplicationConfiguration"),
     plain(metadata::DOCUMENT_REQUEST_PAYMENT, "s3:GetBucketRequestPayment", "s3:PutBucketRequestPayment"),
 };
 
@@ -74,6 +77,13 @@ task<Outcome<>> write_document(const Backend& backend, const Call& call, metadat
   co_return Outcome<>();
 }
 
+Outcome<> check_replicable(const Backend& backend, const metadata::Bucket& bucket) {
+  if (!has_level(backend, metadata::kLevelImports)) return needs_upgrade("Replication");
+  if (is_disk(bucket)) return Failure(kNotOnDisks, "A disk cannot be replicated. A backup protects it.");
+  if (bucket.versioning() == metadata::VERSIONING_ENABLED) return {};
+  return Failure(s3::kInvalidRequest, "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
+}
+
 metadata::Command versioning_command(const Call& call, metadata::Versioning versioning, bool mfa_delete) {
   metadata::Command command;
   metadata::SetVersioning& set = *command.mutable_set_versioning();
@@ -101,12 +111,20 @@ task<Outcome<>> Buckets::set_document(const Call& call, metadata::DocumentKind k
   if (kind == metadata::DOCUMENT_LIFECYCLE && !content.empty() && call.bucket.record.mfa_delete()) {
     co_return Failure(s3::kInvalidRequest, "Cannot put lifecycle configuration on a bucket that has MFA enabled");
   }
+  if (kind == metadata::DOCUMENT_ENCRYPTION && !has_level(backend_, metadata::kLevelClients)) {
+    ObjectEncryption encryption = *decode_default_encryption(content);
+    if (encryption.blocks_customer_keys()) co_return needs_upgrade("BlockedEncryptionTypes");
+    encryption.clear_blocks_customer_keys();
+    content = encryption.SerializeAsString();
+  }
+  if (kind == metadata::DOCUMENT_REPLICATION && !content.empty()) CO_CHECK(check_replicable(backend_, call.bucket.record));
   if (content.empty() && !revision && document_revision(call.bucket.record, kind) == 0) co_return Outcome<>();
   co_return co_await write_document(backend_, call, kind, std::move(content), revision);
 }
 
 task<Outcome<>> Buckets::set_policy(const Call& call, std::string text, iam::PolicyPtr policy, bool confirmed) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketPolicy"));
+  if (policy->repeats_sid() && !has_level(backend_, metadata::kLevelClients)) co_return needs_upgrade("A repeated Sid");
   if (!confirmed && !could_change_policy(backend_, call, policy)) {
     co_return Failure(kMalformedPolicy,
                       "This policy would keep you from changing it again. To confirm that, send the header "
@@ -144,6 +162,9 @@ task<Outcome<>> Buckets::set_versioning(const Call& call, const VersioningChange
   const metadata::Bucket& bucket = call.bucket.record;
   if (is_disk(bucket) && change.versioning != metadata::VERSIONING_ENABLED) {
     co_return Failure(kNotOnDisks, "A disk always keeps versions.");
+  }
+  if (change.versioning != metadata::VERSIONING_ENABLED && document_revision(bucket, metadata::DOCUMENT_REPLICATION) != 0) {
+    co_return Failure(kVersioningLocked, "The bucket has replication rules, so its versioning state cannot be changed.");
   }
   const bool mfa_delete = change.mfa_delete.value_or(bucket.mfa_delete());
   if (mfa_delete && document_revision(bucket, metadata::DOCUMENT_LIFECYCLE) != 0) {

@@ -5,6 +5,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::objects {
@@ -64,6 +65,21 @@ Outcome<Removed> removed_by(const Call& call, const metadata::CommandResult& res
   return result.has_version() ? Removed(result.version()) : Removed();
 }
 
+// After a deletion that found nothing to delete. It changed nothing, so it may as well have happened at this later lookup.
+task<Outcome<Removed>> check_marker(const Backend& backend, const Call& call, const Removal& removal,
+                                    const RemoveOptions& options) {
+  const bool matches = removal.conditions && (removal.conditions->if_match_any() || removal.conditions->if_match_size() != 0);
+  const bool expects_object = !removal.object.version && (matches || removal.if_size || removal.if_modified);
+  if (!options.marker_fails_conditions || !expects_object || !keeps_versions(call.bucket.record)) co_return Removed();
+  metadata::ListVersionsRequest list;
+  list.bucket = call.bucket.record.id();
+  list.prefix = removal.object.key;
+  list.limit = 1;
+  CO_TRY(const auto page, answered(call, co_await backend.metadata.list_versions(call.context, std::move(list))));
+  if (page.versions.empty() || page.versions.front().key != removal.object.key) co_return Removed();
+  co_return Failure(s3::kPreconditionFailed).with("Condition", "If-Match");
+}
+
 // Authorizes one key of several, and returns the version that it names.
 task<Outcome<VersionId>> admit_removal(const Backend& backend, const Call& call, const ObjectRef& object) {
   const StatedFact named(call, "s3:versionid", object.version);
@@ -121,13 +137,19 @@ task<Outcome<Removed>> Objects::remove(const Call& call, const Removal& removal,
   const StatedFact named(call, "s3:versionid", object.version);
   const KeyActions actions{version ? "s3:DeleteObjectVersion" : "s3:DeleteObject"};
   CO_CHECK(co_await require(backend_, call, actions, object.key, version));
+  if (removal.replica) {
+    CO_TRY(Removed marker, co_await add_replica_marker(backend_, call, object.key, *removal.replica));
+    co_return marker;
+  }
   if (version && call.bucket.record.mfa_delete()) CO_CHECK(co_await check_second_factor(backend_, call, options.mfa));
   metadata::Command command;
   *command.mutable_delete_object() = delete_command(backend_, call, removal, version, options);
   if (removal.conditions) CO_CHECK(co_await resolve_conditions(backend_, call, *command.mutable_delete_object()));
   set_origin(call, metadata::CAUSE_PLAIN, command);
   CO_TRY(const auto result, co_await try_commit(backend_, call, std::move(command)));
-  co_return removed_by(call, result, object.key);
+  auto removed = removed_by(call, result, object.key);
+  if (removed && !*removed) co_return co_await check_marker(backend_, call, removal, options);
+  co_return removed;
 }
 
 task<Outcome<std::vector<Outcome<Removed>>>> Objects::remove(const Call& call, const std::vector<Removal>& removals,
@@ -156,7 +178,9 @@ task<Outcome<std::vector<Outcome<Removed>>>> Objects::remove(const Call& call, c
     set_origin(call, metadata::CAUSE_PLAIN, command);
     CO_TRY(const auto result, co_await commit(backend_, call, std::move(command)));
     for (std::size_t i = 0; i < sent.size() && i < static_cast<std::size_t>(result.each_size()); ++i) {
-      out[sent[i]] = removed_by(call, result.each(static_cast<int>(i)), removals[sent[i]].object.key);
+      Outcome<Removed>& removed = out[sent[i]];
+      removed = removed_by(call, result.each(static_cast<int>(i)), removals[sent[i]].object.key);
+      if (removed && !*removed) removed = co_await check_marker(backend_, call, removals[sent[i]], options);
     }
   }
   for (std::size_t i = 0; i < removals.size(); ++i) {

@@ -47,7 +47,7 @@ std::string full_object_of(const s3::ChecksumKind& kind, const std::vector<metad
 bool can_be_composite(const s3::ChecksumKind& kind) { return kind.algorithm != metadata::CRC64NVME; }
 
 bool can_be_full_object(const s3::ChecksumKind& kind) {
-  return kind.algorithm != metadata::SHA1 && kind.algorithm != metadata::SHA256;
+  return kind.algorithm == metadata::CRC32 || kind.algorithm == metadata::CRC32C || kind.algorithm == metadata::CRC64NVME;
 }
 
 metadata::Checksum combine_checksums(metadata::ChecksumAlgorithm algorithm, bool composite,

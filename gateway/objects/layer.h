@@ -29,6 +29,7 @@ namespace gabion::gateway::objects {
 
 class AccessLog;
 class ChangeWatcher;
+class Trace;
 
 struct Options {
   Options() = default;
@@ -54,7 +55,9 @@ struct Companions {
   AccessLog* access_log = nullptr;
   std::function<task<void>()> settle_usage = nullptr;  // waits until the meter's counts are durable, or cannot be made so
   std::function<s3::Md5Lanes*()> md5_lanes = nullptr;  // of the calling thread; may return nullptr
+  Trace* trace = nullptr;
   ChangeWatcher* watcher = nullptr;                    // without it, a long poll returns at once
+  std::function<std::uint32_t()> level = nullptr;      // the cluster's feature level; without it, the newest
 };
 
 class Layer {
@@ -76,6 +79,7 @@ class Layer {
  private:
   friend class Envelope;
   friend class InnerCall;
+  friend class Listener;
   const std::unique_ptr<Backend> backend_;
 
  public:

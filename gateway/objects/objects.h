@@ -130,6 +130,7 @@ struct Removal {
   std::optional<metadata::Preconditions> conditions;
   std::optional<std::uint64_t> if_size;
   std::optional<WallMicros> if_modified;
+  std::optional<Stamp> replica;  // of a single removal without version and conditions: the marker is a replica
   // On a disk: what is deleted with the same 16 bytes is one item of the trash. With them, a folder must be empty, and the folder
   // that loses its last child stays.
   std::string deletion;
@@ -140,6 +141,7 @@ struct RemoveOptions {
   RemoveOptions() = default;
   bool bypass_governance = false;
   std::string mfa;  // "SERIAL CODE", for buckets with MFA delete
+  bool marker_fails_conditions = false;  // PreconditionFailed, and not "deleted already", if a delete marker is current
 };
 
 // The version that was removed, or the delete marker that was added. Absent: there was nothing to remove.

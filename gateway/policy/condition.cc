@@ -6,6 +6,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/policy/account_number.h"
 
 namespace gabion::gateway::policy {
 namespace {
@@ -24,36 +25,27 @@ std::optional<double> parse_number(std::string_view text) {
   return out;
 }
 
-// "+01:00" at the end of a date, in microseconds. 0 for one without.
-std::int64_t take_offset(std::string_view& date) {
-  if (date.size() < 7 || date[date.size() - 3] != ':') return 0;
-  const std::string_view text = date.substr(date.size() - 6);
-  if (text[0] != '+' && text[0] != '-') return 0;
-  const auto hours = parse_u64(text.substr(1, 2));
-  const auto minutes = parse_u64(text.substr(4));
-  if (!hours || !minutes) return 0;
-  date.remove_suffix(6);
-  const auto offset = static_cast<std::int64_t>(*hours * 60 + *minutes) * 60 * 1000000;
-  return text[0] == '-' ? -offset : offset;
-}
-
-// Seconds since 1970, or a date as in ISO 8601: a day, or a time with a zone.
+// Seconds since 1970, or a day or time as in ISO 8601.
 std::optional<double> parse_date(std::string_view text) {
-  constexpr std::size_t kDay = 10;  // 2026-01-31
   if (const auto seconds = parse_u64(text)) return static_cast<double>(*seconds) * 1e6;
-  const std::int64_t offset = take_offset(text);
-  std::string full(text);
-  if (full.size() == kDay) full += "T00:00:00";
-  if (!full.ends_with('Z')) full += 'Z';
-  const auto at = parse_iso_date(full);
+  const auto at = parse_iso_day_or_date(text);
   if (!at) return std::nullopt;
-  return static_cast<double>(static_cast<std::int64_t>(*at) - offset);
+  return static_cast<double>(*at);
 }
 
 std::optional<double> parse_boolean(std::string_view text) {
   if (equals_ignoring_case(text, "true")) return 1;
   if (equals_ignoring_case(text, "false")) return 0;
   return std::nullopt;
+}
+
+// The value of a key that names a tenant, with that tenant's number. Values that a client chooses stay as they are.
+std::string numbered(std::string_view key, const std::string& value) {
+  constexpr std::string_view kAccounts[] = {"aws:principalaccount", "aws:resourceaccount", "s3:resourceaccount",
+                                            "aws:sourceaccount", "aws:userid"};
+  constexpr std::string_view kArns[] = {"aws:principalarn", "aws:federatedprovider", "iam:policyarn", "iam:permissionsboundary"};
+  if (std::ranges::find(kAccounts, key) != std::end(kAccounts)) return account_number(value);
+  return std::ranges::find(kArns, key) != std::end(kArns) ? with_account_number(value) : value;
 }
 
 Error not_a(std::string_view value, std::string_view what) {
@@ -195,7 +187,11 @@ Match Condition::matches(const std::string& value, const Facts& facts) const {
   const std::string text = operator_->syntax.ignores_case ? to_lower(value) : value;
   Match out = Match::no;
   for (const Pattern& pattern : patterns_) {
-    const Match one = operator_->type == Type::arn ? pattern.match_arn(text, facts) : pattern.match(text, facts);
+    const auto match = [&](std::string_view spelling) {
+      return operator_->type == Type::arn ? pattern.match_arn(spelling, facts) : pattern.match(spelling, facts);
+    };
+    Match one = match(text);
+    if (one == Match::no && pattern.has_account_number()) one = match(numbered(key_, text));
     if (one == Match::yes) return one;
     if (one == Match::unknown) out = one;
   }

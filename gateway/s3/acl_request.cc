@@ -24,8 +24,9 @@ struct Places {
 };
 
 S3Result<std::string> find_tenant(const CredentialSource& tenants, std::string_view id, Places places) {
-  if (!tenants.has_tenant(id)) return invalid_argument("Invalid id", places.id, id);
-  return std::string(id);
+  std::string tenant = tenants.tenant_named(id);
+  if (!tenants.has_tenant(tenant)) return invalid_argument("Invalid id", places.id, id);
+  return tenant;
 }
 
 S3Result<std::string> find_email(const CredentialSource& tenants, std::string_view address) {
@@ -62,7 +63,7 @@ S3Result<std::string> parse_grantee(const CredentialSource& tenants, const http:
 
 S3Result<> add_grants(const CredentialSource& tenants, const http::Header& header, Acl& acl) {
   const auto permission = permission_of(header.name);
-  if (!permission) return S3Error(kNotImplemented).with("Header", header.name);
+  if (!permission) return not_implemented(header.name, "There is no such permission.");
   for (const std::string_view text : split(header.value, ',')) {
     TRY(auto grantee, parse_grantee(tenants, header, text));
     acl.add({*permission, std::move(grantee)});
@@ -107,7 +108,7 @@ bool comes_first(const Grant& one, const Grant& other) {
 }
 
 bool is_about_acl(const http::Header& header) {
-  return header.name.starts_with(kGrantPrefix) || header.name == kCannedHeader;
+  return !header.value.empty() && (header.name.starts_with(kGrantPrefix) || header.name == kCannedHeader);
 }
 
 }  // namespace

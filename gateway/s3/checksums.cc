@@ -11,9 +11,6 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr metadata::ChecksumAlgorithm kAlgorithms[] = {metadata::CRC32, metadata::CRC32C, metadata::CRC64NVME,
-                                                       metadata::SHA1, metadata::SHA256};
-
 std::string element_name(const ChecksumKind& kind) { return std::string("Checksum").append(kind.name); }
 
 }  // namespace
@@ -46,15 +43,14 @@ void write_checksum_type(XmlWriter& xml, const metadata::Checksum& checksum) {
 
 S3Result<metadata::Checksum> read_checksum(const XmlElement& element) {
   metadata::Checksum out;
-  for (const metadata::ChecksumAlgorithm algorithm : kAlgorithms) {
-    const ChecksumKind& kind = *checksum_kind(algorithm);
+  for (const ChecksumKind& kind : checksum_kinds()) {
     const XmlElement child = element.child(element_name(kind));
     if (!child.exists()) continue;
     auto value = parse_checksum(kind, trim(child.text()));
     if (!value || out.algorithm() != metadata::CHECKSUM_NONE) {
       return S3Error(kInvalidRequest, fmt::format("Value for {} is invalid.", element_name(kind)));
     }
-    out.set_algorithm(algorithm);
+    out.set_algorithm(kind.algorithm);
     out.set_value(*std::move(value));
   }
   return out;

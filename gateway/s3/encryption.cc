@@ -12,13 +12,12 @@ constexpr std::string_view kKeyId = "x-amz-server-side-encryption-aws-kms-key-id
 constexpr std::string_view kBucketKey = "x-amz-server-side-encryption-bucket-key-enabled";
 constexpr std::string_view kKeyContext = "x-amz-server-side-encryption-context";
 
-S3Error unsupported(std::string_view header, std::string why) {
-  return S3Error(kNotImplemented).with("Header", std::string(header)).with("additionalMessage", std::move(why));
-}
-
 S3Result<> check_method(const Request& request, std::string_view method) {
   const std::string* key = request.find_header(kKeyId);
-  if (method == "aws:kms:dsse") return unsupported(kMethod, "Data is encrypted by one layer of AES-256-GCM.");
+  if (method == "aws:kms:dsse") {
+    return S3Error(kNotImplemented, "x-amz-server-side-encryption: aws:kms:dsse is not supported. Use aws:kms or AES256.")
+        .with("Header", std::string(kMethod));
+  }
   if (!method.empty() && method != "AES256" && method != "aws:kms") {
     return invalid_argument("The encryption method specified is not supported", kMethod, method);
   }

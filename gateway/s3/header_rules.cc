@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "common/text.h"
+#include "gateway/s3/minio.h"
 #include "gateway/s3/routes.h"
 
 namespace gabion::gateway::s3 {
@@ -43,9 +44,7 @@ bool concerns(const Rule& rule, std::string_view name) {
 S3Result<> check_header(const Request& request, std::string_view name, std::string_view value) {
   for (const Rule& rule : kRules) {
     if (!concerns(rule, name) || accepts(rule, value) || rule.operation == request.route->name) continue;
-    return S3Error(kNotImplemented)
-        .with("Header", std::string(name))
-        .with("additionalMessage", fmt::format("This value is not supported: {}.", rule.why));
+    return not_implemented(name, fmt::format("This value is refused: {}.", rule.why));
   }
   return {};
 }
@@ -57,7 +56,7 @@ S3Result<> check_content_range(const Request& request) {
   const std::string* const decoded = request.head.find("x-amz-decoded-content-length");
   const auto size = parse_u64(decoded ? std::string_view(*decoded) : request.header("content-length"));
   if (size && *range == fmt::format("bytes 0-{}/{}", *size - 1, *size)) return {};
-  return S3Error(kNotImplemented).with("Header", "Content-Range").with("additionalMessage", "Objects are written as a whole.");
+  return not_implemented("Content-Range", "Objects are written as a whole.");
 }
 
 }  // namespace
@@ -68,6 +67,7 @@ S3Result<> check_headers(const Request& request) {
   }
   for (const auto& header : request.hoisted) TRY_OK(check_header(request, header.name, header.value));
   if (request.route->name == "PutObject") TRY_OK(check_content_range(request));
+  TRY_OK(check_minio_extensions(request));
   // A link that says what a browser takes a public object for has to be signed.
   const auto is_override = [](const QueryParameter& parameter) { return parameter.name.starts_with("response-"); };
   if (request.authentication.anonymous && std::any_of(request.uri.query.begin(), request.uri.query.end(), is_override)) {
@@ -88,7 +88,7 @@ std::string header_rules_markdown() {
     out += fmt::format("| `{}{}` | {} | 501 | {} |\n", rule.name, rule.match == Match::prefix ? "*" : "",
                        accepted.empty() ? "–" : accepted, rule.why);
   }
-  return out;
+  return out + "\n" + minio_extensions_markdown();
 }
 
 }  // namespace gabion::gateway::s3

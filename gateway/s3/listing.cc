@@ -98,7 +98,7 @@ void show_linked_content(metadata::ListedObject& object) {
 }
 
 void write_objects(XmlWriter& xml, const std::vector<metadata::ListedObject>& objects, KeyEncoding encoding,
-                   std::string_view owner) {
+                   std::string_view owner, const std::vector<std::string>& more) {
   const std::string owner_xml = owner.empty() ? std::string() : owner_markup(owner);
   std::string& out = xml.buffer();
   DateText date;
@@ -115,6 +115,7 @@ void write_objects(XmlWriter& xml, const std::vector<metadata::ListedObject>& ob
     out.append("</StorageClass>");
     const bool is_writers = !owner.empty() && !object.owner.empty() && object.owner != owner;
     out.append(is_writers ? owner_markup(object.owner) : owner_xml);
+    if (!more.empty()) out.append(more[static_cast<std::size_t>(&object - objects.data())]);
     out.append("</Contents>");
   }
 }

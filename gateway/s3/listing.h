@@ -31,9 +31,9 @@ void write_name(XmlWriter& xml, std::string_view tag, std::string_view name, Key
 // Gives a static large object or symlink the size and ETag that a GET has. Those of dynamic ones are not known in a listing.
 void show_linked_content(metadata::ListedObject& object);
 
-// With an <Owner> each when `owner`, a tenant, is given.
+// With an <Owner> each when `owner`, a tenant, is given. `more` is empty, or has further markup for each object.
 void write_objects(XmlWriter& xml, const std::vector<metadata::ListedObject>& objects, KeyEncoding encoding,
-                   std::string_view owner);
+                   std::string_view owner, const std::vector<std::string>& more = {});
 void write_common_prefixes(XmlWriter& xml, const std::vector<std::string>& prefixes, KeyEncoding encoding);
 
 }  // namespace gabion::gateway::s3

@@ -1,6 +1,7 @@
 #include "gateway/s3/lock_bodies.h"
 
 #include "common/text.h"
+#include "gateway/aws/xml_fields.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -20,7 +21,16 @@ std::optional<bool> choice(const XmlElement& element, std::string_view yes, std:
 S3Result<VersioningBody> parse_versioning(std::string body) {
   TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "VersioningConfiguration"));
   const XmlElement status = document.root().child("Status");
-  const XmlElement mfa_delete = document.root().child("MfaDelete");
+  XmlElement mfa_delete = document.root().child("MfaDelete");
+  if (!mfa_delete.exists()) mfa_delete = document.root().child("MFADelete");  // as MinIO's SDKs spell it
+  for (const XmlElement& child : document.root().children()) {
+    const std::string_view name = child.name();
+    if (name == "ExcludedPrefixes" || (name == "ExcludeFolders" && trimmed_text(child) != "false")) {
+      return not_implemented(name, "Versioning covers a whole bucket. A lifecycle rule can expire old versions under a prefix.");
+    }
+    const bool is_known = name == "Status" || name == "MfaDelete" || name == "MFADelete" || name == "ExcludeFolders";
+    if (!is_known) return unexpected_element(child, document.root());
+  }
   if (!status.exists()) return S3Error(kIllegalVersioning);
   const auto enabled = choice(status, "Enabled", "Suspended");
   if (!enabled) return S3Error(kMalformedXML);
@@ -37,7 +47,7 @@ S3Result<metadata::Lock> parse_retention(std::string body) {
   metadata::Lock out;
   if (document.root().children().empty()) return out;
   const auto mode = parse_lock_mode(document.root().child("Mode").text());
-  const auto until = parse_iso_date(document.root().child("RetainUntilDate").text());
+  const auto until = parse_iso_date(trimmed_text(document.root().child("RetainUntilDate")));
   if (!mode || !until) return S3Error(kMalformedXML);
   out.set_mode(*mode);
   out.set_until_us(*until);

@@ -70,7 +70,15 @@ void set_lock_headers(const Service& service, const Request& request, const meta
     request.exchange.set_header(kLockMode, lock_mode_name(lock.mode()));
     request.exchange.set_header(kLockUntil, iso_date(lock.until_us()));
   }
-  if (may("s3:GetObjectLegalHold")) request.exchange.set_header(kLegalHold, lock.legal_hold() ? "ON" : "OFF");
+  if (had_legal_hold(version) && may("s3:GetObjectLegalHold")) {
+    request.exchange.set_header(kLegalHold, lock.legal_hold() ? "ON" : "OFF");
+  }
+}
+
+// Level 0 stores no Lock.hold_off. There, a lock without a retention is taken for a hold that is off.
+bool had_legal_hold(const metadata::Version& version) {
+  const metadata::Lock& lock = version.lock();
+  return version.has_lock() && (lock.legal_hold() || lock.hold_off() || lock.mode() == metadata::LOCK_NONE);
 }
 
 bool asks_to_bypass_governance(const Request& request) {
@@ -81,6 +89,7 @@ objects::RemoveOptions read_remove_options(const Request& request) {
   objects::RemoveOptions out;
   out.bypass_governance = asks_to_bypass_governance(request);
   out.mfa = request.header("x-amz-mfa");
+  out.marker_fails_conditions = true;
   return out;
 }
 

@@ -23,4 +23,7 @@ bool asks_to_bypass_governance(const Request& request);
 // With that, and the second factor of x-amz-mfa.
 objects::RemoveOptions read_remove_options(const Request& request);
 
+// Whether a legal hold was ever set, to ON or to OFF.
+bool had_legal_hold(const metadata::Version& version);
+
 }  // namespace gabion::gateway::s3

@@ -57,6 +57,8 @@ task<S3Result<>> get_bucket_request_payment(const Service& service, Request& req
 task<S3Result<>> get_empty_configuration(const Service& service, Request& request);
 task<S3Result<>> put_bucket_acceleration(const Service& service, Request& request);
 task<S3Result<>> get_bucket_replication(const Service& service, Request& request);
+task<S3Result<>> put_bucket_replication(const Service& service, Request& request);
+task<S3Result<>> delete_bucket_replication(const Service& service, Request& request);
 task<S3Result<>> get_object_tagging(const Service& service, Request& request);
 
 // Who pays (request_payment.cc), and what browsers need.
@@ -73,6 +75,12 @@ task<S3Result<>> delete_object_tagging(const Service& service, Request& request)
 task<S3Result<>> get_bucket_tagging(const Service& service, Request& request);
 task<S3Result<>> put_bucket_tagging(const Service& service, Request& request);
 task<S3Result<>> delete_bucket_tagging(const Service& service, Request& request);
+// The tags of a bucket through S3 Control (control.cc).
+task<S3Result<>> list_tags_for_resource(const Service& service, Request& request);
+task<S3Result<>> tag_resource(const Service& service, Request& request);
+task<S3Result<>> untag_resource(const Service& service, Request& request);
+// MinIO's stream of events (listen.cc).
+task<S3Result<>> listen_bucket_notification(const Service& service, Request& request);
 // Objects.
 task<S3Result<>> put_object(const Service& service, Request& request);
 task<S3Result<>> post_object(const Service& service, Request& request);

@@ -19,6 +19,29 @@ bool is_hoistable(std::string_view name) {
          std::end(kSignatureParameters);
 }
 
+// Clients send these empty where their user has set nothing. Guards and sources, such as x-amz-expected-bucket-owner and
+// x-amz-copy-source, are not among them: an unset variable must not turn them off.
+constexpr std::string_view kOptionalSettings[] = {"x-amz-acl",
+                                                  "x-amz-bucket-object-lock-enabled",
+                                                  "x-amz-checksum-algorithm",
+                                                  "x-amz-checksum-mode",
+                                                  "x-amz-checksum-type",
+                                                  "x-amz-metadata-directive",
+                                                  "x-amz-object-ownership",
+                                                  "x-amz-storage-class",
+                                                  "x-amz-tagging-directive",
+                                                  "x-amz-transition-default-minimum-object-size",
+                                                  "x-amz-website-redirect-location"};
+constexpr std::string_view kOptionalFamilies[] = {"x-amz-grant-", "x-amz-object-lock-", "x-amz-server-side-encryption",
+                                                  "x-amz-copy-source-server-side-encryption-"};
+
+const std::string* unless_unset(std::string_view name, const std::string& value) {
+  if (!value.empty()) return &value;
+  const auto is_family = [&](std::string_view prefix) { return name.starts_with(prefix); };
+  const bool is_optional = std::ranges::count(kOptionalSettings, name) != 0 || std::ranges::any_of(kOptionalFamilies, is_family);
+  return is_optional ? nullptr : &value;
+}
+
 }  // namespace
 
 S3Result<Target> find_target(std::string_view path, std::string_view host, const std::vector<std::string>& domains) {
@@ -51,9 +74,9 @@ std::string_view Request::parameter(std::string_view name) const {
 }
 
 const std::string* Request::find_header(std::string_view name) const {
-  if (const std::string* sent = head.find(name)) return sent;
+  if (const std::string* sent = head.find(name)) return unless_unset(name, *sent);
   for (const auto& header : hoisted) {
-    if (header.name == name) return &header.value;
+    if (header.name == name) return unless_unset(name, header.value);
   }
   return nullptr;
 }

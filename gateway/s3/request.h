@@ -43,7 +43,8 @@ struct Request final : objects::HttpCall {
   std::string_view parameter(std::string_view name) const;  // empty when absent
   bool has_parameter(std::string_view name) const { return find_parameter(name) != nullptr; }
   // A header by its lower-case name. Presigned URLs may carry x-amz-* headers in their query, as SDKs put them
-  // there; they count as if they were sent as headers, because they are signed.
+  // there; they count as if they were sent as headers, because they are signed. An optional setting without a value, such as
+  // an empty x-amz-acl, counts as absent.
   const std::string* find_header(std::string_view name) const;
   std::string_view header(std::string_view name) const;  // empty when absent
   bool has_header(std::string_view name) const { return find_header(name) != nullptr; }

@@ -89,7 +89,7 @@ S3Result<BucketToCreate> parse_create_bucket(std::string body) {
     } else if (child.name() == "Tags") {
       TRY(out.tags, parse_tags(child, kBucketTagsMax));
     } else if (child.name() == "Location" || child.name() == "Bucket") {
-      return S3Error(kNotImplemented).with("additionalMessage", "Directory buckets are not supported.");
+      return not_implemented(child.name(), "There are no directory buckets.");
     } else {
       return S3Error(kMalformedXML);
     }

@@ -56,6 +56,7 @@ constexpr Resource kResources[] = {
 
 std::string resource_name(const Route& route) {
   if (route.run == &upload_part || route.run == &upload_part_copy) return "PART";
+  if (route.level == Level::control) return "TAGGING";
   if (route.query.empty()) return route.level == Level::bucket && route.run != &post_object ? "BUCKET" : "OBJECT";
   const auto known = std::find_if(std::begin(kResources), std::end(kResources),
                                   [&](const Resource& resource) { return resource.query == route.query; });

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/text.h"
+#include "gateway/s3/control.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/version_operations.h"
 
@@ -103,10 +104,12 @@ constexpr Route kRoutes[] = {
     {"PutObjectRetention", object, "PUT", "retention", "", full, &put_object_retention, "", "s3:PutObjectRetention"},
     {"GetObjectLegalHold", object, "GET", "legal-hold", "", full, &get_object_legal_hold, "", "s3:GetObjectLegalHold"},
     {"PutObjectLegalHold", object, "PUT", "legal-hold", "", full, &put_object_legal_hold, "", "s3:PutObjectLegalHold"},
-    {"GetBucketReplication", bucket, "GET", "replication", "", fixed, &get_bucket_replication, kAbsentNote,
+    {"GetBucketReplication", bucket, "GET", "replication", "", full, &get_bucket_replication, "",
      "s3:GetReplicationConfiguration"},
-    {"PutBucketReplication", bucket, "PUT", "replication", "", none, nullptr, ""},
-    {"DeleteBucketReplication", bucket, "DELETE", "replication", "", none, nullptr, ""},
+    {"PutBucketReplication", bucket, "PUT", "replication", "", partial, &put_bucket_replication,
+     "to the remotes that operators have named", "s3:PutReplicationConfiguration"},
+    {"DeleteBucketReplication", bucket, "DELETE", "replication", "", full, &delete_bucket_replication, "",
+     "s3:PutReplicationConfiguration"},
     {"GetBucketWebsite", bucket, "GET", "website", "", full, &get_bucket_website, "", "s3:GetBucketWebsite"},
     {"PutBucketWebsite", bucket, "PUT", "website", "", full, &put_bucket_website, "", "s3:PutBucketWebsite"},
     {"DeleteBucketWebsite", bucket, "DELETE", "website", "", full, &delete_bucket_website, "", "s3:DeleteBucketWebsite"},
@@ -158,6 +161,17 @@ constexpr Route kRoutes[] = {
     {"GetObjectTorrent", object, "GET", "torrent", "", none, nullptr, "withdrawn by AWS"},
     {"RenameObject", object, "PUT", "renameObject", "", full, &rename_object, "not with object lock", "s3:PutObject"},
     {"UpdateObjectEncryption", object, "PUT", "encryption", "", none, nullptr, ""},
+    {"GetObjectAnnotation", object, "GET", "annotation", "", none, nullptr, "also the list of them"},
+    {"PutObjectAnnotation", object, "PUT", "annotation", "", none, nullptr, ""},
+    {"DeleteObjectAnnotation", object, "DELETE", "annotation", "", none, nullptr, ""},
+
+    {"ListTagsForResource", control, "GET", "", "", full, &list_tags_for_resource, "S3 Control", "s3:GetBucketTagging"},
+    {"TagResource", control, "POST", "", "", full, &tag_resource, "S3 Control", "s3:PutBucketTagging"},
+    {"UntagResource", control, "DELETE", "", "", full, &untag_resource, "S3 Control", "s3:PutBucketTagging"},
+
+    {"ListenBucketNotification", bucket, "GET", "events", "", partial, &listen_bucket_notification,
+     "MinIO's; changes, but no reads", "s3:ListenBucketNotification"},
+    {"ListenNotification", service, "GET", "events", "", none, nullptr, "MinIO's; listen to each bucket instead"},
 };
 
 bool is_sub_resource(std::string_view name) {
@@ -200,6 +214,7 @@ std::string_view support_name(Support support) {
 
 std::string request_form(const Route& route) {
   std::string out(route.method);
+  if (route.level == control) return out + " /v20180820/tags/ARN";
   out += route.level == service ? " /" : route.level == bucket ? " /bucket" : " /bucket/key";
   if (!route.query.empty()) out.append("?").append(route.query);
   if (!route.header.empty()) out.append(" + ").append(route.header);
@@ -211,7 +226,8 @@ std::string request_form(const Route& route) {
 std::string_view resource_type(Level level) {
   switch (level) {
     case service: return "SERVICE";
-    case bucket: return "BUCKET";
+    case bucket:
+    case control: return "BUCKET";
     case object: break;
   }
   return "OBJECT";
@@ -247,7 +263,8 @@ S3Error method_not_allowed(const Request& request, std::string_view sub_resource
 
 S3Result<const Route*> find_route(const Request& request) {
   TRY(const std::string_view sub_resource, find_sub_resource(request));
-  const Level level = level_of(request.target);
+  const Level level = is_control_request(request.head) ? control : level_of(request.target);
+  if (level == control && request.target.bucket.empty()) return unsupported_control_operation();
   const auto matches = [&](const Route& route) {
     return route.level == level && route.query == sub_resource && route.method == request.head.method &&
            (route.header.empty() || request.has_header(route.header));

@@ -10,7 +10,7 @@
 
 namespace gabion::gateway::s3 {
 
-enum class Level : std::uint8_t { service, bucket, object };
+enum class Level : std::uint8_t { service, bucket, object, control };  // control: a bucket's ARN in S3 Control (control.h)
 std::string_view resource_type(Level level);  // "SERVICE", as error bodies name it
 
 enum class Support : std::uint8_t {

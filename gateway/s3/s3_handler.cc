@@ -2,8 +2,10 @@
 
 #include "common/log.h"
 #include "gateway/s3/access.h"
+#include "gateway/s3/control.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
+#include "gateway/s3/minio.h"
 #include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/routes.h"
@@ -22,6 +24,7 @@ constexpr objects::EarlyResponse kSlowCopy{200, "application/xml", R"(<?xml vers
 AuthConfig auth_config(const Options& options) {
   AuthConfig out;
   out.region = options.region;
+  out.any_region = options.any_region;
   out.max_skew = options.max_skew;
   out.domains = options.domains;
   out.signature_v2 = options.signature_v2;
@@ -31,9 +34,8 @@ AuthConfig auth_config(const Options& options) {
 S3Error refuse_operation(const Request& request) {
   const Route& route = *request.route;
   const std::string what = route.query.empty() ? std::string(route.name) : "?" + std::string(route.query);
-  return S3Error(kNotImplemented)
-      .with("Header", what)
-      .with("additionalMessage", std::string(route.name).append(" is not supported."));
+  const std::string message = std::string(route.name).append(" is not supported.");
+  return S3Error(kNotImplemented, message).with("Header", what).with("additionalMessage", message);
 }
 
 void set_caller(Request& request) {
@@ -52,6 +54,10 @@ S3Handler::S3Handler(Options options, const objects::Layer& layer, S3Metrics& me
 
 S3Result<> S3Handler::locate(Request& request) const {
   TRY(request.uri, RequestTarget::parse(request.head.target));
+  if (is_control_request(request.head)) {
+    TRY(request.target, find_control_target(request.uri.path));
+    return {};
+  }
   TRY(request.target, find_target(request.uri.path, request.head.get("host"), options_.domains));
   return {};
 }
@@ -88,6 +94,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
     co_await answer_health_check(request, service_);
     co_return S3Result<>();
   }
+  CO_CHECK(refuse_minio_api(request.head, options_.domains));
   if (!service_.credentials.current()) CO_CHECK(co_await service_.layer.catch_up(request.context));
   if (form) {
     CO_CHECK(co_await form->open(options_.domains));

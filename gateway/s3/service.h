@@ -16,6 +16,8 @@ namespace gabion::gateway::s3 {
 // By tenant, the domains below which its buckets are served as websites; as in Options::domains.
 using WebsiteDomains = std::map<std::string, std::vector<std::string>>;
 
+class Replication;
+
 // Those of the object layer, and those of this dialect.
 struct Options : objects::Options {
   Options() = default;
@@ -26,7 +28,9 @@ struct Options : objects::Options {
   std::vector<std::string> event_targets;     // names of those that can be told events
   bool customer_keys_in_clear = false;  // keys of clients (SSE-C) may come over plain HTTP
   bool signature_v2 = true;             // is accepted
+  Replication* replication = nullptr;   // nullptr: rules are refused
   bool create_again = false;            // making one's own bucket once more is no error
+  bool any_region = false;              // signatures and location constraints may name any
 };
 
 // For health checks, on any thread.

@@ -91,15 +91,19 @@ S3Result<TagSet> parse_tag_header(std::string_view header) {
   return out;
 }
 
-std::string tagging_xml(const TagSet& tags) {
-  XmlWriter xml("Tagging");
-  xml.open("TagSet");
+void write_tags(XmlWriter& xml, const TagSet& tags) {
   for (const metadata::Pair& tag : tags) {
     xml.open("Tag");
     xml.text("Key", tag.name());
     xml.text("Value", tag.value());
     xml.close("Tag");
   }
+}
+
+std::string tagging_xml(const TagSet& tags) {
+  XmlWriter xml("Tagging");
+  xml.open("TagSet");
+  write_tags(xml, tags);
   xml.close("TagSet");
   return std::move(xml).finish();
 }

@@ -12,8 +12,10 @@ namespace gabion::gateway::s3 {
 
 inline constexpr int kObjectTagsMax = 10;
 inline constexpr int kBucketTagsMax = 50;
+inline constexpr std::size_t kTaggingBytesMax = 128 * KiB;  // 50 tags of the longest text, each character escaped
 
 class XmlElement;
+class XmlWriter;
 
 // The body of PutObjectTagging and PutBucketTagging. MalformedXML, or InvalidTag for what a tag may not be.
 S3Result<TagSet> parse_tagging(std::string body, int tags_max);
@@ -22,6 +24,8 @@ S3Result<TagSet> parse_tags(const XmlElement& set, int tags_max);
 // "team=storage&stage=test", percent-encoded as a query is. InvalidArgument when it is not that, or has a key twice.
 S3Result<TagSet> parse_tag_header(std::string_view header);
 
+// The elements <Tag>.
+void write_tags(XmlWriter& xml, const TagSet& tags);
 // What GetObjectTagging and GetBucketTagging answer.
 std::string tagging_xml(const TagSet& tags);
 // The inverse of parse_tag_header().

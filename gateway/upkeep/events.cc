@@ -144,6 +144,23 @@ std::string event_message(const EventSource& source, const std::vector<Notificat
   return boost::json::serialize(message);
 }
 
+std::string listener_lines(const EventSource& source, const Notification& notification,
+                           const std::vector<metadata::JournalEntry>& entries) {
+  std::string out;
+  for (const metadata::JournalEntry& entry : entries) {
+    if (!is_wanted(notification, entry)) continue;
+    boost::json::object event = record(source, notification, entry);
+    event["eventName"] = std::string(kEventPrefix).append(name_of(entry));
+    event["s3"].as_object()["object"].as_object()["key"] = entry.key();
+    // The writer is recorded only in a bucket that has notifications.
+    event["userIdentity"].as_object()["principalId"] = entry.origin().principal();
+    event["requestParameters"].as_object()["sourceIPAddress"] = entry.origin().source();
+    event["source"].emplace_object()["host"] = entry.origin().source();
+    out.append(R"({"Records":[)").append(boost::json::serialize(event)).append("]}\n");
+  }
+  return out;
+}
+
 std::string test_message(const EventSource& source, const Notification& notification) {
   boost::json::object message;
   message["Service"] = "Amazon S3";

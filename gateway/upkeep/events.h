@@ -34,6 +34,9 @@ struct EventSource {
 // {"Records":[...]} with what the notifications want of the entries, in their order; empty: nothing.
 std::string event_message(const EventSource& source, const std::vector<Notification>& notifications,
                           const std::vector<metadata::JournalEntry>& entries);
+// The same as MinIO sends it to a listener: one message a line, names that begin with "s3:", and keys that are not encoded.
+std::string listener_lines(const EventSource& source, const Notification& notification,
+                           const std::vector<metadata::JournalEntry>& entries);
 // The s3:TestEvent with which a notification begins.
 std::string test_message(const EventSource& source, const Notification& notification);
 

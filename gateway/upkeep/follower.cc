@@ -6,6 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include "metadata/lineage.h"
+
 namespace gabion::gateway::upkeep {
 namespace {
 
@@ -26,20 +28,10 @@ void add_journal(Told& told, metadata::GroupId group, std::uint64_t sequence) {
   journal.set_sequence(sequence);
 }
 
-std::optional<metadata::GroupId> parent_of(metadata::GroupId group, const metadata::ClusterState& state) {
-  for (const metadata::PendingSplit& split : state.splits()) {
-    if (split.child() == group) return split.parent();
-  }
-  for (const metadata::RangeInfo& range : state.ranges()) {
-    if (range.group() == group && range.has_parent()) return range.parent();
-  }
-  return std::nullopt;
-}
-
 // A new group has its parent's entries of its keys, with the same sequences. A split that ended at feature level 0 has left no
 // record of the parent, and then more entries are delivered twice.
 std::uint64_t inherited_sequence(Told& told, metadata::GroupId group, const metadata::ClusterState& state) {
-  const auto parent = parent_of(group, state);
+  const auto parent = metadata::parent_group(group, state);
   if (const Told::Journal* const journal = parent ? find_journal(told, *parent) : nullptr) return journal->sequence();
   std::uint64_t least = UINT64_MAX;
   for (const Told::Journal& journal : told.journals()) least = std::min(least, journal.sequence());

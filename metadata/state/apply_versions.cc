@@ -1,5 +1,6 @@
 // Versions of an object: whether a bucket keeps them, what may change about one that exists, and what a lock forbids.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html
+#include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/expiry.h"
 #include "metadata/state/tree.h"
@@ -81,6 +82,10 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
     version.mutable_lock()->set_until_us(command.retention().until_us());
   }
   if (command.has_legal_hold()) version.mutable_lock()->set_legal_hold(command.legal_hold());
+  if (tx.totals().level >= kLevelClients && (command.has_retention() || command.has_legal_hold())) {
+    if (command.has_legal_hold()) version.mutable_lock()->set_hold_off(!command.legal_hold());
+    if (version.lock().ByteSizeLong() == 0) version.clear_lock();
+  }
   if (command.has_tags()) version.mutable_tags()->Swap(command.mutable_tags()->mutable_tags());
   if (command.has_acl()) version.set_acl(std::move(*command.mutable_acl()));
   if (command.has_encryption()) version.set_encryption(std::move(*command.mutable_encryption()));

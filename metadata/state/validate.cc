@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <unordered_map>
 #include <unordered_set>
+#include <utility>
 
 #include "common/bytes.h"
 #include "metadata/loans.h"
+#include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/state_machine.h"
 #include "metadata/state/validate_disks.h"
@@ -33,6 +35,8 @@ constexpr std::size_t kWriteIdSize = 16;
 constexpr std::size_t kFingerprintSize = 32;
 constexpr std::size_t kDomainMax = 256;
 constexpr std::size_t kLinkMax = 8 * KiB;
+constexpr std::size_t kSourceMax = 2 * KiB;
+constexpr int kPartsMax = 10'000;
 constexpr GroupId kGroupNumbers = kSecondManifest >> kManifestIndexBits;  // that manifest ids have room for
 
 // Rows end at the first 0x00, so names cannot contain one.
@@ -233,7 +237,35 @@ Result<void> check_change(const ChangeVersion& change) {
   return check_key(change.key());
 }
 
+Result<void> check_imported(const Imported& imported, const Version& version) {
+  if (version.source().ByteSizeLong() > kSourceMax) return Error(Errc::too_large, "the source of a version is larger than 2 KiB");
+  if (imported.parts_size() > kPartsMax) return Error(Errc::too_large, "a version has more than 10,000 parts");
+  if (std::cmp_greater(imported.folders_size(), kKeyMax / 2)) return Error(Errc::too_large, "a path has too many folders");
+  for (const DiskEntry& folder : imported.folders()) {
+    if (folder.node().empty() || folder.node().size() == tree::kNodeSize) continue;
+    return Error(Errc::invalid, "a node id is not 16 bytes");
+  }
+  return {};
+}
+
+Result<void> check_imported_put(const PutObject& put) {
+  const Version& version = put.version();
+  if (put.has_append_at()) return Error(Errc::invalid, "an imported version cannot be appended");
+  if (version.delete_marker() && (put.has_manifest() || put.has_share() || version.size() != 0)) {
+    return Error(Errc::invalid, "a delete marker has no content");
+  }
+  if (put.imported().original() && !apply::has_identity(put.bucket(), version)) {
+    return Error(Errc::invalid, "an original version has no sequence, or an id that does not belong to it");
+  }
+  const auto& parts = put.manifest().parts();
+  if (parts.size() > kPartsMax || (!parts.empty() && apply::size_of(parts) != version.size())) {
+    return Error(Errc::invalid, "the parts of a version are too many, or do not add up to its size");
+  }
+  return check_imported(put.imported(), version);
+}
+
 Result<void> check_put(const PutObject& put) {
+  if (put.has_imported()) TRY_OK(check_imported_put(put));
   TRY_OK(check_link(put.version()));
   if (put.has_share() && put.has_manifest()) return Error(Errc::invalid, "an object has either new bytes or shared ones");
   if (!put.has_share() && put.adopted_size() != 0) return Error(Errc::invalid, "an object shares none of what is adopted");
@@ -282,6 +314,25 @@ bool needs_swift(const Command& command) {
   }
 }
 
+bool is_newer_checksum(ChecksumAlgorithm algorithm) { return algorithm > SHA256; }
+
+bool needs_clients(const Version& version) {
+  return is_newer_checksum(version.checksum().algorithm()) || version.lock().hold_off();
+}
+
+bool needs_clients(const Command& command) {
+  switch (command.op_case()) {
+    case Command::kPutObject: return needs_clients(command.put_object().version());
+    case Command::kPutPart: return is_newer_checksum(command.put_part().part().checksum().algorithm());
+    case Command::kCompleteUpload: return needs_clients(command.complete_upload().version());
+    case Command::kCreateUpload: {
+      const Upload& upload = command.create_upload().upload();
+      return is_newer_checksum(upload.checksum_algorithm()) || needs_clients(upload.attributes());
+    }
+    default: return false;
+  }
+}
+
 }  // namespace
 
 Result<void> validate(const Command& command) {
@@ -293,6 +344,9 @@ Result<void> validate(const Command& command) {
     case Command::kMoveNode:
       TRY_OK(check_key(command.move_node().source()));
       return check_key(command.move_node().key());
+    case Command::kFollowBucket:
+      if (command.follow_bucket().follower().size() > 255) return Error(Errc::too_large, "the name of a follower is too long");
+      return {};
     case Command::kPutObject: return check_put(command.put_object());
     case Command::kCreateBucket: return check_new_bucket(command.create_bucket());
     case Command::kRenameObject: return check_rename(command.rename_object());
@@ -303,11 +357,13 @@ Result<void> validate(const Command& command) {
       return {};
     case Command::kCreateUpload:
       TRY_OK(check_link(command.create_upload().upload().attributes()));
+      TRY_OK(check_imported(Imported::default_instance(), command.create_upload().upload().attributes()));
       TRY_OK(check_upload_id(command.create_upload().upload().id()));
       return check_key(command.create_upload().upload().key());
     case Command::kPutPart: return check_part(command.put_part());
     case Command::kCompleteUpload:
       if (!command.complete_upload().target().empty()) TRY_OK(check_key(command.complete_upload().target()));
+      TRY_OK(check_imported(command.complete_upload().imported(), command.complete_upload().version()));
       TRY_OK(check_upload_id(command.complete_upload().upload_id()));
       return check_key(command.complete_upload().key());
     case Command::kAbortUpload:
@@ -346,7 +402,19 @@ Result<void> validate(const Command& command) {
 }
 
 Level level_needed(const Command& command) {
+  if (needs_clients(command)) return kLevelClients;
+  if (command.set_document().kind() == DOCUMENT_REPLICATION ||
+      std::ranges::count(command.create_bucket().documents(), DOCUMENT_REPLICATION, &Document::kind) != 0) {
+    return kLevelImports;
+  }
+  const PutObject& put = command.put_object();
+  if (put.has_imported() || put.version().has_source() || command.complete_upload().has_imported() ||
+      command.create_upload().upload().attributes().has_source()) {
+    return kLevelImports;
+  }
   switch (command.op_case()) {
+    case Command::kSkipLostNumbers:
+    case Command::kFollowBucket: return kLevelFollowers;
     case Command::kSetClusterState: return command.set_cluster_state().state().level();
     default: return std::max(needs_swift(command) ? kLevelSwift : 0, needs_disks(command) ? kLevelDisks : 0);
   }

@@ -2,11 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
+#include <fmt/ranges.h>
 #include <functional>
 #include <toml++/toml.h>
 
 #include "common/text.h"
+#include "common/text_file.h"
+#include "common/typed.h"
 #include "gateway/http/address.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/config/addresses.h"
@@ -14,6 +18,7 @@
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
 #include "server/config/swift_options.h"
+#include "server/config/values.h"
 #include "server/config/web_options.h"
 
 namespace gabion::serve {
@@ -21,6 +26,7 @@ namespace {
 
 constexpr std::uint64_t kAny = ~0ull;
 constexpr std::uint64_t kDay = 86400;
+constexpr std::size_t kConfigBytesMax = 1 << 20;
 
 const std::array kOptions = {
     Option{"drives", "", "GABION_DRIVES", "data directories, one per drive; /disk{1...6} expands", &Config::drives},
@@ -43,6 +49,9 @@ const std::array kOptions = {
     Option{"s3.create_again", "--create-again", "GABION_CREATE_AGAIN",
            "whether creating a bucket that the caller already owns succeeds, as in AWS us-east-1: yes or no",
            &Config::create_again},
+    Option{"s3.any_region", "--any-region", "GABION_ANY_REGION",
+           "whether signatures and location constraints may name any region, as with a MinIO that has none set: yes or no",
+           &Config::any_region},
     Option{"s3.website_domains", "--website-domain", "GABION_WEBSITE_DOMAINS",
            "domains that serve buckets as websites (bucket.DOMAIN); use TENANT:DOMAIN for a tenant's buckets",
            &Config::website_domains},
@@ -144,6 +153,10 @@ const std::array kOptions = {
     Option{"acme.ca_file", "--acme-ca-file", "GABION_ACME_CA_FILE",
            "PEM file of CA certificates to trust for the ACME server, in addition to the system's",
            &Config::acme_ca_file},
+    Option{"acme.eab_key_id", "--acme-eab-key-id", "GABION_ACME_EAB_KEY_ID",
+           "key ID for CAs that require an external account binding", &Config::acme_eab_key_id},
+    Option{"acme.eab_key_file", "--acme-eab-key-file", "GABION_ACME_EAB_KEY_FILE",
+           "file with the HMAC key of the external account binding, in base64url", &Config::acme_eab_key_file},
     Option{"acme.state", "--acme-state", "GABION_ACME_STATE",
            "directory that stores the ACME account key, the certificate and its key", &Config::acme_state},
     Option{"storage_class.standard", "--standard", "GABION_STANDARD",
@@ -173,6 +186,9 @@ const std::array kOptions = {
            Number{&Config::body_bytes_per_second, Unit::bytes, 0, kAny}},
     Option{"limits.shutdown", "--shutdown", "GABION_SHUTDOWN", "time allowed for requests to finish after SIGTERM",
            Number{&Config::shutdown_seconds, Unit::seconds, 0, kDay}},
+    Option{"limits.shutdown_delay", "--shutdown-delay", "GABION_SHUTDOWN_DELAY",
+           "time after SIGTERM for which the node reports not ready but still serves, so that load balancers notice",
+           Number{&Config::shutdown_delay_seconds, Unit::seconds, 0, 3600}},
     Option{"background.gc_grace", "--gc-grace", "GABION_GC_GRACE", "how long deleted data is kept before garbage collection",
            Number{&Config::gc_grace_seconds, Unit::seconds, 1, 365 * kDay}},
     Option{"background.scrub_interval", "--scrub-interval", "GABION_SCRUB_INTERVAL",
@@ -205,6 +221,9 @@ const std::array kOptions = {
     Option{"access_logs.interval", "--access-logs-interval", "GABION_ACCESS_LOGS_INTERVAL",
            "interval between deliveries of bucket access logs; must be the same on all nodes",
            Number{&Config::access_logs_interval_seconds, Unit::seconds, 1, kDay}},
+    Option{"backup.interval", "--backup-interval", "GABION_BACKUP_INTERVAL",
+           "interval at which backups save the latest changes; must be the same on all nodes",
+           Number{&Config::backup_interval_seconds, Unit::seconds, 1, kDay}},
     Option{"cluster.listen", "--cluster-listen", "GABION_CLUSTER_LISTEN",
            "address and port for traffic between nodes; empty: none, or as set by `gabion admin cluster init`",
            &Config::cluster_listen},
@@ -239,6 +258,12 @@ const std::array kOptions = {
            &Config::vault_role_id_file},
     Option{"vault.secret_id_file", "--vault-secret-id-file", "GABION_VAULT_SECRET_ID_FILE", "file with the AppRole secret ID",
            &Config::vault_secret_id_file},
+    Option{"vault.approle_mount", "--vault-approle-mount", "GABION_VAULT_APPROLE_MOUNT",
+           "mount path of the AppRole method, below auth/", &Config::vault_approle_mount},
+    Option{"vault.client_certificate", "--vault-client-certificate", "GABION_VAULT_CLIENT_CERTIFICATE",
+           "PEM file with a TLS client certificate to show to Vault", &Config::vault_client_certificate},
+    Option{"vault.client_key", "--vault-client-key", "GABION_VAULT_CLIENT_KEY",
+           "PEM file with its key; empty: the key is in the certificate's file", &Config::vault_client_key},
     Option{"vault.ca_file", "--vault-ca-file", "GABION_VAULT_CA_FILE",
            "PEM file of CA certificates to trust in addition to the system's", &Config::vault_ca_file},
     Option{"audit.log", "--audit-log", "GABION_AUDIT_LOG", "record every request and operator action: on or off",
@@ -259,6 +284,10 @@ const std::array kOptions = {
            "file with the Authorization header value for the audit webhook", &Config::audit_webhook_authorization_file},
     Option{"audit.syslog", "--audit-syslog", "GABION_AUDIT_SYSLOG",
            "syslog server that receives all records: tls://HOST:PORT, tcp://HOST:PORT or udp://HOST:PORT", &Config::audit_syslog},
+    Option{"audit.certificate", "--audit-certificate", "GABION_AUDIT_CERTIFICATE",
+           "PEM file with a TLS client certificate to show to the webhook and syslog", &Config::audit_certificate},
+    Option{"audit.key", "--audit-key", "GABION_AUDIT_KEY", "PEM file with its key; empty: the key is in the certificate's file",
+           &Config::audit_key},
     Option{"audit.ca_file", "--audit-ca-file", "GABION_AUDIT_CA_FILE",
            "PEM file of CA certificates to trust for the webhook and syslog, in addition to the system's",
            &Config::audit_ca_file},
@@ -272,6 +301,9 @@ const std::array kOptions = {
            &Config::events_webhooks},
     Option{"events.authorization_files", "--events-authorization-file", "GABION_EVENTS_AUTHORIZATION_FILES",
            "NAME=FILE with the Authorization header value for a webhook", &Config::events_authorization_files},
+    Option{"events.records_per_message", "--events-records-per-message", "GABION_EVENTS_RECORDS_PER_MESSAGE",
+           "maximum number of events in one message to a webhook",
+           Number{&Config::events_records_per_message, Unit::number, 1, 200}},
     Option{"events.ca_file", "--events-ca-file", "GABION_EVENTS_CA_FILE",
            "PEM file of CA certificates to trust for the webhooks, in addition to the system's", &Config::events_ca_file},
     Option{"log.level", "--log-level", "GABION_LOG_LEVEL", "debug, info, warn or error; reloaded on SIGHUP",
@@ -280,47 +312,6 @@ const std::array kOptions = {
            &Config::log_format},
 };
 
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> items;
-  for (const std::string_view item : split(text, ',')) {
-    if (!trim(item).empty()) items.emplace_back(trim(item));
-  }
-  return items;
-}
-
-// "30", "30s", "10m", "2h", "7d".
-std::optional<std::uint64_t> parse_seconds(std::string_view text) {
-  if (text.empty()) return std::nullopt;
-  static constexpr std::pair<char, std::uint64_t> kUnits[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', kDay}};
-  for (const auto& [unit, seconds] : kUnits) {
-    if (text.back() != unit) continue;
-    const auto number = parse_u64(text.substr(0, text.size() - 1));
-    if (!number || *number > kAny / seconds) return std::nullopt;
-    return *number * seconds;
-  }
-  return parse_u64(text);
-}
-
-Result<void> assign_number(Config& config, const Number& number, std::string_view text) {
-  const auto value = number.unit == Unit::bytes     ? parse_size(text)
-                     : number.unit == Unit::seconds ? parse_seconds(text)
-                                                    : parse_u64(text);
-  static constexpr std::string_view kExamples[] = {"a number", "a size such as 64MiB", "a time such as 30s, 10m or 2h"};
-  if (!value) return Error(Errc::invalid, fmt::format("'{}' is not {}", text, kExamples[static_cast<int>(number.unit)]));
-  if (*value < number.least || *value > number.most) {
-    return Error(Errc::invalid, fmt::format("{} is not between {} and {}", *value, number.least, number.most));
-  }
-  config.*number.member = *value;
-  return {};
-}
-
-Result<void> assign(Config& config, const Option& option, std::string_view text) {
-  if (const auto* member = std::get_if<std::string Config::*>(&option.target)) config.*(*member) = text;
-  else if (const auto* list = std::get_if<std::vector<std::string> Config::*>(&option.target)) config.*(*list) = split_list(text);
-  else return assign_number(config, std::get<Number>(option.target), text);
-  return {};
-}
-
 const Option* find_option(std::string_view key) {
   for (const Option& option : kOptions) {
     if (option.key == key) return &option;
@@ -328,18 +319,42 @@ const Option* find_option(std::string_view key) {
   return nullptr;
 }
 
-// The text that assign() takes for a TOML value, or nullopt for a type that no option has.
-std::optional<std::string> toml_text(const toml::node& node) {
+// The text that assign() takes for a TOML value, or nullopt for a type that the setting cannot have.
+std::optional<std::string> toml_text(const toml::node& node, const Option& option) {
   if (const auto* text = node.as_string()) return text->get();
   if (const auto* number = node.as_integer()) return std::to_string(number->get());
+  if (const auto* flag = node.as_boolean()) return flag->get() ? "true" : "false";
+  const auto* real = node.as_floating_point();
+  if (real != nullptr && std::holds_alternative<Number>(option.target)) return fmt::format("{}", real->get());
+  return std::nullopt;
+}
+
+Result<void> assign_toml(Config& config, const Option& option, const toml::node& node) {
+  const Error wrong_type(Errc::invalid, "it must be a string, a number or a list of strings");
   const auto* array = node.as_array();
-  if (array == nullptr) return std::nullopt;
-  std::string joined;
-  for (const toml::node& item : *array) {
-    if (!item.is_string()) return std::nullopt;
-    joined += (joined.empty() ? "" : ",") + item.as_string()->get();
+  if (array == nullptr) {
+    const auto text = toml_text(node, option);
+    if (!text || (node.is_boolean() && !is_switch(option))) return wrong_type;
+    return assign(config, option, *text);
   }
-  return joined;
+  std::vector<std::string> items;
+  for (const toml::node& item : *array) {
+    if (!item.is_string()) return wrong_type;
+    if (!item.as_string()->get().empty()) items.push_back(item.as_string()->get());
+  }
+  if (list_of(config, option) == nullptr) return assign(config, option, fmt::format("{}", fmt::join(items, ",")));
+  assign_items(config, option, std::move(items));
+  return {};
+}
+
+Error unknown_setting(const std::string& where, const std::string& key) {
+  std::vector<std::string> keys;
+  keys.reserve(kOptions.size());
+  for (const Option& option : kOptions) keys.emplace_back(option.key);
+  std::string nearest = nearest_word(key, keys);
+  if (nearest.empty()) nearest = nearest_word(key.substr(key.rfind('.') + 1), keys);  // it is in the wrong table
+  const std::string hint = nearest.empty() ? "" : fmt::format("; did you mean '{}'?", nearest);
+  return {Errc::invalid, fmt::format("{}: unknown setting '{}'{}", where, key, hint)};
 }
 
 Result<void> load_table(const toml::table& table, const std::string& prefix, const std::string& file, Loaded& loaded) {
@@ -352,10 +367,8 @@ Result<void> load_table(const toml::table& table, const std::string& prefix, con
       continue;
     }
     const Option* option = find_option(key);
-    if (option == nullptr) return Error(Errc::invalid, fmt::format("{}: unknown setting '{}'", where, key));
-    const auto text = toml_text(node);
-    if (!text) return Error(Errc::invalid, fmt::format("{}: '{}' must be a string, a number or a list of strings", where, key));
-    if (auto done = assign(loaded.config, *option, *text); !done) {
+    if (option == nullptr) return unknown_setting(where, key);
+    if (auto done = assign_toml(loaded.config, *option, node); !done) {
       return Error(Errc::invalid, fmt::format("{}: {}: {}", where, key, done.error().message));
     }
     loaded.origins[key] = where;
@@ -364,9 +377,10 @@ Result<void> load_table(const toml::table& table, const std::string& prefix, con
 }
 
 Result<void> load_file(const std::string& file, Loaded& loaded) {
+  TRY(const std::string text, read_text_file(file, kConfigBytesMax));
   toml::table table;
   try {
-    table = toml::parse_file(file);
+    table = toml::parse(text);
   } catch (const toml::parse_error& error) {
     const auto& at = error.source().begin;
     return Error(Errc::invalid, fmt::format("{}:{}:{}: {}", file, at.line, at.column, error.description()));
@@ -456,6 +470,7 @@ Result<void> check(const Config& config) {
   if (config.create_again != "yes" && config.create_again != "no") {
     return Error(Errc::invalid, "s3.create_again must be yes or no");
   }
+  if (config.any_region != "yes" && config.any_region != "no") return Error(Errc::invalid, "s3.any_region must be yes or no");
   TRY_OK(check_audit(config));
   TRY_OK(event_targets(config));
   static constexpr std::string_view kRoles[] = {"gateway", "metadata", "chunkserver"};
@@ -475,21 +490,11 @@ Result<void> check(const Config& config) {
   return {};
 }
 
-std::string value_text(const Config& config, const Option& option) {
-  if (const auto* member = std::get_if<std::string Config::*>(&option.target)) return fmt::format("\"{}\"", config.*(*member));
-  if (const auto* number = std::get_if<Number>(&option.target)) return std::to_string(config.*(number->member));
-  std::string out = "[";
-  for (const std::string& item : config.*std::get<std::vector<std::string> Config::*>(option.target)) {
-    out += fmt::format("{}\"{}\"", out.size() > 1 ? ", " : "", item);
-  }
-  return out + "]";
-}
-
 }  // namespace
 
 std::span<const Option> options() { return kOptions; }
 
-Result<Loaded> load(const std::string& file, const std::map<std::string, std::string>& flags,
+Result<Loaded> load(const std::string& file, const Flags& flags,
                     const std::function<const char*(const char*)>& getenv) {
   Loaded loaded;
   for (const Option& option : kOptions) loaded.origins[std::string(option.key)] = "default";
@@ -504,9 +509,13 @@ Result<Loaded> load(const std::string& file, const std::map<std::string, std::st
   }
   for (const auto& [key, text] : flags) {
     const Option* option = find_option(key);
+    std::vector<std::string>* const list = list_of(loaded.config, *option);
+    const bool is_repeated = list != nullptr && &text != &flags.lower_bound(key)->second;
+    const std::vector<std::string> earlier = is_repeated ? *list : std::vector<std::string>();
     if (auto done = assign(loaded.config, *option, text); !done) {
       return Error(Errc::invalid, fmt::format("{}: {}", option->flag.empty() ? key : option->flag, done.error().message));
     }
+    if (is_repeated) list->insert(list->begin(), earlier.begin(), earlier.end());
     loaded.origins[key] = option->flag.empty() ? "argument" : option->flag;
   }
   std::vector<std::string> expanded;
@@ -538,7 +547,8 @@ std::string by_table(const std::function<std::string(const Option&, std::string_
 
 std::string show(const Loaded& loaded) {
   return by_table([&](const Option& option, std::string_view name) {
-    return fmt::format("{} = {}  # {}\n", name, value_text(loaded.config, option), loaded.origins.find(option.key)->second);
+    return fmt::format("{} = {}  # {}\n", name, value_text(loaded.config, option),
+                       printable(loaded.origins.find(option.key)->second));
   });
 }
 

@@ -27,6 +27,7 @@ struct Config {
   std::vector<std::string> domains;
   std::string object_ownership = "ObjectWriter";
   std::string create_again = "no";
+  std::string any_region = "no";
   std::vector<std::string> website_domains;  // "DOMAIN" or "TENANT:DOMAIN"
   std::vector<std::string> tls_certificates;  // and their keys, as many
   std::vector<std::string> tls_keys;
@@ -37,6 +38,7 @@ struct Config {
   std::vector<std::string> acme_contacts;
   std::string acme_terms_agreed = "no";
   std::string acme_ca_file;
+  std::string acme_eab_key_id, acme_eab_key_file;
   std::string acme_state = "/var/lib/gabion/acme";
   std::string standard_class;            // "4+2"; empty: by the number of drives
   std::uint64_t memory_bytes = 0;        // 0: a quarter of the machine's memory
@@ -48,6 +50,7 @@ struct Config {
   std::uint64_t idle_timeout_seconds = 75;
   std::uint64_t body_bytes_per_second = 1024;
   std::uint64_t shutdown_seconds = 30;
+  std::uint64_t shutdown_delay_seconds = 0;
   std::uint64_t memory_wait_seconds = 10;
   std::uint64_t gc_grace_seconds = 3600;
   std::uint64_t scrub_interval_seconds = 10 * 86400;
@@ -74,6 +77,7 @@ struct Config {
   std::string audit_webhook_authorization_file;
   std::string audit_syslog;
   std::string audit_ca_file;
+  std::string audit_certificate, audit_key;
   std::string usage_durable = "no";
   std::string usage_prices;
   std::string log_level = "info";
@@ -81,9 +85,11 @@ struct Config {
   std::uint64_t lifecycle_day_seconds = 86400;
   std::uint64_t lifecycle_interval_seconds = 86400;
   std::uint64_t access_logs_interval_seconds = 300;
+  std::uint64_t backup_interval_seconds = 60;
   std::vector<std::string> events_webhooks;             // NAME=URL
   std::vector<std::string> events_authorization_files;  // NAME=FILE
   std::string events_ca_file;
+  std::uint64_t events_records_per_message = 200;
   std::string master_key = "auto";           // or vault, sealed
   std::string vault_address;
   std::string vault_key = "gabion";
@@ -93,6 +99,8 @@ struct Config {
   std::string vault_role_id_file;
   std::string vault_secret_id_file;
   std::string vault_ca_file;
+  std::string vault_approle_mount = "approle";
+  std::string vault_client_certificate, vault_client_key;
   std::string customer_keys_over_http = "auto";
   std::string signature_v2 = "yes";
   std::vector<std::string> trusted_proxies;  // addresses and CIDR ranges
@@ -156,9 +164,11 @@ struct Loaded {
   Origins origins;  // by key
 };
 
-// `flags` maps keys to texts as given on the command line (lists joined by commas); `file` is a path or empty; `getenv`
-// looks a variable up (nullptr when unset).
-Result<Loaded> load(const std::string& file, const std::map<std::string, std::string>& flags,
+// Texts as given on the command line, by key. The texts of a list add up.
+using Flags = std::multimap<std::string, std::string>;
+
+// `file` is a path or empty; `getenv` looks a variable up (nullptr when unset).
+Result<Loaded> load(const std::string& file, const Flags& flags,
                     const std::function<const char*(const char*)>& getenv);
 
 // The effective configuration as TOML, with where each value came from as a comment.

@@ -98,10 +98,10 @@ def body(server, _):
     for bucket in ("data", "reports"):
         s3.create_bucket(Bucket=bucket)
     try:
-        s3.put_bucket_logging(Bucket="data", BucketLoggingStatus={"LoggingEnabled": {"TargetBucket": "reports", "TargetPrefix": ""}})
+        s3.put_bucket_logging(Bucket="data", BucketLoggingStatus={"LoggingEnabled": {"TargetBucket": "nowhere", "TargetPrefix": ""}})
         check(False, "a log needs a bucket that takes it")
     except ClientError as error:
-        check_equal(error.response["Error"]["Code"], "InvalidTargetBucketForLogging", "a bucket that takes no logs")
+        check_equal(error.response["Error"]["Code"], "InvalidTargetBucketForLogging", "a bucket that does not exist")
     s3.put_bucket_policy(Bucket="reports", Policy=json.dumps(POLICY))
     access_log(s3, server)
     inventory(s3)

@@ -60,19 +60,37 @@ def need_version(program, least, question="--version"):
           f"{program} {'.'.join(map(str, least))} or newer is needed, this is {version.group()}")
 
 
-def install_packages(source, build, node_needed):
-    """What the lock file in `source` names, with the files beside it, into `build`: with the machine's own npm registry, and only
-    when the lock file has changed since."""
+def install_packages(source, directory, node_needed):
+    """What the lock file in `source` names, with the files beside it, into `directory`: with the machine's own npm registry, and
+    only when the lock file has changed since."""
     need_version("node", (node_needed, 0))
     need_version("npm", (0, 0))
-    shutil.copytree(source, build, dirs_exist_ok=True)
-    lock, installed = source / "package-lock.json", build / "installed-lock.json"
+    shutil.copytree(source, directory, dirs_exist_ok=True)
+    lock, installed = source / "package-lock.json", directory / "installed-lock.json"
     if installed.exists() and installed.read_bytes() == lock.read_bytes():
         return
-    done = subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=build, capture_output=True,
+    done = subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=directory, capture_output=True,
                           text=True, timeout=240, check=False)
     check(done.returncode == 0, f"npm ci: {done.stderr[-2000:]}")
     shutil.copyfile(lock, installed)
+
+
+def build(*command, cwd):
+    """Runs with the settings of whoever runs the tests, which know the way to the packages."""
+    done = subprocess.run([str(word) for word in command], cwd=cwd, capture_output=True, text=True, timeout=1200, check=False,
+                          stdin=subprocess.DEVNULL, env={**os.environ, "GOTOOLCHAIN": "local"})
+    check(done.returncode == 0, f"{command[0]} ended with {done.returncode}: {done.stdout[-1500:]}{done.stderr[-1500:]}")
+
+
+def install_jars(source, directory):
+    """What pom.xml in `source` names, unless it is there already. Returns the class path."""
+    need_version("java", (17, 0))
+    need_version("mvn", (3, 6))
+    jars = directory / "jars"
+    if not jars.exists() or jars.stat().st_mtime < (source / "pom.xml").stat().st_mtime:
+        build("mvn", "-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}", cwd=source)
+        jars.touch()
+    return f"{jars}/*"
 
 
 def write_file(path, size, seed):

@@ -2,22 +2,13 @@
 registries into BUILD_DIR. Usage: sdks.py go|java|js|rust BUILD_DIR [CLIENT]"""
 
 import os
-import subprocess
 import sys
 from pathlib import Path
 
-from client import Client, client_test, install_packages, need_version
-from outcome import check
+from client import Client, build, client_test, install_jars, install_packages, need_version
 from score import passed_by
 
 SOURCE = Path(__file__).parent
-
-
-def build(*command, cwd):
-    """Runs with the settings of whoever runs the tests, which know the way to the packages."""
-    done = subprocess.run([str(word) for word in command], cwd=cwd, capture_output=True, text=True, timeout=1200, check=False,
-                          stdin=subprocess.DEVNULL, env={**os.environ, "GOTOOLCHAIN": "local"})
-    check(done.returncode == 0, f"{command[0]} ended with {done.returncode}: {done.stdout[-1500:]}{done.stderr[-1500:]}")
 
 
 def go(directory, client):
@@ -28,13 +19,7 @@ def go(directory, client):
 
 
 def java(directory):
-    need_version("java", (17, 0))
-    need_version("mvn", (3, 6))
-    jars = directory / "jars"
-    if not jars.exists() or jars.stat().st_mtime < (SOURCE / "java/pom.xml").stat().st_mtime:
-        build("mvn", "-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}", cwd=SOURCE / "java")
-        jars.touch()
-    return ["java", "-cp", f"{jars}/*", SOURCE / "java/Compat.java"]
+    return ["java", "-cp", install_jars(SOURCE / "java", directory), SOURCE / "java/Compat.java"]
 
 
 def js(directory, client):

@@ -12,10 +12,11 @@ import urllib.request
 from pathlib import Path
 
 from master_key import check_data, fill, kept, wait_sealed
+from conda import conda_prefix
 from outcome import at_end, check, need, run_test, say, wait_until
 from revoked_backups import backup_of, backups_now, check_serves, destroy, store
 from s3 import unverified_tls
-from server import ROOT, Server, clean_environment, free_port
+from server import ROOT, Server, clean_environment, free_port, pause
 from vault import self_signed
 
 VERSION = "2.0.1"
@@ -40,13 +41,7 @@ def installed(directory):
     """Vault's program."""
     if (found := shutil.which("vault")) is not None:
         return found
-    program = directory / "bin/vault"
-    if not program.exists():
-        check(shutil.which("micromamba"), "neither vault nor micromamba, which could install it, is there")
-        done = subprocess.run(["micromamba", "create", "-y", "-p", directory, "-c", "conda-forge", f"vault={VERSION}"], check=False,
-                              capture_output=True, text=True, timeout=400)
-        check(done.returncode == 0, f"vault {VERSION} cannot be installed: {(done.stderr or done.stdout)[-300:].strip()}")
-    return program
+    return conda_prefix(directory, f"vault={VERSION}") / "bin/vault"
 
 
 class Vault:
@@ -148,6 +143,8 @@ def body(directory):
         server.restart()
         check_data(server, "after Vault rotated its key")
         vault("write", "transit/keys/gabion/config", "min_decryption_version=2", "min_encryption_version=2")
+        server.restart()
+        check_data(server, "after Vault barred the version that wrapped the key before the last start")
         check(backups_now(server, receipt)["state"] == "keyInVault", "a version that is merely barred counts as gone")
         vault("policy", "write", "gabion", "-", given=POLICY + TRIMMING)
         store(server.s3(), "drafts")
@@ -165,10 +162,26 @@ def body(directory):
         server.kill()
         server.start(wait=False)
         wait_sealed(server, "invalid role or secret ID")
+        pause(30)  # in which a node that tried every five seconds would lock the role
+        check(json.loads(vault("read", "-format=json", "sys/locked-users"))["data"]["total"] == 0, "the role is locked")
         vault.new_secret()
         server.wait_ready()
         check_data(server, "with another secret id")
         say("a revoked secret id seals the node at its next start")
+
+        token = vault.directory / "token"
+        token.write_text(vault("token", "create", "-policy=gabion", "-period=10s", "-field=token"))
+        server.arguments += ["--vault-token-file", str(token)]
+        server.restart()
+        pause(15)
+        server.restart()
+        check_data(server, "after more than the token's period")
+        token.write_text(vault("token", "create", "-policy=gabion", "-ttl=8s", "-renewable=false", "-field=token"))
+        wait_until(lambda: server.metric_sum("gabion_vault_failing") == 1, 60, "the end of a token shows")
+        token.write_text(vault.environment["VAULT_TOKEN"])
+        wait_until(lambda: server.metric_sum("gabion_vault_failing") + server.metric_sum("gabion_vault_token_expires_seconds") == 0,
+                   60, "a token that never expires is tried")
+        say("tokens are renewed, or their end is told")
 
 
 if __name__ == "__main__":

@@ -105,6 +105,9 @@ def check_transparency(client):
     parts = f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
     answer = client.request("POST", f"/{BUCKET}/parts", query=upload, body=parts.encode())
     check_equal(xml_text(answer.body, "Location"), f"https://127.0.0.1:{client.port}/{BUCKET}/parts", "Location")
+    large = bytes(64 * 1024 * 1024)
+    for _ in range(3):
+        check_equal(client.put(BUCKET, "parts", large, {"if-none-match": "*"}).status, 412, "the early refusal of a large upload")
     say("nginx passes requests unchanged, and Location names the public endpoint")
 
 

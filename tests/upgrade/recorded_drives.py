@@ -57,6 +57,19 @@ def check_no_disks(drives, root):
     check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin disk create: {done}")
 
 
+def check_no_newer_s3(root):
+    """S3 features that store what the release cannot read."""
+    check(root.create_bucket("early").ok, "a bucket")
+    blocked = b"<ServerSideEncryptionConfiguration><Rule><BlockedEncryptionTypes><EncryptionType>SSE-C</EncryptionType>"
+    blocked += b"</BlockedEncryptionTypes></Rule></ServerSideEncryptionConfiguration>"
+    for answer in (root.put("early", "key", b"x", {"x-amz-checksum-algorithm": "SHA512"}),
+                   root.request("POST", "/early/key", [("uploads", "")], {"x-amz-checksum-algorithm": "XXHASH3"}),
+                   root.request("PUT", "/early", [("encryption", "")], body=blocked),
+                   root.request("GET", "/early", [("events", "s3:ObjectCreated:*")])):
+        check(answer.status == 501 and b"gabion admin upgrade finish" in answer.body, f"before the upgrade is finished: {answer}")
+    check(root.request("DELETE", "/early").ok, "the bucket is still empty")
+
+
 def finish_upgrade(drives, manifest):
     status = drives.admin("upgrade", "status")
     check_equal(status["level"], manifest.get("level", 0), "the feature level of drives that were only opened")
@@ -69,6 +82,7 @@ def finish_upgrade(drives, manifest):
     check_equal(send(server, "GET", "/info").error_code(), "AccessDenied", "S3's answer for that bucket")
     check(root.request("DELETE", "/info").ok, "deleting that bucket")
     check_no_disks(drives, root)
+    check_no_newer_s3(root)
     wait_until(lambda: drives.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
     drives.admin("upgrade", "finish", "--yes")
     check_equal(drives.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")

@@ -4,6 +4,7 @@
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/versions.h"
+#include "gateway/policy/account_number.h"
 #include "gateway/policy/policy.h"
 
 namespace gabion::gateway::objects {
@@ -94,7 +95,7 @@ task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const Buck
   const iam::TenantTraits owner = backend.credentials.traits(found->owner());
   // The access logs of the time before a suspension would be lost otherwise.
   if (owner.suspended && !(call.service && call.service->name == kLogService)) co_return Failure(s3::kAccessDenied);
-  if (ref.expected_owner && *ref.expected_owner != found->owner()) co_return Failure(s3::kAccessDenied);
+  if (ref.expected_owner && !policy::is_account_of(*ref.expected_owner, found->owner())) co_return Failure(s3::kAccessDenied);
   if (requester_pays(call, *found) && (!who || !call.agrees_to_pay)) co_return Failure(s3::kAccessDenied);
   auto access = cached_access(backend, *found);
   if (!access) {
@@ -147,6 +148,9 @@ task<Outcome<std::optional<metadata::Version>>> current_version(const Backend& b
 }
 
 void set_origin(const Call& call, metadata::Cause cause, metadata::Command& command) {
+  // A Listener may come at any time, and tells the ways to create an object apart.
+  const bool creates = cause == metadata::CAUSE_POST || cause == metadata::CAUSE_COPY || cause == metadata::CAUSE_COMPLETE;
+  if (creates) command.mutable_origin()->set_cause(cause);
   if (document_revision(call.bucket.record, metadata::DOCUMENT_NOTIFICATION) == 0) return;
   const Transport transport = call.transport();
   metadata::Origin& origin = *command.mutable_origin();
@@ -197,9 +201,19 @@ Failure refusal(const Call& call, const metadata::CommandResult& result, Subject
           .with("Key", std::string(subject.key));
     case metadata::SOURCE_GONE:
     case metadata::MOVED: return Failure(s3::kServiceUnavailable);
-    case metadata::STALE: return Failure(call.state.compares_link ? s3::kPreconditionFailed : kChangedMeanwhile);
+    case metadata::STALE:
+      if (result.detail() == "level") return needs_upgrade("A feature that this request uses");
+      return Failure(call.state.compares_link ? s3::kPreconditionFailed : kChangedMeanwhile);
     default: return disk_refusal(result);
   }
+}
+
+bool has_level(const Backend& backend, std::uint32_t level) {
+  return !backend.companions.level || backend.companions.level() >= level;
+}
+
+Failure needs_upgrade(std::string_view what) {
+  return {s3::kNotImplemented, std::string(what) + " needs a finished upgrade: run `gabion admin upgrade finish`."};
 }
 
 Failure no_such_key(std::string_view key) { return Failure(s3::kNoSuchKey).with("Key", std::string(key)); }

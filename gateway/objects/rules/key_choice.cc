@@ -72,7 +72,15 @@ task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& 
         "Server Side Encryption with Customer provided key is incompatible with the encryption method specified",
         "x-amz-server-side-encryption", stored.named_key() ? "aws:kms" : "AES256");
   }
+  std::shared_ptr<const ObjectEncryption> usual;
+  if (choice.method != Method::tenant_key && document_revision(bucket, metadata::DOCUMENT_ENCRYPTION) != 0) {
+    CO_TRY(usual, answered(call, co_await backend.documents.find(call.context, bucket, metadata::DOCUMENT_ENCRYPTION,
+                                                                 &decode_default_encryption)));
+  }
   if (choice.customer) {
+    if (usual && usual->blocks_customer_keys()) {
+      co_return Failure(s3::kAccessDenied, "The bucket blocks uploads with customer-provided keys (SSE-C).");
+    }
     Encryption out;
     CO_CHECK(set_key_context(choice.context, out.stored));
     out.stored.mutable_nonce()->resize(kKeyBytes);
@@ -82,13 +90,9 @@ task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& 
     co_return out;
   }
   if (choice.method != Method::tenant_key) {
-    std::shared_ptr<const ObjectEncryption> usual;
-    if (document_revision(bucket, metadata::DOCUMENT_ENCRYPTION) != 0) {
-      CO_TRY(usual, answered(call, co_await backend.documents.find(call.context, bucket, metadata::DOCUMENT_ENCRYPTION,
-                                                                   &decode_default_encryption)));
-    }
     if (usual && choice.method == Method::bucket_default) stored = *usual;
     stored.clear_key_id();
+    stored.clear_blocks_customer_keys();
     stored.set_bucket_key(choice.bucket_key.value_or(usual && usual->bucket_key()));
   }
   CO_CHECK(set_key_context(choice.context, stored));

@@ -8,6 +8,7 @@
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/versions.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -28,6 +29,7 @@ Outcome<> set_lock(const Backend& backend, const Call& call, std::string_view ke
   if (options.legal_hold) {
     TRY_OK(authorize(backend, call, call.bucket, "s3:PutObjectLegalHold", key));
     version.mutable_lock()->set_legal_hold(*options.legal_hold);
+    version.mutable_lock()->set_hold_off(!*options.legal_hold && has_level(backend, metadata::kLevelClients));
   }
   return {};
 }

@@ -13,8 +13,6 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::size_t kAccelerationBytesMax = 4 * KiB;
-constexpr ErrorCode kNoReplication{"ReplicationConfigurationNotFoundError", 404,
-                                   "The replication configuration was not found"};
 constexpr ErrorCode kNoConfiguration{"NoSuchConfiguration", 404, "The specified configuration does not exist."};
 
 struct Empty {
@@ -52,7 +50,7 @@ task<S3Result<>> put_bucket_acceleration(const Service&, Request& request) {
   const XmlElement* const field = find_field(fields, "Status");
   const std::string status = field ? trimmed_text(*field) : std::string();
   if (status == "Enabled") {
-    co_return S3Error(kNotImplemented).with("Header", "Status").with("additionalMessage", "There are no accelerated endpoints.");
+    co_return S3Error(kNotImplemented, "Transfer acceleration is not supported.").with("Header", "Status");
   }
   if (status != "Suspended") co_return S3Error(kMalformedXML);
   co_await request.exchange.respond(200, {});
@@ -64,10 +62,6 @@ task<S3Result<>> get_listed_configuration(const Service&, Request& request) {
   XmlWriter xml(root_of(kLists, request));
   xml.boolean("IsTruncated", false);
   co_return co_await respond_xml(request, std::move(xml).finish());
-}
-
-task<S3Result<>> get_bucket_replication(const Service&, Request& request) {
-  co_return S3Error(kNoReplication).with("BucketName", request.target.bucket);
 }
 
 }  // namespace gabion::gateway::s3

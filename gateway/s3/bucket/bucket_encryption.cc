@@ -1,6 +1,7 @@
 // Get, Put and DeleteBucketEncryption: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketEncryption.html
 // Every bucket has a default; one that says no more than what is always done is not stored.
 #include "gateway/aws/xml.h"
+#include "gateway/aws/xml_fields.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
@@ -16,12 +17,10 @@ std::string text_of(const XmlElement& element) {
   return first == text.npos ? std::string() : text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
 }
 
-S3Error unsupported(std::string why) { return S3Error(kNotImplemented).with("additionalMessage", std::move(why)); }
-
 S3Result<> read_default(const XmlElement& element, std::string_view owner, ObjectEncryption& out) {
   const std::string algorithm = text_of(element.child("SSEAlgorithm"));
   const std::string key = text_of(element.child("KMSMasterKeyID"));
-  if (algorithm == "aws:kms:dsse") return unsupported("Data is encrypted by one layer of AES-256-GCM.");
+  if (algorithm == "aws:kms:dsse") return not_implemented(algorithm, "Data is encrypted by one layer of AES-256-GCM.");
   if (algorithm != "aws:kms" && algorithm != "AES256") return S3Error(kMalformedXML);
   out.set_named_key(algorithm == "aws:kms");
   if (!out.named_key() && !key.empty()) {
@@ -29,6 +28,19 @@ S3Result<> read_default(const XmlElement& element, std::string_view owner, Objec
   }
   TRY(*out.mutable_key(), parse_key_id(key, owner));
   out.set_key_id(key);
+  return {};
+}
+
+S3Result<> read_blocked_types(const XmlElement& element, ObjectEncryption& out) {
+  TRY(const XmlFields types, fields_of(element, {}, {"EncryptionType"}));
+  for (const auto& [name, type] : types) {
+    const std::string text = text_of(type);
+    if (text != "NONE" && text != "SSE-C") return malformed_xml("EncryptionType must be NONE or SSE-C");
+    if (out.has_blocks_customer_keys() && out.blocks_customer_keys() != (text == "SSE-C")) {
+      return invalid_argument("NONE cannot be combined with another encryption type", name, text);
+    }
+    out.set_blocks_customer_keys(text == "SSE-C");
+  }
   return {};
 }
 
@@ -40,9 +52,9 @@ S3Result<> read_rule(const XmlElement& rule, std::string_view owner, ObjectEncry
       if (text_of(child) != "true" && text_of(child) != "false") return S3Error(kMalformedXML);
       out.set_bucket_key(text_of(child) == "true");
     } else if (child.name() == "BlockedEncryptionTypes") {
-      if (text_of(child.child("EncryptionType")) != "NONE") return unsupported("SSE-C can be forbidden by the bucket's policy.");
+      TRY_OK(read_blocked_types(child, out));
     } else {
-      return S3Error(kMalformedXML);
+      return unexpected_element(child, rule);
     }
   }
   return {};
@@ -70,6 +82,11 @@ task<S3Result<>> get_bucket_encryption(const Service& service, Request& request)
   if (!key.empty()) xml.text("KMSMasterKeyID", key);
   xml.close("ApplyServerSideEncryptionByDefault");
   xml.boolean("BucketKeyEnabled", encryption.bucket_key());
+  if (encryption.has_blocks_customer_keys()) {
+    xml.open("BlockedEncryptionTypes");
+    xml.text("EncryptionType", encryption.blocks_customer_keys() ? "SSE-C" : "NONE");
+    xml.close("BlockedEncryptionTypes");
+  }
   xml.close("Rule");
   co_return co_await respond_xml(request, std::move(xml).finish());
 }

@@ -9,21 +9,19 @@ namespace {
 
 constexpr std::size_t kLoggingBodyMax = 128 * KiB;  // 100 grants
 constexpr ErrorCode kInvalidLogTarget{"InvalidTargetBucketForLogging", 400,
-                                      "The target bucket for logging does not exist, is not owned by you, or does not let "
-                                      "logging.s3.amazonaws.com write into it."};
+                                      "The target bucket for logging does not exist, or is not owned by you."};
 
-// Refused now rather than written nowhere later.
+// As on AWS, the policy that lets the logs in may come later.
 task<S3Result<>> check_log_target(const Service& service, const Request& request, Logging& logging) {
   const metadata::Bucket& source = request.bucket.record;
-  objects::ServiceCaller sender;
-  sender.name = objects::kLogService;
-  sender.source_bucket = source.name();
-  sender.source_account = source.owner();
   const std::string name = logging.target();
-  const auto named = objects::BucketRef::parse(name);
-  const auto target = co_await service.buckets.find_report_target(request, std::move(sender), named, logging.prefix());
-  if (!target && target.error().code->status >= 500) co_return target.error();
-  if (!target || target->record.owner() != source.owner()) co_return S3Error(kInvalidLogTarget).with("TargetBucket", name);
+  auto named = objects::BucketRef::parse(name);
+  if (named.tenant.empty()) named.tenant = source.owner();
+  CO_TRY(const auto target, co_await service.buckets.peek(request, named));
+  const std::string key = logging.prefix() + "x";
+  if (!target || target->record.owner() != source.owner() || !check_key(key) || objects::climbs_out(key)) {
+    co_return S3Error(kInvalidLogTarget).with("TargetBucket", name);
+  }
   if (!logging.grants().empty()) CO_CHECK(check_acl(*target, source.owner(), *decode_acl(logging.grants())));
   logging.set_target(target->record.name());
   co_return S3Result<>();

@@ -72,7 +72,7 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, options));
   CO_TRY(auto body, co_await payload->read_all(kCreationBytesMax));
   CO_TRY(const auto wanted, parse_create_bucket(std::move(body)));
-  CO_CHECK(check_location(wanted.location, service.options.region));
+  if (!service.options.any_region) CO_CHECK(check_location(wanted.location, service.options.region));
   if (!wanted.tags.empty()) bucket.tags = tagging_xml(wanted.tags);
   CO_CHECK(read_bucket_access(service, request, bucket));
 

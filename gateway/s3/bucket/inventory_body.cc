@@ -51,7 +51,7 @@ S3Result<> parse_destination(const XmlElement* element, Inventory& out) {
   if (!bucket || !format) return S3Error(kMalformedXML);
   const std::string kind = trimmed_text(*format);
   if (kind == "ORC" || kind == "Parquet") {
-    return S3Error(kNotImplemented).with("Header", kind).with("additionalMessage", "Inventories are written as CSV.");
+    return not_implemented(kind, "Inventories are written as CSV.");
   }
   if (kind != "CSV") return S3Error(kMalformedXML);
   const std::string arn = trimmed_text(*bucket);
@@ -74,7 +74,7 @@ S3Result<> parse_fields(const XmlElement& element, Inventory& out) {
     const std::string text = trimmed_text(field);
     if (std::find(std::begin(kInventoryFields), std::end(kInventoryFields), text) == std::end(kInventoryFields)) {
       if (text != "LifecycleExpirationDate") return S3Error(kMalformedXML);
-      return S3Error(kNotImplemented).with("Header", text).with("additionalMessage", "Inventories do not have this field.");
+      return not_implemented(text, "Inventories do not have this field.");
     }
     if (std::find(out.fields().begin(), out.fields().end(), text) == out.fields().end()) out.add_fields(text);
   }

@@ -30,7 +30,7 @@ S3Result<std::uint32_t> days_in(const XmlElement& element, std::string_view acti
   const std::string text = trimmed_text(element);
   const std::string_view digits = std::string_view(text).substr(text.starts_with('-') ? 1 : 0);
   const auto days = parse_u64(digits);
-  if (!days) return S3Error(kMalformedXML);
+  if (!days) return malformed_xml(fmt::format("{} in {} must be a whole number", element.name(), action));
   if (text.starts_with('-') || *days < least || *days > kLifecycleDaysMax) {
     return invalid_argument(fmt::format("'{}' for {} action must be a {} integer", element.name(), action,
                                         least == 0 ? "nonnegative" : "positive"),
@@ -42,7 +42,7 @@ S3Result<std::uint32_t> positive_days(const XmlElement& element, std::string_vie
 
 S3Result<bool> boolean(const XmlElement& element) {
   const std::string text = trimmed_text(element);
-  if (text != "true" && text != "false") return S3Error(kMalformedXML);
+  if (text != "true" && text != "false") return malformed_xml(fmt::format("{} must be true or false", element.name()));
   return text == "true";
 }
 
@@ -52,7 +52,7 @@ S3Result<> add_tag(const XmlElement& element, upkeep::Filter& filter) {
   TRY(const XmlFields fields, fields_of(element, {"Key", "Value"}));
   const XmlElement* const key = find_field(fields, "Key");
   const XmlElement* const value = find_field(fields, "Value");
-  if (!key) return S3Error(kMalformedXML);
+  if (!key) return malformed_xml("Tag needs a Key");
   upkeep::Tag& tag = *filter.add_tags();
   tag.set_key(key->text());
   if (value) tag.set_value(value->text());
@@ -71,7 +71,7 @@ S3Result<> add_tag(const XmlElement& element, upkeep::Filter& filter) {
 
 S3Result<std::uint64_t> object_size(const XmlElement& element) {
   const auto size = parse_u64(trimmed_text(element));
-  if (!size) return S3Error(kMalformedXML);
+  if (!size) return malformed_xml(fmt::format("{} must be a number of bytes", element.name()));
   if (*size <= kSizeMax) return *size;
   return S3Error(kInvalidRequest, fmt::format("'{}' should be between 0 and {}.", element.name(), kSizeMax));
 }
@@ -105,7 +105,7 @@ S3Result<> add_conditions(const XmlFields& fields, upkeep::Filter& filter) {
 S3Result<upkeep::Filter> parse_filter(const XmlElement& element) {
   upkeep::Filter filter;
   TRY(const XmlFields fields, fields_of(element, {"Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan", "And"}));
-  if (fields.size() > 1) return S3Error(kMalformedXML);
+  if (fields.size() > 1) return malformed_xml("several conditions of a Filter must be inside And");
   const XmlElement* const all_of = find_field(fields, "And");
   if (!all_of) {
     TRY_OK(add_conditions(fields, filter));
@@ -113,7 +113,7 @@ S3Result<upkeep::Filter> parse_filter(const XmlElement& element) {
   }
   filter.set_form(upkeep::Filter::AND);
   TRY(const XmlFields conditions, fields_of(*all_of, {"Prefix", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}, {"Tag"}));
-  if (conditions.empty()) return S3Error(kMalformedXML);
+  if (conditions.empty()) return malformed_xml("And needs a condition");
   TRY_OK(add_conditions(conditions, filter));
   return filter;
 }
@@ -121,17 +121,16 @@ S3Result<upkeep::Filter> parse_filter(const XmlElement& element) {
 // --- What it does ---
 
 S3Result<WallMicros> midnight(const XmlElement& element) {
-  std::string text = trimmed_text(element);
-  if (text.size() == std::string_view("2026-12-31").size()) text += "T00:00:00Z";
-  const auto date = parse_iso_date(text);
-  if (!date) return S3Error(kMalformedXML);
+  const std::string text = trimmed_text(element);
+  const auto date = parse_iso_day_or_date(text);
+  if (!date) return malformed_xml("Date must be a date in ISO 8601");
   if (*date % upkeep::kDay != 0) return invalid_argument("'Date' must be at midnight GMT", "Date", text);
   return *date;
 }
 
 S3Result<> add_expiration(const XmlElement& element, upkeep::Rule& rule) {
   TRY(const XmlFields fields, fields_of(element, {"Days", "Date", "ExpiredObjectDeleteMarker"}));
-  if (fields.size() != 1) return S3Error(kMalformedXML);
+  if (fields.size() != 1) return malformed_xml("Expiration needs exactly one of Days, Date and ExpiredObjectDeleteMarker");
   const auto& [name, value] = *fields.begin();
   if (name == "Days") {
     TRY(const std::uint32_t days, positive_days(value, "Expiration"));
@@ -160,7 +159,7 @@ S3Result<std::uint32_t> kept_versions(const XmlElement& element, std::string_vie
 S3Result<> add_noncurrent_expiration(const XmlElement& element, upkeep::Rule& rule) {
   TRY(const XmlFields fields, fields_of(element, {"NoncurrentDays", "NewerNoncurrentVersions"}));
   const XmlElement* const days = find_field(fields, "NoncurrentDays");
-  if (!days) return S3Error(kMalformedXML);
+  if (!days) return malformed_xml("NoncurrentVersionExpiration needs NoncurrentDays");
   TRY(const std::uint32_t after, positive_days(*days, "NoncurrentVersionExpiration"));
   rule.set_noncurrent_days(after);
   const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions");
@@ -172,7 +171,7 @@ S3Result<> add_noncurrent_expiration(const XmlElement& element, upkeep::Rule& ru
 
 S3Result<> add_abortion(const XmlElement& element, upkeep::Rule& rule) {
   TRY(const XmlFields fields, fields_of(element, {"DaysAfterInitiation"}));
-  if (fields.empty()) return S3Error(kMalformedXML);
+  if (fields.empty()) return malformed_xml("AbortIncompleteMultipartUpload needs DaysAfterInitiation");
   TRY(const std::uint32_t days, positive_days(fields.begin()->second, "AbortIncompleteMultipartUpload"));
   rule.set_abort_days(days);
   return {};
@@ -182,12 +181,13 @@ S3Result<> add_abortion(const XmlElement& element, upkeep::Rule& rule) {
 
 S3Result<upkeep::Transition> parse_transition(const XmlFields& fields) {
   const XmlElement* const storage_class = find_field(fields, "StorageClass");
-  if (!storage_class) return S3Error(kMalformedXML);
+  if (!storage_class) return malformed_xml("a transition needs a StorageClass");
   upkeep::Transition out;
   out.set_storage_class(trimmed_text(*storage_class));
   const std::size_t rank = class_rank(out.storage_class());
   if (rank != 0 && rank != kStorageClasses.size()) return out;
-  return S3Error(kInvalidStorageClass).with("StorageClassRequested", out.storage_class());
+  return S3Error(kInvalidStorageClass, fmt::format("Objects cannot move to the storage class '{}'", out.storage_class()))
+      .with("StorageClassRequested", out.storage_class());
 }
 
 S3Result<> add_transition(const XmlElement& element, upkeep::Rule& rule) {
@@ -195,7 +195,7 @@ S3Result<> add_transition(const XmlElement& element, upkeep::Rule& rule) {
   TRY(upkeep::Transition added, parse_transition(fields));
   const XmlElement* const days = find_field(fields, "Days");
   const XmlElement* const date = find_field(fields, "Date");
-  if ((days == nullptr) == (date == nullptr)) return S3Error(kMalformedXML);
+  if ((days == nullptr) == (date == nullptr)) return malformed_xml("Transition needs either Days or Date");
   if (days) {
     TRY(const std::uint32_t after, days_in(*days, "Transition", 0));
     added.set_days(after);
@@ -211,7 +211,7 @@ S3Result<> add_noncurrent_transition(const XmlElement& element, upkeep::Rule& ru
   TRY(const XmlFields fields, fields_of(element, {"NoncurrentDays", "NewerNoncurrentVersions", "StorageClass"}));
   TRY(upkeep::Transition added, parse_transition(fields));
   const XmlElement* const days = find_field(fields, "NoncurrentDays");
-  if (!days) return S3Error(kMalformedXML);
+  if (!days) return malformed_xml("NoncurrentVersionTransition needs NoncurrentDays");
   TRY(const std::uint32_t after, days_in(*days, "NoncurrentVersionTransition", 0));
   added.set_days(after);
   if (const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions")) {
@@ -302,11 +302,11 @@ S3Result<upkeep::Rule> parse_rule(const XmlElement& element) {
   }
   const XmlElement* const status = find_field(fields, "Status");
   const std::string wanted = status ? trimmed_text(*status) : std::string();
-  if (wanted != "Enabled" && wanted != "Disabled") return S3Error(kMalformedXML);
+  if (wanted != "Enabled" && wanted != "Disabled") return malformed_xml("Status must be Enabled or Disabled");
   rule.set_enabled(wanted == "Enabled");
   const XmlElement* const filter = find_field(fields, "Filter");
   const XmlElement* const prefix = find_field(fields, "Prefix");
-  if ((filter == nullptr) == (prefix == nullptr)) return S3Error(kMalformedXML);
+  if ((filter == nullptr) == (prefix == nullptr)) return malformed_xml("a Rule needs either a Filter or a Prefix");
   if (filter) {
     TRY(*rule.mutable_filter(), parse_filter(*filter));
   } else {
@@ -315,6 +315,12 @@ S3Result<upkeep::Rule> parse_rule(const XmlElement& element) {
   }
   TRY_OK(add_actions(fields, rule));
   return rule;
+}
+
+S3Error in_rule(S3Error error, const XmlElement& rule, int number) {
+  const std::string id = rule.child("ID").text();
+  error.message += id.empty() || id.size() > kRuleIdMax ? fmt::format(" (rule {})", number) : fmt::format(" (rule '{}')", id);
+  return error;
 }
 
 // --- Writing ---
@@ -387,8 +393,11 @@ S3Result<upkeep::Rules> parse_lifecycle(std::string body, Rng& rng) {
   std::set<std::string> ids;
   bool with_filter = false, with_prefix = false;
   for (const XmlElement& child : document.root().children()) {
-    if (child.name() != "Rule" || rules.rules_size() == kRulesMax) return S3Error(kMalformedXML);
-    TRY(upkeep::Rule rule, parse_rule(child));
+    if (child.name() != "Rule") return unexpected_element(child, document.root());
+    if (rules.rules_size() == kRulesMax) return malformed_xml("there can be at most 1000 rules");
+    auto parsed = parse_rule(child);
+    if (!parsed) return in_rule(parsed.error(), child, rules.rules_size() + 1);
+    upkeep::Rule& rule = *parsed;
     (rule.filter().form() == upkeep::Filter::PREFIX_ALONE ? with_prefix : with_filter) = true;
     if (rule.id().empty()) rule.set_id(new_id(rng));
     if (!ids.insert(rule.id()).second) {
@@ -396,7 +405,7 @@ S3Result<upkeep::Rules> parse_lifecycle(std::string body, Rng& rng) {
     }
     *rules.add_rules() = std::move(rule);
   }
-  if (rules.rules().empty()) return S3Error(kMalformedXML);
+  if (rules.rules().empty()) return malformed_xml("there must be at least one Rule");
   if (with_filter && with_prefix) {
     return S3Error(kInvalidRequest,
                    "Base level prefix cannot be used in Lifecycle V2, prefixes are only supported in the Filter.");

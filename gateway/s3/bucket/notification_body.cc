@@ -113,9 +113,7 @@ S3Result<upkeep::Notifications> parse_notifications(std::string body, const std:
   for (const XmlElement& child : document.root().children()) {
     const std::string_view kind = child.name();
     if (kind == "CloudFunctionConfiguration" || kind == "EventBridgeConfiguration") {
-      return S3Error(kNotImplemented)
-          .with("Header", std::string(kind))
-          .with("additionalMessage", "Events go to the webhooks that operators have configured: use QueueConfiguration.");
+      return not_implemented(kind, "Events go to the webhooks that operators have configured: use QueueConfiguration.");
     }
     if (out.notifications_size() == kNotificationsMax) return S3Error(kMalformedXML);
     TRY(upkeep::Notification notification, parse_notification(child, targets));

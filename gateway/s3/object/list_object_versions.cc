@@ -3,6 +3,7 @@
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/listing.h"
+#include "gateway/s3/minio.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/version_operations.h"
@@ -65,7 +66,7 @@ void write_content(XmlWriter& xml, const metadata::ListedVersion& version) {
 }
 
 void write_version(XmlWriter& xml, const Request& request, const metadata::ListedVersion& version, KeyEncoding encoding,
-                   std::string_view owner) {
+                   std::string_view owner, std::string_view more) {
   const std::string_view tag = version.delete_marker ? "DeleteMarker" : "Version";
   xml.open(tag);
   write_name(xml, "Key", version.key, encoding);
@@ -74,11 +75,12 @@ void write_version(XmlWriter& xml, const Request& request, const metadata::Liste
   xml.date("LastModified", version.modified / 1000000 * 1000000);
   if (!version.delete_marker) write_content(xml, version);
   write_owner(xml, owner);
+  xml.raw(more);
   xml.close(tag);
 }
 
 std::string to_xml(const Request& request, const ListingQuery& query, const VersionMarkers& markers,
-                   const metadata::VersionPage& page) {
+                   const metadata::VersionPage& page, const std::vector<std::string>& more) {
   XmlWriter xml("ListVersionsResult", XmlWriter::Namespace::s3, 1024 + page.versions.size() * kVersionEntryBytes);
   xml.text("Name", request.target.bucket);
   write_name(xml, "Prefix", query.prefix, query.encoding);
@@ -93,8 +95,9 @@ std::string to_xml(const Request& request, const ListingQuery& query, const Vers
   xml.boolean("IsTruncated", page.truncated);
   if (query.encoding == KeyEncoding::url) xml.text("EncodingType", "url");
   const std::string& bucket_owner = request.bucket.record.owner();
-  for (const auto& version : page.versions) {
-    write_version(xml, request, version, query.encoding, version.owner.empty() ? bucket_owner : version.owner);
+  for (std::size_t i = 0; i < page.versions.size(); ++i) {
+    const metadata::ListedVersion& version = page.versions[i];
+    write_version(xml, request, version, query.encoding, version.owner.empty() ? bucket_owner : version.owner, more[i]);
   }
   write_common_prefixes(xml, page.common_prefixes, query.encoding);
   return std::move(xml).finish();
@@ -106,7 +109,15 @@ task<S3Result<>> list_object_versions(const Service& service, Request& request) 
   CO_TRY(const ListingQuery query, read_listing_query(request, "max-keys"));
   CO_TRY(const VersionMarkers markers, read_markers(request));
   CO_TRY(const auto page, co_await read_versions(service, request, query, markers));
-  co_return co_await respond_xml(request, to_xml(request, query, markers, page));
+  std::vector<std::string> more(page.versions.size());
+  const bool with_metadata = asks_for_listed_metadata(request);
+  for (std::size_t i = 0; with_metadata && i < more.size(); ++i) {
+    const metadata::ListedVersion& version = page.versions[i];
+    if (version.delete_marker) continue;
+    std::string id = version_text(request.version_ids, version.version_id);
+    CO_TRY(more[i], co_await listed_metadata(service, request, version.key, std::move(id)));
+  }
+  co_return co_await respond_xml(request, to_xml(request, query, markers, page, more));
 }
 
 }  // namespace gabion::gateway::s3

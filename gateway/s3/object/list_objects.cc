@@ -1,6 +1,7 @@
 // ListObjects and ListObjectsV2: https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html
 #include "common/text.h"
 #include "gateway/s3/listing.h"
+#include "gateway/s3/minio.h"
 #include "gateway/s3/numbers.h"
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/operations.h"
@@ -116,7 +117,11 @@ task<S3Result<>> list_objects_v2(const Service& service, Request& request) {
   xml.number("KeyCount", page.objects.size() + page.common_prefixes.size());
   write_tail(xml, query, page);
   if (page.truncated) xml.text("NextContinuationToken", encode_token(next_marker(query, page)));
-  write_objects(xml, page.objects, query.encoding, v2.fetch_owner ? std::string_view(bucket.owner()) : std::string_view());
+  std::vector<std::string> more(asks_for_listed_metadata(request) ? page.objects.size() : 0);
+  for (std::size_t i = 0; i < more.size(); ++i) {
+    CO_TRY(more[i], co_await listed_metadata(service, request, page.objects[i].key, std::nullopt));
+  }
+  write_objects(xml, page.objects, query.encoding, v2.fetch_owner ? std::string_view(bucket.owner()) : std::string_view(), more);
   write_common_prefixes(xml, page.common_prefixes, query.encoding);
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
   co_return co_await respond_xml(request, std::move(xml).finish());

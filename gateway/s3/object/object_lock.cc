@@ -66,7 +66,7 @@ task<S3Result<>> put_object_retention(const Service& service, Request& request) 
 task<S3Result<>> get_object_legal_hold(const Service& service, Request& request) {
   CO_CHECK(objects::check_lockable(request.bucket.record));
   CO_TRY(const auto object, co_await find_requested(service, request, "s3:GetObjectLegalHold"));
-  if (!object.version.has_lock()) co_return S3Error(kNoLock);
+  if (!had_legal_hold(object.version)) co_return S3Error(kNoLock);
   XmlWriter xml("LegalHold");
   xml.text("Status", object.version.lock().legal_hold() ? "ON" : "OFF");
   co_return co_await respond_xml(request, std::move(xml).finish());

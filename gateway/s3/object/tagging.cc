@@ -11,7 +11,6 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::size_t kTaggingBytesMax = 128 * KiB;  // 50 tags of the longest text, each character escaped
 constexpr ErrorCode kNoTags{"NoSuchTagSet", 404, "The TagSet does not exist"};
 
 task<S3Result<>> change_tags(const Service& service, const Request& request, std::string_view action, TagSet tags) {

@@ -21,7 +21,7 @@ constexpr ErrorCode kMalformedUploadForm{"MalformedPOSTRequest", 400,
 // Of the request itself only what says where it comes from and goes to: all else about the object is in the form, which a policy
 // covers.
 constexpr std::string_view kKeptHeaders[] = {"host", "user-agent", "referer", "origin", "access-control-request-method"};
-// Fields that a PutObject has as headers, besides all that begin with x-amz-.
+// Fields that a PutObject has as headers, besides all that begin with x-amz- or x-minio-.
 constexpr std::string_view kHeaderFields[] = {"content-type",        "content-encoding", "content-language",
                                               "content-disposition", "cache-control",    "expires", "content-md5"};
 
@@ -92,6 +92,7 @@ S3Result<> FormUpload::take_fields(const std::vector<std::string>& domains) {
     http::Header& field = fields_.headers.emplace_back(sent);
     put_in_file_name(field.value, parser_.file_name());
   }
+  if (fields_.find("x-minio-fanout-list")) return not_implemented("x-minio-fanout-list", "Upload once, then copy the object.");
   const std::string* key = fields_.find("key");
   if (!key) {
     return bad_field("key", "Bucket POST must contain a field named 'key'.  If it is specified, please check the order of the "
@@ -112,7 +113,8 @@ S3Result<> FormUpload::take_fields(const std::vector<std::string>& domains) {
 S3Result<> FormUpload::add_headers() {
   std::erase_if(head_.headers, [](const http::Header& header) { return !contains(kKeptHeaders, header.name); });
   for (const http::Header& field : fields_.headers) {
-    if (field.name.starts_with("x-amz-") || contains(kHeaderFields, field.name)) head_.headers.push_back(field);
+    const bool is_prefixed = field.name.starts_with("x-amz-") || field.name.starts_with("x-minio-");
+    if (is_prefixed || contains(kHeaderFields, field.name)) head_.headers.push_back(field);
   }
   if (const std::string* acl = fields_.find("acl")) head_.headers.push_back({"x-amz-acl", *acl});
   if (const std::string* tagging = fields_.find("tagging")) {
@@ -127,10 +129,12 @@ S3Result<> FormUpload::add_headers() {
 
 S3Result<Authentication> FormUpload::authenticate(const CredentialSource& credentials, const AuthConfig& config, WallMicros now) {
   TRY(auto out, authenticate_form(fields_, credentials, config, now));
+  if (const std::string* named = fields_.find("bucket"); named && *named != bucket_) {
+    return S3Error(kAccessDenied, "The form's field 'bucket' names a different bucket than the request.");
+  }
   if (out.anonymous) return out;
   http::RequestHead covered = fields_;
   if (!covered.find("bucket")) covered.headers.push_back({"bucket", bucket_});
-  if (covered.get("bucket") != bucket_) return bad_field("bucket", "The field names a different bucket than the request.");
   TRY(length_, check_form_policy(fields_.get("policy"), covered, now));
   return out;
 }

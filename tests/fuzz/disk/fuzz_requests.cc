@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "common/check.h"
+#include "common/text.h"
 #include "gateway/disk/delta_decoder.h"
 #include "gateway/disk/operation.h"
 #include "gateway/disk/rendering.h"
@@ -40,6 +41,8 @@ void check_delta(ByteView input) {
 
 void check_values(std::string_view text) {
   (void)parse_timestamp(text);
+  (void)parse_iso_day_or_date(text);
+  (void)parse_http_date(text);
   if (const auto digest = read_digest(text)) GABION_CHECK(digest->size() == 32, "a digest has its size");
   if (const auto node = objects::parse_node(text))
     GABION_CHECK(objects::parse_node(objects::node_text(*node)) == node, "ids round-trip");

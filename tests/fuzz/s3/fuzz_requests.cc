@@ -20,7 +20,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     world.put("/box/key", "text");
     std::string target = route.level == gateway::s3::Level::object ? "/box/key" : "/box";
     if (!route.query.empty()) target.append("?").append(route.query);
-    const test::Answer answer = world.send(std::string(route.method), target, {}, std::string(input.substr(line + 1)));
+    test::S3World::Headers headers;
+    if (route.level == gateway::s3::Level::control) {
+      target = "/v20180820/tags/arn:aws:s3:::box";
+      headers.push_back({"x-amz-account-id", "default"});
+    }
+    const test::Answer answer = world.send(std::string(route.method), target, headers, std::string(input.substr(line + 1)));
     GABION_CHECK(answer.status != 500 && is_valid_utf8(answer.body), "a request is carried out, or refused in words");
     GABION_CHECK(world.get(target).status != 500, "what was taken can be read");
   }

@@ -101,11 +101,9 @@ std::string inventory(const std::string& id, const std::string& versions, const 
 
 }  // namespace
 
-TEST_CASE("a bucket is logged to where the service may write") {
+TEST_CASE("a bucket is logged to one of its tenant, whose policy may come later") {
   ReportsWorld world;
-  CHECK(world.log_to("target").code() == "InvalidTargetBucketForLogging");
-  world.allow("logging.s3.amazonaws.com", R"(,"Condition":{"StringEquals":{"aws:SourceAccount":"other"}})");
-  CHECK(world.log_to("target").code() == "InvalidTargetBucketForLogging");
+  CHECK(world.log_to("target").status == 200);
   world.allow("logging.s3.amazonaws.com", R"(,"Condition":{"StringEquals":{"aws:SourceAccount":"acme"},)"
                                           R"("ArnLike":{"aws:SourceArn":"arn:aws:s3:::box"}})");
   CHECK(world.log_to("nowhere").code() == "InvalidTargetBucketForLogging");
@@ -398,7 +396,7 @@ TEST_CASE("an inventory lists what is there, goes on where it was interrupted, a
   world.s3.put("/box/gone", "1");
   world.s3.send("DELETE", "/box/gone");
   REQUIRE(world.s3.put("/box?inventory&id=now", inventory("now", "Current",
-                       "<OptionalFields><Field>Size</Field><Field>EncryptionStatus</Field></OptionalFields>")).status == 204);
+                       "<OptionalFields><Field>EncryptionStatus</Field><Field>Size</Field></OptionalFields>")).status == 204);
   REQUIRE(world.s3.put("/box?inventory&id=all", inventory("all", "All",
                        "<OptionalFields><Field>Size</Field><Field>ObjectOwner</Field></OptionalFields>")).status == 204);
   reports::Inventories::InventoriesOptions options;

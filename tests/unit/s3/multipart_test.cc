@@ -136,7 +136,7 @@ TEST_CASE("checksum plans that S3 does not have are refused") {
   CHECK(code({{"x-amz-checksum-algorithm", "SHA1"}, {"x-amz-checksum-type", "FULL_OBJECT"}}) == "InvalidRequest");
   CHECK(code({{"x-amz-checksum-algorithm", "CRC32"}, {"x-amz-checksum-type", "HALF"}}) == "InvalidRequest");
   CHECK(code({{"x-amz-checksum-algorithm", "ADLER"}}) == "InvalidRequest");
-  CHECK(code({{"x-amz-checksum-algorithm", "SHA512"}}) == "NotImplemented");
+  CHECK(code({{"x-amz-checksum-algorithm", "SHA512"}, {"x-amz-checksum-type", "FULL_OBJECT"}}) == "InvalidRequest");
 }
 
 TEST_CASE("a part with another checksum than its upload's is refused") {

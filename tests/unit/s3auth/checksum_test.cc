@@ -29,27 +29,31 @@ TEST_CASE("checksums have the values that S3 shows") {
   CHECK(of(metadata::SHA1, "abcdefg") == "L7XhNBn8iSRoZeejJPR27GJOh0A=");
   CHECK(of(metadata::SHA256, "") == "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
   CHECK(of(metadata::CRC32, "") == "AAAAAA==");
+  CHECK(of(metadata::MD5, "") == "1B2M2Y8AsgTpgAmY7PhCfg==");
+  CHECK(of(metadata::XXHASH64, "") == "70bbN1HY6Zk=");
+  CHECK(of(metadata::XXHASH3, "") == "LQaABTjTlMI=");
+  CHECK(of(metadata::XXHASH128, "") == "maoG0wFHmNhgAcMkRo1Jfw==");
 }
 
 TEST_CASE("a checksum does not depend on how the bytes are split") {
   const std::string text = test::random_text(5000);
-  for (const auto algorithm : {metadata::CRC32, metadata::CRC32C, metadata::CRC64NVME, metadata::SHA1, metadata::SHA256}) {
-    ChecksumStream stream(*checksum_kind(algorithm));
+  for (const ChecksumKind& kind : checksum_kinds()) {
+    ChecksumStream stream(kind);
     for (std::size_t at = 0, step = 1; at < text.size(); at += step, step = step * 3 % 251 + 1) {
       stream.update(as_bytes(std::string_view(text).substr(at, step)));
     }
-    CHECK(base64_encode(as_bytes(stream.finish())) == of(algorithm, text));
+    CHECK(base64_encode(as_bytes(stream.finish())) == of(kind.algorithm, text));
   }
 }
 
-TEST_CASE("checksums are found by name and header, and unknown ones are told from unsupported ones") {
+TEST_CASE("checksums are found by name and header") {
   CHECK((*checksum_of_name("crc32"))->algorithm == metadata::CRC32);
   CHECK((*checksum_of_name("CRC64NVME"))->algorithm == metadata::CRC64NVME);
   CHECK(checksum_of_header("x-amz-checksum-sha256")->algorithm == metadata::SHA256);
   CHECK(checksum_of_header("x-amz-checksum-mode") == nullptr);
   CHECK(checksum_kind(metadata::CHECKSUM_NONE) == nullptr);
   for (const char* name : {"SHA512", "MD5", "XXHASH64", "XXHASH3", "xxhash128"}) {
-    CHECK(checksum_of_name(name).error().code == &kNotImplemented);
+    CHECK(checksum_of_name(name).has_value());
   }
   CHECK(checksum_of_name("").error().code == &kInvalidRequest);
   CHECK(checksum_of_name("CRC33").error().code == &kInvalidRequest);

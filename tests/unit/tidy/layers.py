@@ -6,8 +6,9 @@ import sys
 
 BASE = ["common", "common/crypto", "common/disk"]
 NET = BASE + ["common/net", "common/pki"]
+CURL = NET + ["common/curl"]
 RPC = NET + ["common/rpc"]
-METADATA = ["metadata/level.h", "metadata/metadata.h", "metadata/records.pb.h", "metadata/tree.pb.h"]
+METADATA = ["metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
@@ -19,7 +20,7 @@ OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/met
 # A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.
 DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "gateway/aws", "gateway/iam", "gateway/policy"]
 S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", "gateway/upkeep/lifecycle.pb.h",
-                             "gateway/upkeep/notifications.pb.h"]
+                             "gateway/upkeep/notifications.pb.h", "gateway/upkeep/replication.pb.h"]
 SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
 SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
@@ -28,8 +29,9 @@ SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "
 LAYERS = {
     **{folder: BASE for folder in BASE + ["common/third", "common/pki", "common/rocks", "ring", "erasure", "gateway/policy"]},
     "common/net": NET,
+    "common/curl": NET,
     "common/rpc": NET,
-    "client/s3": NET,
+    "client/s3": CURL,
     "client/sync": BASE,
     "client/sync/engine": BASE + ["client/sync"],
     "client/sync/state": BASE + ["client/sync"],
@@ -49,14 +51,14 @@ LAYERS = {
     "metadata/cluster": RPC + ["ring/ring.h", "erasure/codec.h", "metadata"],
     "metadata/remote": RPC + ["metadata", "metadata/cluster", "metadata/raft/raft.h"],
     "gateway/http": NET,
-    "gateway/audit": NET + ["gateway/http/client.h"],
+    "gateway/audit": CURL,
     "gateway/data": DATA_PATH,
     "gateway/data/keys": BASE + METADATA + ["metadata/wrapped_keys.h"],
     "gateway/iam": BASE + METADATA + ["gateway/policy"],
     "gateway/limits": BASE + METADATA + ["gateway/iam"],
     "gateway/aws": BASE + ["gateway/http/exchange.h", "gateway/iam/credentials.h", "gateway/iam/identity.h",
                            "gateway/http/parsed_body.h", "metadata/records.pb.h"],
-    "gateway/iam_api": NET + ["gateway/http", "gateway/iam", "gateway/policy", "gateway/aws", "metadata/records.pb.h",
+    "gateway/iam_api": CURL + ["gateway/http", "gateway/iam", "gateway/policy", "gateway/aws", "metadata/records.pb.h",
                               "gateway/audit/trail.h"],
     "gateway/console": BASE + ["gateway/audit/trail.h", "gateway/http", "gateway/iam", "gateway/iam_api",
                                "gateway/aws", "gateway/links/names.h"],
@@ -68,16 +70,34 @@ LAYERS = {
     "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/objects", "gateway/upkeep/claims.h",
                                                        "gateway/usage/books.h"],
     "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h",
-                                "gateway/objects/encryption.pb.h"],
-    **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h"]
+                                "gateway/objects/encryption.pb.h", "gateway/upkeep/version_feed.h"],
+    **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h",
+                                    "common/curl/transport.h"]
        for folder in SWIFT_FRONT},
     **{folder: DIALECT + SWIFT_CORE + SWIFT_FRONT for folder in SWIFT_CORE},
+    "maintenance/backup": DATA_PATH + ["gateway/objects/encryption.pb.h", "gateway/upkeep", "maintenance/backup/repository",
+                                       "maintenance/health_records.h", "maintenance/remotes"],
+    "maintenance/backup/restore": DATA_PATH + ["gateway/iam", "gateway/links", "gateway/objects", "gateway/upkeep/claims.h",
+                                               "gateway/usage/books.h", "maintenance/backup", "maintenance/backup/repository",
+                                               "maintenance/health_records.h", "maintenance/loader", "maintenance/remotes",
+                                               "metadata/cluster"],
+    "maintenance/backup/repository": BASE + ["client/s3", "metadata/records.pb.h"],
+    "tools/backup": BASE + ["maintenance/backup/repository", "tools/admin/terminal.h", "tools/admin/when.h"],
+    "maintenance/remotes": BASE + METADATA + ["client/s3", "maintenance/health_records.h"],
+    "maintenance/replication": BASE + METADATA + ["client/s3/client.h", "maintenance/remotes", "maintenance/health_records.h",
+                                                  "gateway/upkeep", "gateway/objects", "gateway/data/data_store.h",
+                                                  "gateway/aws/checksum.h", "gateway/iam/identity.h"],
+    "maintenance/loader": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/credentials.h", "gateway/aws/checksum.h",
+                                             "gateway/objects/rules", "maintenance/object_digests.h"],
+    "maintenance/import": S3 + METADATA + ["client/s3/client.h", "gateway/objects/rules/key_choice.h", "gateway/upkeep/claims.h",
+                                           "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
+    "maintenance/import/minio": BASE,
     "gateway/files": DIALECT,
     "gateway/links": DIALECT + ["gateway/files", "gateway/usage/books.h", "gateway/s3/range.h", "metadata/metadata.h"],
     "gateway/disk": DIALECT + ["gateway/files", "gateway/iam_api", "gateway/links"],
     "gateway/webdav": DIALECT + ["gateway/files", "gateway/swift/auth/throttle.h", "gateway/swift/object/ranges.h"],
-    "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/config", "tools/admin", "tools/bench"],
-    "tools/admin": NET + ["client/s3", "tools/bench/worker.h", "gateway/audit", "gateway/aws/xml.h", "gateway/billing"],
+    "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
+    "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing"],
     "tools/bench": NET + ["client/s3"],
 }
 BELOW_SERVER = [folder for folder in LAYERS if not folder.startswith(("tools", "client"))]
@@ -86,16 +106,18 @@ LAYERS.update({folder: BELOW_SERVER + SERVER_FOLDERS for folder in SERVER_FOLDER
 # include prefix -> path prefixes that may use it
 LIBRARIES = {
     "boost/beast": ["common/third", "gateway/http/parser"],
-    "boost/asio/ssl": ["common/third", "common/net", "client/s3", "tools/bench"],
-    "boost/asio/ip": ["common/net", "client/s3", "server", "tools"],
+    "boost/asio/ssl": ["common/third", "common/net"],
+    "boost/asio/ip": ["common/net", "server", "tools"],
     "rocksdb/": ["chunkserver", "common/rocks", "metadata/store", "server"],
-    "pugixml": ["client/sync/remote", "gateway/aws", "gateway/s3", "gateway/webdav/xml.cc"],
+    "pugixml": ["client/s3/answers.cc", "client/sync/remote", "gateway/aws", "gateway/s3", "gateway/webdav/xml.cc"],
     "CLI/": ["server/config", "tools", "client/sync/app"],
     "toml++": ["client/sync/app", "gateway/billing", "server/config", "tools"],
     "utf8proc": ["metadata/state/name_matcher.cc"],
     "sqlite3.h": ["client/sync/state"],
-    "curl/": ["client/sync/remote"],
+    "curl/": ["client/sync/remote", "common/curl/library.h"],
     "gtk/": ["client/sync/tray"],
+    "xxhash.h": ["gateway/aws/checksum.cc"],
+    "zstd.h": ["maintenance/backup/repository/frames.cc"],
     "isa-l": ["common", "erasure"],
     "raft.h": ["metadata/raft/library_impl.h"],
     "metadata/raft/library_impl.h": ["metadata/raft/library"],

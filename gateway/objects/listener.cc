@@ -1,0 +1,100 @@
+#include "gateway/objects/listener.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "gateway/objects/change_watcher.h"
+#include "gateway/objects/inner_call.h"
+#include "gateway/objects/rules/catalog.h"
+#include "metadata/level.h"
+#include "metadata/lineage.h"
+
+namespace gabion::gateway::objects {
+namespace {
+
+constexpr std::size_t kListenedPerPage = 200;
+constexpr Duration kListenerRetry = std::chrono::seconds(1);
+constexpr std::uint64_t kBeyondJournal = UINT64_MAX - 1;
+
+}  // namespace
+
+struct Listener::State {
+  explicit State(ChangeWatcher::Watch taken) : watch(std::move(taken)) {}
+  ChangeWatcher::Watch watch;
+  std::map<metadata::GroupId, std::uint64_t> cursors;  // the last sequence that was passed on
+  metadata::GroupId last_read = 0;                     // groups take turns, so that a busy one does not hide the others
+  bool caught_up = true;
+};
+
+Listener::Listener(const Layer& layer, const Call& call) : backend_(*layer.backend_), call_(call) {}
+
+Listener::~Listener() = default;
+
+task<Outcome<>> Listener::start() {
+  if (!has_level(backend_, metadata::kLevelClients)) co_return needs_upgrade("Listening for events");
+  if (backend_.companions.watcher == nullptr) co_return Failure(s3::kServiceUnavailable);
+  const metadata::BucketId bucket = call_.bucket.record.id();
+  state_ = std::make_unique<State>(backend_.companions.watcher->watch(bucket));
+  CO_TRY(const auto groups, answered(call_, co_await backend_.metadata.groups(call_.context)));
+  for (const metadata::GroupId group : groups) {
+    CO_TRY(const auto page, answered(call_, co_await backend_.metadata.journal(call_.context, group, bucket, kBeyondJournal, 1)));
+    state_->cursors[group] = std::max(page.head, page.trimmed);
+  }
+  co_return Outcome<>();
+}
+
+// A new group has its parent's entries of its keys, with the same sequences.
+task<Result<void>> Listener::add_new_groups(std::vector<metadata::GroupId> groups) {
+  auto& cursors = state_->cursors;
+  std::erase_if(cursors, [&](const auto& known) { return !std::ranges::binary_search(groups, known.first); });
+  if (cursors.size() == groups.size()) co_return Result<void>();
+  CO_TRY(const auto current, co_await backend_.metadata.cluster_state(call_.context));
+  for (const metadata::GroupId group : groups) {
+    const std::uint64_t inherited = cursors[metadata::parent_group(group, current.state).value_or(metadata::kRootGroup)];
+    cursors.try_emplace(group, inherited);
+  }
+  co_return Result<void>();
+}
+
+// The next page of any group; empty if none has one. not_found if entries were trimmed before they were read.
+task<Result<Listener::Entries>> Listener::read() {
+  CO_TRY(const auto groups, co_await backend_.metadata.groups(call_.context));
+  CO_CHECK(co_await add_new_groups(groups));
+  auto turns = groups;
+  std::ranges::rotate(turns, std::ranges::upper_bound(turns, state_->last_read));
+  for (const metadata::GroupId group : turns) {
+    state_->last_read = group;
+    const std::uint64_t from = state_->cursors[group];
+    CO_TRY(auto page, co_await backend_.metadata.journal(call_.context, group, call_.bucket.record.id(), from, kListenedPerPage));
+    if (from < page.trimmed) co_return Error(Errc::not_found, "the journal was trimmed");
+    const std::uint64_t reached = page.entries.empty() ? page.head : page.entries.back().sequence();
+    if (reached <= from) continue;
+    // The page may lack the entries of keys that went to a new group meanwhile. That group must first inherit this cursor.
+    CO_TRY(const auto now, co_await backend_.metadata.groups(call_.context));
+    if (now != groups) co_return Error(Errc::moved, "a range was split");
+    state_->cursors[group] = reached;
+    if (!page.entries.empty()) co_return std::move(page.entries);
+  }
+  co_return Entries();
+}
+
+task<std::optional<Listener::Entries>> Listener::next(Duration patience) {
+  const Standby standby(call_);
+  const TimePoint until = backend_.clock.now() + patience;
+  do {
+    if (!state_->caught_up) {
+      auto entries = co_await read();
+      if (entries && !entries->empty()) co_return *std::move(entries);
+      if (!entries && entries.error().code == Errc::not_found) co_return std::nullopt;
+      state_->caught_up = entries.has_value();
+    }
+    const TimePoint wake = state_->caught_up ? until : std::min(until, backend_.clock.now() + kListenerRetry);
+    const bool changed = co_await state_->watch.wait(wake);
+    if (!changed && backend_.clock.now() < wake) co_return std::nullopt;
+    if (changed) state_->caught_up = false;
+  } while (backend_.clock.now() < until);
+  co_return Entries();
+}
+
+}  // namespace gabion::gateway::objects
