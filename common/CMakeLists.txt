@@ -21,6 +21,7 @@ if(GABION_PCH)
 endif()
 
 add_subdirectory(net)
+add_subdirectory(curl)
 add_subdirectory(pki)
 add_subdirectory(rocks)
 add_subdirectory(rpc)

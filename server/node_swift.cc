@@ -3,7 +3,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "common/async.h"
-#include "common/net/tls.h"
+#include "common/curl/client.h"
 #include "gateway/swift/auth/sign_in.h"
 #include "gateway/swift/swift_handler.h"
 #include "gateway/swift/web/front.h"
@@ -19,12 +19,12 @@ constexpr std::size_t kResolverThreads = 4;
 Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const NodeSwift::Needs& needs) {
   TRY(auto options, keystone_options(needs.config));
   if (!options) return std::unique_ptr<gateway::swift::ExternalKeystone>();
-  auto trust = net::make_web_context(needs.config.keystone_ca_file);
-  if (!trust) return Error(Errc::invalid, "keystone.ca_file: " + trust.error().message);
-  const auto client = std::make_shared<gateway::http::Client>(needs.clock, std::move(trust), kKeystoneTimeout);
-  const auto send = [client](gateway::http::Address to, gateway::http::Request request) {
-    return client->ask(std::move(to), std::move(request));
-  };
+  curl::Options web;
+  web.ca_file = needs.config.keystone_ca_file;
+  web.time = kKeystoneTimeout;
+  if (const auto usable = curl::check(web); !usable) return Error(Errc::invalid, "keystone.ca_file: " + usable.error().message);
+  const auto client = std::make_shared<curl::Client>(needs.clock, std::move(web));
+  const auto send = [client](curl::Request request) { return client->fetch(std::move(request)); };
   return std::make_unique<gateway::swift::ExternalKeystone>(*std::move(options), send, needs.storage.tenancy().directory(),
                                                             needs.clock);
 }

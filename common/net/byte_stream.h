@@ -34,6 +34,12 @@ class ByteStream {
   virtual void set_deadline(TimePoint deadline) = 0;
   // Sends what TLS or TCP needs for an orderly close, then closes. Further calls fail.
   virtual task<void> close() = 0;
+  // For protocols without acknowledgements: says that no more will be sent, and waits until the deadline for the peer to close
+  // in turn. An error unless the peer has read everything: it sent an alert, reset the connection or closed it early.
+  virtual task<Result<void>> finish() {
+    co_await close();
+    co_return Result<void>();
+  }
   // Drops the connection at once; callable when a read or write is pending, on the owning thread.
   virtual void abort() = 0;
   virtual std::string peer_address() const = 0;  // "192.0.2.7:50312"

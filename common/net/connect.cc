@@ -7,6 +7,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <cstring>
 
 #include "common/net/tcp.h"
 
@@ -48,6 +49,14 @@ bool is_public(const asio::ip::address& address) {
 
 }  // namespace
 
+bool is_within(Reach reach, const sockaddr* address) {
+  if (reach == Reach::everywhere) return true;
+  if (address->sa_family != AF_INET && address->sa_family != AF_INET6) return false;
+  tcp::endpoint endpoint;
+  std::memcpy(endpoint.data(), address, address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+  return is_public(endpoint.address());
+}
+
 task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, Clock& clock,
                                           TimePoint deadline, Reach reach) {
   auto executor = co_await asio::this_coro::executor;
@@ -58,8 +67,10 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
   if (error) co_return Error(Errc::unavailable, "cannot resolve " + host + ": " + error.message());
 
   Error last(Errc::unavailable, host + " has no address");
+  auto untried = static_cast<Duration::rep>(addresses.size());
   for (const auto& entry : addresses) {
-    if (reach == Reach::internet && !is_public(entry.endpoint().address())) {
+    const Duration share = (deadline - clock.now()) / untried--;
+    if (!is_within(reach, entry.endpoint().data())) {
       last = Error(Errc::denied, host + " is not a public address");
       continue;
     }
@@ -68,7 +79,7 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
     // One timer for each attempt: connecting is rare, and its deadline should not wait for a sweep.
     asio::steady_timer timer(executor);
     if (deadline != TimePoint::max()) {
-      timer.expires_after(deadline - clock.now());
+      timer.expires_after(share);
       timer.async_wait([socket](boost::system::error_code cancelled) {
         boost::system::error_code ignored;
         if (!cancelled) socket->close(ignored);
@@ -82,8 +93,8 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
       const int descriptor = socket->release(error);
       if (!error) co_return SocketHandle(descriptor, to_text(entry.endpoint()));
     }
-    last =
-        Error(Errc::unavailable, "cannot connect to " + to_text(entry.endpoint()) + ": " + error.message());
+    const std::string cause = error == asio::error::operation_aborted ? "no answer in time" : error.message();
+    last = Error(Errc::unavailable, "cannot connect to " + to_text(entry.endpoint()) + ": " + cause);
   }
   co_return last;
 }

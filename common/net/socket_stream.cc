@@ -1,5 +1,7 @@
 #include "common/net/socket_stream.h"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <boost/asio/redirect_error.hpp>
@@ -79,6 +81,25 @@ Result<void> SocketStream::usable() const {
   if (!socket_.is_open()) return Error(Errc::cancelled, "the connection is closed");
   if (expired()) return Error(Errc::deadline, "the connection's deadline has passed");
   return {};
+}
+
+task<Result<void>> SocketStream::finish() {
+  CO_CHECK(usable());
+  ::shutdown(socket_.native_handle(), SHUT_WR);
+  while (!peer_closed_) {
+    CO_CHECK(usable());
+    const ssize_t n = ::recv(socket_.native_handle(), nullptr, kLingerBytes, MSG_TRUNC | MSG_DONTWAIT);
+    peer_closed_ = n == 0;
+    if (n >= 0) continue;
+    if (errno != EAGAIN && errno != EINTR) co_return io_error(errno, "recv");
+    if (const auto error = co_await wait_readable()) co_return io_error(error.value(), "recv");
+  }
+  // The peer's end of stream acknowledges all that it had received. The end of this side counts as one byte.
+  int unacknowledged = 0;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQ, &unacknowledged) != 0) co_return io_error(errno, "ioctl");
+  if (unacknowledged > 1) co_return Error(Errc::end_of_stream, "the peer closed the connection before it had everything");
+  co_await close_socket();
+  co_return Result<void>();
 }
 
 task<void> SocketStream::close_socket() {

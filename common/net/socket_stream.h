@@ -18,6 +18,7 @@ class SocketStream : public ByteStream, protected DeadlineTarget {
     start_deadline(deadline);
     if (deadline == TimePoint::min()) expire();  // whoever means now does not wait for the sweeper
   }
+  task<Result<void>> finish() override;
   void abort() override;
   std::string peer_address() const override { return peer_; }
 

@@ -9,6 +9,8 @@
 #include "common/net/deadline_sweeper.h"
 #include "common/net/socket_handle.h"
 
+struct sockaddr;
+
 namespace gabion::net {
 
 // `executor` is that of the one thread which uses the stream and owns `sweeper`.
@@ -17,9 +19,10 @@ std::unique_ptr<ByteStream> make_tcp_stream(Executor executor, DeadlineSweeper& 
 // Where a connection may lead. An address that somebody else has chosen must not open what only this machine and its
 // neighbours can reach.
 enum class Reach { everywhere, internet };
+bool is_within(Reach reach, const sockaddr* address);
 
-// Resolves `host` (a name or an address) and connects to the first address that answers. Gives up at
-// `deadline`. denied when all its addresses are out of reach.
+// Resolves `host` (a name or an address) and connects to the first address that answers. The time until
+// `deadline` is shared among the addresses. denied when all its addresses are out of reach.
 task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, Clock& clock,
                                           TimePoint deadline, Reach reach = Reach::everywhere);
 

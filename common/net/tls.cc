@@ -7,17 +7,20 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include "common/check.h"
 #include "common/net/socket_stream.h"
 #include "common/net/tls_setup.h"
+#include "common/text_file.h"
 
 namespace gabion::net {
 namespace {
 
 // Pieces that together fit one TLS record are copied into one: one record and one send for a small response.
 constexpr std::size_t kRecordBytes = 16 * KiB;
+constexpr std::size_t kPemFileMax = 16 * MiB;
 
 enum class Side { server, client };
 
@@ -113,6 +116,24 @@ class TlsStream final : public SocketStream {
     co_await close_socket();
   }
 
+  task<Result<void>> finish() override {
+    for (;;) {
+      CO_CHECK(usable());
+      ERR_clear_error();
+      const int result = SSL_shutdown(ssl_.get());
+      if (result >= 0) break;
+      CO_CHECK(co_await retry(result, "TLS shutdown"));
+    }
+    ::shutdown(socket_.native_handle(), SHUT_WR);
+    // In TLS 1.3 this is where a client learns that its certificate was refused.
+    for (std::array<std::byte, 256> ignored{};;) {
+      const auto read = co_await read_some(ignored);
+      if (read) continue;
+      if (failed_ || read.error().code != Errc::end_of_stream) co_return read.error();
+      co_return co_await SocketStream::finish();
+    }
+  }
+
   bool is_encrypted() const override { return true; }
   std::string_view tls_version() const override {
     if (!SSL_is_init_finished(ssl_.get())) return {};
@@ -201,6 +222,15 @@ class TlsStream final : public SocketStream {
   bool failed_ = false;  // OpenSSL forbids any further call, SSL_shutdown too
 };
 
+Result<std::shared_ptr<SSL_CTX>> make_client_context() {
+  ERR_clear_error();
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  if (!context) return tls_error("no TLS context");
+  apply_common_settings(context.get());
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+  return context;
+}
+
 }  // namespace
 
 std::unique_ptr<ByteStream> make_tls_stream(Executor executor, DeadlineSweeper& sweeper, ThreadTls& tls,
@@ -218,16 +248,42 @@ std::unique_ptr<ByteStream> make_mutual_tls_client(Executor executor, DeadlineSw
   return std::make_unique<TlsStream>(std::move(executor), sweeper, tls.client(), std::move(socket), Side::client);
 }
 
-Result<std::shared_ptr<SSL_CTX>> make_web_context(const std::string& ca_file) {
-  ERR_clear_error();
-  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-  if (!context) return tls_error("no TLS context");
-  apply_common_settings(context.get());
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+Result<std::shared_ptr<SSL_CTX>> make_web_context(const std::string& ca_file, const std::string& ca_text) {
+  TRY(auto context, make_client_context());
   if (SSL_CTX_set_default_verify_paths(context.get()) != 1) return tls_error("the system's CA certificates cannot be read");
-  if (!ca_file.empty() && SSL_CTX_load_verify_file(context.get(), ca_file.c_str()) != 1) {
-    return tls_error("the certificates in '" + ca_file + "' cannot be read");
+  if (!ca_text.empty()) TRY_OK(use_authorities(context.get(), ca_text));
+  if (ca_file.empty()) return context;
+  const auto pem = read_text_file(ca_file, kPemFileMax);
+  const auto used = pem ? use_authorities(context.get(), *pem) : pem.error();
+  if (!used) return Error(Errc::invalid, "the certificates in '" + ca_file + "' cannot be read: " + used.error().message);
+  return context;
+}
+
+void trust_like(SSL_CTX* context, SSL_CTX* web_context) {
+  GABION_CHECK(SSL_CTX_set1_verify_cert_store(context, SSL_CTX_get_cert_store(web_context)) == 1, "no certificate store");
+}
+
+Result<void> use_client_certificate(SSL_CTX* context, const std::string& certificate_file, const std::string& key_file) {
+  if (certificate_file.empty()) {
+    if (key_file.empty()) return {};
+    return Error(Errc::invalid, "the client key '" + key_file + "' needs a certificate");
   }
+  const auto use = [context](const std::string& file, auto function) -> Result<void> {
+    ERR_clear_error();
+    const auto pem = read_text_file(file, kPemFileMax);
+    if (!pem) return Error(Errc::invalid, pem.error().message);
+    const auto used = function(context, *pem);
+    return used ? used : Error(Errc::invalid, file + ": " + used.error().message);
+  };
+  TRY_OK(use(certificate_file, use_certificates));
+  return use(key_file.empty() ? certificate_file : key_file, use_key);
+}
+
+Result<std::shared_ptr<SSL_CTX>> with_client_certificate(SSL_CTX* web_context, const std::string& certificate_file,
+                                                         const std::string& key_file) {
+  TRY(auto context, make_client_context());
+  trust_like(context.get(), web_context);
+  TRY_OK(use_client_certificate(context.get(), certificate_file, key_file));
   return context;
 }
 

@@ -27,8 +27,16 @@ std::unique_ptr<ByteStream> make_mutual_tls_client(Executor executor, DeadlineSw
                                                    SocketHandle socket);
 
 // What a client of the web needs: trust in the authorities that the system trusts (SSL_CERT_FILE and SSL_CERT_DIR name others),
-// and in those of a PEM file. May be used by any thread.
-Result<std::shared_ptr<ssl_ctx_st>> make_web_context(const std::string& ca_file = "");
+// and in those of a PEM file and a PEM text. May be used by any thread.
+Result<std::shared_ptr<ssl_ctx_st>> make_web_context(const std::string& ca_file = "", const std::string& ca_text = "");
+// Makes a client's `context` trust the authorities of one from make_web_context().
+void trust_like(ssl_ctx_st* context, ssl_ctx_st* web_context);
+// Makes a client's context show the certificate of these PEM files; nothing happens when both are empty. Without `key_file` the
+// key is in the certificate's file. invalid, naming the file.
+Result<void> use_client_certificate(ssl_ctx_st* context, const std::string& certificate_file, const std::string& key_file);
+// A context of its own that trusts like `web_context` and shows that certificate.
+Result<std::shared_ptr<ssl_ctx_st>> with_client_certificate(ssl_ctx_st* web_context, const std::string& certificate_file,
+                                                            const std::string& key_file);
 // Connects as connect_socket() does. With a context the server has shown a certificate for `host` when this returns; with nullptr
 // the connection is plain TCP. The deadline stays set.
 task<Result<std::unique_ptr<ByteStream>>> connect_web(std::string host, std::uint16_t port, std::shared_ptr<ssl_ctx_st> context,

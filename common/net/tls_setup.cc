@@ -65,6 +65,20 @@ Result<void> use_certificates(SSL_CTX* context, const std::string& pem) {
   return {};
 }
 
+Result<void> use_authorities(SSL_CTX* context, const std::string& pem) {
+  const Owned<BIO> bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  bool found = false;
+  while (const Owned<X509> next{PEM_read_bio_X509_AUX(bio.get(), nullptr, no_passphrase, nullptr)}) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), next.get()) != 1) return tls_error("a certificate cannot be used");
+    found = true;
+  }
+  const unsigned long end = ERR_peek_last_error();
+  if (ERR_GET_LIB(end) != ERR_LIB_PEM || ERR_GET_REASON(end) != PEM_R_NO_START_LINE) return tls_error("a broken certificate");
+  ERR_clear_error();
+  if (!found) return Error(Errc::invalid, "there is no certificate in PEM form");
+  return {};
+}
+
 Result<void> use_key(SSL_CTX* context, const std::string& pem) {
   const Owned<BIO> bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
   const Owned<EVP_PKEY> key(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_passphrase, nullptr));

@@ -17,6 +17,8 @@ Error tls_error(std::string what);
 void apply_common_settings(ssl_ctx_st* context);
 // The chain, with the own certificate first.
 Result<void> use_certificates(ssl_ctx_st* context, const std::string& pem);
+// Trusts them besides those that the context has.
+Result<void> use_authorities(ssl_ctx_st* context, const std::string& pem);
 // The unencrypted key of that certificate.
 Result<void> use_key(ssl_ctx_st* context, const std::string& pem);
 

@@ -43,8 +43,8 @@ std::string form_of(std::initializer_list<std::pair<std::string_view, std::strin
   return out;
 }
 
-http::Request token_request(const OpenId::Settings& settings, const OpenId::Flow& flow, std::string_view code) {
-  http::Request request;
+curl::Request token_request(const OpenId::Settings& settings, const OpenId::Flow& flow, std::string_view code) {
+  curl::Request request;
   request.method = "POST";
   request.headers.push_back({"Content-Type", "application/x-www-form-urlencoded"});
   request.body = form_of({{"grant_type", "authorization_code"},
@@ -75,7 +75,7 @@ Failure OpenId::provider_failure(const Error& error) const {
   return kProviderFailed;
 }
 
-task<Result<json::object>> OpenId::ask(std::string url, http::Request request) const {
+task<Result<json::object>> OpenId::ask(std::string url, curl::Request request) const {
   CO_TRY(const std::string body, co_await web_.ask(url, std::move(request), kProviderReach));
   auto object = parse_json_object(body);
   if (!object) co_return Error(Errc::invalid, url + " did not answer with a JSON object");
@@ -84,7 +84,7 @@ task<Result<json::object>> OpenId::ask(std::string url, http::Request request) c
 
 task<Result<json::object>> OpenId::discover() const {
   std::string url = iam::api::discovery_url(settings_.issuer);
-  http::Request request;
+  curl::Request request;
   CO_TRY(json::object document, co_await ask(std::move(url), std::move(request)));
   const std::string issuer = text_in(document, "issuer");
   if (issuer != settings_.issuer) co_return Error(Errc::invalid, fmt::format("the provider's issuer is '{}'", issuer));
@@ -115,7 +115,7 @@ task<Outcome<json::object>> OpenId::begin(Flow flow) const {
 task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code) const {
   CO_TRY(const json::object document, co_await discover());
   std::string endpoint = text_in(document, "token_endpoint");
-  http::Request redemption = token_request(settings_, flow, code);
+  curl::Request redemption = token_request(settings_, flow, code);
   CO_TRY(const json::object tokens, co_await ask(endpoint, std::move(redemption)));
   iam::api::IdentityProvider provider;
   provider.url = settings_.issuer;
@@ -128,7 +128,7 @@ task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code) const
   endpoint = text_in(document, "userinfo_endpoint");
   if (claims.contains(settings_.user_claim) || endpoint.empty()) co_return claims;
 
-  http::Request request;
+  curl::Request request;
   request.headers.push_back({"Authorization", "Bearer " + http::sanitize_header_value(text_in(tokens, "access_token"))});
   CO_TRY(claims, co_await ask(endpoint, std::move(request)));
   if (text_in(claims, "sub") != token.subject) co_return Error(Errc::denied, "the user information is about another subject");

@@ -39,7 +39,7 @@ class OpenId {
   task<Outcome<std::string>> finish(Flow flow, std::string code) const;
 
  private:
-  task<Result<json::object>> ask(std::string url, http::Request request) const;
+  task<Result<json::object>> ask(std::string url, curl::Request request) const;
   task<Result<json::object>> discover() const;
   task<Result<json::object>> claims_for(Flow flow, std::string code) const;
   Failure provider_failure(const Error& error) const;

@@ -16,6 +16,7 @@ struct Address {
   // anything else, also a name and password, a fragment, or characters that do not belong into an address.
   static Result<Address> parse(std::string_view url, std::initializer_list<std::string_view> schemes = {"https", "http"});
   bool is_loopback() const;  // this machine, whatever names servers say
+  std::string url() const { return scheme + "://" + authority + target; }
 
   std::string scheme;
   bool secure = false;    // https or tls

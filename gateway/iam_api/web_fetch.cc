@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "common/net/tls.h"
-
 namespace gabion::gateway::iam::api {
 namespace {
 
@@ -18,12 +16,16 @@ Result<WebAddress> WebAddress::parse(std::string_view url) {
   return Error(Errc::invalid, "identity providers must use https");
 }
 
-NetworkFetch::NetworkFetch(Clock& clock) : client_(clock, net::make_web_context(), kTimeMax) {}
+NetworkFetch::NetworkFetch(Clock& clock) : client_(clock, curl::Options()) {}
 
-task<Result<std::string>> NetworkFetch::ask(std::string url, http::Request request, net::Reach reach) {
-  CO_TRY(WebAddress address, WebAddress::parse(url));
-  request.headers.push_back({"Accept", "application/json"});
-  CO_TRY(http::Answer answer, co_await client_.ask(std::move(address), std::move(request), reach));
+task<Result<std::string>> NetworkFetch::ask(std::string url, curl::Request request, net::Reach reach) {
+  CO_TRY(const WebAddress address, WebAddress::parse(url));
+  request.url = address.url();
+  request.reach = reach;
+  request.time = kTimeMax;
+  // Kubernetes serves its keys only as the second type (RFC 7517, section 8.5).
+  request.headers.push_back({"Accept", "application/json, application/jwk-set+json"});
+  CO_TRY(curl::Response answer, co_await client_.fetch(std::move(request)));
   if (answer.status == 200) co_return std::move(answer.body);
   co_return Error(Errc::unavailable, fmt::format("{} answered {}: {}", url, answer.status, answer.body.substr(0, 200)));
 }

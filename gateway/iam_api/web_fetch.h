@@ -6,7 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "gateway/http/client.h"
+#include "common/curl/client.h"
+#include "gateway/http/address.h"
 
 namespace gabion::gateway::iam::api {
 
@@ -19,17 +20,17 @@ class WebFetch {
  public:
   virtual ~WebFetch() = default;
   // The body of a 200.
-  virtual task<Result<std::string>> ask(std::string url, http::Request request, net::Reach reach) = 0;
-  task<Result<std::string>> get(std::string url, net::Reach reach) { return ask(std::move(url), http::Request(), reach); }
+  virtual task<Result<std::string>> ask(std::string url, curl::Request request, net::Reach reach) = 0;
+  task<Result<std::string>> get(std::string url, net::Reach reach) { return ask(std::move(url), curl::Request(), reach); }
 };
 
 class NetworkFetch final : public WebFetch {
  public:
   explicit NetworkFetch(Clock& clock);
-  task<Result<std::string>> ask(std::string url, http::Request request, net::Reach reach) override;
+  task<Result<std::string>> ask(std::string url, curl::Request request, net::Reach reach) override;
 
  private:
-  http::Client client_;
+  curl::Client client_;
 };
 
 }  // namespace gabion::gateway::iam::api

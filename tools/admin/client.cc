@@ -5,11 +5,10 @@
 #include <csignal>
 #include <optional>
 
-#include "common/check.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "common/text.h"
 #include "tools/admin/query_answer.h"
-#include "tools/bench/worker.h"
 
 namespace gabion::admin {
 namespace {
@@ -43,12 +42,18 @@ std::string_view advice(const Error& error) {
 // A change is taken once. Two that are the same but for this are two, even within the second that a signature tells.
 std::string nonce_query(const Clock& clock) { return fmt::format("nonce={:x}", clock.now().time_since_epoch().count()); }
 
+curl::Options without_proxy(curl::Options options) {
+  options.use_proxy = false;
+  return options;
+}
+
 }  // namespace
 
-Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, std::shared_ptr<asio::ssl::context> tls)
-    : endpoint_(std::move(endpoint)), tls_(std::move(tls)), clock_(clock), credentials_(std::move(credentials)) {
-  GABION_CHECK(!endpoint_.secure || tls_, "https requires trusted CA certificates");
-}
+Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, curl::Options trust)
+    : endpoint_(std::move(endpoint)),
+      clock_(clock),
+      credentials_(std::move(credentials)),
+      transport_(clock, without_proxy(std::move(trust))) {}
 
 std::string Client::url() const { return (endpoint_.secure ? "https://" : "http://") + endpoint_.authority; }
 
@@ -91,66 +96,53 @@ bool Client::pause(Duration duration) {
   return whole;
 }
 
-task<Result<Client::Received>> Client::exchange(bench::Connection& connection, std::string head, std::string body) {
-  const asio::const_buffer buffer(body.data(), body.size());
-  CO_TRY(const bench::ResponseHead answered, co_await connection.request(std::move(head), std::span(&buffer, 1)));
-  Received received;
-  received.status = answered.status;
-  for (;;) {
-    CO_TRY(const ByteView piece, co_await connection.read_some());
-    if (piece.empty()) break;
-    received.body += as_text(piece);
-    if (received.body.size() > kBodyBytesMax) co_return Error(Errc::too_large, "the response is too long");
-  }
-  co_return received;
-}
-
-task<void> Client::exchange_into(Result<Received>& received, bool& done, bench::Connection& connection, std::string head,
-                                 std::string body) {
-  received = co_await exchange(connection, std::move(head), std::move(body));
+task<void> Client::send_into(Result<curl::Response>& received, bool& done, curl::Request request) {
+  received = co_await transport_.fetch(std::move(request));
   done = true;
 }
 
-Result<Client::Received> Client::send(std::string head, const std::string& body) {
-  TRY(const auto peer, bench::resolve(endpoint_));
-  std::optional<bench::Security> security;
-  if (endpoint_.secure) security.emplace(tls_, endpoint_.host);
-  bench::Connection connection(io_.get_executor(), peer, std::move(security));
-  Result<Received> received = Error(Errc::internal, "not asked");
+Result<curl::Response> Client::send(curl::Request request) {
+  request.response_max = kBodyBytesMax;
+  request.time = kAnswerTime;
+  request.stopping = [this] { return interrupted_.load(); };
+  Result<curl::Response> received = Error(Errc::internal, "not asked");
   Gate gate;
   bool done = false;
-  spawn(io_.get_executor(), gate, "admin request", exchange_into(received, done, connection, std::move(head), body));
-  const bool answered = run_until(done, kAnswerTime);
-  connection.close();
+  spawn(io_.get_executor(), gate, "admin request", send_into(received, done, std::move(request)));
   while (!done) {
     io_.restart();
     io_.run_one();
   }
   io_.restart();
   io_.poll();
-  if (!answered && !interrupted_) {
-    return Error(Errc::deadline, fmt::format("no response within {} s", kAnswerTime / std::chrono::seconds(1)));
-  }
   return received;
 }
 
-std::string Client::signed_head(std::string_view method, std::string_view path, const std::string& body) {
-  const std::string target = fmt::format("{}/admin/v1/{}", endpoint_.path, path);
+curl::Request Client::signed_request(std::string_view service, std::string_view method, std::string_view path,
+                                     std::string body) const {
+  const std::string target = endpoint_.path + std::string(path);
   const std::string query = method == "GET" ? "" : nonce_query(clock_);
   // A slash in a name is sent encoded, and signed as any other.
   const std::string signed_path = percent_encode(percent_decode(target, Plus::literal).value_or(target), Slash::keep);
-  bench::ToSign request;
+  std::string lines;
+  const std::string hash = hex_encode(as_bytes(sha256(as_bytes(body))));
+  bench::Signer(credentials_, service).sign(lines, {method, endpoint_.authority, signed_path, query}, hash, clock_.wall());
+  curl::Request request;
   request.method = method;
-  request.host = endpoint_.authority;
-  request.path = signed_path;
-  request.query = query;
-  std::string head = fmt::format("{} {}{}{} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n", method, target,
-                                 query.empty() ? "" : "?", query, endpoint_.authority, body.size());
-  bench::Signer(credentials_).sign(head, request, hex_encode(as_bytes(sha256(as_bytes(body)))), clock_.wall());
-  return head + "\r\n";
+  request.url = fmt::format("{}{}{}{}", url(), target, query.empty() ? "" : "?", query);
+  // A kept connection would let libcurl repeat a change whose response was lost.
+  request.headers = {{"Host", endpoint_.authority}, {"Connection", "close"}};
+  for (const std::string_view line : split(lines, '\n')) {
+    const auto colon = line.find(':');
+    if (colon == std::string_view::npos) continue;
+    const std::string_view value = trim(line.substr(colon + 1, line.size() - colon - 2));  // without the CR
+    request.headers.push_back({std::string(line.substr(0, colon)), std::string(value)});
+  }
+  request.body = std::move(body);
+  return request;
 }
 
-std::optional<Answer> Client::unanswered(const Result<Received>& received) const {
+std::optional<Answer> Client::unanswered(const Result<curl::Response>& received) const {
   if (interrupted_) return Answer{Exit::interrupted, "interrupted", {}};
   if (received) return std::nullopt;
   const Error error = received.error();
@@ -162,13 +154,9 @@ Answer Client::query(std::string_view service, std::string_view action, const Qu
   for (const auto& [name, value] : parameters) {
     if (!value.empty()) form += fmt::format("&{}={}", name, percent_encode(value, Slash::encode));
   }
-  const std::string path = endpoint_.path + "/", nonce = nonce_query(clock_);
-  std::string head = fmt::format("POST {}?{} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\nConnection: close\r\n"
-                                 "Content-Type: application/x-www-form-urlencoded\r\n",
-                                 path, nonce, endpoint_.authority, form.size());
-  const std::string hash = hex_encode(as_bytes(sha256(as_bytes(form))));
-  bench::Signer(credentials_, service).sign(head, {"POST", endpoint_.authority, path, nonce}, hash, clock_.wall());
-  const auto received = send(head + "\r\n", form);
+  curl::Request request = signed_request(service, "POST", "/", std::move(form));
+  request.headers.push_back({"Content-Type", "application/x-www-form-urlencoded"});
+  const auto received = send(std::move(request));
   if (auto failure = unanswered(received)) return *std::move(failure);
   auto body = received->status < 300 ? query_result(action, received->body) : query_error(received->body);
   if (!body) return {Exit::unavailable, fmt::format("{} does not serve IAM (status {})", url(), received->status), {}};
@@ -177,7 +165,7 @@ Answer Client::query(std::string_view service, std::string_view action, const Qu
 }
 
 Answer Client::ask(std::string_view method, std::string_view path, const std::string& body) {
-  const auto received = send(signed_head(method, path, body), body);
+  const auto received = send(signed_request("s3", method, fmt::format("/admin/v1/{}", path), body));
   if (auto failure = unanswered(received)) return *std::move(failure);
   Answer answer;
   boost::system::error_code code;

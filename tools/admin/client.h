@@ -2,26 +2,26 @@
 // one thread.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/json.hpp>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 
-#include "client/s3/connection.h"
 #include "client/s3/endpoint.h"
 #include "client/s3/signer.h"
 #include "common/async.h"
 #include "common/clock.h"
+#include "common/curl/client.h"
 
 namespace gabion::admin {
 
 // How `gabion admin` ends, as its users know it.
 enum class Exit {
   ok = 0, no_change = 1, usage = 2, denied = 3, not_found = 4, refused = 5, conflict = 6, timeout = 7, unavailable = 9,
-  job_failed = 10, interrupted = 130
+  job_failed = 10, health_warn = 11, health_error = 12, interrupted = 130
 };
 
 struct Answer {
@@ -34,9 +34,8 @@ using QueryParameters = std::map<std::string, std::string>;  // empty values are
 
 class Client {
  public:
-  // `tls` is for an endpoint with https.
-  Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock,
-         std::shared_ptr<asio::ssl::context> tls = nullptr);
+  // `trust` says which certificates an endpoint with https may show. No proxy is used.
+  Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, curl::Options trust = curl::Options());
 
   bool is_private() const;  // nobody on the way can read what is sent
   Answer get(std::string_view path);  // "nodes": below /admin/v1/
@@ -47,18 +46,12 @@ class Client {
   bool pause(Duration duration);
 
  private:
-  struct Received {
-    Received() = default;
-    unsigned status = 0;
-    std::string body;
-  };
   Answer ask(std::string_view method, std::string_view path, const std::string& body);
-  std::optional<Answer> unanswered(const Result<Received>& received) const;
-  std::string signed_head(std::string_view method, std::string_view path, const std::string& body);
-  Result<Received> send(std::string head, const std::string& body);
-  static task<Result<Received>> exchange(bench::Connection& connection, std::string head, std::string body);
-  static task<void> exchange_into(Result<Received>& received, bool& done, bench::Connection& connection, std::string head,
-                                  std::string body);
+  std::optional<Answer> unanswered(const Result<curl::Response>& received) const;
+  // Signed for `service`. `path` is percent-encoded, and below the endpoint's.
+  curl::Request signed_request(std::string_view service, std::string_view method, std::string_view path, std::string body) const;
+  Result<curl::Response> send(curl::Request request);
+  task<void> send_into(Result<curl::Response>& received, bool& done, curl::Request request);
   task<void> sleep(Duration duration, bool& done);
   void watch_for_interrupt();
   // Runs the loop until `done`; false when `limit` has passed or Ctrl-C came first.
@@ -67,13 +60,13 @@ class Client {
   std::string url() const;
 
   const bench::Endpoint endpoint_;
-  const std::shared_ptr<asio::ssl::context> tls_;
   Clock& clock_;
   const bench::Credentials credentials_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_};
   bool watching_ = false;
-  bool interrupted_ = false;
+  std::atomic<bool> interrupted_{false};
+  curl::Client transport_;
 };
 
 }  // namespace gabion::admin

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "client/s3/connection.h"
+#include "tools/bench/connection.h"
 #include "client/s3/endpoint.h"
 #include "common/text.h"
 #include "tools/bench/worker.h"

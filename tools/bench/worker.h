@@ -6,7 +6,7 @@
 #include <atomic>
 #include <string>
 
-#include "client/s3/connection.h"
+#include "tools/bench/connection.h"
 #include "client/s3/endpoint.h"
 #include "client/s3/signer.h"
 #include "common/clock.h"

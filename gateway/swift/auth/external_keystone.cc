@@ -110,11 +110,12 @@ void ExternalKeystone::remember(const std::string& key, const Result<Validated>&
 }
 
 task<Result<ExternalKeystone::Validated>> ExternalKeystone::validate(std::string token) {
-  http::Request request;
+  curl::Request request;
+  request.url = options_.address.url();
   request.headers.push_back({"X-Auth-Token", token});
   request.headers.push_back({"X-Subject-Token", token});
   request.headers.push_back({"Accept", "application/json"});
-  const auto response = co_await send_(options_.address, std::move(request));
+  const auto response = co_await send_(std::move(request));
   if (!response) co_return Error(Errc::unavailable, response.error().message);
   if (response->status == 401 || response->status == 404) co_return rejected_token();
   if (response->status != 200) co_return Error(Errc::unavailable, fmt::format("it responded with status {}", response->status));

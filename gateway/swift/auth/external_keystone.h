@@ -12,7 +12,8 @@
 #include <vector>
 
 #include "common/async.h"
-#include "gateway/http/client.h"
+#include "common/curl/transport.h"
+#include "gateway/http/address.h"
 #include "gateway/swift/auth/stand_in.h"
 
 namespace gabion::gateway::swift {
@@ -29,7 +30,7 @@ class ExternalKeystone {
     std::map<std::string, std::string, std::less<>> projects;  // tenants by project id
     std::vector<std::string> operator_roles, reader_roles, reseller_roles, service_roles;
   };
-  using Send = std::function<task<Result<http::Answer>>(http::Address, http::Request)>;
+  using Send = std::function<task<Result<curl::Response>>(curl::Request)>;
 
   ExternalKeystone(Options options, Send send, const iam::Directory& directory, Clock& clock);
 

@@ -1,4 +1,4 @@
-#include "client/s3/connection.h"
+#include "tools/bench/connection.h"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ip/tcp.hpp>

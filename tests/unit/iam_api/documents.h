@@ -10,7 +10,7 @@ namespace gabion::test {
 
 class Documents final : public gateway::iam::api::WebFetch {
  public:
-  task<Result<std::string>> ask(std::string url, gateway::http::Request request, net::Reach reach) override {
+  task<Result<std::string>> ask(std::string url, curl::Request request, net::Reach reach) override {
     ++asked;
     requests[url] = std::move(request);
     last_reach = reach;
@@ -25,7 +25,7 @@ class Documents final : public gateway::iam::api::WebFetch {
     documents[issuer + "/keys"] = key_set;
   }
   std::map<std::string, std::string> documents;
-  std::map<std::string, gateway::http::Request> requests;  // the last one to each address
+  std::map<std::string, curl::Request> requests;  // the last one to each address
   int asked = 0;
   net::Reach last_reach = net::Reach::everywhere;
 };

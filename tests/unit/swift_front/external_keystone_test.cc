@@ -17,11 +17,11 @@ struct KeystoneWorld : IamWorld {
     out.service_roles = {"service"};
     return out;
   }
-  task<Result<gateway::http::Answer>> respond(gateway::http::Address address, gateway::http::Request) {
-    CHECK(address.target == "/identity/v3/auth/tokens?nocatalog");
+  task<Result<curl::Response>> respond(curl::Request request) {
+    CHECK(request.url == "https://keystone.test/identity/v3/auth/tokens?nocatalog");
     ++validations;
     co_await world.clock().sleep(100ms);
-    gateway::http::Answer answer;
+    curl::Response answer;
     answer.status = status;
     answer.body = R"({"token":{"user":{"id":"u1"},"project":{"id":")" + project + R"("},"roles":[{"name":")" + role +
                   R"("}],"expires_at":")" + iso_date(expires) + R"("}})";
