@@ -10,6 +10,7 @@
 #include "common/net/tls.h"
 #include "common/net/udp.h"
 #include "common/text.h"
+#include "gateway/http/address.h"
 #include "server/admin/audit_documents.h"
 #include "server/admin/json_texts.h"
 #include "server/config/authorization_file.h"
@@ -27,16 +28,21 @@ constexpr const char* kAuditLockFile = "audit.lock";  // of a directory of its o
 class HostDialer final : public audit::Dialer {
  public:
   // `tls`: nullptr for plain TCP.
-  HostDialer(Address to, std::shared_ptr<ssl_ctx_st> tls, net::DeadlineSweeper& sweeper, Clock& clock)
-      : to_(std::move(to)), tls_(std::move(tls)), sweeper_(sweeper), clock_(clock) {}
+  HostDialer(Address to, std::shared_ptr<ssl_ctx_st> tls, const Config& config, net::DeadlineSweeper& sweeper, Clock& clock)
+      : to_(std::move(to)), tls_(std::move(tls)), config_(config), sweeper_(sweeper), clock_(clock) {}
 
   task<Result<std::unique_ptr<net::ByteStream>>> dial(TimePoint deadline) override {
-    return net::connect_web(to_.host, to_.port, tls_, clock_, sweeper_, deadline);
+    std::shared_ptr<ssl_ctx_st> tls;
+    if (tls_) {
+      CO_TRY(tls, net::with_client_certificate(tls_.get(), config_.audit_certificate, config_.audit_key));
+    }
+    co_return co_await net::connect_web(to_.host, to_.port, std::move(tls), clock_, sweeper_, deadline);
   }
 
  private:
   const Address to_;
   const std::shared_ptr<ssl_ctx_st> tls_;
+  const Config& config_;  // the certificate is read for each connection, so that it can be renewed in place
   net::DeadlineSweeper& sweeper_;
   Clock& clock_;
 };
@@ -147,22 +153,30 @@ Result<void> NodeAudit::open_receivers(const std::vector<Disk*>& disks) {
   if (config.audit_webhook.empty() && config.audit_syslog.empty()) return {};
   sweeper_ = std::make_unique<net::DeadlineSweeper>(options_.clock);
   sender_ = std::make_unique<IoThread>("audit-send");
-  TRY(const auto tls, net::make_web_context(config.audit_ca_file));
-  const auto dialer = [&](const Address& to) -> audit::Dialer& {
-    dialers_.push_back(std::make_unique<HostDialer>(to, to.secure ? tls : nullptr, *sweeper_, options_.clock));
-    return *dialers_.back();
-  };
+  curl::Options web;
+  web.ca_file = config.audit_ca_file;
+  web.certificate_file = config.audit_certificate;
+  web.key_file = config.audit_key;
+  TRY_OK(curl::check(web));
   if (!config.audit_webhook.empty()) {
     TRY(const Address to, Address::parse(config.audit_webhook));
     TRY(std::string authorization, read_authorization(config.audit_webhook_authorization_file));
-    auto webhook = std::make_unique<audit::Webhook>(dialer(to), options_.clock, to, std::move(authorization));
-    add_receiver("webhook", std::move(webhook), disks);
+    web_ = std::make_unique<curl::Client>(options_.clock, std::move(web));
+    add_receiver("webhook", std::make_unique<audit::Webhook>(*web_, to.url(), std::move(authorization)), disks);
   }
   if (!config.audit_syslog.empty()) {
     TRY(const Address to, Address::parse(config.audit_syslog, {"tls", "tcp", "udp"}));
     std::unique_ptr<audit::Receiver> receiver;
-    if (to.scheme == "udp") receiver = std::make_unique<SyslogDatagrams>(to, host_name());
-    else receiver = std::make_unique<audit::SyslogStream>(dialer(to), options_.clock, host_name());
+    if (to.scheme == "udp") {
+      receiver = std::make_unique<SyslogDatagrams>(to, host_name());
+    } else {
+      std::shared_ptr<ssl_ctx_st> tls;
+      if (to.secure) {
+        TRY(tls, net::make_web_context(config.audit_ca_file));
+      }
+      dialer_ = std::make_unique<HostDialer>(to, std::move(tls), config, *sweeper_, options_.clock);
+      receiver = std::make_unique<audit::SyslogStream>(*dialer_, options_.clock, host_name());
+    }
     add_receiver("syslog", std::move(receiver), disks);
   }
   return {};

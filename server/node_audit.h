@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/context.h"
+#include "common/curl/client.h"
 #include "common/disk/disk.h"
 #include "common/metrics.h"
 #include "common/net/deadline_sweeper.h"
@@ -60,7 +61,8 @@ class NodeAudit {
   // All of the sending, on a thread of its own; there is none without receivers.
   std::unique_ptr<net::DeadlineSweeper> sweeper_;
   Gate sweeping_;
-  std::vector<std::unique_ptr<gateway::audit::Dialer>> dialers_;
+  std::unique_ptr<curl::Client> web_;
+  std::unique_ptr<gateway::audit::Dialer> dialer_;
   std::vector<std::unique_ptr<gateway::audit::Receiver>> receivers_;
   std::vector<std::unique_ptr<gateway::audit::Shipper>> shippers_;
   std::unique_ptr<IoThread> sender_;

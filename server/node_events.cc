@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "common/async.h"
-#include "common/net/tls.h"
 #include "server/config/authorization_file.h"
 
 namespace gabion::serve {
@@ -18,15 +17,19 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
   std::unique_ptr<NodeEvents> out(new NodeEvents);
   TRY(auto targets, event_targets(config));
   if (targets.empty()) return out;
-  TRY(auto trust, net::make_web_context(config.events_ca_file));
-  out->client_ = std::make_unique<gateway::http::Client>(clock, std::move(trust), kAnswerTime,
-                                                         [events = out.get()] { return events->stopping_.load(); });
+  curl::Options web;
+  web.ca_file = config.events_ca_file;
+  web.time = kAnswerTime;
+  web.stopping = [events = out.get()] { return events->stopping_.load(); };
+  TRY_OK(curl::check(web));
+  out->client_ = std::make_unique<curl::Client>(clock, std::move(web));
   for (EventTarget& target : targets) {
     auto webhook = std::make_unique<Webhook>();
     TRY(webhook->authorization, read_authorization(target.authorization_file));
     gateway::upkeep::Notifier::NotifierOptions options;
     options.node = static_cast<std::uint32_t>(self);
     options.target = target.name;
+    options.records_max = config.events_records_per_message;
     options.region = config.region;
     options.version_ids = version_ids;
     options.send = [events = out.get(), to = webhook.get()](std::string message) {
@@ -51,15 +54,20 @@ void NodeEvents::stop() {
 }
 
 task<Result<void>> NodeEvents::send(const Webhook& webhook, std::string message) {
-  gateway::http::Request request;
+  curl::Request request;
+  request.url = webhook.target.address.url();
   request.method = "POST";
   request.headers.push_back({"Content-Type", "application/json"});
   if (!webhook.authorization.empty()) request.headers.push_back({"Authorization", webhook.authorization});
   request.body = std::move(message);
-  request.answer_max = 0;  // the status says it all
-  CO_TRY(const auto answer, co_await client_->ask(webhook.target.address, std::move(request)));
-  if (answer.status >= 300) co_return Error(Errc::unavailable, fmt::format("the webhook returned status {}", answer.status));
-  co_return Result<void>();
+  request.response_max = 0;  // the status says it all
+  const auto response = co_await client_->fetch(std::move(request));
+  if (!response) co_return Error(Errc::unavailable, response.error().message);
+  const unsigned status = response->status;
+  if (status < 300) co_return Result<void>();
+  const bool is_about_message = status / 100 == 4 && status != 408 && status != 429;
+  const Errc code = status == 413 ? Errc::too_large : is_about_message ? Errc::invalid : Errc::unavailable;
+  co_return Error(code, fmt::format("the webhook returned status {}", status));
 }
 
 }  // namespace gabion::serve

@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
+#include "common/curl/client.h"
 #include "common/ids.h"
-#include "gateway/http/client.h"
 #include "gateway/upkeep/notifier.h"
 #include "server/config/config.h"
 #include "server/config/event_targets.h"
@@ -32,7 +32,7 @@ class NodeEvents {
   task<Result<void>> send(const Webhook& webhook, std::string message);
 
   std::atomic<bool> stopping_{false};
-  std::unique_ptr<gateway::http::Client> client_;
+  std::unique_ptr<curl::Client> client_;
   std::vector<std::unique_ptr<Webhook>> webhooks_;
   std::unique_ptr<IoThread> sender_;  // nullptr: there is nobody to tell
 };

@@ -1,2 +1,2 @@
 # audit: the log of who did what.
-gabion_component(gateway_audit LINK common net gateway_http OpenSSL::Crypto)
+gabion_component(gateway_audit LINK common net curl_transport OpenSSL::Crypto)

@@ -15,19 +15,17 @@ constexpr int kPriority = 13 * 8 + 6;
 }  // namespace
 
 task<Result<void>> Webhook::send(std::string lines) {
-  http::Request request;
+  curl::Request request;
+  request.url = url_;
+  request.time = kConnectTime + kAnswerTime;
   request.method = "POST";
   request.headers.push_back({"Content-Type", "application/x-ndjson"});
   if (!authorization_.empty()) request.headers.push_back({"Authorization", authorization_});
   request.body = std::move(lines);
-  request.answer_max = 0;  // the status says it all
-  CO_TRY(const auto stream, co_await dialer_.dial(clock_.now() + kConnectTime));
-  stream->set_deadline(clock_.now() + kAnswerTime);
-  const auto answer = co_await http::ask(*stream, to_, std::move(request));
-  co_await stream->close();
-  if (!answer) co_return answer.error();
-  if (answer->status >= 300) co_return Error(Errc::unavailable, fmt::format("it answered {}", answer->status));
-  co_return Result<void>();
+  request.response_max = 0;  // the status says it all
+  CO_TRY(const curl::Response response, co_await transport_.fetch(std::move(request)));
+  if (response.status < 300) co_return Result<void>();
+  co_return Error(response.status == 413 ? Errc::too_large : Errc::unavailable, fmt::format("it answered {}", response.status));
 }
 
 std::string syslog_message(std::string_view host, std::string_view line) {
@@ -51,9 +49,8 @@ task<Result<void>> SyslogStream::send(std::string lines) {
   CO_TRY(const auto stream, co_await dialer_.dial(clock_.now() + kConnectTime));
   stream->set_deadline(clock_.now() + kAnswerTime);
   const ByteView piece = as_bytes(counted);
-  const auto sent = co_await stream->write_all(std::span(&piece, 1));
-  co_await stream->close();
-  co_return sent;
+  CO_CHECK(co_await stream->write_all(std::span(&piece, 1)));
+  co_return co_await stream->finish();
 }
 
 }  // namespace gabion::gateway::audit

@@ -8,16 +8,17 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/curl/transport.h"
 #include "common/net/byte_stream.h"
 #include "common/result.h"
 #include "common/task.h"
-#include "gateway/http/client.h"
 
 namespace gabion::gateway::audit {
 
 class Receiver {
  public:
   virtual ~Receiver() = default;
+  // too_large: the receiver may take fewer lines at once.
   virtual task<Result<void>> send(std::string lines) = 0;
 };
 
@@ -32,15 +33,14 @@ class Dialer {
 // POSTs the lines (application/x-ndjson). Any status of 200 to 299 says that the receiver has them.
 class Webhook final : public Receiver {
  public:
-  // `dialer` leads to `to`; `authorization` is the value of that header, and may be empty.
-  Webhook(Dialer& dialer, Clock& clock, http::Address to, std::string authorization)
-      : dialer_(dialer), clock_(clock), to_(std::move(to)), authorization_(std::move(authorization)) {}
+  // `authorization` is the value of that header, and may be empty.
+  Webhook(curl::Transport& transport, std::string url, std::string authorization)
+      : transport_(transport), url_(std::move(url)), authorization_(std::move(authorization)) {}
   task<Result<void>> send(std::string lines) override;
 
  private:
-  Dialer& dialer_;
-  Clock& clock_;
-  const http::Address to_;
+  curl::Transport& transport_;
+  const std::string url_;
   const std::string authorization_;
 };
 
@@ -48,8 +48,8 @@ class Webhook final : public Receiver {
 std::string syslog_message(std::string_view host, std::string_view line);
 std::vector<std::string> syslog_messages(std::string_view host, std::string_view lines);
 
-// Syslog over TCP (RFC 6587) or TLS (RFC 5425), each message after its length. The protocol knows no answers: what was sent when
-// the server broke off may not have arrived. A connection for each call keeps that to one call's lines.
+// Syslog over TCP (RFC 6587) or TLS (RFC 5425), each message after its length. The protocol knows no answers, so each call has a
+// connection of its own, and succeeds only if the server reads it to the end and closes it in order.
 class SyslogStream final : public Receiver {
  public:
   SyslogStream(Dialer& dialer, Clock& clock, std::string host) : dialer_(dialer), clock_(clock), host_(std::move(host)) {}

@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kShipperNap = std::chrono::milliseconds(100);  // how soon stop() is noticed
 constexpr std::size_t kPositionMax = 100;
+constexpr Duration kSizeRefusalLasts = std::chrono::minutes(10);
 
 }  // namespace
 
@@ -42,15 +43,24 @@ task<void> Shipper::run() {
   auto begin = [this] { return load(); };
   Cursor cursor = co_await offload(readers_, std::move(begin));
   set_position(cursor);
+  std::size_t batch_bytes = options_.batch_bytes;
+  TimePoint halved = TimePoint::min();
   while (!stopping_) {
-    auto read = [this, cursor] { return log_.read(cursor, options_.batch_bytes); };
+    if (clock_.now() >= halved + kSizeRefusalLasts) batch_bytes = options_.batch_bytes;
+    auto read = [this, cursor, batch_bytes] { return log_.read(cursor, batch_bytes); };
     auto page = co_await offload(readers_, std::move(read));
     if (!page) LOG(warn, "audit", "cannot read the audit log for delivery", field("error", page.error().message));
     if (!page || page->lines.empty()) {
       co_await nap(options_.idle);
       continue;
     }
+    const std::size_t size = page->lines.size();
     const auto sent = co_await send(std::move(page->lines));
+    if (!sent && sent.error().code == Errc::too_large) {
+      batch_bytes = std::max<std::size_t>(std::min(batch_bytes, size) / 2, 1);
+      halved = clock_.now();
+      continue;
+    }
     if (!sent) break;
     cursor = page->next;
     set_position(cursor);
@@ -59,7 +69,7 @@ task<void> Shipper::run() {
   }
 }
 
-// Until the receiver has them; fails when there is no time left for that.
+// Until the receiver has them; fails when there is no time left for that, or with too_large when fewer lines may do.
 task<Result<void>> Shipper::send(std::string lines) {
   for (Duration pause = options_.first_pause; !stopping_; pause = std::min(2 * pause, options_.longest_pause)) {
     const auto sent = co_await receiver_.send(lines);
@@ -68,6 +78,7 @@ task<Result<void>> Shipper::send(std::string lines) {
                                       field("receiver", options_.name));
       co_return sent;
     }
+    if (sent.error().code == Errc::too_large && std::ranges::count(lines, '\n') > 1) co_return sent;
     if (works_.exchange(false)) {
       LOG(warn, "audit", "cannot deliver records to an audit receiver, will retry", field("receiver", options_.name),
           field("error", sent.error().message));

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
+#include <set>
 
 #include "common/log.h"
 
@@ -10,6 +12,11 @@ namespace gabion::gateway::upkeep {
 namespace {
 
 constexpr std::string_view kWorker = "worker";  // says which node works; the other records are named after buckets
+// Before a cursor's name, for the record of the bucket's subscription. It sorts first, so that it is erased first.
+constexpr char kSubscribedMark = '+';
+constexpr Duration kRefusedSizeLasts = std::chrono::minutes(10);
+
+std::string subscribed_name(metadata::BucketId bucket) { return kSubscribedMark + Follower::cursor_name(bucket); }
 
 const metadata::Document* document_of(const metadata::Bucket& bucket) {
   for (const metadata::Document& document : bucket.documents()) {
@@ -58,20 +65,32 @@ task<void> Notifier::cycle() {
 
 task<Result<void>> Notifier::work(Context ctx) {
   CO_CHECK(co_await look_for_buckets(ctx));
-  if (subscriptions_.empty()) co_return Result<void>();
+  const bool has_cursors = claims_.all().size() > claims_.all().count(kWorker);
+  if (subscriptions_.empty() && !has_cursors) co_return Result<void>();
   CO_CHECK(co_await claims_.catch_up(ctx));
   CO_TRY(const bool mine, co_await post_.is_mine(ctx));
-  if (!mine || clock_.now() < next_try_) co_return Result<void>();
+  if (!mine) {
+    failing_.set(0);
+    co_return Result<void>();
+  }
   CO_CHECK(co_await forget_others(ctx));
   CO_TRY(const auto groups, co_await follower_.read_groups(ctx));
   Result<void> outcome;
-  for (const auto& [bucket, subscription] : subscriptions_) {
+  away_ = false;
+  for (auto& [bucket, subscription] : subscriptions_) {
     if (subscription.wanted.empty()) continue;
     CO_TRY(const bool still_mine, co_await post_.is_mine(ctx));
     if (!still_mine || background_.stopping()) break;
-    if (auto told = co_await tell(ctx, bucket, subscription, groups); !told) outcome = std::move(told);
-    if (clock_.now() < next_try_) break;  // else it is this bucket alone that cannot be told
+    if (auto kept = co_await keep_subscription(ctx, bucket, subscription); !kept) outcome = std::move(kept);
+    // A target that is away is asked once a cycle, and each time for a bucket whose own pause is over.
+    if (away_ || clock_.now() < subscription.progress.next_try) continue;
+    if (const auto told = co_await tell(ctx, bucket, subscription, groups); !told) {
+      const EventSource& source = subscription.source;
+      outcome = Error(told.error().code, fmt::format("bucket {}:{}: {}", source.owner, source.bucket, told.error().message));
+    }
   }
+  const auto is_failing = [](const auto& one) { return one.second.progress.pause != Duration::zero(); };
+  failing_.set(std::ranges::any_of(subscriptions_, is_failing) ? 1 : 0);
   co_return outcome;
 }
 
@@ -79,9 +98,13 @@ task<Result<void>> Notifier::work(Context ctx) {
 
 task<Result<void>> Notifier::look_for_buckets(Context ctx) {
   if (looked_ && clock_.now() - *looked_ < options_.directory) co_return Result<void>();
+  // In this order, a bucket that has a record and is not listed has been deleted.
+  CO_CHECK(co_await claims_.catch_up(ctx));
   CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
   std::map<metadata::BucketId, Subscription> subscriptions;
+  std::set<metadata::BucketId> listed;
   for (const metadata::Bucket& bucket : buckets) {
+    listed.insert(bucket.id());
     const metadata::Document* const document = document_of(bucket);
     if (document == nullptr) continue;
     const auto known = subscriptions_.find(bucket.id());
@@ -90,6 +113,16 @@ task<Result<void>> Notifier::look_for_buckets(Context ctx) {
       continue;
     }
     CO_TRY(subscriptions[bucket.id()], co_await read_subscription(ctx, bucket));
+  }
+  for (const auto& [name, claim] : claims_.all()) {
+    metadata::BucketId bucket = 0;
+    if (name.starts_with(kSubscribedMark)) std::from_chars(name.data() + 1, name.data() + name.size(), bucket, 16);
+    if (name != subscribed_name(bucket) || listed.contains(bucket)) continue;
+    auto recalled = recall_subscription(claim);
+    if (!recalled) continue;
+    if (const auto known = subscriptions_.find(bucket); known != subscriptions_.end())
+      recalled->progress = known->second.progress;
+    subscriptions.emplace(bucket, *std::move(recalled));
   }
   subscriptions_ = std::move(subscriptions);
   looked_ = clock_.now();
@@ -101,8 +134,7 @@ task<Result<Notifier::Subscription>> Notifier::read_subscription(Context ctx, me
   subscription.source = {options_.region, bucket.name().substr(bucket.name().find(':') + 1), bucket.owner(),
                          options_.version_ids};
   const auto document = co_await metadata_.document(ctx, bucket.id(), metadata::DOCUMENT_NOTIFICATION);
-  if (!document && document.error().code == Errc::not_found) co_return subscription;  // removed meanwhile
-  if (!document) co_return document.error();
+  if (!document) co_return document.error();  // if it was removed meanwhile, the next look tells whether its bucket was too
   Notifications all;
   if (!all.ParseFromString(document->content())) {
     LOG(error, "events", "the notifications of a bucket cannot be read", field("bucket", bucket.name()));
@@ -114,12 +146,35 @@ task<Result<Notifier::Subscription>> Notifier::read_subscription(Context ctx, me
   co_return subscription;
 }
 
+task<Result<void>> Notifier::keep_subscription(Context ctx, metadata::BucketId bucket, const Subscription& subscription) {
+  Subscribed record;
+  record.set_bucket(subscription.source.bucket);
+  record.set_owner(subscription.source.owner);
+  record.mutable_wanted()->Assign(subscription.wanted.begin(), subscription.wanted.end());
+  std::string value = record.SerializeAsString();
+  const Claims::Claim kept = claims_.find(subscribed_name(bucket));
+  if (kept.value == value) co_return Result<void>();
+  co_return co_await claims_.write(ctx, subscribed_name(bucket), kept.revision, std::move(value));
+}
+
+std::optional<Notifier::Subscription> Notifier::recall_subscription(const Claims::Claim& claim) const {
+  Subscribed record;
+  if (!record.ParseFromString(claim.value)) return std::nullopt;
+  Subscription subscription;
+  subscription.source = {options_.region, record.bucket(), record.owner(), options_.version_ids};
+  subscription.wanted.assign(record.wanted().begin(), record.wanted().end());
+  subscription.deleted = true;
+  return subscription;
+}
+
 // How far buckets were told that want nothing told any more.
 task<Result<void>> Notifier::forget_others(Context ctx) {
   auto others = claims_.all();
   others.erase(std::string(kWorker));
   for (const auto& [bucket, subscription] : subscriptions_) {
-    if (!subscription.wanted.empty()) others.erase(Follower::cursor_name(bucket));
+    if (subscription.wanted.empty()) continue;
+    others.erase(Follower::cursor_name(bucket));
+    others.erase(subscribed_name(bucket));
   }
   for (const auto& [name, claim] : others) CO_CHECK(co_await claims_.erase(ctx, name, claim.revision));
   co_return Result<void>();
@@ -129,12 +184,15 @@ task<Result<void>> Notifier::forget_others(Context ctx) {
 
 class Notifier::Delivery final : public Follower::Sink {
  public:
-  Delivery(Notifier& notifier, const Subscription& subscription) : notifier_(notifier), subscription_(subscription) {}
+  Delivery(Notifier& notifier, Subscription& subscription) : notifier_(notifier), subscription_(subscription) {}
 
   task<Result<bool>> deliver(std::vector<metadata::JournalEntry> entries) override {
-    std::string message = event_message(subscription_.source, subscription_.wanted, entries);
-    if (message.empty()) co_return false;
-    CO_CHECK(co_await notifier_.send(std::move(message)));
+    idle_ = false;
+    std::erase_if(entries, [this](const metadata::JournalEntry& entry) {
+      return std::ranges::none_of(subscription_.wanted, [&](const Notification& one) { return is_wanted(one, entry); });
+    });
+    if (entries.empty()) co_return false;
+    CO_CHECK(co_await notifier_.send(subscription_, std::move(entries)));
     co_return true;
   }
   void expired(metadata::GroupId group, std::uint64_t cursor, std::uint64_t trimmed) override {
@@ -144,20 +202,32 @@ class Notifier::Delivery final : public Follower::Sink {
         field("bucket", subscription_.source.bucket), field("group", group), field("after", cursor), field("until", trimmed));
   }
   bool stopping() const override { return notifier_.background_.stopping(); }
+  bool idle() const { return idle_; }  // the journals had nothing more
 
  private:
   Notifier& notifier_;
-  const Subscription& subscription_;
+  Subscription& subscription_;
+  bool idle_ = true;
 };
 
-task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, const Subscription& subscription,
+task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscription& subscription,
                                   const Follower::Groups& groups) {
   WallMicros since = UINT64_MAX;
   for (const Notification& notification : subscription.wanted) since = std::min<WallMicros>(since, notification.since_us());
   CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups));
   CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
   Delivery delivery(*this, subscription);
-  co_return co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery);
+  CO_CHECK(co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));
+  if (!delivery.idle() || background_.stopping()) co_return Result<void>();
+  if (subscription.deleted) {
+    CO_TRY(const auto now, co_await metadata_.groups(ctx));
+    if (now != groups.all) co_return Result<void>();
+    // The journal of a deleted bucket keeps no mark of what was trimmed. Events that waited and are gone were.
+    if (subscription.progress.pause != Duration::zero()) delivery.expired(0, 0, 0);
+    subscription.wanted.clear();
+  }
+  subscription.progress = Progress();
+  co_return Result<void>();
 }
 
 // Each is tried once: a target that does not understand it must not hold up the events of all buckets.
@@ -174,17 +244,40 @@ task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, 
   co_return Result<void>();
 }
 
-task<Result<void>> Notifier::send(std::string message) {
-  const auto sent = co_await options_.send(std::move(message));
-  failing_.set(sent ? 0 : 1);
-  if (sent) {
-    pause_ = Duration::zero();
-    messages_.add();
-    co_return sent;
+// The wanted entries of one page, in as few messages as the target takes.
+task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metadata::JournalEntry> entries) {
+  Progress& progress = subscription.progress;
+  if (std::string page = entries.front().SerializeAsString(); page != progress.page) {
+    progress.page = std::move(page);
+    progress.taken = 0;
   }
-  pause_ = std::clamp(2 * pause_, options_.first_pause, options_.longest_pause);
-  next_try_ = clock_.now() + pause_;
-  co_return sent;
+  for (std::size_t count = options_.records_max; progress.taken < entries.size();) {
+    if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
+    count = std::min(count, entries.size() - progress.taken);
+    const auto first = entries.begin() + static_cast<std::ptrdiff_t>(progress.taken);
+    const std::vector<metadata::JournalEntry> part(first, first + static_cast<std::ptrdiff_t>(count));
+    std::string message = event_message(subscription.source, subscription.wanted, part);
+    const std::size_t size = message.size();
+    if (count > 1 && size >= refused_bytes_ && clock_.now() < refused_until_) {
+      count /= 2;
+      continue;
+    }
+    const auto sent = co_await options_.send(std::move(message));
+    if (sent) {
+      messages_.add();
+      progress.taken += count;
+      progress.pause = Duration::zero();
+    } else if (sent.error().code == Errc::too_large && count > 1) {
+      refused_bytes_ = size;
+      refused_until_ = clock_.now() + kRefusedSizeLasts;
+    } else {
+      away_ = sent.error().code != Errc::too_large && sent.error().code != Errc::invalid;
+      progress.pause = std::clamp(2 * progress.pause, options_.first_pause, options_.longest_pause);
+      progress.next_try = clock_.now() + progress.pause;
+      co_return sent;
+    }
+  }
+  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::upkeep

@@ -25,11 +25,13 @@ class Notifier {
     std::string target;  // its name
     std::string region;
     OpaqueIds version_ids = {};
-    // Gives the target a message. Without an error it has it.
+    // Gives the target a message. Without an error it has it. too_large: it may take a smaller one. invalid: it refuses this
+    // one, and may take those of other buckets.
     std::function<task<Result<void>>(std::string)> send;
+    std::size_t records_max = 200;                      // in a message
     Duration interval = std::chrono::seconds(1);        // between two looks for new events
     Duration directory = std::chrono::seconds(5);       // between two looks for buckets that want it told
-    Duration first_pause = std::chrono::seconds(1);     // after a failure; doubled with each further one
+    Duration first_pause = std::chrono::seconds(1);     // of a bucket after a failure; doubled with each further one
     Duration longest_pause = std::chrono::minutes(1);
   };
   Notifier(metadata::Metadata& metadata, Clock& clock, NotifierOptions options);
@@ -39,11 +41,20 @@ class Notifier {
   void add_to(MetricsRegistry& registry) const;
 
  private:
+  // How the delivery of a bucket's events goes.
+  struct Progress {
+    Duration pause{};  // 0: the target took the last message
+    TimePoint next_try = TimePoint::min();
+    std::string page;       // the first entry of a page of which the target has taken only a part
+    std::size_t taken = 0;  // of its wanted entries
+  };
   // A bucket with notifications.
   struct Subscription {
     std::uint64_t revision = 0;  // of the document that says what is wanted
     EventSource source;
     std::vector<Notification> wanted;  // of this target; none: they are for others
+    bool deleted = false;
+    Progress progress;
   };
 
   class Delivery;
@@ -52,11 +63,12 @@ class Notifier {
   task<Result<void>> work(Context ctx);
   task<Result<void>> look_for_buckets(Context ctx);
   task<Result<Subscription>> read_subscription(Context ctx, metadata::Bucket bucket);
+  task<Result<void>> keep_subscription(Context ctx, metadata::BucketId bucket, const Subscription& subscription);
+  std::optional<Subscription> recall_subscription(const Claims::Claim& claim) const;
   task<Result<void>> forget_others(Context ctx);
-  task<Result<void>> tell(Context ctx, metadata::BucketId bucket, const Subscription& subscription,
-                          const Follower::Groups& groups);
+  task<Result<void>> tell(Context ctx, metadata::BucketId bucket, Subscription& subscription, const Follower::Groups& groups);
   task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Subscription& subscription, Told& told);
-  task<Result<void>> send(std::string message);
+  task<Result<void>> send(Subscription& subscription, std::vector<metadata::JournalEntry> entries);
 
   metadata::Metadata& metadata_;
   Clock& clock_;
@@ -68,8 +80,9 @@ class Notifier {
   Follower follower_;
   std::map<metadata::BucketId, Subscription> subscriptions_;
   std::optional<TimePoint> looked_;
-  Duration pause_{};  // 0: the target took the last message
-  TimePoint next_try_ = TimePoint::min();
+  bool away_ = false;              // in this cycle the target has failed, whatever the message
+  std::size_t refused_bytes_ = 0;  // a message of this size is too large, until
+  TimePoint refused_until_ = TimePoint::min();
   Counter messages_;
   Counter losses_;
   Gauge failing_;

@@ -18,6 +18,7 @@ class FakeReceiver final : public Receiver {
   explicit FakeReceiver(Clock& clock) : clock_(clock) {}
   task<Result<void>> send(std::string lines) override {
     ++calls;
+    if (lines.size() > limit) co_return Error(Errc::too_large, "413");
     largest = std::max(largest, lines.size());
     co_await clock_.sleep(takes);
     if (loses_answers || !fails) {
@@ -32,7 +33,7 @@ class FakeReceiver final : public Receiver {
   bool fails = false, loses_answers = false;
   Duration takes = 1ms;
   int calls = 0;
-  std::size_t largest = 0;
+  std::size_t largest = 0, limit = SIZE_MAX;
   std::vector<std::uint64_t> got;
 
  private:
@@ -98,6 +99,20 @@ TEST_CASE("while a receiver is gone it is asked ever less often, and then gets e
   CHECK(rig.has_all_once());
 }
 
+TEST_CASE("a receiver with a size limit gets every record once, in smaller batches") {
+  Shipping rig;
+  rig.receiver.limit = 900;
+  rig.begin();
+  for (int i = 0; i < 100; ++i) rig.record(std::to_string(i));
+  rig.world.run_for(1min);
+  CHECK(rig.has_all_once());
+  CHECK(rig.shipper->works());
+  rig.receiver.limit = 10;
+  rig.record("too large alone");
+  rig.world.run_for(1min);
+  CHECK_FALSE(rig.shipper->works());
+}
+
 TEST_CASE("what a receiver did not confirm comes again") {
   Shipping rig;
   rig.receiver.fails = rig.receiver.loses_answers = true;
@@ -132,17 +147,15 @@ class PipeDialer final : public Dialer {
   }
   task<void> serve() {
     std::array<std::byte, 4096> buffer{};
-    while (wanted.empty() || received.find(wanted) == std::string::npos) {
+    for (;;) {
       const auto got = co_await server_->read_some(buffer);
       if (!got) co_return;
       received += as_text(ByteView(buffer).first(*got));
     }
-    const ByteView piece = as_bytes(answer);
-    co_await server_->write_all(std::span(&piece, 1));
   }
   void finish() { world_.run(gate_.close()); }
 
-  std::string wanted, answer, received;
+  std::string received;
 
  private:
   sim::SimWorld& world_;
@@ -154,22 +167,30 @@ constexpr std::string_view kLine =
     R"({"node":"n1","seq":7,"prev":"0000000000000000000000000000000000000000000000000000000000000000",)"
     R"("time":"2026-12-18T21:15:44.123456Z","type":"s3","key":"a"})";
 
-TEST_CASE("a webhook gets the lines in a POST, and its status decides") {
-  const std::pair<const char*, bool> answers[] = {
-      {"HTTP/1.1 204 No Content\r\n\r\n", true}, {"HTTP/1.1 500 Oops\r\n\r\n", false}, {"nonsense\r\n", false}, {"", false}};
-  for (const auto& [answer, taken] : answers) {
-    sim::SimWorld world(1);
-    PipeDialer dialer(world);
-    dialer.wanted = "\"key\":\"a\"}\n";
-    dialer.answer = answer;
-    const auto to = http::Address::parse("https://siem.example:8443/gabion?team=1");
-    Webhook webhook(dialer, world.clock(), *to, "Bearer x");
-    CHECK(world.run(webhook.send(std::string(kLine) + "\n")).has_value() == taken);
-    dialer.finish();
-    CHECK(dialer.received.starts_with("POST /gabion?team=1 HTTP/1.1\r\nHost: siem.example:8443\r\n"));
-    CHECK(dialer.received.find("\r\nAuthorization: Bearer x\r\n") != std::string::npos);
-    CHECK(dialer.received.ends_with("\r\n\r\n" + std::string(kLine) + "\n"));
+class FixedStatus final : public curl::Transport {
+ public:
+  task<Result<std::unique_ptr<curl::ResponseStream>>> open(curl::Request request) override {
+    last = std::move(request);
+    co_return curl::whole_response(response);
   }
+  curl::Request last;
+  curl::Response response;
+};
+
+TEST_CASE("a webhook gets the lines in a POST, and its status decides") {
+  sim::SimWorld world(1);
+  FixedStatus transport;
+  Webhook webhook(transport, "https://siem.example:8443/gabion?team=1", "Bearer x");
+  const auto send = [&](unsigned status) {
+    transport.response.status = status;
+    return world.run(webhook.send(std::string(kLine) + "\n"));
+  };
+  CHECK(send(500).error().code == Errc::unavailable);
+  CHECK(send(413).error().code == Errc::too_large);
+  CHECK(send(204).has_value());
+  CHECK(transport.last.method + " " + transport.last.url == "POST https://siem.example:8443/gabion?team=1");
+  CHECK(transport.last.headers.back().value == "Bearer x");
+  CHECK(transport.last.body == std::string(kLine) + "\n");
 }
 
 TEST_CASE("a syslog server gets a message of RFC 5424 for each record, after its length") {

@@ -18,8 +18,12 @@ class NotifierWorld {
  public:
   NotifierWorld() {
     log::set_level(log::Level::off);
+    create("photos");
+  }
+  // The other functions are about this bucket from then on.
+  void create(const std::string& name) {
     metadata::Command command;
-    command.mutable_create_bucket()->set_name("acme:photos");
+    command.mutable_create_bucket()->set_name("acme:" + name);
     command.mutable_create_bucket()->set_owner("acme");
     bucket = metadata.apply(std::move(command)).bucket().id();
   }
@@ -32,6 +36,7 @@ class NotifierWorld {
     options.node = node;
     options.target = "hook";
     options.region = "here";
+    options.records_max = records_max;
     options.send = [this](std::string message) { return take(std::move(message)); };
     notifiers_[node] = std::make_unique<Notifier>(metadata, world.clock(), std::move(options));
     notifiers_[node]->start(world.executor());
@@ -73,13 +78,31 @@ class NotifierWorld {
     command.mutable_delete_object()->set_key(key);
     metadata.apply(std::move(command));
   }
+  void delete_photos() {
+    metadata::Command command;
+    command.mutable_delete_bucket()->set_name("acme:photos");
+    metadata.apply(std::move(command));
+  }
+  void trim() {
+    metadata::Command command;
+    command.mutable_trim_journal()->set_before_us(world.clock().wall());
+    command.mutable_trim_journal()->set_limit(1000);
+    metadata.apply(std::move(command));
+  }
+  std::size_t records() {
+    Claims claims(metadata, world.clock(), "events/hook/");
+    REQUIRE(world.run(claims.catch_up(Context())).has_value());
+    return claims.all().size();
+  }
 
   sim::SimWorld world{3};
   MemoryMetadata metadata{world.clock()};
   metadata::BucketId bucket = 0;
   bool tests = false;  // notifications begin with one, which is heard as "? " and refused
   bool away = false;
-  int refused = 0;
+  std::size_t records_max = 200, bytes_max = SIZE_MAX;
+  Errc poison = Errc::invalid;  // the answer to a message with that word
+  int refused = 0, messages = 0;
   std::string heard;  // "+a -a ": a was put and removed
   boost::json::value last;
 
@@ -89,6 +112,11 @@ class NotifierWorld {
       ++refused;
       co_return Error(Errc::unavailable, "away");
     }
+    if (message.size() > bytes_max || message.find("poison") != std::string::npos) {
+      ++refused;
+      co_return Error(message.size() > bytes_max ? Errc::too_large : poison, "refused");
+    }
+    ++messages;
     const auto parsed = boost::json::parse(message);
     if (parsed.as_object().contains("Event")) {
       heard += "? ";
@@ -233,15 +261,91 @@ TEST_CASE("events that are trimmed while the target is down are counted as a los
   world.start(1);
   world.put("lost");
   world.world.run_for(seconds(10));
-  metadata::Command trim;
-  trim.mutable_trim_journal()->set_before_us(world.world.clock().wall());
-  trim.mutable_trim_journal()->set_limit(1000);
-  world.metadata.apply(trim);
+  world.trim();
   world.put("kept");
   world.away = false;
   world.world.run_for(seconds(60));
   CHECK(world.heard == "+kept ");
   CHECK(world.metrics(1).find("gabion_events_losses_total{target=\"hook\"} 1\n") != std::string::npos);
+}
+
+TEST_CASE("messages are as small as the setting or the target wants them") {
+  NotifierWorld world;
+  world.records_max = 50;
+  world.notify({"s3:ObjectCreated:*"});
+  std::string all;
+  const auto put_many = [&] {
+    for (int i = 0; i < 400; ++i) {
+      world.put(std::to_string(i));
+      all += "+" + std::to_string(i) + " ";
+    }
+  };
+  put_many();
+  world.start(1);
+  world.world.run_for(seconds(10));
+  CHECK(world.messages == 8);
+  world.bytes_max = 5000;
+  put_many();
+  world.world.run_for(seconds(10));
+  CHECK(world.heard == all);
+  CHECK(world.refused < 10);
+}
+
+TEST_CASE("an event that is always refused holds up no other bucket, and repeats no earlier event") {
+  for (const Errc answer : {Errc::invalid, Errc::too_large, Errc::unavailable}) {
+    NotifierWorld world;
+    world.poison = answer;
+    world.records_max = 1;
+    world.notify({"s3:ObjectCreated:*"});
+    for (const char* key : {"before", "poison", "after"}) world.put(key);
+    world.start(1);
+    world.world.run_for(seconds(300));
+    world.create("other");
+    world.notify({"s3:ObjectCreated:*"});
+    world.put("elsewhere");
+    world.world.run_for(seconds(10));
+    CHECK(world.heard == "+before +elsewhere ");
+    CHECK(world.metrics(1).find("gabion_events_failing{target=\"hook\"} 1\n") != std::string::npos);
+  }
+}
+
+TEST_CASE("the events of a deleted bucket are still told, also by another node, or counted as lost") {
+  for (const bool trimmed : {false, true}) {
+    NotifierWorld world;
+    world.notify({"s3:ObjectCreated:*", "s3:ObjectRemoved:*"});
+    world.away = true;
+    world.start(1);
+    world.put("a");
+    world.remove("a");
+    world.world.run_for(seconds(3));
+    world.delete_photos();
+    world.stop(1);
+    world.start(2);
+    world.world.run_for(seconds(60));
+    if (trimmed) world.trim();
+    world.away = false;
+    world.world.run_for(seconds(120));
+    CHECK(world.heard == (trimmed ? "" : "+a -a "));
+    CHECK((world.metrics(2).find("gabion_events_losses_total{target=\"hook\"} 1\n") != std::string::npos) == trimmed);
+    CHECK(world.records() == 1);  // of the worker
+  }
+}
+
+TEST_CASE("a subscription that was removed does not come back when its bucket is deleted") {
+  NotifierWorld world;
+  world.notify({"s3:ObjectCreated:*"});
+  world.start(1);
+  world.world.run_for(seconds(10));
+  metadata::Command command;
+  command.mutable_set_document()->set_bucket(world.bucket);
+  command.mutable_set_document()->set_kind(metadata::DOCUMENT_NOTIFICATION);
+  world.metadata.apply(std::move(command));
+  world.world.run_for(seconds(10));
+  world.put("a");
+  world.remove("a");
+  world.delete_photos();
+  world.world.run_for(seconds(20));
+  CHECK(world.heard.empty());
 }
 
 TEST_CASE("events of other targets are not this one's") {
