@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "common/text.h"
 #include "server/keys/kept_text.h"
+#include "server/keys/vault_watch.h"
 
 namespace gabion::serve {
 namespace {
@@ -59,8 +60,11 @@ class OperatorsPlace final : public MasterKeyPlace {
 // Wrapped by Vault on the drives.
 class VaultPlace final : public MasterKeyPlace {
  public:
-  VaultPlace(std::unique_ptr<VaultTransit> vault, std::shared_ptr<MasterKeyPlace> plain, Seal& seal, Executor executor)
-      : vault_(std::move(vault)), plain_(std::move(plain)), seal_(seal), executor_(std::move(executor)) {}
+  VaultPlace(std::unique_ptr<VaultTransit> vault, std::shared_ptr<MasterKeyPlace> plain, Seal& seal, Executor executor,
+             Clock& clock, MetricsRegistry& registry)
+      : vault_(std::move(vault)), plain_(std::move(plain)), seal_(seal), executor_(std::move(executor)), watch_(*vault_, clock) {
+    watch_.add_to(registry);
+  }
 
   Result<Keys> load(const std::vector<Disk*>& drives, const RootCredentials& root) override {
     if (!known_.empty()) return known_;
@@ -72,7 +76,9 @@ class VaultPlace final : public MasterKeyPlace {
     }
     auto keys = block_on(executor_, unwrap(*wrapped));
     if (!keys && keys.error().code != Errc::unavailable) return keys.error();
-    if (!keys) {
+    if (keys) {
+      wrapped = by_newest_version(*std::move(wrapped), *keys);
+    } else {
       keys = seal_.wait(root, keys.error().message, [](const Keys&) { return Result<void>(); },
                         [this, &wrapped] { return unwrap(*wrapped); });
     }
@@ -84,11 +90,12 @@ class VaultPlace final : public MasterKeyPlace {
 
   Result<void> keep(const std::vector<Disk*>& drives, const Keys& keys) override {
     if (wrapped_.empty() || text_of(known_) != text_of(keys)) {
-      TRY(wrapped_, block_on(executor_, vault_->wrap(text_of(keys))));
+      TRY(wrapped_, block_on(executor_, wrap(text_of(keys))));
       known_ = keys;
     }
     TRY_OK(keep_text(drives, kWrappedKeyFile, wrapped_));
     version_ = VaultTransit::version_of(wrapped_);  // only now: Vault may be told to destroy all before it
+    watch_.watch(wrapped_);
     return forget_text(drives, kMasterKeyFile);
   }
 
@@ -103,8 +110,25 @@ class VaultPlace final : public MasterKeyPlace {
   }
 
   VaultTransit* vault() const override { return vault_.get(); }
+  bool vault_failing() const override { return watch_.failing(); }
 
  private:
+  // What Vault would not give back must never take the place of another copy.
+  task<Result<std::string>> wrap(std::string text) {
+    CO_TRY(std::string wrapped, co_await vault_->wrap(text));
+    const auto back = co_await vault_->unwrap(wrapped);
+    if (back && *back == text) co_return wrapped;
+    const std::string cause = back ? "it returned something else" : back.error().message;
+    co_return Error(Errc::unavailable, "Vault encrypts the master key but does not decrypt it: " + cause);
+  }
+
+  // So that older versions of Vault's key can be barred once all nodes have started.
+  std::string by_newest_version(std::string wrapped, const Keys& keys) {
+    auto anew = block_on(executor_, wrap(text_of(keys)));
+    if (!anew) LOG(warn, "serve", "the master key stays wrapped as it was", field("error", anew.error().message));
+    return anew && VaultTransit::version_of(*anew) > VaultTransit::version_of(wrapped) ? *std::move(anew) : std::move(wrapped);
+  }
+
   task<Result<Keys>> unwrap(std::string wrapped) {
     CO_TRY(const std::string text, co_await vault_->unwrap(std::move(wrapped)));
     co_return parse_master_keys(text);
@@ -118,12 +142,13 @@ class VaultPlace final : public MasterKeyPlace {
   std::string wrapped_;  // of `known_`
   std::atomic<std::uint32_t> version_{0};  // of Vault's key, in `wrapped_`
   std::string taken_over_;                 // names of the keys that `plain_` had
+  VaultWatch watch_;
 };
 
 }  // namespace
 
 Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
-                                                      Executor executor, Clock& clock) {
+                                                      Executor executor, Clock& clock, MetricsRegistry& registry) {
   if (config.master_key == "sealed") return std::shared_ptr<MasterKeyPlace>(std::make_shared<OperatorsPlace>(seal));
   if (config.master_key != "vault") return std::shared_ptr<MasterKeyPlace>();
   VaultOptions options;
@@ -134,10 +159,13 @@ Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std:
   options.token_file = config.vault_token_file;
   options.role_id_file = config.vault_role_id_file;
   options.secret_id_file = config.vault_secret_id_file;
-  options.ca_file = config.vault_ca_file;
+  options.approle_mount = config.vault_approle_mount;
+  options.tls.ca_file = config.vault_ca_file;
+  options.tls.certificate_file = config.vault_client_certificate;
+  options.tls.key_file = config.vault_client_key;
   TRY(auto vault, VaultTransit::make(std::move(options), clock));
   return std::shared_ptr<MasterKeyPlace>(
-      std::make_shared<VaultPlace>(std::move(vault), std::move(plain), seal, std::move(executor)));
+      std::make_shared<VaultPlace>(std::move(vault), std::move(plain), seal, std::move(executor), clock, registry));
 }
 
 }  // namespace gabion::serve

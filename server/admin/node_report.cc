@@ -92,6 +92,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.down_seconds = static_cast<std::uint64_t>(down / std::chrono::seconds(1));
     report.audit_failing = status.last.audit_failing();
     report.audit_lost = status.last.audit_lost();
+    report.vault_failing = status.last.vault_failing();
     report.metadata_copies = status.last.metadata_copies();
     report.foreign_rows = status.last.foreign_rows();
     report.clock_ahead = status.last.clock_ahead_us();

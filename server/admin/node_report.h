@@ -36,6 +36,7 @@ struct NodeReport {
   std::vector<FullDriveView> full_metadata_drives;
   bool audit_failing = false;
   std::uint64_t audit_lost = 0;
+  bool vault_failing = false;
   std::int64_t clock_ahead = 0;
   unsigned metadata_copies = 0;
   std::uint64_t foreign_rows = 0;

@@ -34,6 +34,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.out = info.out();
   out.up = report != nullptr && report->up;
   out.down_seconds = report == nullptr || report->up ? 0 : report->down_seconds;
+  out.vault_failing = out.up && report->vault_failing;
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
   out.metadata_copies = out.up ? report->metadata_copies : 0;

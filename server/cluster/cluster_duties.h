@@ -23,6 +23,7 @@
 #include "server/cluster/local_drives.h"
 #include "server/cluster/metadata_members.h"
 #include "server/cluster/node_metadata.h"
+#include "server/keys/master_key.h"
 
 namespace gabion::serve {
 
@@ -38,6 +39,7 @@ class ClusterDuties {
     SteeredClock& clock;
     Rng& rng;
     const gateway::audit::Log* audit = nullptr;  // nullptr: there is none
+    const MasterKeyPlace* key_place = nullptr;
   };
   struct Workers {
     gateway::data::Core& core;

@@ -56,6 +56,7 @@ class MasterKeyPlace {
   // Of the key with this name. After load() any thread may ask, also for the next; they do not block.
   virtual Custody custody(const std::string& name) const = 0;
   virtual VaultTransit* vault() const { return nullptr; }
+  virtual bool vault_failing() const { return false; }  // see VaultWatch::failing()
 };
 
 // GABION_MASTER_KEY, the file that GABION_MASTER_KEY_FILE names, or else the drives.

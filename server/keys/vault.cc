@@ -2,36 +2,38 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
-#include <fstream>
-#include <iterator>
 #include <limits>
 
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
-#include "common/net/tls.h"
+#include "common/text.h"
+#include "common/text_file.h"
+#include "gateway/http/address.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr Duration kTimeMax = std::chrono::seconds(10);
-constexpr std::size_t kSecretMax = 4 * KiB;
+constexpr unsigned kStandbyRedirects = 2;
+// Five failed logins lock a role for all nodes, and Vault forgets failures 15 minutes after the last one.
+constexpr Duration kFirstLoginPause = std::chrono::minutes(20), kLongestLoginPause = std::chrono::hours(6);
+// Logins that are refused because of that lock do not count.
+constexpr Duration kLockedPause = std::chrono::minutes(5);
+constexpr std::uint64_t kTokenSecondsMax = 100ull * 365 * 86400;
 
 Error away(std::string text) { return {Errc::unavailable, "Vault: " + std::move(text)}; }
 
 Result<std::string> read_secret(const std::string& file) {
-  std::ifstream in(file, std::ios::binary);
-  if (!in) return away(file + " cannot be read");
-  std::string text((std::istreambuf_iterator<char>(in)), {});
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  if (text.empty() || text.size() > kSecretMax) return away(file + " has no secret");
-  return text;
+  auto secret = read_secret_file(file);
+  return secret ? std::move(secret) : away(secret.error().message);
 }
 
 // {"errors": ["permission denied"]}
-std::string reason_of(const boost::json::value& answer) {
-  const auto* object = answer.if_object();
-  const auto* errors = object == nullptr ? nullptr : object->if_contains("errors");
+std::string reason_of(const boost::json::object& answer) {
+  const auto* errors = answer.if_contains("errors");
   if (errors == nullptr || !errors->is_array() || errors->get_array().empty()) return "no reason given";
   const auto& first = errors->get_array().front();
   return first.is_string() ? std::string(first.get_string()) : "no reason given";
@@ -39,65 +41,150 @@ std::string reason_of(const boost::json::value& answer) {
 
 }  // namespace
 
-VaultTransit::VaultTransit(VaultOptions options, gateway::http::Address address, Clock& clock)
-    : options_(std::move(options)), address_(std::move(address)),
-      client_(clock, net::make_web_context(options_.ca_file), kTimeMax) {}
+VaultTransit::VaultTransit(VaultOptions options, std::string api, Clock& clock)
+    : options_(std::move(options)), api_(std::move(api)), clock_(clock), client_(clock, options_.tls) {}
 
 Result<std::unique_ptr<VaultTransit>> VaultTransit::make(VaultOptions options, Clock& clock) {
   TRY(auto address, gateway::http::Address::parse(options.address));
   if (!address.secure && !address.is_loopback()) return Error(Errc::invalid, "vault.address must be https://...");
-  return std::unique_ptr<VaultTransit>(new VaultTransit(std::move(options), std::move(address), clock));
+  // A path leads through a reverse proxy, unless it is Vault's own, of its API or as a browser shows it.
+  std::string& path = address.target;
+  path.resize(std::min(path.find('?'), path.size()));
+  if (!path.ends_with('/')) path += '/';
+  path.resize(std::min({path.find("/v1/"), path.find("/ui/"), path.size() - 1}));
+  path += "/v1/";
+  return std::unique_ptr<VaultTransit>(new VaultTransit(std::move(options), address.url(), clock));
 }
 
-task<Result<std::string>> VaultTransit::ask(std::string path, std::string body, std::string token, std::string section,
-                                            std::string member) {
-  gateway::http::Address to = address_;
-  to.target = "/v1/" + path;
-  gateway::http::Request request;
+Error VaultTransit::Reply::error() const { return away(fmt::format("{} answered {}: {}", path, status, reason_of(body))); }
+
+Result<std::string> VaultTransit::Reply::member(std::string_view section, std::string_view name) const {
+  if (!ok()) return error();
+  const auto* found = body.if_contains(section);
+  found = found != nullptr && found->is_object() ? found->get_object().if_contains(name) : nullptr;
+  if (found != nullptr && found->is_int64()) return std::to_string(found->get_int64());
+  if (found == nullptr || !found->is_string()) return away(fmt::format("the response from {} has no {}", path, name));
+  return std::string(found->get_string());
+}
+
+task<Result<VaultTransit::Reply>> VaultTransit::send(std::string path, std::string body, std::string token) {
+  curl::Request request;
   request.method = body.empty() ? "GET" : "POST";
+  request.url = api_ + path;
+  request.time = kTimeMax;
+  request.redirects = kStandbyRedirects;
+  request.stopping = [this] { return cancelled_.load(); };
   request.headers.push_back({"Content-Type", "application/json"});
   request.headers.push_back({"X-Vault-Request", "true"});
   if (!options_.vault_namespace.empty()) request.headers.push_back({"X-Vault-Namespace", options_.vault_namespace});
   if (!token.empty()) request.headers.push_back({"X-Vault-Token", std::move(token)});
   request.body = std::move(body);
-  const auto answer = co_await client_.ask(std::move(to), std::move(request));
-  if (!answer) co_return away(answer.error().message);
-  if (member.empty() && (answer->status == 200 || answer->status == 204)) co_return std::string();
+  const auto response = co_await client_.fetch(std::move(request));
+  if (!response) co_return away(response.error().message);
+  Reply reply;
+  reply.path = std::move(path);
+  reply.status = response->status;
   boost::system::error_code code;
-  const boost::json::value parsed = boost::json::parse(answer->body, code);
-  if (answer->status != 200 || code) co_return away(fmt::format("{} answered {}: {}", path, answer->status, reason_of(parsed)));
-  const auto* found = parsed.is_object() ? parsed.get_object().if_contains(section) : nullptr;
-  found = found != nullptr && found->is_object() ? found->get_object().if_contains(member) : nullptr;
-  if (found != nullptr && found->is_int64()) co_return std::to_string(found->get_int64());
-  if (found == nullptr || !found->is_string()) co_return away(fmt::format("the response from {} has no {}", path, member));
-  co_return std::string(found->get_string());
+  boost::json::value parsed = boost::json::parse(response->body, code);
+  if (!code && parsed.is_object()) reply.body = std::move(parsed.get_object());
+  co_return reply;
 }
 
-task<Result<std::string>> VaultTransit::token() {
-  if (!options_.token_file.empty()) co_return read_secret(options_.token_file);
+// --- Who asks ---
+
+std::string VaultTransit::credentials_digest() const {
+  std::string all;
+  for (const std::string* const file : {&options_.token_file, &options_.role_id_file, &options_.secret_id_file}) {
+    const auto secret = file->empty() ? Result<std::string>("") : read_secret_file(*file);
+    all += (secret ? *secret : "") + "\n";
+  }
+  return sha256(as_bytes(all));
+}
+
+void VaultTransit::forget_login() {
+  const std::lock_guard lock(mutex_);
+  login_.token.clear();
+}
+
+task<Result<std::string>> VaultTransit::log_in() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (clock_.now() < login_.next_try) co_return Error(Errc::unavailable, login_.refusal);
+  }
   boost::json::object login;
   CO_TRY(login["role_id"], read_secret(options_.role_id_file));
   CO_TRY(login["secret_id"], read_secret(options_.secret_id_file));
-  std::string body = boost::json::serialize(login);
-  co_return co_await ask("auth/approle/login", std::move(body), "", "auth", "client_token");
+  std::string path = fmt::format("auth/{}/login", options_.approle_mount), body = boost::json::serialize(login);
+  CO_TRY(const Reply reply, co_await send(std::move(path), std::move(body), ""));
+  const std::lock_guard lock(mutex_);
+  if (reply.status == 400 || reply.status == 403) {
+    const bool locked = reply.status == 403;
+    login_.pause = locked ? kLockedPause : std::clamp(2 * login_.pause, kFirstLoginPause, kLongestLoginPause);
+    login_.next_try = clock_.now() + login_.pause;
+    login_.refusal = fmt::format("{}; {}. The next login is after {} minutes, or when the role or secret ID file changes",
+                                 reply.error().message,
+                                 locked ? "the role may be locked after failed logins: see vault read sys/locked-users"
+                                        : "more failed logins would make Vault lock the role for all nodes",
+                                 login_.pause / std::chrono::minutes(1));
+    co_return Error(Errc::unavailable, login_.refusal);
+  }
+  CO_TRY(login_.token, reply.member("auth", "client_token"));
+  login_.pause = Duration::zero();
+  co_return login_.token;
 }
 
+task<Result<VaultTransit::Reply>> VaultTransit::ask(std::string path, std::string body) {
+  std::string token;
+  if (!options_.token_file.empty()) {
+    CO_TRY(token, read_secret(options_.token_file));
+    co_return co_await send(std::move(path), std::move(body), std::move(token));
+  }
+  {
+    const std::string credentials = credentials_digest();
+    const std::lock_guard lock(mutex_);
+    if (login_.credentials != credentials) login_ = Login();
+    login_.credentials = credentials;
+    token = login_.token;
+  }
+  if (!token.empty()) {
+    CO_TRY(Reply reply, co_await send(path, body, std::move(token)));
+    if (reply.status != 403) co_return reply;
+    forget_login();  // it may have expired
+  }
+  CO_TRY(token, co_await log_in());
+  co_return co_await send(std::move(path), std::move(body), std::move(token));
+}
+
+task<Result<std::optional<Duration>>> VaultTransit::renew_token() {
+  if (options_.token_file.empty()) co_return std::optional<Duration>();
+  CO_TRY(Reply reply, co_await ask("auth/token/renew-self", "{}"));
+  const bool is_renewable = reply.status != 400;
+  if (!is_renewable) {
+    CO_TRY(reply, co_await ask("auth/token/lookup-self", ""));
+  }
+  CO_TRY(const std::string digits, is_renewable ? reply.member("auth", "lease_duration") : reply.member("data", "ttl"));
+  const std::uint64_t seconds = std::min(parse_u64(digits).value_or(0), kTokenSecondsMax);
+  // In its last second a token has 0 left too.
+  if (seconds == 0 && !is_renewable && !reply.member("data", "expire_time")) co_return std::optional<Duration>();
+  co_return std::optional<Duration>(std::chrono::seconds(seconds));
+}
+
+// --- The transit engine ---
+
 task<Result<std::string>> VaultTransit::wrap(std::string secret) {
-  CO_TRY(std::string who, co_await token());
   boost::json::object question;
   question["plaintext"] = base64_encode(as_bytes(secret));
-  std::string body = boost::json::serialize(question);
-  std::string path = fmt::format("{}/encrypt/{}", options_.mount, options_.key);
-  co_return co_await ask(std::move(path), std::move(body), std::move(who), "data", "ciphertext");
+  std::string path = fmt::format("{}/encrypt/{}", options_.mount, options_.key), body = boost::json::serialize(question);
+  CO_TRY(const Reply reply, co_await ask(std::move(path), std::move(body)));
+  co_return reply.member("data", "ciphertext");
 }
 
 task<Result<std::string>> VaultTransit::unwrap(std::string wrapped) {
-  CO_TRY(std::string who, co_await token());
   boost::json::object question;
   question["ciphertext"] = std::move(wrapped);
-  std::string body = boost::json::serialize(question);
-  std::string path = fmt::format("{}/decrypt/{}", options_.mount, options_.key);
-  CO_TRY(const std::string text, co_await ask(std::move(path), std::move(body), std::move(who), "data", "plaintext"));
+  std::string path = fmt::format("{}/decrypt/{}", options_.mount, options_.key), body = boost::json::serialize(question);
+  CO_TRY(const Reply reply, co_await ask(std::move(path), std::move(body)));
+  CO_TRY(const std::string text, reply.member("data", "plaintext"));
   auto secret = base64_decode(text);
   if (!secret) co_return away("the decrypted value is not base64");
   co_return *std::move(secret);
@@ -116,19 +203,18 @@ std::uint32_t VaultTransit::version_of(std::string_view wrapped) {
 }
 
 task<Result<std::uint32_t>> VaultTransit::oldest_version() {
-  CO_TRY(std::string who, co_await token());
   std::string path = fmt::format("{}/keys/{}", options_.mount, options_.key);
-  CO_TRY(const std::string digits, co_await ask(std::move(path), "", std::move(who), "data", "min_available_version"));
+  CO_TRY(const Reply reply, co_await ask(std::move(path), ""));
+  CO_TRY(const std::string digits, reply.member("data", "min_available_version"));
   std::uint32_t version = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), version);
   co_return version;
 }
 
 task<Result<void>> VaultTransit::change_key(std::string action, std::string body) {
-  CO_TRY(std::string who, co_await token());
   std::string path = fmt::format("{}/keys/{}/{}", options_.mount, options_.key, action);
-  CO_CHECK(co_await ask(std::move(path), std::move(body), std::move(who), "", ""));
-  co_return Result<void>();
+  CO_TRY(const Reply reply, co_await ask(std::move(path), std::move(body)));
+  co_return reply.ok() ? Result<void>() : reply.error();
 }
 
 task<Result<void>> VaultTransit::rotate() { return change_key("rotate", "{}"); }

@@ -25,14 +25,18 @@ def self_signed(directory):
 
 class Vault:
     """Speaks https with a certificate that nobody but `certificate` vouches for. `wrapped` and `unwrapped` count what was asked of
-    it. away() and back() stop and start it on the same port."""
+    it. away() and back() stop and start it on the same port. Below /standby it redirects, as a node that is not the active one."""
 
-    def __init__(self, port, directory):
+    def __init__(self, port, directory, client_ca=None):
         self.port, self.server, self.tokens, self.secrets = port, None, {TOKEN}, {}
-        self.wrapped = self.unwrapped = 0
+        self.wrapped = self.unwrapped = self.logins = self.failed_logins = self.renewals = self.redirects = 0
+        self.approle, self.version, self.decrypts, self.period = "approle", 1, True, None
         self.certificate, key = self_signed(directory)
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(self.certificate, key)
+        if client_ca is not None:
+            self.tls.verify_mode = ssl.CERT_REQUIRED
+            self.tls.load_verify_locations(client_ca)
 
     def __enter__(self):
         self.back()
@@ -54,19 +58,28 @@ class Vault:
         self.server = None
 
     def answer(self, path, token, question):
-        if path == "/v1/auth/approle/login":
+        if path == f"/v1/auth/{self.approle}/login":
+            self.logins += 1
             if (question.get("role_id"), question.get("secret_id")) != (ROLE_ID, SECRET_ID):
+                self.failed_logins += 1
                 return 400, {"errors": ["invalid role or secret ID"]}
             self.tokens.add(made := "hvs." + secrets.token_urlsafe(20))
             return 200, {"auth": {"client_token": made, "policies": ["gabion"], "lease_duration": 3600, "renewable": True}}
-        if token not in self.tokens:
+        if token not in self.tokens or ("/decrypt/" in path and not self.decrypts):
             return 403, {"errors": ["permission denied"]}
+        if path == "/v1/auth/token/renew-self":
+            self.renewals += 1
+            if self.period is None:
+                return 400, {"errors": ["lease is not renewable"]}
+            return 200, {"auth": {"client_token": token, "lease_duration": self.period, "renewable": True}}
+        if path == "/v1/auth/token/lookup-self":
+            return 200, {"data": {"ttl": 0, "expire_time": None, "renewable": False}}
         if path == f"/v1/transit/encrypt/{KEY}":
             base64.b64decode(question["plaintext"], validate=True)
-            name = "vault:v1:" + base64.b64encode(secrets.token_bytes(40)).decode()
+            name = f"vault:v{self.version}:" + base64.b64encode(secrets.token_bytes(40)).decode()
             self.secrets[name] = question["plaintext"]
             self.wrapped += 1
-            return 200, {"request_id": "1", "data": {"ciphertext": name, "key_version": 1}}
+            return 200, {"request_id": "1", "data": {"ciphertext": name, "key_version": self.version}}
         if path == f"/v1/transit/decrypt/{KEY}":
             if question["ciphertext"] not in self.secrets:
                 return 400, {"errors": ["invalid ciphertext: no prefix"]}
@@ -80,13 +93,21 @@ class Requests(BaseHTTPRequestHandler):
 
     def do_POST(self):  # noqa: N802, as http.server wants it
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        status, answer = self.vault.answer(self.path, self.headers.get("X-Vault-Token"), json.loads(body))
+        if self.path.startswith("/standby/"):
+            status, answer = 307, {}
+        else:
+            status, answer = self.vault.answer(self.path, self.headers.get("X-Vault-Token"), json.loads(body or "{}"))
         text = json.dumps(answer).encode()
         self.send_response(status)
+        if status == 307:
+            self.vault.redirects += 1
+            self.send_header("Location", f"https://127.0.0.1:{self.vault.port}{self.path.removeprefix('/standby')}")
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
+
+    do_GET = do_POST  # noqa: N815
 
     def log_message(self, *_):
         pass
