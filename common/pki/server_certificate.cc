@@ -29,6 +29,19 @@ Result<Validity> read_validity(std::string_view chain) {
   return out;
 }
 
+Result<Issuance> read_issuance(std::string_view chain) {
+  TRY(const auto certificate, certificate_from_pem(chain));
+  const ASN1_OCTET_STRING* const key = X509_get0_authority_key_id(certificate.get());
+  if (key == nullptr) return Error(Errc::invalid, "the certificate has no Authority Key Identifier");
+  const auto bytes_of = [](const ASN1_STRING* value) {
+    const auto* const data = reinterpret_cast<const char*>(ASN1_STRING_get0_data(value));
+    return std::string(data, static_cast<std::size_t>(ASN1_STRING_length(value)));
+  };
+  Issuance out{bytes_of(key), bytes_of(X509_get0_serialNumber(certificate.get()))};
+  if (out.serial.empty() || (out.serial.front() & 0x80) != 0) out.serial.insert(0, 1, '\0');  // else it would be negative
+  return out;
+}
+
 bool is_issued_for(std::string_view chain, const std::vector<std::string>& hosts) {
   const auto certificate = certificate_from_pem(chain);
   if (!certificate || X509_self_signed(certificate->get(), 0) == 1) return false;

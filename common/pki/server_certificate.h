@@ -18,6 +18,13 @@ struct Validity {
 // Of the first certificate of the chain, whoever signed it.
 Result<Validity> read_validity(std::string_view chain);
 
+// What names a certificate to its authority: the Authority Key Identifier, and the content octets of the serial number in DER.
+struct Issuance {
+  std::string authority_key, serial;
+};
+// Of the first certificate of the chain. invalid also when it has no such identifier.
+Result<Issuance> read_issuance(std::string_view chain);
+
 // Whether the first certificate of the chain is for each of these hosts, and signed by another key than its own.
 bool is_issued_for(std::string_view chain, const std::vector<std::string>& hosts);
 

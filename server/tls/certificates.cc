@@ -2,12 +2,15 @@
 
 #include "common/log.h"
 #include "common/pki/server_certificate.h"
+#include "common/text.h"
+#include "common/text_file.h"
+#include "server/tls/acme/signature.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr Duration kFilesInterval = std::chrono::seconds(5);
-constexpr Duration kSlice = std::chrono::milliseconds(200);  // stopping waits no longer
+constexpr Duration kSlice = std::chrono::milliseconds(50);  // stopping waits no longer
 
 }  // namespace
 
@@ -36,9 +39,23 @@ Result<void> Certificates::open_renewal(std::vector<net::CertificateFiles>& file
   wish.directory = config_.acme_directory;
   wish.contacts = config_.acme_contacts;
   wish.hosts = config_.acme_names;
+  wish.binding_id = config_.acme_eab_key_id;
+  if (wish.binding_id.empty() != config_.acme_eab_key_file.empty()) {
+    return Error(Errc::invalid, "acme.eab_key_id and acme.eab_key_file must be set together");
+  }
+  if (!wish.binding_id.empty()) {
+    const auto text = read_secret_file(config_.acme_eab_key_file);
+    const auto key = text ? acme::base64url_decode(*text) : std::nullopt;
+    if (!key) return Error(Errc::invalid, "acme.eab_key_file: " + (text ? "the key is not base64url" : text.error().message));
+    wish.binding_key = *key;
+  }
   TRY(renewal_, acme::Renewal::open(std::move(wish), config_.acme_state, clock_, rng_));
   TRY(transport_, acme::HttpsTransport::make(config_.acme_ca_file, clock_, [this] { return stopping_.load(); }));
   files.push_back({renewal_->file(), renewal_->file()});
+  if (renewal_->next_attempt() > clock_.wall()) {
+    LOG(warn, "serve", "the last attempt to obtain a certificate failed",
+        field("next_attempt", iso_date(renewal_->next_attempt())));
+  }
   return {};
 }
 
@@ -67,6 +84,9 @@ task<void> Certificates::watch() {
 }
 
 void Certificates::look() {
+  if (const auto asked = renewal_ ? renewal_->ask_for_advice(*transport_) : Result<void>(); !asked && !stopping_) {
+    LOG(warn, "serve", "cannot ask the CA when to renew the certificate", field("error", asked.error().message));
+  }
   if (renewal_ && renewal_->is_due()) renew();
   const auto changed = tls_->refresh();
   if (!changed) {
@@ -81,7 +101,7 @@ void Certificates::renew() {
   if (done) LOG(info, "serve", "obtained a certificate", field("from", config_.acme_directory));
   else if (!stopping_) {
     LOG(error, "serve", "cannot obtain a certificate, keeping the old one", field("from", config_.acme_directory),
-        field("error", done.error().message));
+        field("error", done.error().message), field("next_attempt", iso_date(renewal_->next_attempt())));
   }
 }
 

@@ -11,7 +11,8 @@ from outcome import check_equal, need, run_test, say, wait_until
 from server import Server, free_port
 
 HOST = "s3.gabion.test"
-LIFETIME = 18  # seconds; renewed after 12
+LIFETIME = 18  # seconds; renewed after 9
+BINDING_KEY = "c2VjcmV0LW9mLWFuLWV4dGVybmFsLWFjY291bnQt_-_-"
 
 
 def make_certificate(directory):
@@ -30,7 +31,8 @@ class Pebble:
         self.config.write_text(json.dumps({"pebble": {
             "listenAddress": f"127.0.0.1:{self.port}", "managementListenAddress": "", "certificate": str(directory / "pebble.pem"),
             "privateKey": str(directory / "pebble.key"), "httpPort": http_port, "tlsPort": free_port(),
-            "certificateValidityPeriod": LIFETIME}}))
+            "certificateValidityPeriod": LIFETIME, "externalAccountBindingRequired": True,
+            "externalAccountMACKeys": {"customer-7": BINDING_KEY}}}))
         self.processes = []
 
     def run(self, *command):
@@ -77,9 +79,11 @@ def body(directory):
     http_port = free_port()
     state = directory / "acme"
     pebble = Pebble(directory, http_port)
+    (directory / "binding").write_text(BINDING_KEY + "\n")
     server = Server(directory / "server", drives=1, arguments=[
         "--acme-directory", f"https://127.0.0.1:{pebble.port}/dir", "--acme-names", HOST, "--acme-contact", "ops@gabion.test",
         "--acme-terms-agreed", "yes", "--acme-ca-file", str(directory / "pebble.pem"), "--acme-state", str(state),
+        "--acme-eab-key-id", "customer-7", "--acme-eab-key-file", str(directory / "binding"),
         "--redirect-listen", f"127.0.0.1:{http_port}"])
     with pebble:
         with server:

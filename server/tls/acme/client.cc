@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "common/pki/server_certificate.h"
+#include "common/text.h"
 #include "server/admin/json_texts.h"
 #include "server/tls/acme/signature.h"
 
@@ -17,6 +19,7 @@ using boost::json::object;
 constexpr int kNonceTries = 5;
 constexpr int kLooks = 60;
 constexpr Duration kFirstPause = std::chrono::milliseconds(500), kLongestPause = std::chrono::seconds(8);
+constexpr Duration kLongestAskedPause = std::chrono::minutes(1);
 constexpr std::size_t kTokenMax = 256;
 
 Result<std::string> need_text(const object& from, std::string_view name) {
@@ -76,13 +79,52 @@ object new_order(const std::vector<std::string>& hosts) {
   return order;
 }
 
+// RFC 9773, section 4.1.
+Result<std::string> certificate_id(std::string_view chain) {
+  TRY(const pki::Issuance issuance, pki::read_issuance(chain));
+  return base64url_encode(as_bytes(issuance.authority_key)) + "." + base64url_encode(as_bytes(issuance.serial));
+}
+
+Result<object> document_of(const Answer& answer, const std::string& url) {
+  if (answer.status != 200) return Error(Errc::unavailable, fmt::format("{} answered {}", url, answer.status));
+  return parse(answer.body);
+}
+
 }  // namespace
+
+Result<std::optional<Advice>> ask_advice(Transport& transport, const Wish& wish, std::string_view chain) {
+  TRY(const Answer listed, transport.ask("GET", wish.directory, ""));
+  TRY(const object directory, document_of(listed, wish.directory));
+  std::string url = text_or_none(directory, "renewalInfo");
+  if (url.empty()) return std::optional<Advice>();
+  TRY(const std::string id, certificate_id(chain));
+  url += url.ends_with('/') ? id : "/" + id;
+  TRY(const Answer answer, transport.ask("GET", url, ""));
+  TRY(const object information, document_of(answer, url));
+  const auto* window = information.if_contains("suggestedWindow");
+  const auto time_of = [&](std::string_view name) {
+    return window != nullptr && window->is_object() ? parse_iso_date(text_or_none(window->get_object(), name)) : std::nullopt;
+  };
+  const auto start = time_of("start"), end = time_of("end");
+  if (!start || !end || *end <= *start) return Error(Errc::invalid, "the ACME server suggested no valid renewal window");
+  return std::optional(Advice{*start, *end, answer.retry_after});
+}
 
 // --- Requests ---
 
+Result<Answer> AcmeClient::ask(std::string_view method, const std::string& url, const std::string& body) {
+  status_ = 0;
+  retry_after_ = Duration::zero();
+  TRY(Answer answer, transport_.ask(method, url, body));
+  reached_ = true;
+  status_ = answer.status;
+  retry_after_ = answer.retry_after;
+  return answer;
+}
+
 Result<Answer> AcmeClient::post_once(const std::string& url, std::string_view payload) {
   if (nonce_.empty()) {
-    TRY(const Answer fresh, transport_.ask("HEAD", new_nonce_, ""));
+    TRY(const Answer fresh, ask("HEAD", new_nonce_, ""));
     nonce_ = fresh.nonce;
     if (nonce_.empty()) return Error(Errc::unavailable, "the ACME server returned no nonce");
   }
@@ -90,7 +132,7 @@ Result<Answer> AcmeClient::post_once(const std::string& url, std::string_view pa
   to.url = url;
   to.nonce = std::exchange(nonce_, {});
   to.account = account_;
-  TRY(Answer answer, transport_.ask("POST", url, sign_request(key_, to, payload)));
+  TRY(Answer answer, ask("POST", url, sign_request(key_, to, payload)));
   nonce_ = answer.nonce;
   return answer;
 }
@@ -120,7 +162,8 @@ Result<object> AcmeClient::wait_for(const std::string& url, std::string_view wan
     if (status != "pending" && status != "processing" && status != "ready") {
       return Error(Errc::denied, fmt::format("the ACME server returned {}: {}", status, reason_in(now)));
     }
-    if (!pause_(pause)) return Error(Errc::cancelled, "the server is stopping");
+    if (!pause_(std::max(pause, std::min(retry_after_, kLongestAskedPause))))
+      return Error(Errc::cancelled, "the server is stopping");
     pause = std::min(2 * pause, kLongestPause);
   }
   return Error(Errc::deadline, "timed out waiting for the ACME server to process " + url);
@@ -129,9 +172,9 @@ Result<object> AcmeClient::wait_for(const std::string& url, std::string_view wan
 // --- The steps ---
 
 Result<void> AcmeClient::enter(const Wish& wish) {
-  TRY(const Answer answer, transport_.ask("GET", wish.directory, ""));
-  if (answer.status != 200) return Error(Errc::unavailable, fmt::format("{} answered {}", wish.directory, answer.status));
-  TRY(const object directory, parse(answer.body));
+  TRY(const Answer answer, ask("GET", wish.directory, ""));
+  TRY(const object directory, document_of(answer, wish.directory));
+  advises_ = directory.contains("renewalInfo");
   TRY(new_nonce_, need_text(directory, "newNonce"));
   TRY(new_order_, need_text(directory, "newOrder"));
   TRY(const std::string new_account, need_text(directory, "newAccount"));
@@ -139,11 +182,21 @@ Result<void> AcmeClient::enter(const Wish& wish) {
   account["termsOfServiceAgreed"] = true;
   auto& contacts = account["contact"].emplace_array();
   for (const std::string& contact : wish.contacts) contacts.push_back(boost::json::string("mailto:" + contact));
+  if (!wish.binding_id.empty()) {
+    account["externalAccountBinding"] = boost::json::parse(bind_account(key_, new_account, wish.binding_id, wish.binding_key));
+  }
   account_.clear();
   // The same account when there is one for the key.
-  TRY(const Answer entered, post(new_account, boost::json::serialize(account)));
-  if (entered.location.empty()) return Error(Errc::invalid, "the ACME server returned no account URL");
-  account_ = entered.location;
+  const auto entered = post(new_account, boost::json::serialize(account));
+  if (!entered) {
+    const auto* meta = directory.if_contains("meta");
+    const auto* required =
+        meta != nullptr && meta->is_object() ? meta->get_object().if_contains("externalAccountRequired") : nullptr;
+    if (required == nullptr || *required != true || !wish.binding_id.empty()) return entered.error();
+    return Error(Errc::denied, entered.error().message + " (this CA needs acme.eab_key_id and acme.eab_key_file)");
+  }
+  if (entered->location.empty()) return Error(Errc::invalid, "the ACME server returned no account URL");
+  account_ = entered->location;
   return {};
 }
 
@@ -163,13 +216,25 @@ Result<void> AcmeClient::answer_for(const std::string& authorization) {
   return Error(Errc::denied, "the ACME server offers no http-01 challenge");
 }
 
-Result<std::string> AcmeClient::obtain(const Wish& wish, const std::string& key) {
-  struct Cleanup {
-    Challenges& challenges;
-    ~Cleanup() { challenges.clear(); }
-  } const cleanup{challenges_};
-  TRY_OK(enter(wish));
-  TRY(const Answer ordered, post(new_order_, boost::json::serialize(new_order(wish.hosts))));
+// Whether it has a certificate, or can still get one.
+Result<bool> AcmeClient::is_alive(const std::string& order) {
+  const auto now = read(order);
+  if (!now && status_ / 100 == 4 && status_ != 429) return false;
+  if (!now) return now.error();
+  const std::string status = text_or_none(*now, "status");
+  return status == "ready" || status == "processing" || status == "valid";
+}
+
+// Its URL, once all hosts are answered for.
+Result<std::string> AcmeClient::place_order(const Wish& wish, const std::string& replaced) {
+  object wanted = new_order(wish.hosts);
+  if (const auto id = certificate_id(replaced); id && advises_) wanted["replaces"] = *id;
+  auto placed = post(new_order_, boost::json::serialize(wanted));
+  // The certificate may be replaced already, or belong to another account.
+  if (!placed && status_ / 100 == 4 && status_ != 429 && wanted.erase("replaces") != 0) {
+    placed = post(new_order_, boost::json::serialize(wanted));
+  }
+  TRY(const Answer ordered, std::move(placed));
   if (ordered.location.empty()) return Error(Errc::invalid, "the ACME server returned no order URL");
   TRY(const object order, parse(ordered.body));
   const array& authorizations = list_in(order, "authorizations");
@@ -179,16 +244,35 @@ Result<std::string> AcmeClient::obtain(const Wish& wish, const std::string& key)
   for (const auto& url : authorizations) {
     if (url.is_string()) TRY_OK(answer_for(std::string(url.get_string())));
   }
-  TRY(const object ready, wait_for(ordered.location, "ready"));
-  TRY(const std::string finalize, need_text(ready, "finalize"));
-  TRY(const std::string request, pki::make_server_request(key, wish.hosts));
-  object last;
-  last["csr"] = base64url_encode(as_bytes(request));
-  TRY_OK(post(finalize, boost::json::serialize(last)));
-  TRY(const object done, wait_for(ordered.location, "valid"));
+  return ordered.location;
+}
+
+Result<std::string> AcmeClient::obtain(const Wish& wish, const std::string& key, const History& history) {
+  struct Cleanup {
+    Challenges& challenges;
+    ~Cleanup() { challenges.clear(); }
+  } const cleanup{challenges_};
+  TRY_OK(enter(wish));
+  std::string order = history.order;
+  TRY(const bool alive, order.empty() ? Result<bool>(false) : is_alive(order));
+  if (!alive) {
+    if (!order.empty()) TRY_OK(history.keep_order(""));
+    TRY(order, place_order(wish, history.replaced));
+  }
+  TRY(const object ready, wait_for(order, "ready"));
+  if (text_or_none(ready, "status") == "ready") {
+    TRY(const std::string finalize, need_text(ready, "finalize"));
+    TRY(const std::string request, pki::make_server_request(key, wish.hosts));
+    object last;
+    last["csr"] = base64url_encode(as_bytes(request));
+    TRY_OK(history.keep_order(order));
+    TRY_OK(post(finalize, boost::json::serialize(last)));
+  }
+  TRY(const object done, wait_for(order, "valid"));
   TRY(const std::string certificate, need_text(done, "certificate"));
   TRY(const Answer chain, post(certificate, ""));
   if (!pki::is_issued_for(chain.body, wish.hosts) || !pki::belongs_to(chain.body, key)) {
+    TRY_OK(history.keep_order(""));
     return Error(Errc::invalid, "the ACME server issued a certificate that does not match the request");
   }
   return chain.body;

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "gateway/http/client.h"
+#include "common/curl/client.h"
 
 namespace gabion::serve::acme {
 
@@ -16,6 +16,7 @@ struct Answer {
   unsigned status = 0;
   std::string nonce;     // Replay-Nonce
   std::string location;  // Location
+  Duration retry_after{};  // Retry-After; 0: none
   std::string body;
 };
 
@@ -33,10 +34,11 @@ class HttpsTransport final : public Transport {
   Result<Answer> ask(std::string_view method, const std::string& url, const std::string& body) override;
 
  private:
-  HttpsTransport(Clock& clock, std::shared_ptr<ssl_ctx_st> trust, std::function<bool()> stopping);
+  HttpsTransport(Clock& clock, curl::Options options) : clock_(clock), client_(clock, std::move(options)) {}
 
-  gateway::http::Client client_;
+  Clock& clock_;
   asio::io_context io_{1};
+  curl::Client client_;
 };
 
 }  // namespace gabion::serve::acme

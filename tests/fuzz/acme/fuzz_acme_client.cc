@@ -39,11 +39,22 @@ class Lines final : public Transport {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const std::string key = pki::make_key();
   static const pki::AccountKey account = *pki::AccountKey::load(key);
+  static const std::string chain = [] {
+    RealClock clock;
+    SeededRng rng(1);
+    const auto authority = pki::Authority::create(ClusterId{{1}}, clock, rng);
+    return *authority.issue(*pki::make_request(key), NodeId{1}, clock, rng);
+  }();
   Lines lines(std::string_view(reinterpret_cast<const char*>(data), size));
   Challenges challenges;
   Wish wish;
   wish.hosts = {"a.example"};
+  AcmeClient::History history;
+  history.replaced = chain;
+  if (size % 2 == 0) history.order = "/l";
   AcmeClient client(lines, account, challenges, [](Duration) { return true; });
-  GABION_CHECK(client.obtain(wish, key).has_error(), "a certificate out of nothing");
+  GABION_CHECK(client.obtain(wish, key, history).has_error(), "a certificate out of nothing");
+  const auto advice = ask_advice(lines, wish, chain);
+  GABION_CHECK(!advice || !*advice || (*advice)->start < (*advice)->end, "an empty renewal window");
   return 0;
 }

@@ -1,5 +1,4 @@
 // The ACME client against a server of a few lines that checks what it is asked; tests/integration/acme.py has a real one.
-#include <algorithm>
 #include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
@@ -8,6 +7,7 @@
 #include "common/encoding.h"
 #include "common/pki/authority.h"
 #include "common/pki/server_certificate.h"
+#include "common/text.h"
 #include "server/tls/acme/renewal.h"
 #include "server/tls/acme/signature.h"
 #include "tests/support/sim.h"
@@ -20,13 +20,7 @@ namespace {
 
 using Catch::Matchers::ContainsSubstring;
 
-std::string decode(std::string_view text) {
-  std::string padded(text);
-  std::replace(padded.begin(), padded.end(), '-', '+');
-  std::replace(padded.begin(), padded.end(), '_', '/');
-  while (padded.size() % 4 != 0) padded += '=';
-  return base64_decode(padded).value();
-}
+std::string decode(std::string_view text) { return base64url_decode(std::string(text)).value(); }
 
 // Signs what it is asked for with the authority of a cluster, so that the host is "n7".
 class Server final : public Transport {
@@ -41,7 +35,10 @@ class Server final : public Transport {
     answer.nonce = "nonce-" + std::to_string(++nonces_);
     if (method == "HEAD") return answer;
     if (method == "GET") {
-      answer.body = R"({"newNonce":"/nonce","newAccount":"/account","newOrder":"/order"})";
+      asked = url;
+      answer.body = url.starts_with("/advice/") ? advice
+                                                : R"({"newNonce":"/nonce","newAccount":"/account","newOrder":"/order",
+                                                      "renewalInfo":"/advice"})";
       return answer;
     }
     const auto request = boost::json::parse(body).as_object();
@@ -56,13 +53,21 @@ class Server final : public Transport {
       return answer;
     }
     CHECK(head.at("nonce").as_string() == "nonce-" + std::to_string(nonces_ - 1));
+    if (url == failing) {
+      answer.status = retry_after != Duration::zero() ? 429 : 500;
+      answer.retry_after = retry_after;
+      return answer;
+    }
     answer_signed(url, decode(request.at("payload").as_string()), answer);
     return answer;
   }
 
   bool down = false;
   bool refuses = false;
-  int stale_nonces = 0;
+  int stale_nonces = 0, orders = 0;
+  std::string failing;  // a URL
+  Duration retry_after{};
+  std::string advice, asked, ordered;
   std::string chain;     // what it issued, or will issue whatever is asked for
   std::string answered;  // what it found at the host
 
@@ -72,6 +77,9 @@ class Server final : public Transport {
     if (url == "/order") {
       CHECK_THAT(payload, ContainsSubstring("\"n7\""));
       answer.location = "/order/1";
+      ordered = payload;
+      finalized_ = false;
+      if (++orders > 1) chain.clear();
     }
     if (url == "/challenge") {
       answered = challenges_.find("tok").value_or("");
@@ -112,8 +120,14 @@ struct World {
   }
   Result<std::string> obtain() {
     AcmeClient client(server, account, challenges, [](Duration) { return true; });
-    return client.obtain(wish, key);
+    return client.obtain(wish, key, AcmeClient::History());
   }
+  // As a node does when it starts.
+  std::unique_ptr<Renewal> open() { return Renewal::open(wish, state.path(), world.clock(), world.rng()).value(); }
+  Result<void> renew(Renewal& renewal) {
+    return renewal.renew(server, challenges, [](Duration) { return true; });
+  }
+  void wait(Duration duration) { world.run(world.clock().sleep(duration)); }
   std::string issue(const std::string& request) { return *authority.issue(request, NodeId{7}, world.clock(), world.rng()); }
 
   sim::SimWorld world{1};
@@ -123,6 +137,7 @@ struct World {
   Challenges challenges;
   Server server{challenges, [this](const std::string& request) { return issue(request); }};
   Wish wish;
+  const test::TempDir state;
 };
 
 }  // namespace
@@ -182,6 +197,63 @@ TEST_CASE("a placeholder serves until there is a certificate, and failures make 
   w.world.clock().jump_wall(std::int64_t{-250} * 24 * 3600 * 1'000'000);
   w.wish.hosts = {"n7", "n8"};  // another one, before the time is over
   CHECK((*Renewal::open(w.wish, dir.path() + "/acme", w.world.clock(), w.world.rng()))->is_due());
+}
+
+TEST_CASE("a pause outlasts a restart: all of one that the authority asks for, and a part of any other") {
+  World w;
+  w.server.failing = "/order";
+  w.server.retry_after = std::chrono::hours(2);
+  CHECK(w.renew(*w.open()).has_error());
+  w.wait(std::chrono::minutes(119));
+  CHECK_FALSE(w.open()->is_due());
+  w.wait(std::chrono::minutes(2));
+  CHECK(w.open()->is_due());
+  w.server.retry_after = Duration::zero();
+  for (int i = 0; i < 5; ++i) CHECK(w.renew(*w.open()).has_error());
+  const auto running = w.open();
+  CHECK_FALSE(running->is_due());
+  CHECK(w.renew(*running).has_error());
+  w.wait(std::chrono::minutes(16));
+  CHECK_FALSE(running->is_due());
+  CHECK(w.open()->is_due());
+}
+
+TEST_CASE("a certificate that was issued is fetched later, and not ordered again") {
+  World w;
+  w.server.failing = "/certificate";
+  CHECK(w.renew(*w.open()).has_error());
+  CHECK(w.renew(*w.open()).has_error());
+  w.server.failing.clear();
+  REQUIRE(w.renew(*w.open()).has_value());
+  CHECK(w.server.orders == 1);
+  CHECK_FALSE(w.open()->is_due());
+  w.wish.directory = "https://acme.example/another";
+  CHECK(w.open()->is_due());
+}
+
+TEST_CASE("a certificate is replaced when the authority advises it") {
+  World w;
+  REQUIRE(w.renew(*w.open()).has_value());
+  const auto renewal = w.open();
+  const auto advise = [&](WallMicros start) {
+    w.server.advice =
+        R"({"suggestedWindow":{"start":")" + iso_date(start) + R"(","end":")" + iso_date(start + 60'000'000) + "\"}}";
+    REQUIRE(renewal->ask_for_advice(w.server).has_value());
+  };
+  const WallMicros begun = w.world.clock().wall();
+  advise(begun + 86'400'000'000);
+  const pki::Issuance issuance = pki::read_issuance(w.server.chain).value();
+  const std::string id = base64url_encode(as_bytes(issuance.authority_key)) + "." + base64url_encode(as_bytes(issuance.serial));
+  CHECK(w.server.asked == "/advice/" + id);
+  w.wait(std::chrono::hours(1));
+  advise(begun);
+  CHECK_FALSE(renewal->is_due());  // it has not asked again yet
+  w.wait(std::chrono::hours(6));
+  advise(begun);
+  CHECK(renewal->is_due());
+  REQUIRE(w.renew(*renewal).has_value());
+  CHECK_THAT(w.server.ordered, ContainsSubstring(R"("replaces":")" + id));
+  CHECK_FALSE(renewal->is_due());
 }
 
 TEST_CASE("an ACME server that answers anything does no harm") {
