@@ -1,6 +1,13 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <span>
+
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/caller_facts.h"
 #include "gateway/policy/policy.h"
+#include "gateway/policy/statement.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -8,8 +15,32 @@ namespace {
 constexpr std::uint32_t kSessionSecondsMin = 3600;
 constexpr std::uint32_t kSessionSecondsMax = 43'200;
 
+// "id.example.com/realm", in lower case, for each OpenID Connect provider that is a principal.
+std::vector<std::string> providers_in(const policy::Policy& trust) {
+  constexpr std::string_view kKind = ":oidc-provider/";
+  std::vector<std::string> out;
+  for (const policy::Principal& principal : trust.principals()) {
+    const auto at = principal.type == policy::Principal::Type::federated ? principal.name.find(kKind) : std::string::npos;
+    if (at != std::string::npos) out.push_back(to_lower(principal.name.substr(at + kKind.size())));
+  }
+  return out;
+}
+
+// A Deny on a key that no token gives would never apply.
 Result<void> check_trust(const std::string& document) {
-  TRY_OK(policy::parse(document, policy::Kind::trust));
+  TRY(const auto trust, policy::parse(document, policy::Kind::trust));
+  const std::vector<std::string> providers = providers_in(*trust);
+  if (providers.empty()) return {};
+  for (const std::string& key : trust->condition_keys()) {
+    if (key.starts_with("aws:") || key.starts_with("sts:") || key.starts_with("iam:")) continue;
+    std::string_view provider = std::string_view(key).substr(0, key.rfind(':'));
+    const std::string_view claim = std::string_view(key).substr(provider.size() + 1);
+    while (provider.ends_with('/')) provider.remove_suffix(1);
+    if (contains(providers, provider) && contains(std::span(kWebClaims), claim)) continue;
+    return Error(Errc::invalid, fmt::format("no web token has the condition key '{}': use '{}:' followed by one of {}", key,
+                                            contains(providers, provider) ? provider : providers.front(),
+                                            fmt::join(kWebClaims, ", ")));
+  }
   return {};
 }
 

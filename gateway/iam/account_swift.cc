@@ -36,6 +36,10 @@ task<Result<void>> check_level(metadata::Metadata& metadata, Context ctx, metada
   co_return Error(Errc::conflict, fmt::format("{} needs a finished upgrade: run `gabion admin upgrade finish`", what));
 }
 
+task<Result<void>> Accounts::check_upgraded(Context ctx, std::string what) {
+  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelClients, what);
+}
+
 Result<SwiftAccount> Directory::swift_account(std::string_view tenant_name) const {
   const TenantPtr known = tenant(tenant_name);
   if (!known) return Error(Errc::not_found, fmt::format("there is no tenant '{}'", tenant_name));

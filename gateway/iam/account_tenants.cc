@@ -4,6 +4,7 @@
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
+#include "gateway/policy/account_number.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -58,6 +59,14 @@ Result<void> check_email(const Directory& directory, std::string_view tenant, st
   return Error(Errc::already_exists, fmt::format("tenant '{}' already has this email address", known));
 }
 
+// Policies may have granted something to the tenant that has or had the number.
+Result<void> check_number(const Directory& directory, const std::string& name) {
+  const std::string other = directory.tenant_named(policy::account_number(name));
+  if (!directory.has_tenant(other) && !directory.was_deleted(other)) return {};
+  return Error(Errc::already_exists,
+               fmt::format("'{}' would have the account number of tenant '{}': choose another name", name, other));
+}
+
 // Empty: STANDARD.
 task<Result<void>> check_class(metadata::Metadata& metadata, Context ctx, std::string name) {
   if (name.empty() || name == kReducedClass) co_return Result<void>();
@@ -102,6 +111,7 @@ task<Result<NewKey>> Accounts::create_tenant(Context ctx, IdentityPtr by, std::s
     if (options_.directory->was_deleted(name)) {
       co_return Error(Errc::already_exists, fmt::format("there was a tenant '{}': names cannot be reused", name));
     }
+    CO_CHECK(check_number(*options_.directory, name));
     CO_CHECK(check_email(*options_.directory, name, more.email));
     CO_TRY(std::string names_of, find_names(*options_.directory, more.names_of));
     tenant.set_names_of(std::move(names_of));

@@ -64,6 +64,16 @@ struct NewKey {
   WallMicros created_us = 0;
 };
 
+struct GivenKey {
+  GivenKey() = default;
+  std::string user;  // "": root
+  std::string id;
+  std::string secret;
+  std::string policy;  // as for create_key()
+  std::string description;
+  bool inactive = false;
+};
+
 // With what a user is to sign in at the console.
 struct NewPassword {
   NewPassword() = default;
@@ -103,6 +113,9 @@ class Accounts {
   // Seals anew, by the master key of now, the secrets of all tenants that another one has sealed.
   task<Result<void>> seal_anew(Context ctx);
 
+  // conflict, naming `what` and `upgrade finish`, while nodes of release 0.1.0 may be in the cluster.
+  task<Result<void>> check_upgraded(Context ctx, std::string what);
+
   // --- Tenants: for those who operate the cluster ---
   // With a key of its root.
   task<Result<NewKey>> create_tenant(Context ctx, IdentityPtr by, std::string name, NewTenant more = NewTenant());
@@ -136,6 +149,10 @@ class Accounts {
   task<Result<void>> delete_user(Context ctx, Actor actor, std::string name, Belongings belongings);
   // `user` "": of the tenant's root. `policy` (document) narrows what the key may do: a service account.
   task<Result<NewKey>> create_key(Context ctx, Actor actor, std::string user, std::string policy, std::string description);
+  // For operators: a key that applications have from another server. The id has 3 to 128 letters, digits and characters of
+  // +=.@_- and the secret 8 to 128 printable ASCII characters. already_exists if any other holder in any tenant has the id. If
+  // this user has it, it gets this secret, policy, description and state.
+  task<Result<NewKey>> import_key(Context ctx, Actor actor, GivenKey key);
   // One more for the same owner, with the same policy. The old one stays as it is.
   task<Result<NewKey>> renew_key(Context ctx, Actor actor, std::string id);
   task<Result<void>> enable_key(Context ctx, Actor actor, std::string id, bool enabled);

@@ -41,9 +41,16 @@ policy::Values second_factor(const Identity& who, std::string_view access_key) {
   return one(who.mfa_us ? "true" : "false");
 }
 
-policy::Values tag(const Identity& who, std::string_view key) {
+// A root's is its account. Policies may also have the tenant's id, which is what ${aws:userid} stands for.
+policy::Values user_id(const Identity& who) {
+  policy::Values values = one(who.id);
+  if (who.kind == Identity::Kind::root && who.id != who.tenant) values.push_back(who.tenant);
+  return values;
+}
+
+policy::Values values_of(const std::vector<std::pair<std::string, std::string>>& pairs, std::string_view key) {
   policy::Values values;
-  for (const auto& [name, value] : who.tags) {
+  for (const auto& [name, value] : pairs) {
     if (name == key) values.push_back(value);
   }
   return values;
@@ -52,18 +59,18 @@ policy::Values tag(const Identity& who, std::string_view key) {
 }  // namespace
 
 policy::Values find_caller_fact(const Identity& who, std::string_view access_key, std::string_view key, WallMicros now) {
-  if (key == "aws:userid") return one(who.id);
+  if (key == "aws:userid") return user_id(who);
   if (key == "aws:principalarn") return one(arn_of(who));
   if (key == "aws:principalaccount") return one(who.tenant);
   if (key == "aws:principaltype") return one(type_of(who));
   if (key == "aws:multifactorauthpresent") return second_factor(who, access_key);
   if (key == "aws:multifactorauthage" && who.mfa_us) return one(std::to_string((now - std::min(now, *who.mfa_us)) / kSecond));
   if (key == "aws:tokenissuetime" && who.issued_us) return one(iso_date(*who.issued_us));
-  if (key.starts_with(kPrincipalTag)) return tag(who, key.substr(kPrincipalTag.size()));
+  if (key.starts_with(kPrincipalTag)) return values_of(who.tags, key.substr(kPrincipalTag.size()));
   // A narrowed key has a name of its own, and is its user's nevertheless.
   const bool is_user = who.kind == Identity::Kind::user || who.kind == Identity::Kind::service;
   if (key == "aws:username" && is_user) return one(std::string_view(who.arn).substr(who.arn.rfind('/') + 1));
-  return {};
+  return values_of(who.web_facts, key);
 }
 
 }  // namespace gabion::gateway::iam

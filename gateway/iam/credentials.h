@@ -80,6 +80,8 @@ class CredentialSource {
   virtual std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const = 0;
   // Whether there is a tenant of this name, whom others may grant something.
   virtual bool has_tenant(std::string_view) const { return false; }
+  // The tenant that `account` stands for: itself, unless it is the account number of a tenant (policy/account_number.h).
+  virtual std::string tenant_named(std::string_view account) const { return std::string(account); }
   // Of exactly this ARN, let in or not. Other tenants must not learn the answer.
   virtual bool has_user_or_role(std::string_view /*tenant*/, std::string_view /*arn*/) const { return false; }
   // Whether the bucket stores once what is the same in the tenant's objects; its name is the tenant's own for it.

@@ -2,9 +2,11 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/sleep_unless.h"
 #include "common/text.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
+#include "gateway/policy/account_number.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -52,7 +54,8 @@ Context Directory::soon() const {
 
 task<void> Directory::follow() {
   TimePoint uses_written = options_.clock->now();
-  for (std::string said; !stopping_; co_await options_.clock->sleep(options_.interval)) {
+  const auto is_stopping = [this]() -> bool { return stopping_; };
+  for (std::string said; !stopping_; co_await sleep_unless(*options_.clock, options_.interval, is_stopping)) {
     const auto followed = co_await catch_up_here();
     if (followed && options_.clock->now() - uses_written >= kUsesInterval) {
       co_await write_uses(soon(), kUseGrain);
@@ -84,6 +87,12 @@ TenantPtr Directory::tenant(std::string_view name) const {
   const auto now = snapshot_.load();
   const auto it = now->tenants.find(name);
   return it == now->tenants.end() ? nullptr : it->second;
+}
+
+std::string Directory::tenant_named(std::string_view account) const {
+  const auto now = snapshot_.load();
+  const auto it = now->tenants_by_number.find(account);
+  return it == now->tenants_by_number.end() ? std::string(account) : it->second;
 }
 
 bool Directory::has_user_or_role(std::string_view tenant_name, std::string_view arn) const {
@@ -239,8 +248,10 @@ void Directory::publish() {
   auto next = std::make_shared<Snapshot>();
   next->tenants_revision = tenants_revision_;
   next->gone = gone_;
+  for (const std::string& name : gone_) next->tenants_by_number[policy::account_number(name)] = name;
   for (const auto& [id, view] : views_) {
     next->tenants[view->name()] = view;
+    next->tenants_by_number[policy::account_number(view->name())] = view->name();
     const Tenant& tenant = view->data().tenant;
     if (!tenant.names_of().empty()) next->shared_names.insert(tenant.names_of());
     if (!tenant.email().empty()) next->tenants_by_email.emplace(to_lower(tenant.email()), tenant.name());

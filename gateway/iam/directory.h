@@ -43,6 +43,7 @@ class Directory final : public CredentialSource {
 
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return tenant(name) != nullptr; }
+  std::string tenant_named(std::string_view account) const override;
   bool has_user_or_role(std::string_view tenant_name, std::string_view arn) const override;
   bool deduplicates(std::string_view tenant_name, std::string_view bucket) const override;
   TenantTraits traits(std::string_view tenant_name) const override;
@@ -79,6 +80,7 @@ class Directory final : public CredentialSource {
     std::uint64_t tenants_revision = 0;
     std::set<std::string, std::less<>> gone;  // names of deleted tenants
     std::set<std::string, std::less<>> shared_names;                  // tenants whose names of buckets others have, too
+    std::map<std::string, std::string, std::less<>> tenants_by_number;  // the deleted ones too
     std::map<std::string, std::string, std::less<>> tenants_by_email;  // in lower case
   };
 

@@ -46,6 +46,8 @@ struct Identity {
   // Of a session: tenant and id of the user or root who asked for it, or for the first of a chain. Empty: a web identity did.
   std::string asker_tenant, asker;
   std::vector<std::pair<std::string, std::string>> tags;  // of the user or role; keys in lower case, as policies ask for them
+  std::vector<std::pair<std::string, std::string>> transitive_tags;  // session tags that a chained session inherits, as written
+  std::vector<std::pair<std::string, std::string>> web_facts;        // condition keys of the web token that began the session
   bool device = false;                  // a device's key, or a session made from one: it may use no bucket but disks
   bool operates = false;                // may use the admin API of the cluster: root of the default tenant, never narrowed
 };

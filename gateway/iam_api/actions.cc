@@ -176,10 +176,10 @@ constexpr Action kActions[] = {
     {"UploadSigningCertificate"},
 
     {"AssumeRole", About::itself, assume_role,
-     "no session tags, no source identity. Without RoleArn: a session of the caller, as MinIO has it", Service::sts},
+     "no source identity. Without RoleArn: a session of the caller, as MinIO has it", Service::sts},
     {"AssumeRoleWithSAML", About::itself, nullptr, "", Service::sts},
     {"AssumeRoleWithWebIdentity", About::itself, assume_role_with_web_identity,
-     "OpenID Connect, RS256 and ES256", Service::sts, Signing::optional},
+     "OpenID Connect; RS256, RS384, RS512, ES256, ES384 and ES512", Service::sts, Signing::optional},
     {"DecodeAuthorizationMessage", About::itself, nullptr, "", Service::sts},
     {"GetAccessKeyInfo", About::itself, nullptr, "", Service::sts},
     {"GetCallerIdentity", About::itself, get_caller_identity, "", Service::sts},

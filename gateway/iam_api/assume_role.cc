@@ -4,11 +4,13 @@
 #include "gateway/iam_api/granting.h"
 #include "gateway/iam_api/operations.h"
 #include "gateway/iam_api/second_factor.h"
+#include "gateway/iam_api/session_tags.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
 
 constexpr std::string_view kAssumeRoleAction = "sts:AssumeRole";
+constexpr std::string_view kTagSessionAction = "sts:TagSession";
 
 // Who has assumed a role may assume another, but not go on for ever.
 ApiResult<> check_seconds(const Call& call, const Role& role, std::uint64_t seconds) {
@@ -27,7 +29,7 @@ ApiResult<> check_seconds(const Call& call, const Role& role, std::uint64_t seco
 task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
   // Clients that were written for MinIO name no role: they want a session of their own, narrowed by a policy.
   if (call.get("RoleArn").empty()) co_return co_await get_own_session(backend, call);
-  CO_CHECK(refuse_tags(call));
+  CO_CHECK(refuse_source_identity(call));
   CO_TRY(const RoleName name, role_in(call));
   CO_TRY(const std::string session_name, session_name_in(call, "RoleSessionName"));
   CO_TRY(const std::uint64_t seconds, call.number("DurationSeconds", kSessionSecondsMin, kRoleSecondsMax, kHour));
@@ -40,13 +42,24 @@ task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
     facts.add("aws:MultiFactorAuthPresent", "true");
     facts.add("aws:MultiFactorAuthAge", "0");
   }
+  SessionClaims claims;
+  CO_CHECK(add_session_tags(call, claims, facts));
   const policy::Caller caller = caller_of(*call.caller);
   const policy::Question question{kAssumeRoleAction, name.arn, caller, facts};
   const auto trusted = find_trusting_role(backend, name, question, call.caller.get());
   if (!trusted) co_return not_authorized(*call.caller, kAssumeRoleAction, name.arn);
+  if (!claims.tags().empty()) {
+    const policy::Question tagging{kTagSessionAction, name.arn, caller, facts};
+    if (!find_trusting_role(backend, name, tagging, call.caller.get())) {
+      co_return not_authorized(*call.caller, kTagSessionAction, name.arn);
+    }
+    const auto upgraded = co_await backend.accounts.check_upgraded(call.context, "A session tag");
+    if (!upgraded && upgraded.error().code == Errc::conflict) co_return ApiError(kNotImplemented, upgraded.error().message);
+    CO_CHECK(for_api(upgraded));
+  }
   CO_CHECK(check_seconds(call, trusted->role, seconds));
 
-  SessionClaims claims = role_claims(*trusted, session_name);
+  claims.MergeFrom(role_claims(*trusted, session_name));
   const Identity& who = *call.caller;
   claims.set_asker_tenant(who.issued_us ? who.asker_tenant : who.tenant);
   claims.set_asker(who.issued_us ? who.asker : who.id);

@@ -83,8 +83,11 @@ Subject present_subject(About about, const Call& call) {
     // These are found by exactly this ARN.
     case About::policy: return tagged(call.get("PolicyArn"), find_policy(data, call.get("PolicyArn")));
     case About::device: return tagged(call.get("SerialNumber"), find_device(data, call.get("SerialNumber")));
-    case About::provider:
-      return tagged(call.get("OpenIDConnectProviderArn"), find_provider(data, call.get("OpenIDConnectProviderArn")));
+    case About::provider: {
+      std::string arn = call.get("OpenIDConnectProviderArn");
+      const OpenIdProvider* const provider = find_provider(data, arn);
+      return tagged(provider != nullptr ? provider_arn(data.tenant.name(), provider->url()) : std::move(arn), provider);
+    }
     case About::everything:
     case About::itself: break;
   }

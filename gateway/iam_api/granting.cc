@@ -55,9 +55,14 @@ ApiResult<> add_policies(const Call& call, SessionClaims& claims) {
   return {};
 }
 
+ApiResult<> refuse_source_identity(const Call& call) {
+  if (call.get("SourceIdentity").empty()) return {};
+  return ApiError(kNotImplemented, "Source identities are not supported.");
+}
+
 ApiResult<> refuse_tags(const Call& call) {
-  if (call.parameters.members("Tags").empty() && call.get("SourceIdentity").empty()) return {};
-  return ApiError(kNotImplemented, "Session tags and source identities are not supported.");
+  if (call.parameters.members("Tags").empty()) return refuse_source_identity(call);
+  return ApiError(kNotImplemented, "Session tags are supported only by AssumeRole with a RoleArn.");
 }
 
 ApiResult<Sessions::Issued> grant(const Backend& backend, Call& call, SessionClaims claims, std::uint64_t seconds) {

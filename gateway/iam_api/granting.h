@@ -24,7 +24,8 @@ ApiResult<RoleName> role_in(const Call& call);
 ApiResult<std::string> session_name_in(const Call& call, std::string_view parameter);
 // Policy and PolicyArns, into `claims`.
 ApiResult<> add_policies(const Call& call, SessionClaims& claims);
-// NotImplemented for session tags and a source identity, which policies could depend on.
+// NotImplemented, as policies could depend on what would be dropped. The second also refuses a source identity.
+ApiResult<> refuse_source_identity(const Call& call);
 ApiResult<> refuse_tags(const Call& call);
 
 // The session of `claims` for so many seconds from now, with its <Credentials> written.

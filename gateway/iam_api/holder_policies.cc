@@ -1,5 +1,7 @@
 // Source: https://docs.aws.amazon.com/IAM/latest/APIReference/API_PutUserPolicy.html, API_AttachUserPolicy.html,
 // API_PutUserPermissionsBoundary.html and the same for groups and roles
+#include <set>
+
 #include "gateway/iam_api/answers.h"
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
@@ -44,10 +46,15 @@ task<ApiResult<>> get_inline_policy(const Backend&, Call& call) {
 task<ApiResult<>> list_inline_policies(const Backend&, Call& call) {
   CO_TRY(const Holder holder, holder_of(call));
   co_return with_holder(call.tenant->data(), holder, [&](const auto& entity) -> ApiResult<> {
+    TRY(Page page, Page::of(call));
+    std::set<std::string_view> names;
+    for (const InlinePolicy& policy : entity.policies()) names.insert(policy.name());
     call.out.open("PolicyNames");
-    for (const InlinePolicy& policy : entity.policies()) call.out.text("member", policy.name());
+    for (const std::string_view name : names) {
+      if (page.takes(name)) call.out.text("member", name);
+    }
     call.out.close("PolicyNames");
-    call.out.boolean("IsTruncated", false);
+    page.write_end(call.out);
     return {};
   });
 }
@@ -74,8 +81,13 @@ task<ApiResult<>> detach_policy(const Backend& backend, Call& call) {
 task<ApiResult<>> list_attached_policies(const Backend&, Call& call) {
   CO_TRY(const Holder holder, holder_of(call));
   co_return with_holder(call.tenant->data(), holder, [&](const auto& entity) -> ApiResult<> {
-    write_attached(call.out, "AttachedPolicies", entity.attached());
-    call.out.boolean("IsTruncated", false);
+    TRY(Page page, Page::of(call));
+    google::protobuf::RepeatedPtrField<std::string> taken;
+    for (const std::string& arn : std::set<std::string>(entity.attached().begin(), entity.attached().end())) {
+      if (page.takes(arn)) *taken.Add() = arn;
+    }
+    write_attached(call.out, "AttachedPolicies", taken);
+    page.write_end(call.out);
     return {};
   });
 }

@@ -9,6 +9,7 @@ namespace gabion::gateway::iam::api {
 namespace {
 
 constexpr Duration kKeysLast = std::chrono::hours(1);
+constexpr Duration kKeysLastUnanswered = std::chrono::hours(24);
 // A stranger who invents names of keys must not make us ask for every request.
 constexpr Duration kAskAgain = std::chrono::seconds(10);
 // How long a provider that did not answer is left alone.
@@ -25,7 +26,9 @@ Result<std::string> keys_address(const std::string& document, const std::string&
     const auto* member = !error && value.is_object() ? value.get_object().if_contains(name) : nullptr;
     return member != nullptr && member->is_string() ? std::string(member->get_string()) : std::string();
   };
-  if (text("issuer") != issuer) return Error(Errc::unavailable, "the provider's configuration is for another issuer");
+  if (text("issuer") != issuer) {
+    return Error(Errc::unavailable, "the provider's configuration is for another issuer: " + text("issuer").substr(0, 255));
+  }
   std::string address = text("jwks_uri");
   if (address.empty()) return Error(Errc::unavailable, "the provider's configuration names no keys");
   return address;
@@ -56,8 +59,11 @@ task<Result<std::shared_ptr<const WebKeys>>> IdentityProviders::keys_for(Identit
       if (known_.size() > kKnownProvidersMax) std::erase_if(known_, [](const auto& entry) { return !entry.second.asking; });
       Known& known = known_[place];
       const Duration age = known.asked ? clock_.now() - *known.asked : Duration::max();
-      const bool good = known.keys && age < kKeysLast && (key_id.empty() || known.keys->has(key_id) || age < kAskAgain);
-      if (good) co_return known.keys;
+      const Duration keys_age = clock_.now() - known.fetched;
+      if (keys_age >= kKeysLastUnanswered) known.keys = nullptr;
+      // While another request asks, one whose key is known does not wait for a provider that may be silent.
+      const bool fits = known.keys && (key_id.empty() || known.keys->has(key_id)) && (keys_age < kKeysLast || known.asking);
+      if (fits || (known.keys && age < kAskAgain)) co_return known.keys;
       if (!known.keys && !known.asking && age < kLeaveAlone) co_return not_reached();
       if (!known.asking) {
         known.asking = true;
@@ -76,14 +82,19 @@ task<Result<std::shared_ptr<const WebKeys>>> IdentityProviders::keys_for(Identit
   Known& known = known_[place];
   known.asking = false;
   known.asked = clock_.now();
-  known.keys = answer ? *answer : nullptr;
-  if (!answer) co_return not_reached();
-  co_return *answer;
+  if (answer) {
+    known.keys = *answer;
+    known.fetched = clock_.now();
+  }
+  if (!known.keys) co_return not_reached();
+  co_return known.keys;
 }
 
 task<Result<WebToken>> IdentityProviders::check(std::string text, IdentityProvider provider) {
   CO_TRY(WebToken token, WebToken::parse(text));
-  if (token.issuer != provider.url) co_return Error(Errc::denied, "the token is from another issuer");
+  if (token.issuer != provider.url) {
+    co_return Error(Errc::denied, "the token's issuer is not exactly the provider's registered URL, " + provider.url);
+  }
   CO_TRY(const auto keys, co_await keys_for(provider, token.key_id));
   CO_CHECK(keys->verify(token));
   const WallMicros now = clock_.wall();

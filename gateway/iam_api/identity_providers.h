@@ -1,5 +1,6 @@
 // IdentityProviders checks the tokens of OpenID Connect providers that tenants have registered. Their keys are asked for over the
-// web, kept for a while, and asked for again when a token names one that is new. Thread-safe. `web` and `clock` outlive it.
+// web, kept for a while, and asked for again when a token names one that is new. While a provider does not answer, its last
+// keys stay good for a day. Thread-safe. `web` and `clock` outlive it.
 // Source: https://openid.net/specs/openid-connect-discovery-1_0.html
 #pragma once
 
@@ -39,7 +40,8 @@ class IdentityProviders {
  private:
   struct Known {
     std::shared_ptr<const WebKeys> keys;
-    std::optional<TimePoint> asked;
+    TimePoint fetched;               // of `keys`
+    std::optional<TimePoint> asked;  // with or without success
     bool asking = false;
   };
   using Place = std::pair<std::string, net::Reach>;

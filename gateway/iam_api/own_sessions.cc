@@ -69,7 +69,7 @@ task<ApiResult<>> get_federation_token(const Backend& backend, Call& call) {
 }
 
 task<ApiResult<>> get_caller_identity(const Backend&, Call& call) {
-  call.out.text("UserId", call.caller->id);
+  call.out.text("UserId", call.caller->kind == Identity::Kind::root ? call.caller->tenant : call.caller->id);
   call.out.text("Account", call.caller->tenant);
   call.out.text("Arn", call.caller->arn);
   co_return ApiResult<>();

@@ -31,6 +31,8 @@ class Parameters {
   // The values of a list of texts.
   std::vector<std::string> list(std::string_view name) const;
 
+  void replace(const std::string& name, std::string value) { fields_.at(name) = std::move(value); }
+
   const std::map<std::string, std::string, std::less<>>& all() const { return fields_; }
 
  private:

@@ -60,11 +60,19 @@ void write_list(s3::XmlWriter& out, std::string_view tag, const google::protobuf
 
 }  // namespace
 
-std::string provider_name(std::string_view url) {
+std::string_view written_name(std::string_view url) {
   const auto scheme = url.find("://");
-  if (scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
+  return scheme == std::string_view::npos ? url : url.substr(scheme + 3);
+}
+
+std::string provider_name(std::string_view url) {
+  url = written_name(url);
   while (url.ends_with('/')) url.remove_suffix(1);
   return std::string(url);
+}
+
+std::string written_arn(std::string_view tenant, std::string_view url) {
+  return make_arn(tenant, "oidc-provider", "/", written_name(url));
 }
 
 std::string provider_arn(std::string_view tenant, std::string_view url) {
@@ -73,8 +81,9 @@ std::string provider_arn(std::string_view tenant, std::string_view url) {
 
 const OpenIdProvider* find_provider(const TenantData& data, std::string_view arn) {
   const std::string prefix = provider_arn(data.tenant.name(), {});
+  while (arn.ends_with('/')) arn.remove_suffix(1);
   if (!arn.starts_with(prefix)) return nullptr;
-  // To the letter: policies are asked about the ARN as it was sent.
+  // To the letter: policies are asked about the ARN as it was sent, but for those slashes.
   const OpenIdProvider* const provider = data.providers.find(arn.substr(prefix.size()));
   return provider != nullptr && provider->name() == arn.substr(prefix.size()) ? provider : nullptr;
 }
@@ -90,7 +99,7 @@ task<ApiResult<>> create_open_id_connect_provider(const Backend& backend, Call& 
     return {};
   };
   CO_CHECK(for_api(co_await backend.accounts.change(call.context, call.actor(), edit)));
-  call.out.text("OpenIDConnectProviderArn", provider_arn(call.tenant->name(), provider.url()));
+  call.out.text("OpenIDConnectProviderArn", written_arn(call.tenant->name(), provider.url()));
   co_return ApiResult<>();
 }
 
@@ -98,7 +107,9 @@ task<ApiResult<>> get_open_id_connect_provider(const Backend&, Call& call) {
   CO_TRY(const std::string arn, call.require("OpenIDConnectProviderArn"));
   const OpenIdProvider* const provider = find_provider(call.tenant->data(), arn);
   if (provider == nullptr) co_return to_api(no_provider(arn));
-  call.out.text("Url", provider->url());
+  // Without https://, as on AWS, so that it can begin a condition key.
+  const std::string_view url = provider->url();
+  call.out.text("Url", url.starts_with("https://") ? written_name(url) : url);
   write_list(call.out, "ClientIDList", provider->clients());
   write_list(call.out, "ThumbprintList", provider->thumbprints());
   call.out.date("CreateDate", provider->created_us());
@@ -110,7 +121,7 @@ task<ApiResult<>> list_open_id_connect_providers(const Backend&, Call& call) {
   call.out.open("OpenIDConnectProviderList");
   for (const auto& [name, provider] : call.tenant->data().providers.all()) {
     call.out.open("member");
-    call.out.text("Arn", provider_arn(call.tenant->name(), provider->url()));
+    call.out.text("Arn", written_arn(call.tenant->name(), provider->url()));
     call.out.close("member");
   }
   call.out.close("OpenIDConnectProviderList");

@@ -6,6 +6,7 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/http/parsed_body.h"
+#include "gateway/iam_api/account_spelling.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 
@@ -127,7 +128,8 @@ task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Actio
   xml.open("ResponseMetadata");
   xml.text("RequestId", exchange.request_id());
   xml.close("ResponseMetadata");
-  co_return std::move(xml).finish();
+  std::string document = std::move(xml).finish();
+  co_return wants_account_numbers(exchange.head().get("user-agent")) ? with_account_numbers(document) : std::move(document);
 }
 
 task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCall& audited) {
@@ -136,13 +138,14 @@ task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCa
   if (posted) {
     CO_TRY(body, co_await read_form(exchange));
   }
-  const auto parameters = Parameters::parse(posted ? std::string_view(body) : exchange.head().query());
+  auto parameters = Parameters::parse(posted ? std::string_view(body) : exchange.head().query());
   if (!parameters) co_return to_api(parameters.error());
   audited.note(*parameters);
   CO_TRY(audited.action, choose(*parameters));
   const Action* const action = audited.action;
   CO_TRY(s3::Authentication caller, co_await identify(exchange, *action, std::move(body)));
   audited.caller = caller;
+  name_accounts(*parameters, backend_.sessions);
   if (caller.identity && audited.changes_something()) CO_CHECK(take_once(caller));
   CO_CHECK(audited.check(audit_));
   if (action->run == nullptr) co_return ApiError(kNotImplemented, fmt::format("{} is not supported.", action->name));

@@ -1,5 +1,7 @@
 #include "gateway/iam_api/sessions.h"
 
+#include <algorithm>
+
 #include "common/crypto/digest.h"
 #include "gateway/iam/caller_facts.h"
 #include "gateway/iam/names.h"
@@ -38,6 +40,13 @@ void become_role_session(Identity& identity, const SessionClaims& claims) {
   identity.principals.push_back(identity.arn);
   identity.asker_tenant = claims.asker_tenant();
   identity.asker = claims.asker();
+  for (const SessionClaims::Pair& tag : claims.tags()) {
+    std::string key = to_lower(tag.key());
+    if (std::ranges::count(claims.transitive_keys(), key) != 0) identity.transitive_tags.emplace_back(tag.key(), tag.value());
+    std::erase_if(identity.tags, [&key](const auto& of_role) { return of_role.first == key; });
+    identity.tags.emplace_back(std::move(key), tag.value());
+  }
+  for (const SessionClaims::Pair& fact : claims.web_facts()) identity.web_facts.emplace_back(fact.key(), fact.value());
 }
 
 // Nothing but what both the user and the session's policies allow; root has no policies of its own that could be narrowed.

@@ -11,7 +11,7 @@ void write_root(s3::XmlWriter& out, const TenantView& tenant) {
   out.open("User");
   out.text("Path", "/");
   out.text("UserName", tenant.name());
-  out.text("UserId", tenant.data().tenant.id());
+  out.text("UserId", tenant.name());
   out.text("Arn", root_arn(tenant.name()));
   out.date("CreateDate", tenant.data().tenant.created_us());
   out.close("User");

@@ -1,4 +1,7 @@
 // Source: https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRoleWithWebIdentity.html
+#include <set>
+
+#include "common/log.h"
 #include "gateway/iam_api/facts.h"
 #include "gateway/iam_api/granting.h"
 #include "gateway/iam_api/operations.h"
@@ -8,6 +11,7 @@ namespace gabion::gateway::iam::api {
 namespace {
 
 constexpr std::string_view kWebIdentityAction = "sts:AssumeRoleWithWebIdentity";
+constexpr std::size_t kLoggedMax = 255;  // of what a stranger has written
 
 ApiError not_trusted() { return ApiError(kAccessDenied, fmt::format("Not authorized to perform {}", kWebIdentityAction)); }
 
@@ -35,10 +39,30 @@ task<ApiResult<WebToken>> token_in(const Backend& backend, const Call& call, std
   const TenantPtr tenant = backend.directory.tenant(tenant_name);
   const OpenIdProvider* const provider =
       tenant ? tenant->data().providers.find(provider_name(claimed->issuer)) : nullptr;
-  if (provider == nullptr) co_return not_trusted();
-  auto token = co_await backend.providers.check(text, to_check(tenant_name, *provider));
-  if (!token) co_return to_token_error(token.error());
-  co_return *std::move(token);
+  Result<WebToken> token = Error(Errc::denied, "the tenant has no provider for this issuer");
+  if (provider != nullptr) token = co_await backend.providers.check(text, to_check(tenant_name, *provider));
+  if (token) co_return *std::move(token);
+  LOG(info, "iam", "refused a web identity token", field("tenant", tenant_name.substr(0, kLoggedMax)),
+      field("issuer", claimed->issuer.substr(0, kLoggedMax)), field("reason", token.error().message));
+  co_return to_token_error(token.error());
+}
+
+// Its condition keys (see kWebClaims), for the trust policy and for the session.
+void add_web_facts(const WebToken& token, const std::string& tenant, SessionClaims& claims) {
+  const auto add = [&claims](std::string_view key, std::string_view value) {
+    SessionClaims::Pair& fact = *claims.add_web_facts();
+    fact.set_key(to_lower(key));
+    fact.set_value(std::string(value));
+  };
+  for (const std::string& provider : std::set{provider_name(token.issuer), std::string(written_name(token.issuer))}) {
+    add("aws:FederatedProvider", written_arn(tenant, provider));
+    add(provider + ":sub", token.subject);
+    add(provider + ":aud", token.client);
+    for (const std::string& audience : token.audiences) add(provider + ":oaud", audience);
+    for (const std::string& method : token.methods) add(provider + ":amr", method);
+    if (!token.email.empty()) add(provider + ":email", token.email);
+    if (!token.email_verified.empty()) add(provider + ":email_verified", token.email_verified);
+  }
 }
 
 }  // namespace
@@ -50,13 +74,12 @@ task<ApiResult<>> assume_role_with_web_identity(const Backend& backend, Call& ca
   if (!call.get("ProviderId").empty()) co_return ApiError(kNotImplemented, "Only OpenID Connect providers are supported.");
   CO_TRY(const WebToken token, co_await token_in(backend, call, name.tenant));
 
-  const std::string provider = provider_name(token.issuer);
+  SessionClaims claims;
+  add_web_facts(token, name.tenant, claims);
   MoreFacts facts(call.facts);
   facts.add("sts:RoleSessionName", session_name);
-  facts.add(provider + ":sub", token.subject);
-  facts.add(provider + ":aud", token.client);
+  for (const SessionClaims::Pair& fact : claims.web_facts()) facts.add(fact.key(), fact.value());
   const std::string provider_text = provider_arn(name.tenant, token.issuer);
-  facts.add("aws:FederatedProvider", provider_text);
   policy::Caller caller;
   caller.federated = provider_text;
   const policy::Question question{kWebIdentityAction, name.arn, caller, facts};
@@ -65,12 +88,12 @@ task<ApiResult<>> assume_role_with_web_identity(const Backend& backend, Call& ca
   if (seconds > std::max<std::uint64_t>(trusted->role.session_seconds_max(), kHour)) {
     co_return ApiError(kValidationError, "The requested DurationSeconds exceeds the MaxSessionDuration set for this role.");
   }
-  SessionClaims claims = role_claims(*trusted, session_name);
+  claims.MergeFrom(role_claims(*trusted, session_name));
   CO_CHECK(add_policies(call, claims));
   CO_TRY(const Sessions::Issued session, grant(backend, call, std::move(claims), seconds));
   write_role_user(call.out, session);
   call.out.text("SubjectFromWebIdentityToken", token.subject);
-  call.out.text("Provider", provider_text);
+  call.out.text("Provider", written_arn(name.tenant, token.issuer));
   call.out.text("Audience", token.client);
   co_return ApiResult<>();
 }

@@ -21,8 +21,20 @@ namespace json = boost::json;
 constexpr std::size_t kKeysMax = 100;
 constexpr int kRsaBitsMin = 2048;
 constexpr int kRsaBitsMax = 8192;  // beyond, checking costs more than it is worth
-constexpr std::size_t kP256Bytes = 32;
 constexpr double kSecondsMax = 1e11;
+
+struct Scheme {
+  std::string_view name;
+  const char* digest;
+  std::string_view curve;  // empty: RSA
+  std::size_t number_bytes = 0;
+};
+// In the order of WebToken::Algorithm.
+constexpr Scheme kSchemes[] = {{"RS256", "SHA256", ""},          {"RS384", "SHA384", ""},
+                               {"RS512", "SHA512", ""},          {"ES256", "SHA256", "P-256", 32},
+                               {"ES384", "SHA384", "P-384", 48}, {"ES512", "SHA512", "P-521", 66}};
+
+const Scheme& scheme_of(const WebToken& token) { return kSchemes[static_cast<std::size_t>(token.algorithm)]; }
 
 struct Free {
   void operator()(BIGNUM* number) const { BN_free(number); }
@@ -65,8 +77,9 @@ std::optional<WallMicros> time_of(const json::object& object, std::string_view n
   return static_cast<WallMicros>(seconds * 1e6);
 }
 
-std::vector<std::string> audiences_of(const json::object& claims) {
-  const json::value* value = claims.if_contains("aud");
+// A text, or a list of them.
+std::vector<std::string> texts_of(const json::object& claims, std::string_view name) {
+  const json::value* value = claims.if_contains(name);
   if (value == nullptr) return {};
   if (value->is_string()) return {std::string(value->get_string())};
   std::vector<std::string> out;
@@ -80,13 +93,13 @@ std::vector<std::string> audiences_of(const json::object& claims) {
 Error malformed() { return Error(Errc::invalid, "the token is not a signed JSON Web Token"); }
 
 Result<void> read_header(const json::object& header, WebToken& token) {
-  const std::string algorithm = text_of(header, "alg");
-  if (algorithm != "RS256" && algorithm != "ES256") {
-    return Error(Errc::invalid, "the token must be signed with RS256 or ES256");
+  const Scheme* const scheme = std::ranges::find(kSchemes, text_of(header, "alg"), &Scheme::name);
+  if (scheme == std::end(kSchemes)) {
+    return Error(Errc::invalid, "the token must be signed with RS256, RS384, RS512, ES256, ES384 or ES512");
   }
   // An extension that must be understood.
   if (header.contains("crit")) return Error(Errc::invalid, "the token needs an extension that is not supported");
-  token.algorithm = algorithm == "RS256" ? WebToken::Algorithm::rs256 : WebToken::Algorithm::es256;
+  token.algorithm = static_cast<WebToken::Algorithm>(scheme - kSchemes);
   token.key_id = text_of(header, "kid");
   return {};
 }
@@ -94,7 +107,12 @@ Result<void> read_header(const json::object& header, WebToken& token) {
 Result<void> read_claims(const json::object& claims, WebToken& token) {
   token.issuer = text_of(claims, "iss");
   token.subject = text_of(claims, "sub");
-  token.audiences = audiences_of(claims);
+  token.audiences = texts_of(claims, "aud");
+  token.methods = texts_of(claims, "amr");
+  token.email = text_of(claims, "email");
+  if (const json::value* verified = claims.if_contains("email_verified")) {
+    token.email_verified = *verified == true || *verified == "true" ? "true" : "false";
+  }
   token.authorized_party = text_of(claims, "azp");
   const auto expires = time_of(claims, "exp");
   if (token.issuer.empty() || token.subject.empty() || token.audiences.empty() || !expires) {
@@ -135,24 +153,24 @@ PublicKey rsa_key(const json::object& key) {
   return make_key("RSA", builder.get());
 }
 
-PublicKey p256_key(const json::object& key) {
+PublicKey ec_key(const json::object& key, const Scheme& scheme) {
   const auto x = base64url_decode(text_of(key, "x"));
   const auto y = base64url_decode(text_of(key, "y"));
-  if (text_of(key, "crv") != "P-256" || !x || !y || x->size() != kP256Bytes || y->size() != kP256Bytes) return nullptr;
+  if (!x || !y || x->size() != scheme.number_bytes || y->size() != scheme.number_bytes) return nullptr;
   const std::string point = '\x04' + *x + *y;  // uncompressed; OpenSSL refuses one that is not on the curve
   const Owned<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
   if (!builder) return nullptr;
-  OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, "prime256v1", 0);
+  OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, scheme.curve.data(), scheme.curve.size());
   OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
   return make_key("EC", builder.get());
 }
 
 // A token has the two numbers of an ECDSA signature side by side, OpenSSL wants them in DER. Empty when they are not that.
-std::string der_signature(const std::string& raw) {
-  if (raw.size() != 2 * kP256Bytes) return {};
+std::string der_signature(const std::string& raw, std::size_t number_bytes) {
+  if (raw.size() != 2 * number_bytes) return {};
   const Owned<ECDSA_SIG> signature(ECDSA_SIG_new());
-  Owned<BIGNUM> r = number_of(raw.substr(0, kP256Bytes));
-  Owned<BIGNUM> s = number_of(raw.substr(kP256Bytes));
+  Owned<BIGNUM> r = number_of(raw.substr(0, number_bytes));
+  Owned<BIGNUM> s = number_of(raw.substr(number_bytes));
   if (!signature || !r || !s || ECDSA_SIG_set0(signature.get(), r.get(), s.get()) != 1) return {};
   r.release();  // the signature owns them now
   s.release();
@@ -165,10 +183,11 @@ std::string der_signature(const std::string& raw) {
 }
 
 bool has_signed(EVP_PKEY* key, const WebToken& token) {
-  const std::string signature = token.algorithm == WebToken::Algorithm::es256 ? der_signature(token.signature) : token.signature;
+  const Scheme& scheme = scheme_of(token);
+  const std::string signature = scheme.curve.empty() ? token.signature : der_signature(token.signature, scheme.number_bytes);
   const Owned<EVP_MD_CTX> context(EVP_MD_CTX_new());
   const bool good =
-      context && EVP_DigestVerifyInit_ex(context.get(), nullptr, "SHA256", nullptr, nullptr, key, nullptr) == 1 &&
+      context && EVP_DigestVerifyInit_ex(context.get(), nullptr, scheme.digest, nullptr, nullptr, key, nullptr) == 1 &&
       EVP_DigestVerify(context.get(), reinterpret_cast<const unsigned char*>(signature.data()), signature.size(),
                        reinterpret_cast<const unsigned char*>(token.signed_text.data()), token.signed_text.size()) == 1;
   ERR_clear_error();
@@ -208,11 +227,12 @@ Result<WebKeys> WebKeys::parse(std::string_view text) {
     const std::string use = text_of(object, "use");
     if (!use.empty() && use != "sig") continue;
     const std::string kind = text_of(object, "kty");
-    PublicKey key = kind == "RSA" ? rsa_key(object) : kind == "EC" ? p256_key(object) : nullptr;
+    const Scheme* const scheme = std::ranges::find(kSchemes, kind == "RSA" ? "" : text_of(object, "crv"), &Scheme::curve);
+    const bool is_curve = kind == "EC" && scheme != std::end(kSchemes) && !scheme->curve.empty();
+    PublicKey key = kind == "RSA" ? rsa_key(object) : is_curve ? ec_key(object, *scheme) : nullptr;
     if (!key) continue;
     if (out.keys_.size() == kKeysMax) return Error(Errc::too_large, "the set has too many keys");
-    const auto algorithm = kind == "RSA" ? WebToken::Algorithm::rs256 : WebToken::Algorithm::es256;
-    out.keys_.push_back({text_of(object, "kid"), algorithm, std::move(key)});
+    out.keys_.push_back({text_of(object, "kid"), scheme->curve, std::move(key)});
   }
   return out;
 }
@@ -224,7 +244,7 @@ bool WebKeys::has(std::string_view key_id) const {
 Result<void> WebKeys::verify(const WebToken& token) const {
   for (const Key& key : keys_) {
     // Without a name any key of the kind may be the one.
-    if (key.algorithm != token.algorithm || (!token.key_id.empty() && key.id != token.key_id)) continue;
+    if (key.curve != scheme_of(token).curve || (!token.key_id.empty() && key.id != token.key_id)) continue;
     if (has_signed(key.key.get(), token)) return {};
   }
   return Error(Errc::denied, "no key of the provider has signed the token");

@@ -20,8 +20,8 @@ namespace gabion::gateway::iam::api {
 inline constexpr std::size_t kWebTokenBytesMax = 20'000;  // AWS's limit
 
 struct WebToken {
-  // RS256 and ES256 are what providers use. "none" and the symmetric ones would let everybody sign.
-  enum class Algorithm { rs256, es256 };
+  // Those that AWS takes. "none" and the symmetric ones would let everybody sign.
+  enum class Algorithm { rs256, rs384, rs512, es256, es384, es512 };
 
   // invalid: it is no such token, or lacks a claim that OpenID Connect demands.
   static Result<WebToken> parse(std::string_view text);
@@ -36,6 +36,8 @@ struct WebToken {
   std::string subject;
   std::vector<std::string> audiences;
   std::string authorized_party;  // azp; may be empty
+  std::vector<std::string> methods;   // amr
+  std::string email, email_verified;  // may be empty; the second is "true" or "false"
   WallMicros expires_us = 0;
   std::optional<WallMicros> not_before_us;
   std::string client;  // whom it was issued for, once IdentityProviders has found him among those registered
@@ -53,7 +55,7 @@ class WebKeys {
  private:
   struct Key {
     std::string id;
-    WebToken::Algorithm algorithm = WebToken::Algorithm::rs256;
+    std::string_view curve;  // as JSON Web Keys name it; empty: RSA
     std::shared_ptr<evp_pkey_st> key;
   };
   std::vector<Key> keys_;

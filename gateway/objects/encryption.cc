@@ -7,6 +7,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/policy/account_number.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -29,7 +30,7 @@ Outcome<std::string> parse_key_id(std::string_view id, std::string_view owner) {
   if (id.starts_with("arn:")) {
     const auto parts = split(id, ':');  // arn:aws:kms:REGION:ACCOUNT:key/NAME
     if (parts.size() != 6 || parts[2] != "kms") return s3::invalid_argument("Invalid key ARN", kKeyId, id);
-    if (parts[4] != owner) return Failure(s3::kAccessDenied);
+    if (!policy::is_account_of(parts[4], owner)) return Failure(s3::kAccessDenied);
     name = parts[5];
     if (!name.starts_with("key/") && !name.starts_with("alias/")) return s3::invalid_argument("Invalid key ARN", kKeyId, id);
   }

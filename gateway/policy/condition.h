@@ -26,6 +26,7 @@ class Condition {
   bool holds(const Facts& facts, bool denies) const;
   // Whether it lets only known callers or networks pass, so that a permission for everybody is not public.
   bool narrows() const;
+  const std::string& key() const { return key_; }  // in lower case
 
  private:
   enum class Type : std::uint8_t { text, arn, number, date, boolean, address, presence };

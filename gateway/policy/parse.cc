@@ -133,6 +133,13 @@ bool is_resource(std::string_view text) {
   return text == "*" || (text.starts_with("arn:") && std::count(text.begin(), text.end(), ':') >= 5);
 }
 
+// An identity provider is the same with and without the slash that its issuer may end with. Questions have none.
+std::string_view without_issuer_slash(std::string_view arn) {
+  if (!arn.starts_with("arn:aws:iam:") || arn.find(":oidc-provider/") == std::string_view::npos) return arn;
+  while (arn.ends_with('/')) arn.remove_suffix(1);
+  return arn;
+}
+
 Result<void> read_actions(const json::value& value, std::string_view place, PatternList& out) {
   TRY(out.written, read_texts(value, place));
   for (const std::string& text : out.written) {
@@ -148,7 +155,7 @@ Result<void> read_resources(const json::value& value, std::string_view place, co
   TRY(out.written, read_texts(value, place));
   for (const std::string& text : out.written) {
     if (!is_resource(text)) return invalid(place, fmt::format("'{}' is neither an ARN nor \"*\"", text));
-    auto pattern = Pattern::compile(text, {.variables = rules.variables});
+    auto pattern = Pattern::compile(without_issuer_slash(text), {.variables = rules.variables});
     if (!pattern) return at_place(place, pattern.error());
     out.patterns.push_back(*std::move(pattern));
   }
@@ -180,7 +187,7 @@ std::optional<Principal> read_principal(std::string_view type, const std::string
   if (type == "AWS") return read_aws_principal(text);
   if (text.empty()) return std::nullopt;
   if (type == "CanonicalUser") return Principal{Principal::Type::canonical_user, text};
-  if (type == "Federated") return Principal{Principal::Type::federated, text};
+  if (type == "Federated") return Principal{Principal::Type::federated, std::string(without_issuer_slash(text))};
   return Principal{Principal::Type::service, text};
 }
 
@@ -295,7 +302,8 @@ Result<Statement> read_statement(const json::value& value, std::string_view plac
   return out;
 }
 
-Result<void> check_sid(const json::value& statement, std::string_view place, Kind kind, std::set<std::string>& seen) {
+Result<void> check_sid(const json::value& statement, std::string_view place, Kind kind, std::set<std::string>& seen,
+                       bool& repeated) {
   const json::value* sid = statement.is_object() ? statement.get_object().if_contains("Sid") : nullptr;
   if (!sid) return {};
   const auto text = read_text(*sid, Scalars::refuse);
@@ -303,6 +311,8 @@ Result<void> check_sid(const json::value& statement, std::string_view place, Kin
     return invalid(inside(place, "Sid"), "this must be a string of letters and digits");
   }
   if (text->empty() || seen.insert(*text).second) return {};
+  repeated = true;
+  if (kind == Kind::resource) return {};
   return invalid(inside(place, "Sid"), fmt::format("'{}' is used twice", *text));
 }
 
@@ -316,7 +326,7 @@ Result<bool> has_variables(const json::object& policy) {
   return invalid("Version", fmt::format("this must be \"{}\" or \"{}\"", kVersion, kOldVersion));
 }
 
-Result<std::vector<Statement>> read_policy(const json::value& document, Kind kind) {
+Result<std::shared_ptr<const Policy>> read_policy(const json::value& document, Kind kind) {
   const auto* object = document.if_object();
   if (!object) return Error(Errc::invalid, "a policy is a JSON object");
   TRY_OK(check_elements(*object, "the policy", {"Version", "Id", "Statement"}));
@@ -329,8 +339,9 @@ Result<std::vector<Statement>> read_policy(const json::value& document, Kind kin
 
   std::vector<Statement> out;
   std::set<std::string> sids;
+  bool repeats_sid = false;
   const auto add = [&](const json::value& value, std::string_view place) -> Result<void> {
-    TRY_OK(check_sid(value, place, kind, sids));
+    TRY_OK(check_sid(value, place, kind, sids, repeats_sid));
     TRY(auto statement, read_statement(value, place, rules));
     out.push_back(std::move(statement));
     return {};
@@ -338,7 +349,7 @@ Result<std::vector<Statement>> read_policy(const json::value& document, Kind kin
   if (!list->is_array()) TRY_OK(add(*list, "Statement"));
   else for (const json::value& value : list->get_array()) TRY_OK(add(value, fmt::format("Statement[{}]", out.size())));
   if (out.empty()) return Error(Errc::invalid, "Statement is empty");
-  return out;
+  return std::make_shared<const Policy>(std::move(out), repeats_sid);
 }
 
 Result<void> check_size(std::string_view text, Kind kind) {
@@ -356,8 +367,7 @@ Result<void> check_size(std::string_view text, Kind kind) {
 Result<std::shared_ptr<const Policy>> parse(std::string_view text, Kind kind) {
   TRY_OK(check_size(text, kind));
   TRY(const json::value document, parse_json(text));
-  TRY(auto statements, read_policy(document, kind));
-  return std::make_shared<const Policy>(std::move(statements));
+  return read_policy(document, kind);
 }
 
 }  // namespace gabion::gateway::policy

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/text.h"
+#include "gateway/policy/account_number.h"
 
 namespace gabion::gateway::policy {
 namespace {
@@ -146,6 +147,7 @@ Result<Pattern> Pattern::compile(std::string_view text, Syntax syntax) {
   }
   if (syntax.ignores_case) out.text_ = to_lower(out.text_);
   const std::string& made = out.text_;
+  out.has_account_number_ = mentions_account_number(made);
   out.is_prefix_ = out.variables_.empty() && made.ends_with(kMany) && made.find_first_of(kWildcards) + 1 == made.size();
   return out;
 }
@@ -180,7 +182,8 @@ std::optional<std::string> Pattern::resolve(const Facts& facts) const {
     out.append(text_, from, variable.at - from);
     from = variable.at;
     const Values values = facts.find(variable.key);
-    if (values.size() > 1 || (values.empty() && !variable.otherwise)) return std::nullopt;
+    const bool is_list = values.size() > 1 && variable.key != "aws:userid";  // a root has two spellings of it
+    if (is_list || (values.empty() && !variable.otherwise)) return std::nullopt;
     const std::string& value = values.empty() ? *variable.otherwise : values.front();
     // Wildcards in a value are text. Bytes that mean one here are not.
     if (value.find_first_of(kWildcards) != kNone) return std::nullopt;

@@ -41,6 +41,8 @@ class Pattern {
 
   // As compiled, when it has neither wildcards nor variables.
   const std::string* literal() const { return is_literal_ ? &text_ : nullptr; }
+  // Only such a pattern is compared with an account's number, so that a wildcard meant for names matches no number by chance.
+  bool has_account_number() const { return has_account_number_; }
 
  private:
   struct Variable {
@@ -58,6 +60,7 @@ class Pattern {
   bool is_literal_ = true;
   bool is_prefix_ = false;  // text_ has one wildcard, a '*' at its end, as most have: a comparison does instead of a search
   bool ignores_case_ = false;
+  bool has_account_number_ = false;
 };
 
 }  // namespace gabion::gateway::policy

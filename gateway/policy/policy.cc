@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "gateway/policy/account_number.h"
 #include "gateway/policy/statement.h"
 
 namespace gabion::gateway::policy {
@@ -41,17 +42,23 @@ std::vector<std::string> collect(const std::vector<Statement>& statements, Patte
   return out;
 }
 
+// Whether the ARN in a policy is `own`, which has its tenant's name.
+bool is_same_arn(std::string_view written, std::string_view own) {
+  return written == own || (is_account_number(account_in(written).value_or("")) && written == with_account_number(own));
+}
+
 }  // namespace
 
 Answer Principal::match(const Caller& caller) const {
   const auto when = [](bool matches, Answer answer) { return matches ? answer : Answer::none; };
   switch (type) {
     case Type::everybody: return Answer::allow;
-    case Type::account: return when(name == caller.account, Answer::delegated);
+    case Type::account: return when(is_account_of(name, caller.account), Answer::delegated);
     case Type::canonical_user: return when(name == caller.canonical_id, Answer::delegated);
     case Type::identity:
-      return when(std::find(caller.names.begin(), caller.names.end(), name) != caller.names.end(), Answer::allow);
-    case Type::federated: return when(name == caller.federated, Answer::allow);
+      return when(std::ranges::any_of(caller.names, [&](const std::string& own) { return is_same_arn(name, own); }),
+                  Answer::allow);
+    case Type::federated: return when(is_same_arn(name, caller.federated), Answer::allow);
     case Type::service: break;
   }
   return when(name == caller.service, Answer::allow);
@@ -61,7 +68,9 @@ bool PatternList::match(std::string_view text, const Facts& facts, bool denies, 
   const Extent needed = (extent == Extent::all) == (denies == inverted) ? Extent::all : Extent::any;
   bool unknown = false;
   for (const Pattern& pattern : patterns) {
-    const Match one = extent == Extent::exactly ? pattern.match(text, facts) : pattern.match_below(text, needed, facts);
+    Match one = extent == Extent::exactly ? pattern.match(text, facts) : pattern.match_below(text, needed, facts);
+    if (one == Match::no && pattern.has_account_number() && account_in(text))
+      one = pattern.match(with_account_number(text), facts);
     if (one == Match::yes) return !inverted;
     if (one == Match::unknown) unknown = true;
   }
@@ -105,7 +114,8 @@ bool Statement::is_public() const {
          std::none_of(conditions.begin(), conditions.end(), [](const Condition& condition) { return condition.narrows(); });
 }
 
-Policy::Policy(std::vector<Statement> statements) : statements_(denials_first(std::move(statements))) {
+Policy::Policy(std::vector<Statement> statements, bool repeats_sid)
+    : statements_(denials_first(std::move(statements))), repeats_sid_(repeats_sid) {
   for (const Statement& statement : statements_) {
     if (statement.is_about("s3:getobject")) of_reading_.push_back(&statement);
   }
@@ -154,6 +164,14 @@ bool Policy::has_deny() const { return !statements_.empty() && statements_.front
 
 std::vector<std::string> Policy::actions() const { return collect(statements_, &Statement::actions); }
 std::vector<std::string> Policy::resources() const { return collect(statements_, &Statement::resources); }
+
+std::vector<std::string> Policy::condition_keys() const {
+  std::vector<std::string> out;
+  for (const Statement& statement : statements_) {
+    for (const Condition& condition : statement.conditions) out.push_back(condition.key());
+  }
+  return out;
+}
 
 std::vector<Principal> Policy::principals() const {
   std::vector<Principal> out;

@@ -41,7 +41,7 @@ struct Statement;
 
 class Policy {
  public:
-  explicit Policy(std::vector<Statement> statements);
+  explicit Policy(std::vector<Statement> statements, bool repeats_sid = false);
   ~Policy();
   Policy(const Policy&) = delete;
   Policy& operator=(const Policy&) = delete;
@@ -58,6 +58,9 @@ class Policy {
   std::vector<std::string> actions() const;
   std::vector<std::string> resources() const;
   std::vector<Principal> principals() const;
+  std::vector<std::string> condition_keys() const;  // in lower case
+  // Only a resource's policy may, and release 0.1.0 cannot read one that does.
+  bool repeats_sid() const { return repeats_sid_; }
 
   // What any of them allows, unless one denies it.
   static std::shared_ptr<const Policy> unite(std::span<const std::shared_ptr<const Policy>> policies);
@@ -65,6 +68,7 @@ class Policy {
  private:
   const std::vector<Statement> statements_;  // those that deny come first
   std::vector<const Statement*> of_reading_;  // those about s3:GetObject, which is asked for most
+  const bool repeats_sid_;
 };
 
 // Errc::invalid with a text that names the place: "Statement[2].Condition.IpAddress.aws:SourceIp: '10.0.0.0/33' is not a range of

@@ -51,6 +51,7 @@ def providers(admin, root):
     root.run("oidc", "add-client", arn, "a&b c")
     root.run("oidc", "remove-client", arn, "web")
     check_equal(ask(root, "oidc", "show", arn)["clientIDList"], ["a&b c"], "its clients")
+    check_equal(ask(root, "oidc", "show", arn)["url"], "https://id.acme.example", "its URL")
     root.run("oidc", "delete", arn, "--yes")
     root.run("oidc", "show", arn, code=4)
     say("identity providers")

@@ -55,6 +55,15 @@ int tell_providers(Session& session, Query query) {
   return tell_pages(session, std::move(query), "openIDConnectProviderList", Table(std::vector<std::string>{"ARN"}), {"arn"});
 }
 
+// IAM leaves out https://, as on AWS.
+int tell_provider(Session& session, Query query) {
+  Answer answer = query.ask(session);
+  if (answer.exit != Exit::ok) return session.fail(answer);
+  const std::string url = text_of(answer.body, "url");
+  if (!url.starts_with("http://") && !url.starts_with("https://")) answer.body["url"] = "https://" + url;
+  return session.show(answer, lines_of);
+}
+
 // The seed as authenticators want it typed in.
 int tell_new_device(Session& session, Query query) {
   Answer answer = query.ask(session);
@@ -87,7 +96,9 @@ class QueryNoun {
       return run(session, {service, action, *given});
     });
     for (const QueryOption& option : options) {
-      command->add_option(option.name, (*given_)[option.parameter], option.help)->required(option.name[0] != '-');
+      CLI::Option* added = command->add_option(option.name, (*given_)[option.parameter], option.help);
+      added->required(option.name[0] != '-');
+      if (std::string_view(option.parameter).ends_with("Seconds")) added->transform(typed_seconds());
     }
     return command;
   }
@@ -118,7 +129,7 @@ void add_provider_verbs(QueryNoun noun, Options& options) {
   noun.add("ls", "List OIDC providers", "ListOpenIDConnectProviders", {}, tell_providers);
   noun.add("create", "Register an OIDC provider so that roles can trust it", "CreateOpenIDConnectProvider",
            {{"URL", "Url", "issuer URL"}, {"CLIENT", "ClientIDList.member.1", "client ID (token audience)"}});
-  noun.add("show", "Show an OIDC provider", "GetOpenIDConnectProvider", {arn});
+  noun.add("show", "Show an OIDC provider", "GetOpenIDConnectProvider", {arn}, tell_provider);
   noun.add("add-client", "Add a client ID to an OIDC provider", "AddClientIDToOpenIDConnectProvider", {arn, client});
   noun.add("remove-client", "Remove a client ID from an OIDC provider", "RemoveClientIDFromOpenIDConnectProvider", {arn, client});
   noun.add("delete", "Delete an OIDC provider", "DeleteOpenIDConnectProvider", {arn}, delete_by_query)

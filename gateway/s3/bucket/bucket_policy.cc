@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "gateway/aws/xml.h"
+#include "gateway/policy/account_number.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/policy/policy.h"
 #include "gateway/policy/statement.h"
@@ -32,7 +33,7 @@ constexpr std::string_view kActionsWithoutRoute[] = {
     "s3:GetObjectVersionForReplication", "s3:GetObjectVersionTagging", "s3:GetObjectVersionTorrent", "s3:InitiateReplication",
     "s3:ListTagsForResource", "s3:ObjectOwnerOverrideToBucketOwner", "s3:PauseReplication", "s3:PutAnalyticsConfiguration",
     "s3:PutBucketAbac", "s3:PutIntelligentTieringConfiguration", "s3:PutMetricsConfiguration", "s3:PutObjectTagging",
-    "s3:PutObjectVersionAcl", "s3:PutObjectVersionTagging", "s3:PutReplicationConfiguration", "s3:ReplicateDelete",
+    "s3:PutObjectVersionAcl", "s3:PutObjectVersionTagging", "s3:ReplicateDelete",
     "s3:ReplicateObject", "s3:ReplicateTags", "s3:RestoreObject", "s3:TagResource", "s3:UntagResource",
     "s3:UpdateBucketMetadataInventoryTableConfiguration", "s3:UpdateBucketMetadataJournalTableConfiguration",
     "s3:UpdateObjectEncryption"};
@@ -62,13 +63,14 @@ bool may_exist(const policy::Principal& principal, const CredentialSource& known
     case Type::everybody:
     case Type::federated: return true;
     case Type::service: return principal.name.ends_with(".amazonaws.com");
-    case Type::account:
+    case Type::account: return known.has_tenant(known.tenant_named(principal.name));
     case Type::canonical_user: return known.has_tenant(principal.name);
     case Type::identity: break;
   }
   const auto parts = split(principal.name, ':');  // arn:aws:iam::TENANT:user/NAME; sessions, which come and go, are of "sts"
-  if (parts[1] != "aws" || !known.has_tenant(parts[4])) return false;
-  return parts[4] != owner || parts[2] != "iam" || known.has_user_or_role(owner, principal.name);
+  const std::string tenant = known.tenant_named(parts[4]);
+  if (parts[1] != "aws" || !known.has_tenant(tenant)) return false;
+  return tenant != owner || parts[2] != "iam" || known.has_user_or_role(owner, policy::with_account(principal.name, tenant));
 }
 
 S3Result<> check_principals(const policy::Policy& parsed, const CredentialSource& known, std::string_view owner) {

@@ -61,6 +61,7 @@ class ApiWorld : public IamWorld {
     gateway::http::RequestHead head = request("POST", "/", {{"host", "s3.example.com"},
                                                             {"content-type", "application/x-www-form-urlencoded; charset=utf-8"},
                                                             {"content-length", std::to_string(form.size())}});
+    if (!user_agent.empty()) head.headers.push_back({"user-agent", user_agent});
     if (!keys.access_key.empty()) sign_for(head, keys, form, service);
     FakeExchange exchange(std::move(head), {form});
     return answer(exchange);
@@ -99,6 +100,7 @@ class ApiWorld : public IamWorld {
   static std::string escaped(const std::string& text) { return percent_encode(text, Slash::encode); }
 
   const Keys root{"ROOT", "secret of root", ""};
+  std::string user_agent;
   api::Sessions sessions{master, here.directory, world.rng()};
   Documents web;
   api::IdentityProviders providers{web, world.clock()};

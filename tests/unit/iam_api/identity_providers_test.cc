@@ -83,6 +83,35 @@ TEST_CASE("keys are asked for once, and again when a token names a new one") {
   CHECK_FALSE(world.check(world.token()).has_value());  // the first key was withdrawn
 }
 
+TEST_CASE("good keys are kept for a day while their provider does not answer") {
+  ProvidersWorld world;
+  REQUIRE(world.check(world.token()).has_value());
+  world.web.documents.clear();
+  world.wait(std::chrono::seconds(10));
+  const WebTokenSigner stranger(WebTokenSigner::Kind::p256, "invented");
+  CHECK_FALSE(world.check(stranger.token(R"({"iss":")" + kIssuer + R"(","sub":"jo","aud":"app","exp":1900000000})")).has_value());
+  CHECK(world.check(world.token()).has_value());
+  world.wait(std::chrono::hours(2));
+  const int asked = world.web.asked;
+  CHECK(world.check(world.token()).has_value());
+  CHECK(world.check(world.token()).has_value());
+  CHECK(world.web.asked == asked + 1);
+  world.wait(std::chrono::hours(22));
+  CHECK(world.check(world.token()).error().code == Errc::unavailable);
+}
+
+TEST_CASE("tokens may be signed with longer digests and curves") {
+  for (const auto kind : {WebTokenSigner::Kind::rsa, WebTokenSigner::Kind::p256}) {
+    for (const unsigned bits : {384, 512}) {
+      ProvidersWorld world;
+      const WebTokenSigner signer(kind, "first", 2048, bits);
+      world.publish(signer);
+      CHECK(world.check(signer.token(R"({"iss":")" + kIssuer + R"(","sub":"jo","aud":"app","exp":1900000000})")).has_value());
+      CHECK_FALSE(world.check(world.token()).has_value());
+    }
+  }
+}
+
 TEST_CASE("a provider that does not answer, or for another, is left alone for a moment") {
   ProvidersWorld world;
   world.web.documents[kIssuer + "/.well-known/openid-configuration"] = R"({"issuer":"https://evil.example.com","jwks_uri":"x"})";

@@ -203,7 +203,7 @@ TEST_CASE("what is asked of a session narrows it: what any of its policies allow
 TEST_CASE("what policies could depend on and is not supported is refused") {
   SessionsWorld world;
   world.make_role(trust(kBob));
-  CHECK(world.call(world.bob, kAssume + "&Tags.member.1.Key=a&Tags.member.1.Value=b").status == 501);
+  CHECK(world.call(world.bob, kAssume + "&SourceIdentity=bob").status == 501);
   CHECK(world.call(world.bob, kAssume + "&SourceIdentity=me").status == 501);
 }
 

@@ -49,7 +49,7 @@ TEST_CASE("a key answers for its own name and algorithm only") {
 
 TEST_CASE("tokens that anybody could have made are refused before a key is looked for") {
   const WebTokenSigner key(WebTokenSigner::Kind::p256);
-  for (const char* algorithm : {"none", "HS256", "RS512", ""}) {
+  for (const char* algorithm : {"none", "HS256", "PS256", ""}) {
     CHECK_FALSE(WebToken::parse(key.sign(std::string(R"({"alg":")") + algorithm + "\"}", kClaims)).has_value());
   }
   CHECK_FALSE(WebToken::parse(key.sign(R"({"alg":"ES256","crit":["b64"],"b64":false})", kClaims)).has_value());
