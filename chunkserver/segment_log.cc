@@ -95,7 +95,8 @@ bool SegmentLog::begin_sliced(const std::vector<ByteView>& pieces) {
   GABION_CHECK(file_ != nullptr && gap_.bytes == 0, "one append at a time is sliced, at a reserved place");
   const std::size_t bytes = total_of(pieces) + (offset_ == 0 ? header_.size() : 0);
   const std::uint64_t end = rounded_up(offset_ + bytes, kAppendAlignment);
-  if (!direct_ || !file_->reserve(end)) return false;
+  if (!direct_) return false;
+  if (const auto held = file_->reserve(end); !held || !*held) return false;
   gap_ = {offset_, bytes, {pieces.begin(), pieces.end()}};
   if (offset_ == 0) gap_.pieces.push_front(as_bytes(header_));
   offset_ = end;

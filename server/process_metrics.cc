@@ -47,6 +47,8 @@ void register_process_metrics(MetricsRegistry& registry) {
   registry.add("process_max_fds", "Limit on open file descriptors.", "", [] { return static_cast<double>(open_file_limit()); });
   registry.add("gabion_shortage_retries", "Disk operations retried after EMFILE, ENFILE or ENOMEM since the start.", "",
                [] { return static_cast<double>(shortage_retries()); });
+  registry.add("gabion_shortage_retries_total", "Disk operations retried after EMFILE, ENFILE or ENOMEM.", "",
+               [] { return static_cast<double>(shortage_retries()); });
   registry.add("gabion_shortage_seconds", "How long the oldest disk operation has waited for descriptors or kernel memory.", "",
                [] { return std::chrono::duration<double>(shortage_duration()).count(); });
 }

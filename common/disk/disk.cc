@@ -72,6 +72,8 @@ class PosixFile final : public File {
       iovec part{into.data() + done, into.size() - done};
       const auto call = [&](int flags) { return ::preadv2(fd_, &part, 1, static_cast<off_t>(offset + done), flags); };
       const ssize_t n = mode == ReadMode::cached_only ? call(RWF_NOWAIT) : retry_syscall([&] { return call(0); });
+      // Linux 5.9 and 5.10 may return 0 before the end of the file: see BUGS in readv(2).
+      if (n == 0 && mode == ReadMode::cached_only) return Error(Errc::would_block, "only a read that waits can find the end");
       if (n == 0) break;
       if (n < 0 && errno == EINTR) continue;
       if (n < 0 && mode == ReadMode::cached_only && (errno == EOPNOTSUPP || is_shortage(errno))) {
@@ -159,10 +161,12 @@ class PosixFile final : public File {
     if (rc != 0) return errno_error(errno, "ftruncate", path_);
     return {};
   }
-  Result<void> reserve(std::uint64_t bytes) override {
+  Result<bool> reserve(std::uint64_t bytes) override {
     const int rc = retry_syscall([&] { return ::fallocate(fd_, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)); });
     if (rc != 0 && errno != EOPNOTSUPP && errno != ENOSYS) return errno_error(errno, "fallocate", path_);
-    return {};
+    // ZFS reports success and takes nothing.
+    struct stat status {};
+    return rc == 0 && ::fstat(fd_, &status) == 0 && static_cast<std::uint64_t>(status.st_blocks) * S_BLKSIZE >= bytes;
   }
   Result<void> forget_cached() override {
     if (const int rc = ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); rc != 0) return errno_error(rc, "posix_fadvise", path_);

@@ -23,7 +23,7 @@ namespace gabion {
 
 enum class ReadMode {
   wait,         // read from the device if need be
-  cached_only,  // Errc::would_block when the bytes are not in memory
+  cached_only,  // Errc::would_block when the bytes are not in memory, and perhaps at the end of the file
 };
 
 inline constexpr std::size_t kDirectAlignment = 4096;
@@ -47,8 +47,8 @@ class File {
   virtual Result<std::uint64_t> size() = 0;
   virtual Result<void> truncate(std::uint64_t size) = 0;
   // Takes the space of the first `bytes` bytes now, so that writing them never finds the disk full; size() stays. exhausted:
-  // not so much is free. Success without effect where the file system cannot.
-  virtual Result<void> reserve(std::uint64_t) { return {}; }
+  // not so much is free. False: the file system cannot hold space in advance.
+  virtual Result<bool> reserve(std::uint64_t) { return true; }
   // Drops what memory holds of the synced bytes, so that the next read shows what is really on the device. After a failed
   // sync the two differ.
   virtual Result<void> forget_cached() { return {}; }

@@ -34,7 +34,7 @@ class PatientDisk::PatientFile final : public File {
   Result<void> truncate(std::uint64_t size) override {
     return call([size](File& file) { return file.truncate(size); });
   }
-  Result<void> reserve(std::uint64_t bytes) override {
+  Result<bool> reserve(std::uint64_t bytes) override {
     return call([bytes](File& file) { return file.reserve(bytes); });
   }
   Result<void> forget_cached() override {

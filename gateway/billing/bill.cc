@@ -36,6 +36,7 @@ void charge(std::vector<Charge>& charges, Priced& priced, const std::string& buc
     Charge& added = charges.emplace_back();
     added.bucket = bucket;
     added.sku = priced.sku;
+    added.tier = static_cast<std::size_t>(&tier - priced.price.data());
     added.unit = priced.unit;
     added.quantity = part;
     added.unit_price = tier.price;
@@ -47,7 +48,19 @@ void charge(std::vector<Charge>& charges, Priced& priced, const std::string& buc
 
 std::string date(WallMicros at) { return iso_date(at).substr(0, 19) + "Z"; }
 
-std::string decimal(double value) { return fmt::format("{:.12g}", value); }
+// Twelve significant digits, without an exponent: FOCUS allows one only in a form that few programs write or read.
+std::string decimal(double value) {
+  const int whole_digits = value > 0 && std::isfinite(value) ? static_cast<int>(std::floor(std::log10(value))) + 1 : 1;
+  std::string text = fmt::format("{:.{}f}", value, std::max(0, 12 - whole_digits));
+  if (text.find('.') != std::string::npos) text.erase(text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text;
+}
+
+// Each names one unit price.
+std::string price_id(const Charge& charge) {
+  return charge.tier == 0 ? charge.sku : fmt::format("{}-tier{}", charge.sku, charge.tier + 1);
+}
 
 std::string describe(const Charge& charge) {
   return fmt::format("{} {} of {} at {}", decimal(charge.quantity), charge.unit, charge.sku, decimal(charge.unit_price));
@@ -186,7 +199,7 @@ std::string focus_csv(const Bill& bill) {
       {"ServiceName", [](const Bill&, const Charge&) { return std::string("Object Storage"); }},
       {"ServiceSubcategory", [](const Bill&, const Charge&) { return std::string("Object Storage"); }},
       {"SkuId", sku},
-      {"SkuPriceId", sku},
+      {"SkuPriceId", [](const Bill&, const Charge& c) { return price_id(c); }},
   };
   std::vector<std::string> fields;
   for (const Column& column : kColumns) fields.emplace_back(column.name);

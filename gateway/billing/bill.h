@@ -30,6 +30,7 @@ struct Use {
 struct Charge {
   std::string bucket;      // empty: none
   std::string sku;         // "storage-STANDARD", "requests-read", "traffic-out"
+  std::size_t tier = 0;    // of its price, from 0
   std::string unit;        // of the price: "GB-Months", "1000 Requests", "GB"
   double quantity = 0;     // of that unit
   double unit_price = 0;

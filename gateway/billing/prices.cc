@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <toml++/toml.h>
+
+#include "common/text_file.h"
 
 namespace gabion::gateway::billing {
 namespace {
@@ -94,13 +95,8 @@ Result<Prices> parse_prices(std::string_view text) {
 }
 
 Result<Prices> read_prices(const std::string& file) {
-  constexpr std::streamsize kBytesMax = 1 << 20;
-  std::ifstream in(file, std::ios::binary);
-  std::string text(kBytesMax + 1, '\0');
-  if (in) in.read(text.data(), kBytesMax + 1);
-  if (!in.is_open() || in.bad()) return Error(Errc::not_found, fmt::format("{} cannot be read", file));
-  if (in.gcount() > kBytesMax) return wrong(file, "a price list has at most 1 MiB");
-  text.resize(static_cast<std::size_t>(in.gcount()));
+  constexpr std::size_t kBytesMax = 1 << 20;
+  TRY(const std::string text, read_text_file(file, kBytesMax));
   auto prices = parse_prices(text);
   if (!prices) return wrong(file, prices.error().message);
   return prices;

@@ -62,6 +62,8 @@ void DataMetrics::add_to(MetricsRegistry& registry, const MemoryBudget& memory) 
                [&memory] { return static_cast<double>(memory.waiting()); });
   registry.add("gabion_data_memory_refused", "Requests that timed out waiting for memory, since the start.", "",
                [&memory] { return static_cast<double>(memory.refused()); });
+  registry.add("gabion_data_memory_refused_total", "Requests that timed out waiting for memory.", "",
+               [&memory] { return static_cast<double>(memory.refused()); });
 }
 
 }  // namespace gabion::gateway::data

@@ -9,6 +9,9 @@
 namespace gabion::gateway::reports {
 namespace {
 
+// How soon a new configuration gets its first list.
+constexpr Duration kNewsInterval = std::chrono::seconds(5);
+
 Duration inventory_interval(WallMicros day) {
   return std::clamp<Duration>(std::chrono::microseconds(day / 4), std::chrono::milliseconds(250), std::chrono::minutes(5));
 }
@@ -23,6 +26,11 @@ ListProgress progress_in(const upkeep::Claims::Claim& claim) {
   return progress;
 }
 
+bool has_inventories(const metadata::Bucket& bucket) {
+  const auto is_inventory = [](const metadata::Document& document) { return document.kind() == metadata::DOCUMENT_INVENTORY; };
+  return std::ranges::any_of(bucket.documents(), is_inventory);
+}
+
 bool is_same(const s3::Inventory& one, const s3::Inventory& other) {
   return one.SerializeAsString() == other.SerializeAsString();
 }
@@ -35,7 +43,7 @@ Inventories::Inventories(metadata::Metadata& metadata, Clock& clock, Rng& rng, D
       rng_(rng),
       deliver_(std::move(deliver)),
       options_(options),
-      background_(clock, inventory_interval(options.day)),
+      background_(clock, std::min(kNewsInterval, inventory_interval(options.day))),
       limit_(clock, options.entries_per_second),
       claims_(metadata, clock, "inventories/") {}
 
@@ -51,9 +59,19 @@ void Inventories::add_to(MetricsRegistry& registry) const {
 task<void> Inventories::cycle() {
   Context ctx;
   ctx.priority = Priority::background;
+  if (!co_await has_news(ctx) && clock_.now() < next_look_) co_return;
   const auto done = co_await look_for_lists(ctx);
+  next_look_ = clock_.now() + inventory_interval(options_.day);
   if (done || background_.stopping()) co_return;
   LOG(warn, "reports", "cannot write inventories, will retry", field("error", done.error().message));
+}
+
+// Whether a bucket with inventories has changed since the last call.
+task<bool> Inventories::has_news(Context ctx) {
+  const auto changes = co_await metadata_.directory_changes(ctx, directory_);
+  if (!changes) co_return false;
+  directory_ = changes->position;
+  co_return !changes->known || std::ranges::any_of(changes->changed, has_inventories);
 }
 
 task<Result<void>> Inventories::look_for_lists(Context ctx) {
@@ -86,9 +104,7 @@ task<Result<Inventories::AllWanted>> Inventories::find_wanted(Context ctx) {
   AllWanted out;
   CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
   for (const metadata::Bucket& bucket : buckets) {
-    const auto& documents = bucket.documents();
-    const auto is_inventory = [](const metadata::Document& document) { return document.kind() == metadata::DOCUMENT_INVENTORY; };
-    if (std::none_of(documents.begin(), documents.end(), is_inventory)) continue;
+    if (!has_inventories(bucket)) continue;
     const auto document = co_await metadata_.document(ctx, bucket.id(), metadata::DOCUMENT_INVENTORY);
     if (!document && document.error().code == Errc::not_found) continue;  // removed meanwhile
     if (!document) co_return document.error();

@@ -41,6 +41,7 @@ class Inventories {
   using AllWanted = std::map<std::string, Wanted, std::less<>>;  // by the names of their records
 
   task<void> cycle();
+  task<bool> has_news(Context ctx);
   task<Result<AllWanted>> find_wanted(Context ctx);
   bool is_due(std::string_view name, const s3::Inventory& inventory) const;
   task<Result<void>> write_list(Context ctx, std::string name, Wanted wanted);
@@ -56,6 +57,8 @@ class Inventories {
   // On the executor of start().
   data::RateLimit limit_;
   upkeep::Claims claims_;
+  metadata::ChangePosition directory_;
+  TimePoint next_look_ = TimePoint::min();
   Counter lists_, failures_;
 };
 

@@ -108,6 +108,8 @@ InventoryColumns::InventoryColumns(const s3::Inventory& inventory) : columns_{fi
     for (const std::string_view name : {"VersionId", "IsLatest", "IsDeleteMarker"}) columns_.push_back(find_column(name));
   }
   for (const std::string& field : inventory.fields()) columns_.push_back(find_column(field));
+  // Tables over AWS's lists are positional: they have the order of kColumns, whatever was asked for first.
+  std::ranges::sort(columns_);
 }
 
 std::string InventoryColumns::schema() const {

@@ -119,7 +119,7 @@ Result<void> LogReplica::hold_spare() {
   if (!file) return file.error();
   if (auto reserved = (*file)->reserve(segment_bytes_); !reserved) {
     TRY_OK(drop_spare());  // a part of the space helps nobody
-    return reserved;
+    return reserved.error();
   }
   spare_ = true;
   return {};
@@ -134,8 +134,8 @@ Result<void> LogReplica::drop_spare() {
 
 Result<void> LogReplica::reserve_tail() {
   auto reserved = tail_->reserve(segment_bytes_);
-  if (!reserved && reserved.error().code == Errc::exhausted) return {};  // appending finds out
-  return reserved;
+  if (reserved || reserved.error().code == Errc::exhausted) return {};  // appending finds out
+  return reserved.error();
 }
 
 Result<void> LogReplica::remove_segment(std::uint64_t first_index) {

@@ -11,7 +11,8 @@ Ballast::Ballast(Disk& disk, std::string path, std::uint64_t bytes)
 
 Result<void> Ballast::reserve(std::uint64_t piece, OpenMode mode) {
   TRY(auto file, disk_.open(piece_path(piece), mode));
-  return file->reserve(kPiece);
+  TRY_OK(file->reserve(kPiece));
+  return {};
 }
 
 void Ballast::take() {

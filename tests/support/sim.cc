@@ -84,12 +84,12 @@ class SimFile final : public File {
     inode_->reserved = 0;
     return {};
   }
-  Result<void> reserve(std::uint64_t bytes) override {
+  Result<bool> reserve(std::uint64_t bytes) override {
     TRY_OK(alive());
     if (!disk_.fits(*inode_, bytes)) return Error(Errc::exhausted, "no space left on the simulated disk");
     TRY_OK(disk_.operate("reserve"));
     inode_->reserved = std::max(inode_->reserved, bytes);
-    return {};
+    return true;
   }
   Result<void> forget_cached() override {
     TRY_OK(alive());

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "common/crypto/aead.h"
 #include "common/crypto/digest.h"
 #include "common/log.h"
+#include "common/sleep_unless.h"
 #include "metadata/wrapped_keys.h"
 
 namespace gabion::gateway::data {
@@ -28,11 +30,12 @@ struct KeyStore::DataKeyRef {
   std::size_t sealed = 0;  // where the sealed key begins
 };
 
-KeyStore::KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock, Rng& rng)
+KeyStore::KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock, Rng& rng, std::uint32_t mean_uses)
     : master_(std::move(master)),
       metadata_(metadata),
       clock_(clock),
       rng_(rng),
+      mean_uses_(mean_uses),
       known_(std::make_shared<const KnownKeys>()),
       heard_((clock.now() - 2 * kLease).time_since_epoch().count()) {}
 
@@ -46,7 +49,8 @@ task<void> KeyStore::stop() {
 }
 
 task<void> KeyStore::follow() {
-  for (std::string said; !stopping_; co_await clock_.sleep(kRefreshInterval)) {
+  const auto is_stopping = [this]() -> bool { return stopping_; };
+  for (std::string said; !stopping_; co_await sleep_unless(clock_, kRefreshInterval, is_stopping)) {
     Context ctx;
     ctx.deadline = clock_.now() + kReadingMax;
     const auto followed = co_await catch_up(ctx);
@@ -151,11 +155,23 @@ task<Result<KnownKeyPtr>> KeyStore::find(Context ctx, DataKeyRef wanted, Use use
                   fmt::format("the key {} was not wrapped by this master key: is it the right one?", title_of(key->record)));
 }
 
-task<Result<KeyStore::DataKey>> KeyStore::new_data_key(Context ctx, std::string name) {
-  CO_TRY(const KnownKeyPtr by, co_await find_to_write(ctx, std::move(name)));
+task<KeyStore::DataKey> KeyStore::draw_data_key(Context ctx, KnownKeyPtr by) {
   DataKey out{SecretKey::random(rng_), {}};
   out.wrapped = wrap_data_key(*by, out.key);
+  // The nonce is random and public, so it serves as the draw.
+  const char* const nonce = out.wrapped.data() + out.wrapped.size() - (kNonceBytes + kKeyBytes + kTagBytes);
+  if (load_le<std::uint32_t>(nonce) % mean_uses_ != mean_uses_ / 2) co_return out;
+  const auto rotated = co_await rotate(ctx, by->id, Rotation::alone);
+  if (rotated && (*rotated)->versions.contains((*rotated)->newest())) out.wrapped = wrap_data_key(**rotated, out.key);
+  if (rotated) LOG(info, "keys", "rotated a key to limit its uses", field("key", title_of(by->record)));
+  else LOG(warn, "keys", "cannot rotate a key to limit its uses", field("key", title_of(by->record)),
+           field("error", rotated.error().message));
   co_return out;
+}
+
+task<Result<KeyStore::DataKey>> KeyStore::new_data_key(Context ctx, std::string name) {
+  CO_TRY(const KnownKeyPtr by, co_await find_to_write(ctx, std::move(name)));
+  co_return co_await draw_data_key(ctx, by);
 }
 
 task<Result<KeyStore::DataKey>> KeyStore::new_data_key_beside(Context ctx, std::string wrapped) {
@@ -164,9 +180,7 @@ task<Result<KeyStore::DataKey>> KeyStore::new_data_key_beside(Context ctx, std::
   if (!by->versions.contains(by->newest())) {
     co_return Error(Errc::unavailable, "the newest version of a key cannot be opened here");
   }
-  DataKey out{SecretKey::random(rng_), {}};
-  out.wrapped = wrap_data_key(*by, out.key);
-  co_return out;
+  co_return co_await draw_data_key(ctx, by);
 }
 
 task<Result<SecretKey>> KeyStore::fingerprint_secret(Context ctx, std::string name) {

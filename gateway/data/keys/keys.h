@@ -32,7 +32,11 @@ class KeyStore {
  public:
   static constexpr Duration kLease = std::chrono::seconds(2);
 
-  KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock, Rng& rng);
+  // AES-GCM with random nonces allows 2^32 uses of a key (NIST SP 800-38D, section 8.3). Instead of a count that all nodes would
+  // have to share, one new data key in so many rotates its key, by chance: a version gets to 2^32 with a probability of e^-16.
+  static constexpr std::uint32_t kMeanUses = 1u << 28;
+
+  KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock, Rng& rng, std::uint32_t mean_uses = kMeanUses);
 
   // Follows the records from then on, so that no request has to. Without it they are read when the lease is over.
   void start(const Executor& executor);
@@ -110,6 +114,7 @@ class KeyStore {
   static Result<DataKeyRef> parse(std::string_view wrapped);
   static KnownKeyPtr look_up(const KnownKeys& known, const DataKeyRef& wanted);
   std::string wrap_data_key(const KnownKey& by, const SecretKey& key) const;
+  task<DataKey> draw_data_key(Context ctx, KnownKeyPtr by);
   task<Result<KnownKeyPtr>> find(Context ctx, DataKeyRef wanted, Use use);
   task<Result<KnownKeyPtr>> find_named(Context ctx, std::string name);
   // As new_data_key() has names.
@@ -136,6 +141,7 @@ class KeyStore {
   metadata::Metadata& metadata_;
   Clock& clock_;
   Rng& rng_;
+  const std::uint32_t mean_uses_;
   std::atomic<std::shared_ptr<const KnownKeys>> known_;
   std::atomic<TimePoint::rep> heard_;  // everything before that time is known
 

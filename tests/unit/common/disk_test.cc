@@ -21,6 +21,8 @@ TEST_CASE("files on the real disk are written, read, listed, renamed and removed
   std::array<std::byte, 32> buffer{};
   CHECK(*(*file)->read(6, buffer, ReadMode::wait) == 5);
   CHECK(as_text(ByteView(buffer).first(5)) == "world");
+  CHECK((*file)->read(6, buffer, ReadMode::cached_only).error().code == Errc::would_block);  // never short
+  CHECK((*file)->reserve(MiB).has_value());
   CHECK(*(*file)->size() == 11);
   CHECK((*disk)->open("a/x", OpenMode::create).error().code == Errc::already_exists);
   CHECK((*disk)->open("a/y", OpenMode::read).error().code == Errc::not_found);

@@ -49,6 +49,18 @@ TEST_CASE("a data key opens at every gateway, and after a restart, under the sam
   CHECK(w.open(other, made).error().code == Errc::denied);
 }
 
+TEST_CASE("a key is rotated by its use, and what it has wrapped still opens") {
+  KeyWorld w;
+  KeyStore often(w.master, w.metadata, w.world.clock(), w.world.rng(), 50);
+  std::vector<KeyStore::DataKey> made;
+  made.reserve(300);
+  for (int i = 0; i < 300; ++i) made.push_back(w.world.run(often.new_data_key(Context(), "default")).value());
+  const std::uint32_t newest = often.wrapped_by(made.back().wrapped)->version;
+  CHECK(newest > 2);
+  CHECK(newest < 20);
+  CHECK(std::ranges::all_of(made, [&](const KeyStore::DataKey& key) { return w.opens(w.elsewhere, key); }));
+}
+
 TEST_CASE("another master key wraps all keys anew, and opens alone what the old one had wrapped") {
   KeyWorld w;
   const SecretKey next = SecretKey::random(w.world.rng());

@@ -106,6 +106,17 @@ TEST_CASE("a bill has all mandatory columns of FOCUS 1.2") {
   CHECK(lines[5].find("\"b \"\"x\"\"\"") != std::string::npos);
 }
 
+TEST_CASE("in FOCUS numbers have no exponent, and a price's id names one price") {
+  const std::vector<Use> uses = {{"a", {{"STANDARD", 7.44e14}}, 0, 0, 0, 0, 11'282}};
+  const std::string csv =
+      focus_csv(make_bill("acme", parse_month("2026-12").value(), uses, parse_prices(kPrices).value()).value());
+  for (const char* part : {",736560000000000,B-Hours,", ",0.000011282,GB,", ",storage-STANDARD,storage-STANDARD\r\n",
+                           ",storage-STANDARD,storage-STANDARD-tier2\r\n"}) {
+    CAPTURE(csv, part);
+    CHECK(csv.find(part) != std::string::npos);
+  }
+}
+
 TEST_CASE("a name in CSV is not a formula") {
   CHECK(csv_line({"=1+1", "@a,b", "-x", "a=b", "", "0.5"}) == "'=1+1,\"'@a,b\",'-x,a=b,,0.5\r\n");
 }
