@@ -4,10 +4,9 @@ import hashlib
 import os
 import shutil
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from pathlib import Path
 
-from disaster import Repository, flush, restore
+from disaster import Repository, flush, restore, stalled
 from disk_tenant import succeeds
 from operator_cli import admin, admin_json, problems
 from outcome import check, check_equal, run_test, say, wait_until
@@ -51,20 +50,10 @@ def flip(path, fraction=0.5):
         each.write_bytes(data)
 
 
-@contextmanager
-def stalled(repository):
-    """Reading the pack of the bucket "many" hangs, so no restore of it can end."""
-    (pack,) = [path for path in files_of(repository, "packs") if path.stat().st_size in range(OBJECTS * 100, 1 << 20)]
-    aside = pack.rename(repository.path.parent / "stalled")
-    os.mkfifo(pack)
-    yield
-    aside.replace(pack)
-
-
 def kills(directory, repository, wanted):
     """The job continues by itself."""
     server = Server(directory / "killed", drives=3).start()
-    with stalled(repository):
+    with stalled(repository.pack_of_many):
         repository.restore(server, "--yes")
         server.kill()
         server.start()
@@ -87,7 +76,7 @@ def kills(directory, repository, wanted):
 def waits_and_cancel(server, repository, wanted):
     """The repository loses its mount while the node is down."""
     arguments = ("--bucket", "many", "--to", "again")
-    with stalled(repository):
+    with stalled(repository.pack_of_many):
         name = admin_json(server, "backup", "restore", "main", *arguments)["name"]
         wait_until(lambda: server.s3().request("HEAD", "/again").ok, 60, "the bucket is created")
         server.kill()
@@ -112,7 +101,7 @@ def check_reported(server, job, bucket, wanted):
 
 
 def damage(server, repository, wanted):
-    pack = files_of(repository, "packs")[0]
+    pack = repository.pack_of_large
     flip(pack)
     arguments = ("--bucket", "large", "--to", "flipped")
     named = check_reported(server, restore(server, *arguments, code=10), "flipped", wanted["large"])
@@ -127,7 +116,7 @@ def damage(server, repository, wanted):
     check_reported(server, restore(server, "--bucket", "large", "--to", "missing", code=10), "missing", wanted["large"])
     shutil.move(repository.path.parent / "pack", pack)
 
-    table = files_of(repository, "tables")[0]
+    table = repository.catalogue_of_many
     flip(table, 0.1)
     job = restore(server, "--bucket", "many", "--in-place", "--at", "latest", "--yes", code=10)
     check_equal((job["deleted"], digests(server, "many")), (0, wanted["many"]), "a restore in place from a damaged catalogue")
@@ -135,7 +124,7 @@ def damage(server, repository, wanted):
 
 
 def damaged_configuration(directory, repository, wanted):
-    flip(max(files_of(repository, "heads/config")))
+    flip(min(files_of(repository, "heads/config")))  # the names descend
     server = Server(directory / "without-config", drives=1).start()
     said = repository.restore(server, "--yes", "--wait", code=10).stdout
     check("older configuration" in said, f"the damaged snapshot is not named: {said}")
@@ -153,6 +142,9 @@ def body(directory):
     wanted["large"].update(write_objects(server, "large", {"in another pack": os.urandom(20_000)}))
     admin(server, "user", "create", "for-another-snapshot")
     flush(server)
+    # Chosen now, as the backup also takes in the restored buckets.
+    repository.pack_of_large, repository.pack_of_many = files_of(repository, "packs")[:2]
+    repository.catalogue_of_many = files_of(repository, "tables")[0]
     say("kills")
     kills(directory, repository, wanted)
     shutil.copytree(repository.path, directory / "copy" / "repository")

@@ -2,9 +2,11 @@
 
 import bisect
 import json
+import os
 import random
 import shutil
 import time
+from contextlib import contextmanager
 from datetime import datetime, timedelta, timezone
 
 from disk_api import DiskApi, failure
@@ -48,6 +50,15 @@ def flush(server):
 def restore(server, *arguments, code=0):
     """The finished job, with its findings."""
     return json.loads(admin(server, "--json", "backup", "restore", "main", *arguments, "--wait", code=code).stdout)
+
+
+@contextmanager
+def stalled(pack):
+    """Reading this file of a repository hangs, so no restore that needs it can end. Kill the node before the block ends."""
+    aside = pack.rename(pack.parents[3] / "stalled")
+    os.mkfifo(pack)
+    yield
+    aside.replace(pack)
 
 
 class Renamed:
