@@ -1,3 +1,4 @@
 # client: code that talks to a server through its public APIs. It links nothing of the server.
-gabion_component(client_s3 FOLDERS s3 ALONE s3/signer.cc LINK common)  # the sync client links only the signer
+# The sync client links only the signer.
+gabion_component(client_s3 FOLDERS s3 ALONE s3/signer.cc LINK common curl_transport pugixml::pugixml)
 add_subdirectory(sync)

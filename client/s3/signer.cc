@@ -14,6 +14,16 @@ namespace {
 
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
 
+// Without white space around it, and with one space for each run inside.
+void append_canonical(std::string& out, std::string_view value) {
+  bool in_run = false;
+  for (const char c : trim(value)) {
+    const bool is_space = c == ' ' || c == '\t';
+    if (!is_space || !in_run) out.push_back(is_space ? ' ' : c);
+    in_run = is_space;
+  }
+}
+
 }  // namespace
 
 void Signer::set_time(WallMicros now) {
@@ -50,7 +60,8 @@ void Signer::sign(std::string& head, const ToSign& request, std::string_view pay
   std::ranges::sort(fields);
   std::string lines, names;
   for (const auto& [name, value] : fields) {
-    lines.append(name).append(":").append(value).append("\n");
+    append_canonical(lines.append(name).append(":"), value);
+    lines.append("\n");
     names.append(names.empty() ? "" : ";").append(name);
   }
   const std::string canonical =

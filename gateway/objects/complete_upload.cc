@@ -14,6 +14,7 @@
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/rules/upload_lookup.h"
 #include "gateway/objects/versions.h"
@@ -178,7 +179,8 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
     CO_TRY(*complete.mutable_conditions(), co_await stored_conditions(backend_, call, upload.key, *options.conditions));
   }
   set_origin(call, metadata::CAUSE_COMPLETE, command);
-  CO_TRY(auto result, co_await commit(backend_, call, std::move(command), {upload.key, upload.id}));
+  const auto commit_version = complete.version().source().replica() ? &commit_replica : &commit;
+  CO_TRY(auto result, co_await commit_version(backend_, call, std::move(command), {upload.key, upload.id}, nullptr));
   Stored out;
   out.version = std::move(*result.mutable_version());
   out.encryption = describe_encryption(backend_, bucket.owner(), out.version);

@@ -8,6 +8,7 @@
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/versions.h"
@@ -120,6 +121,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   metadata::Version& version = *put.mutable_version();
   CO_CHECK(fill_new_version(backend_, call, key, options.attributes, options, version));
   if (is_disk(bucket) && key.ends_with('/')) CO_CHECK(prepare_folder(backend_, call, key, body, put));
+  if (options.replica) CO_CHECK(mark_replica(backend_, call, key, *options.replica, version));
   CO_CHECK(authorize_tags(backend_, call, key, version.tags()));
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   keep_encryption(to.encryption, version);
@@ -141,7 +143,8 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   stored.move_into(put);
   set_origin(call, options.cause, command);
   call.state.object_size = stored.size;
-  CO_TRY(auto result, co_await commit(backend_, call, std::move(command), {key}, stored.writer.get()));
+  const auto commit_version = options.replica ? &commit_replica : &commit;
+  CO_TRY(auto result, co_await commit_version(backend_, call, std::move(command), {key}, stored.writer.get()));
   Stored out;
   out.version = std::move(*result.mutable_version());
   out.encryption = std::move(to.encryption);

@@ -10,6 +10,7 @@
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/rules/sharing.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/upload_lookup.h"
@@ -158,6 +159,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   metadata::Upload& upload = *command.mutable_create_upload()->mutable_upload();
   metadata::Version& attributes = *upload.mutable_attributes();
   CO_CHECK(fill_new_version(backend_, call, key, options.attributes, options, attributes));
+  if (options.replica) CO_CHECK(mark_replica(backend_, call, key, *options.replica, attributes));
   CO_CHECK(authorize_tags(backend_, call, key, attributes.tags()));
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   CO_CHECK(co_await check_named_key(backend_, call, to));

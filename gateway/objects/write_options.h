@@ -7,6 +7,7 @@
 
 #include "gateway/objects/acl.h"
 #include "gateway/objects/encryption.h"
+#include "gateway/objects/stamp.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::objects {
@@ -23,6 +24,7 @@ struct WriteOptions {
   std::optional<bool> legal_hold;
   std::optional<std::string> storage_class;
   EncryptionChoice encryption;
+  std::optional<Stamp> replica;                   // of a PUT or a new upload: see rules/replicas.h
   bool appendable = false;                        // the first piece of an object that will be appended to; the key must be free
   metadata::Cause cause = metadata::CAUSE_PLAIN;  // CAUSE_POST for the upload of a form
 };

@@ -11,6 +11,8 @@
 #include "gateway/iam_api/facts.h"
 #include "server/admin/accounts_api.h"
 #include "server/admin/admin_json.h"
+#include "server/admin/buckets_api.h"
+#include "server/admin/trace_api.h"
 #include "server/admin/usage_api.h"
 
 namespace gabion::serve {
@@ -19,6 +21,7 @@ namespace {
 // Plans change nothing, and reading the audit log or what was used does not either.
 bool changes_something(const gateway::http::RequestHead& head) {
   return head.method != "GET" && !head.path().ends_with("/plans") && !head.path().ends_with("/audit/records") &&
+         head.path() != TraceApi::kPath && !BucketsApi::only_reads(head.path()) &&
          !head.path().ends_with("/nodes/ok-to-stop") && !UsageApi::tenant_of(head.path());
 }
 
@@ -39,12 +42,17 @@ bool may_ask(const gateway::s3::Authentication& sender, const gateway::http::Req
 
 // What of a request's body is logged and recorded: names of things. What is not listed may be a secret.
 constexpr std::string_view kRecorded[] = {
+    "url", "region", "noCheck", "destination", "replicas",
+    "backup", "prefix", "at", "inPlace", "endpoint", "repositoryBucket", "repositoryPrefix",
+    "accessKey", "versioning", "objectLock",
     "kind", "node",  "drive", "path",   "to",       "bucket",   "key",  "tenant", "user",         "name",
     "group", "role", "root",  "policy", "boundary", "document", "listen", "validSeconds", "planId",
     "bytes", "softBytes", "objects", "softObjects", "buckets", "softBuckets",
     "requestsPerSecond", "bytesInPerSecond", "bytesOutPerSecond",
     "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
     "class", "code", "paused", "bytesPerSecond",
+    "remote", "type", "followSeconds", "read", "skipAttributes", "disabled",
+    "directory", "keep", "order", "readPercent",
     "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes"};
 
 void add_recorded_part(const boost::json::object& body, boost::json::object& out) {

@@ -6,12 +6,19 @@
 
 #include "common/text.h"
 #include "server/admin/accounts_api.h"
+#include "server/admin/backups_api.h"
+#include "server/admin/buckets_api.h"
 #include "server/admin/cluster_api.h"
 #include "server/admin/cluster_documents.h"
 #include "server/admin/disks_api.h"
+#include "server/admin/imports_api.h"
 #include "server/admin/key_documents.h"
 #include "server/admin/keys_api.h"
 #include "server/admin/operation.h"
+#include "server/admin/remotes_api.h"
+#include "server/admin/replication_api.h"
+#include "server/admin/restore_api.h"
+#include "server/admin/trace_api.h"
 #include "server/admin/traffic_api.h"
 #include "server/admin/upgrade_api.h"
 #include "server/admin/usage_api.h"
@@ -36,6 +43,9 @@ std::vector<AdminOperation> all_admin_operations() {
   std::vector<AdminOperation> all = {
       http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key.")};
   for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
+                           BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(),
+                           RemotesApi::operations(), ReplicationApi::operations(), BackupsApi::operations(),
+                           RestoreApi::operations(),
                            AccountsApi::operations(), DisksApi::operations(), KeysApi::operations(), UsageApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }

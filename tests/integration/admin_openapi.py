@@ -11,8 +11,10 @@ from disk_api import DiskApi
 from disk_tenant import Tenant, succeeds
 from jsonschema import Draft202012Validator
 from outcome import check, check_equal, run_test, say, wait_until
-from s3 import S3
+from replication import put_rules, rule, versioned_bucket
+from s3 import S3, Credentials
 from server import ROOT, Server, free_port
+from tls import make_certificate
 
 COPY = Path(__file__).resolve().parents[2] / "docs/reference/admin-openapi.json"
 POLICY = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})
@@ -62,6 +64,30 @@ def tenants(api, _tenant):
     check_equal(api("ResumeTenant", "brief"), api("GetTenant", "brief"), "a resumed tenant")
     check_equal([each["name"] for each in api("ListTenants")["items"]], ["acme", "brief", "default"], "the tenants")
     api("DeleteTenant", "brief")
+
+
+def buckets(api, tenant):
+    key = api("CreateKey", "acme", root=True, accessKey="given-key", secretKey="given-secret")
+    s3 = S3("127.0.0.1", tenant.server.port, Credentials(key["accessKey"], key["secretKey"]))
+    filters = {"node": "n1", "api": "s3", "operation": "PutObject", "tenant": "acme", "bucket": "brief", "prefix": "k",
+               "user": "root", "source": "127.0.0.1", "statusMin": 200, "statusMax": 299, "slowerThanMicros": 1}  # fmt: skip
+    api("CreateBucket", "acme", name="brief", versioning=True, objectLock=False)
+
+    def traced():
+        api("Trace", listener="test", **filters)
+        check(s3.put("brief", "key", bytes(20_000), {"x-amz-meta-a": "b"}).ok, "the upload failed")
+        return api("Trace", listener="test", **filters)["items"]
+
+    wait_until(traced, 60, "the upload is traced")
+    version = api("StatObject", "acme", "brief", key="key")["version"]
+    check_equal(api("StatObject", "acme", "brief", key="key", version=version)["bytes"], 20_000, "the object's size")
+    check_equal(api("LocateObject", "acme", "brief", key="key", version=version, offset=5)["items"][0]["offset"], 5, "a page")
+    check_equal(api("GetBucket", "acme", "brief")["versioning"], "enabled", "the bucket's versioning")
+    check("brief" in [each["name"] for each in api("ListBuckets", "acme")["items"]], "the bucket is not listed")
+    check_equal(api("ListMoreBuckets", "acme", "ff")["items"], [], "the page after the last")
+    api("CreateBucket", "acme", name="empty")
+    api("DeleteBucket", "acme", "empty")
+    api("DeleteKey", "acme", "given-key")
 
 
 def accounts(api, _tenant):
@@ -164,6 +190,28 @@ def keys(api, tenant):
     wait_until(lambda: not api("GetMasterKey")["changing"], 120, "the master key is rotated", step=0.1)
 
 
+def backups(api, tenant):
+    succeeds(tenant.api.s3.create_bucket("saved"))
+    succeeds(tenant.api.s3.put("saved", "plan", b"x"))
+    wish = {"passphrase": PASSWORD, "tenant": "acme", "bucket": "saved", "keep": "7d", "node": "n1"}
+    api("AddBackup", name="local", directory=str(tenant.server.directory / "local"), **wish)
+    succeeds(tenant.server.s3().create_bucket("repositories"))
+    api("AddRemote", name="itself", url=tenant.server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
+    api("AddBackup", name="remote", remote="itself/repositories", **wish)
+    api("RemoveBackup", "remote")
+    number = api("FlushBackup", "local")["number"]
+    wait_until(lambda: api("GetBackup", "local")["flushesDone"] >= number, 90, "the backup is flushed", step=0.1)
+    check(api("ListRestorePoints", "local")["items"] and api("GetCluster")["backups"], "the backup is not shown")
+    order = api("DestroyData", tenant="acme", bucket="saved", object="plan")["id"]
+    wait_until(lambda: api("GetDestruction", order)["done"], 90, "the object is destroyed", step=0.1)
+    api("PurgeBackup", "local", order=order)
+    api("VerifyBackup", "local", readPercent=5)
+    api("PruneBackup", "local")
+    wait_until(lambda: all(map(api("ListBackups")["items"][0].get, ("purges", "verify", "prune"))), 90, "all is done", step=0.1)
+    api("RemoveBackup", "local")
+    api("RemoveRemote", "itself")
+
+
 def records(api, _tenant):
     period = {"from": in_days(-1), "to": in_days(1), "by": "day", "bucket": "shared"}
     wait_until(lambda: api("GetUsage", **period)["items"], 90, "the usage is recorded", step=0.3)
@@ -172,6 +220,21 @@ def records(api, _tenant):
     check_equal([each["state"] for each in api("ListAuditLogs")["items"]], ["on"], "the audit logs")
     query = {"node": "n1", "since": in_days(-1), "until": in_days(1), "tenant": "acme", "cursor": ""}
     wait_until(lambda: api("ReadAuditLog", **query)["lines"], 30, "the audit log has records", step=0.2)
+
+
+def imports(api, tenant):
+    api("CreateTenant", name="importer")
+    S3("127.0.0.1", tenant.server.port, ROOT).create_bucket("origin")
+    api("AddRemote", name="origin", url=tenant.server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
+    api("StartImport", remote="origin", tenant="importer", buckets=["origin"], followSeconds=60)
+    for step, members in (("VerifyImport", {"read": True, "skipAttributes": True}), ("FinishImport", {"skipAttributes": True})):
+        wait_until(lambda: not api("GetImport", "origin")["busy"], 60, "the pass ends", step=0.2)
+        api(step, "origin", **members)
+    check_equal(len(api("ListImports")["items"]), 1, "the imports")
+    api("CancelImport", "origin")
+    api("ImportAccount", tenant="importer", type="policy", name="all", document=POLICY)
+    api("ImportAccount", tenant="importer", type="user", name="app", policies=["all"], groups=[], disabled=False)
+    api("ImportAccount", tenant="importer", type="key", name="app", user="app", secretKey="app-secret", description="An application")
 
 
 def when_idle(api):
@@ -232,6 +295,25 @@ def traffic(api, second):
     check_equal(api("GetTraffic", 600)["silentNodes"], ["n2"], "the silent nodes after one has stopped")
 
 
+def replication(api, server):
+    make_certificate(server.directory, "remote")
+    settings = {"url": server.endpoint, "region": "us-east-1", "tenant": "default", "accessKey": ROOT.access_key,
+                "secretKey": ROOT.secret_key, "sessionToken": "", "noCheck": False,
+                "caText": (server.directory / "chain.pem").read_text()}  # fmt: skip
+    api("AddRemote", name="itself", **settings)
+    api("ChangeRemote", "itself", **settings)
+    check_equal(api("CheckRemote", "itself"), api("GetRemote", "itself"), "the remote")
+    check("itself" in [remote["name"] for remote in api("ListRemotes")["items"]], "the remote is not listed")
+    for bucket in ("original", "replica"):
+        versioned_bucket(server.s3(), bucket)
+    check(put_rules(server.s3(), "original", rule("itself:replica")).ok, "the replication rule is refused")
+    api("RetryReplication", "default", "original", destination="itself:replica", replicas=False)
+    api("ResyncReplication", "default", "original", destination="itself:replica", replicas=True)
+    check_equal([len(api("ListReplication")["items"]), len(api("GetReplication", "default", "original")["items"])], [1, 1], "the rules")
+    server.s3().request("DELETE", "/original", [("replication", "")])
+    api("RemoveRemote", "itself")
+
+
 def grow(api, directory):
     api("InitCluster", listen=f"127.0.0.1:{free_port()}")
     grant = api("CreateJoinToken", validSeconds=600)
@@ -249,9 +331,10 @@ def body(directory):
     prices.write_text(PRICES)
     with Server(directory / "first", drives=3, arguments=["--usage-prices", str(prices)]) as server:
         api, tenant = DescribedAdmin(server), Tenant(server, "acme")
-        for case in (description, tenants, accounts, limits, disks, keys, jobs, layout, records):
+        for case in (description, tenants, buckets, accounts, limits, disks, keys, backups, jobs, layout, records, imports):
             say(case.__name__)
             case(api, tenant)
+        replication(api, server)
         grow(api, directory)
         check_equal(sorted(api.described() - api.exercised), sorted(NEED_MORE), "what is described but was never used")
 

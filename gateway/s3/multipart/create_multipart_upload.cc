@@ -6,6 +6,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
+#include "gateway/s3/replication.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/write_headers.h"
 
@@ -51,6 +52,7 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   objects::WriteOptions options;
   CO_CHECK(read_write_options(service, request, options));
   CO_CHECK(read_attributes(request, options.attributes));
+  CO_TRY(options.replica, read_stamp(request));
   CO_TRY(const auto begun, co_await service.uploads.begin(request, request.target.key, options, algorithm, composite));
 
   if (has_lifecycle(request)) co_await tell_abortion(service, request, service.clock.wall());

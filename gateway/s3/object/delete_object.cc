@@ -5,6 +5,7 @@
 #include "gateway/s3/disk_headers.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/operations.h"
+#include "gateway/s3/replication.h"
 #include "gateway/s3/versions.h"
 
 namespace gabion::gateway::s3 {
@@ -39,6 +40,10 @@ task<S3Result<>> delete_object(const Service& service, Request& request) {
   objects::Removal removal;
   removal.object = requested_object(request);
   CO_CHECK(read_conditions(request, removal));
+  CO_TRY(removal.replica, read_stamp(request));
+  if (removal.replica && (removal.object.version || removal.conditions || removal.if_size || removal.if_modified)) {
+    co_return S3Error(kInvalidRequest, "The replica of a delete marker has neither a version id nor conditions.");
+  }
   const objects::RemoveOptions options = read_remove_options(request);
   CO_TRY(const objects::Removed removed, co_await service.objects.remove(request, removal, options));
   if (removed) set_version_headers(request, *removed);

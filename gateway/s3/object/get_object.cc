@@ -10,6 +10,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/range.h"
+#include "gateway/s3/replication.h"
 #include "gateway/s3/versions.h"
 
 namespace gabion::gateway::s3 {
@@ -152,6 +153,7 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   set_lock_headers(service, request, named);
   set_tagging_count(service, request, named);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, named);
+  if (concerns_replication(request, named)) co_await tell_replication(service, request, named);
   if (with_body) co_return co_await send_body(request, reader.get(), object.version, selection);
   set_head(request, object.version, selection);
   co_await request.exchange.begin(selection.status, selection.range.length);

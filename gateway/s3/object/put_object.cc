@@ -8,6 +8,7 @@
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
+#include "gateway/s3/replication.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/versions.h"
 #include "gateway/s3/write_headers.h"
@@ -35,6 +36,7 @@ task<S3Result<>> put_object(const Service& service, Request& request) {
   objects::WriteOptions options;
   CO_CHECK(read_write_options(service, request, options));
   CO_CHECK(read_attributes(request, options.attributes));
+  CO_TRY(options.replica, read_stamp(request));
   options.appendable = appends;
   if (request.route->run == &post_object) options.cause = metadata::CAUSE_POST;
   CO_TRY(const auto algorithm, checksum_to_compute(request));

@@ -68,6 +68,10 @@ constexpr Operation kOperations[] = {
     {"PutBucketWebsite", "PUT", "/acme:b?website", "s3:PutBucketWebsite", "<x/>"},
     {"DeleteBucketWebsite", "DELETE", "/acme:b?website", "s3:DeleteBucketWebsite"},
     {"PutBucketRequestPayment", "PUT", "/acme:b?requestPayment", "s3:PutBucketRequestPayment", "<x/>"},
+    {"ListTagsForResource", "GET", "/v20180820/tags/arn:aws:s3:::acme:b", "s3:GetBucketTagging"},
+    {"TagResource", "POST", "/v20180820/tags/arn:aws:s3:::acme:b", "s3:PutBucketTagging", "{}"},
+    {"UntagResource", "DELETE", "/v20180820/tags/arn:aws:s3:::acme:b?tagKeys=a", "s3:PutBucketTagging"},
+    {"ListenBucketNotification", "GET", "/acme:b?events=none", "s3:ListenBucketNotification"},
     {"PostObject", "POST", "/acme:b", "s3:PutObject", "no form"},
     {"GetBucketAnalyticsConfiguration", "GET", "/acme:b?analytics", "s3:GetAnalyticsConfiguration"},
     {"GetBucketInventoryConfiguration", "GET", "/acme:b?inventory", "s3:GetInventoryConfiguration"},
@@ -99,6 +103,8 @@ constexpr Operation kOperations[] = {
     {"GetObjectLegalHold", "GET", "/acme:b/key?legal-hold", "s3:GetObjectLegalHold"},
     {"PutObjectLegalHold", "PUT", "/acme:b/key?legal-hold", "s3:PutObjectLegalHold", "{}"},
     {"GetBucketReplication", "GET", "/acme:b?replication", "s3:GetReplicationConfiguration"},
+    {"PutBucketReplication", "PUT", "/acme:b?replication", "s3:PutReplicationConfiguration", "{}"},
+    {"DeleteBucketReplication", "DELETE", "/acme:b?replication", "s3:PutReplicationConfiguration"},
     {"GetBucketWebsite", "GET", "/acme:b?website", "s3:GetBucketWebsite"},
     {"GetBucketNotificationConfiguration", "GET", "/acme:b?notification", "s3:GetBucketNotification"},
     {"PutBucketNotificationConfiguration", "PUT", "/acme:b?notification", "s3:PutBucketNotification", "{}"},
@@ -212,6 +218,7 @@ class Matrix {
     world_.credentials.add("SOMEONE", std::move(who));
     S3World::Headers headers;
     const std::string_view name = operation.name;
+    if (name.ends_with("Resource")) headers.push_back({"x-amz-account-id", "acme"});
     if (name.ends_with("Copy") || name == "CopyObject") headers.push_back({"x-amz-copy-source", "acme:open/source"});
     if (name.ends_with("Acl") && name.starts_with("Put")) headers.push_back({"x-amz-acl", "private"});
     if (name == "RenameObject") headers.push_back({"x-amz-rename-source", "key"});

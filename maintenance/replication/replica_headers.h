@@ -1,0 +1,27 @@
+// The headers and bodies with which a target gets the attributes of a version. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/s3/client.h"
+#include "gateway/objects/stamp.h"
+#include "maintenance/replication/rules.h"
+
+namespace gabion::replication {
+
+using gateway::objects::Stamp;
+
+// invalid if HTTP cannot carry one of them.
+Result<s3client::Fields> replica_headers(const metadata::Version& version, const Rule& rule, const Stamp& stamp, WallMicros now);
+// Those with which the target checks the bytes of a single PUT.
+s3client::Fields digest_headers(const metadata::Version& version);
+
+// What a target answered to a HEAD with kAskStampHeader.
+std::optional<Stamp> stamp_in(const s3client::Answer& head);
+// The requests that give a replica, of which `head` tells, the tags and the lock of `version`. A retention is never weakened.
+std::vector<s3client::Request> attribute_requests(const s3client::ObjectName& replica, const s3client::Answer& head,
+                                                  const metadata::Version& version, bool tags_changed, WallMicros now);
+
+}  // namespace gabion::replication

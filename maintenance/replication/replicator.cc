@@ -1,0 +1,291 @@
+#include "maintenance/replication/replicator.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/log.h"
+#include "gateway/objects/names.h"
+#include "maintenance/replication/overview.h"
+#include "maintenance/replication/records.h"
+
+namespace gabion::replication {
+namespace {
+
+constexpr Duration kReplicatorInterval = std::chrono::seconds(1);
+constexpr Duration kRemoteAgeMax = std::chrono::seconds(1);
+constexpr std::size_t kTransfersToRemote = 32;
+
+std::string progress_record(std::string_view name) { return std::string(kProgressRecords).append(name); }
+std::string order_record(std::string_view name) { return std::string(kOrderRecords).append(name); }
+
+// The metrics of one stream, for as long as it runs on this node.
+class StreamMetrics {
+ public:
+  StreamMetrics(MetricsRegistry& registry, const metadata::Bucket& bucket, const Route& route)
+      : registry_(registry),
+        labels_(fmt::format(R"(tenant="{}",bucket="{}",destination="{}")", label_value(bucket.owner()),
+                            label_value(gateway::objects::name_in_tenant(bucket.name())), label_value(route.destination()))) {
+    registry.add("gabion_replication_lag_seconds", "Age of the oldest change that is not replicated yet.", labels_, lag_);
+    registry.add("gabion_replication_pending_objects", "Versions waiting to be replicated.", labels_, objects_);
+    registry.add("gabion_replication_pending_bytes", "Bytes waiting to be replicated.", labels_, bytes_);
+    registry.add("gabion_replication_failed_objects", "Versions that could not be replicated.", labels_, failed_);
+    registry.add("gabion_replication_waiting", "1 while replication fails and is retried.", labels_, waiting_);
+  }
+  StreamMetrics(const StreamMetrics&) = delete;
+  StreamMetrics& operator=(const StreamMetrics&) = delete;
+  ~StreamMetrics() { registry_.remove(labels_); }
+
+  void show(const Progress& progress, WallMicros now) {
+    lag_.set(static_cast<std::int64_t>(lag_seconds(progress, now)));
+    objects_.set(static_cast<std::int64_t>(progress.pending_objects()));
+    bytes_.set(static_cast<std::int64_t>(progress.pending_bytes()));
+    failed_.set(static_cast<std::int64_t>(failed_count(progress)));
+    waiting_.set(progress.problem().empty() ? 0 : 1);
+  }
+
+ private:
+  MetricsRegistry& registry_;
+  const std::string labels_;
+  Gauge lag_, objects_, bytes_, failed_, waiting_;
+};
+
+}  // namespace
+
+struct Replicator::Link {
+  Slots slots{kTransfersToRemote};
+  std::optional<TimePoint> read;  // when the next three were
+  std::string tenant, url;
+  std::shared_ptr<s3client::Client> client;
+};
+
+struct Replicator::Running {
+  Running(Replicator& owner, std::string stream_name, const Wanted& what, Link& to)
+      : name(std::move(stream_name)),
+        wanted(what),
+        link(to),
+        source(owner.needs_.cluster, owner.watcher_, what.bucket, what.route.destination()),
+        metrics(owner.needs_.registry, what.bucket, what.route) {}
+  void stop() {
+    *stopping = true;
+    stream->stop();
+  }
+
+  const std::string name;
+  const Wanted wanted;
+  Link& link;
+  BucketSource source;
+  StreamMetrics metrics;
+  std::optional<Stream> stream;
+  std::uint64_t revision = 0;  // of its record
+  const std::shared_ptr<std::atomic<bool>> stopping = std::make_shared<std::atomic<bool>>(false);
+  bool ended = false;
+};
+
+Replicator::Replicator(Needs needs)
+    : needs_(std::move(needs)),
+      background_(needs_.cluster.clock, kReplicatorInterval),
+      watcher_(needs_.cluster.metadata, needs_.cluster.clock),
+      claims_(needs_.cluster.metadata, needs_.cluster.clock, std::string(kRecordFolder)),
+      post_(claims_, needs_.cluster.clock, needs_.node, "worker") {
+  MetricsRegistry& registry = needs_.registry;
+  registry.add("gabion_replication_sent_objects_total", "Versions and delete markers replicated.", "", totals_.objects);
+  registry.add("gabion_replication_sent_bytes_total", "Bytes replicated.", "", totals_.bytes);
+  registry.add("gabion_replication_superseded_total", "Versions not replicated because the target had a later one.", "",
+               totals_.superseded);
+}
+
+Replicator::~Replicator() = default;
+
+void Replicator::start(const Executor& executor) {
+  watcher_.start(executor);
+  background_.start(executor, [this] { return cycle(); });
+}
+
+task<void> Replicator::stop() {
+  co_await background_.stop();
+  for (const auto& [name, running] : running_) running->stop();
+  co_await watcher_.stop();
+  co_await gate_.close();
+  running_.clear();
+  co_await post_.leave();
+}
+
+task<void> Replicator::cycle() {
+  if (!needs_.level_reached()) co_return;
+  const auto done = co_await work(needs_.cluster.soon());
+  for (const auto& [name, running] : running_) running->metrics.show(running->stream->progress(), needs_.cluster.clock.wall());
+  if (done || background_.stopping() || (settled_ && wanted_.empty())) co_return;
+  LOG(warn, "replication", "replication cannot be coordinated, will retry", field("error", done.error().message));
+}
+
+task<Result<void>> Replicator::work(Context ctx) {
+  CO_CHECK(co_await read_directory(ctx));
+  if (settled_ && wanted_.empty()) co_return Result<void>();
+  CO_CHECK(co_await claims_.catch_up(ctx));
+  // A cluster that has never replicated has no post either.
+  settled_ = claims_.all().empty();
+  if (settled_ && wanted_.empty()) co_return Result<void>();
+  CO_TRY(const bool is_mine, co_await post_.is_mine(ctx));
+  reap(is_mine);
+  if (!is_mine) co_return Result<void>();
+  Result<void> outcome = co_await end_unwanted(ctx);
+  for (const auto& [name, wanted] : wanted_) {
+    if (background_.stopping() || needs_.cluster.clock.now() > ctx.deadline) break;
+    if (auto tended = co_await tend(ctx, name, wanted); !tended) outcome = std::move(tended);
+  }
+  co_return outcome;
+}
+
+// --- What the buckets want ---
+
+task<Result<void>> Replicator::read_directory(Context ctx) {
+  metadata::Metadata& metadata = needs_.cluster.metadata;
+  CO_TRY(metadata::DirectoryChanges changes, co_await metadata.directory_changes(ctx, position_));
+  if (!changes.known) {
+    CO_TRY(changes.changed, co_await metadata.buckets(ctx));
+  }
+  const std::size_t gone = std::erase_if(wanted_, [&](const auto& entry) {
+    const metadata::Bucket& bucket = entry.second.bucket;
+    const auto now = std::ranges::find(changes.changed, bucket.name(), &metadata::Bucket::name);
+    if (now != changes.changed.end()) return now->id() != bucket.id() || rules_revision(*now) != rules_revision(bucket);
+    return !changes.known || std::ranges::count(changes.removed, bucket.name()) != 0;
+  });
+  if (gone != 0 || !changes.known) settled_ = false;
+  for (metadata::Bucket& bucket : changes.changed) {
+    if (rules_revision(bucket) != 0) CO_CHECK(co_await note_bucket(ctx, std::move(bucket)));
+  }
+  position_ = changes.position;
+  co_return Result<void>();
+}
+
+task<Result<void>> Replicator::note_bucket(Context ctx, metadata::Bucket bucket) {
+  CO_TRY(const auto rules, co_await read_rules(ctx, needs_.cluster.metadata, bucket.id()));
+  for (Route& route : routes_of(rules)) {
+    Wanted& wanted = wanted_[stream_name(bucket.id(), route.destination())];
+    wanted.bucket = bucket;
+    wanted.route = std::move(route);
+  }
+  co_return Result<void>();
+}
+
+// --- Beginning and ending streams ---
+
+void Replicator::reap(bool is_mine) {
+  std::erase_if(running_, [](const auto& entry) { return entry.second->ended; });
+  for (const auto& [name, running] : running_) {
+    const auto wanted = wanted_.find(name);
+    const bool is_current =
+        wanted != wanted_.end() && rules_revision(wanted->second.bucket) == rules_revision(running->wanted.bucket);
+    if (!is_mine || !is_current) running->stop();
+  }
+}
+
+// An order is carried out by a new stream, which launch() prepares for it.
+task<Result<void>> Replicator::tend(Context ctx, const std::string& name, const Wanted& wanted) {
+  const auto running = running_.find(name);
+  if (running == running_.end()) co_return co_await launch(ctx, name, wanted);
+  if (claims_.find(order_record(name)).revision != 0) running->second->stop();
+  co_return Result<void>();
+}
+
+task<Result<void>> Replicator::launch(Context ctx, const std::string& name, const Wanted& wanted) {
+  const WallMicros now = needs_.cluster.clock.wall();
+  const gateway::upkeep::Claims::Claim stored = claims_.find(progress_record(name)), given = claims_.find(order_record(name));
+  Progress progress;
+  Order order;
+  if (!progress.ParseFromString(stored.value) || !order.ParseFromString(given.value)) {
+    co_return Error(Errc::corrupt, fmt::format("the records of the replication {} cannot be decoded", name));
+  }
+  const bool retries = given.revision != 0;
+  // Failures that are not listed can only be found by another pass.
+  const bool rescans = order.resync() || (retries && progress.unlisted() != 0);
+  if (rescans || progress.ended() || progress.rules() != wanted.route.fingerprint) {
+    restart(progress, order.replicas() || progress.replicas(), now);
+  }
+  if (retries) progress.set_pending_objects(progress.pending_objects() + failed_count(progress));
+  name_progress(wanted.bucket, wanted.route, progress);
+  progress.set_rules(wanted.route.fingerprint);
+  progress.set_ended(false);
+
+  std::unique_ptr<Link>& link = links_[wanted.route.remote];
+  if (!link) link = std::make_unique<Link>();
+  auto made = std::make_unique<Running>(*this, name, wanted, *link);
+  Running& running = *made;
+  running.revision = stored.revision;
+  CO_CHECK(co_await save(running, progress));
+  if (retries) CO_CHECK(co_await claims_.erase(ctx, order_record(name), given.revision));
+  Stream::Needs needs{running.source, needs_.cluster.clock, needs_.ids, link->slots, totals_, {}, {}};
+  needs.connect = [this, &running] { return connect(running); };
+  needs.save = [this, &running](Progress next) { return save(running, std::move(next)); };
+  running.stream.emplace(std::move(needs), wanted.route, std::move(progress));
+  if (retries) running.stream->retry_failed();
+  running_[name] = std::move(made);
+  spawn(co_await asio::this_coro::executor, gate_, "replication", run(running));
+  co_return Result<void>();
+}
+
+task<void> Replicator::run(Running& running) {
+  co_await running.stream->run();
+  running.ended = true;
+}
+
+task<Result<void>> Replicator::end_unwanted(Context ctx) {
+  std::vector<std::string> others;
+  for (const auto& [record, claim] : claims_.all()) {
+    const std::size_t slash = record.find('/');
+    if (slash != std::string::npos && !wanted_.contains(record.substr(slash + 1))) others.push_back(record);
+  }
+  for (const std::string& record : others) {
+    if (running_.contains(record.substr(record.find('/') + 1))) continue;
+    const gateway::upkeep::Claims::Claim claim = claims_.find(record);
+    Progress progress;
+    const bool is_progress = record.starts_with(kProgressRecords) && progress.ParseFromString(claim.value);
+    if (progress.ended()) continue;
+    if (is_progress) {
+      const auto feed = feed_of(needs_.cluster.metadata, progress.bucket(), destination_of(progress));
+      CO_CHECK(co_await feed.stop(ctx));
+    }
+    if (progress.sent_objects() == 0 && progress.url().empty()) {  // it has never connected
+      CO_CHECK(co_await claims_.erase(ctx, record, claim.revision));
+      continue;
+    }
+    restart(progress, false, 0);
+    progress.clear_problem();
+    progress.set_ended(true);
+    CO_CHECK(co_await claims_.write(ctx, record, claim.revision, progress.SerializeAsString()));
+  }
+  settled_ = running_.empty() && wanted_.empty();
+  co_return Result<void>();
+}
+
+// --- What streams need ---
+
+task<Result<void>> Replicator::save(Running& running, Progress progress) {
+  const std::string record = progress_record(running.name);
+  const Context ctx = needs_.cluster.soon();
+  if (!running.link.url.empty()) progress.set_url(running.link.url);
+  CO_CHECK(co_await claims_.write(ctx, record, running.revision, progress.SerializeAsString()));
+  running.revision = claims_.find(record).revision;
+  co_return Result<void>();
+}
+
+task<Result<std::shared_ptr<s3client::Client>>> Replicator::connect(Running& running) {
+  Link& link = running.link;
+  const std::string& name = running.wanted.route.remote;
+  const TimePoint now = needs_.cluster.clock.now();
+  if (!link.read || now - *link.read > kRemoteAgeMax) {
+    const Context ctx = needs_.cluster.soon();
+    CO_TRY(const remotes::Remote remote, co_await needs_.remotes.find(ctx, name));
+    CO_TRY(link.client, co_await needs_.remotes.client(ctx, name));
+    link.tenant = remote.tenant;
+    link.url = remote.settings.url;
+    link.read = now;
+  }
+  if (link.tenant != running.wanted.bucket.owner()) {
+    co_return Error(Errc::denied, fmt::format("the remote {} is not for the tenant {}", name, running.wanted.bucket.owner()));
+  }
+  co_return s3client::with_stopping(link.client, [stopping = running.stopping] { return stopping->load(); });
+}
+
+}  // namespace gabion::replication

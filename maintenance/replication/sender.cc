@@ -1,0 +1,208 @@
+#include "maintenance/replication/sender.h"
+
+#include <algorithm>
+
+#include "common/crypto/digest.h"
+#include "gateway/objects/versions.h"
+
+namespace gabion::replication {
+namespace {
+
+constexpr std::uint64_t kPieceBytes = 4 * MiB;
+constexpr std::uint64_t kS3PartBytesMin = 5 * MiB, kS3PartBytesMax = 5 * GiB;
+constexpr std::uint32_t kMarkersSearched = 20, kVersionsSearched = 1000;
+// Every other version would get the same answer, until the rule, the remote or the target is corrected.
+constexpr std::string_view kCodesOfSetup[] = {"PermanentRedirect", "TemporaryRedirect", "InvalidBucketName",
+                                              "InvalidStorageClass"};
+
+bool refuses_version(const Error& error) {
+  const std::string_view code = s3client::error_code(error);
+  if (code.empty() || code.starts_with("KMS") || std::ranges::count(kCodesOfSetup, code) != 0) return false;
+  return error.code == Errc::invalid || error.code == Errc::too_large;
+}
+
+// An object that was appended to has parts of any size.
+bool can_repeat_parts(const std::vector<std::uint64_t>& parts) {
+  if (parts.empty() || std::ranges::max(parts) > kS3PartBytesMax) return false;
+  return std::all_of(parts.begin(), parts.end() - 1, [](std::uint64_t size) { return size >= kS3PartBytesMin; });
+}
+
+}  // namespace
+
+Sender::Sender(const Needs& needs, const Item& item, const Rule& rule)
+    : needs_(needs),
+      item_(item),
+      rule_(rule),
+      stamp_(gateway::objects::stamp_of(needs.ids, needs.bucket, item.version)),
+      name_(rule.bucket(), item.key) {}
+
+task<Result<Delivered>> Sender::send(bool careful) {
+  if (needs_customer_key(item_.version)) co_return Error(Errc::invalid, "the object is encrypted with a customer's key (SSE-C)");
+  const auto delivered = co_await deliver(careful || item_.kind != Item::Kind::added);
+  if (delivered) co_return delivered;
+  if (own_error_) {
+    const Errc code = own_error_->code;
+    if (code == Errc::not_found) co_return Delivered();
+    if (code == Errc::invalid || code == Errc::exhausted) co_return *own_error_;
+    co_return Error(Errc::corrupt, "the object cannot be read: " + own_error_->message);
+  }
+  const Error& error = delivered.error();
+  if (s3client::error_code(error) == "ReplicaExists") co_return Delivered();
+  if (s3client::error_code(error) == "ReplicaSuperseded") co_return Delivered{Delivered::How::superseded};
+  co_return Error(refuses_version(error) ? Errc::invalid : Errc::unavailable, error.message);
+}
+
+task<Result<Delivered>> Sender::deliver(bool careful) {
+  const bool is_marker = item_.version.delete_marker();
+  if (careful) {
+    CO_TRY(const Position position, co_await find_position());
+    const std::optional<Stamp> there = position.newest ? position.newest->stamp : std::nullopt;
+    if (there && there->names_same_version(stamp_)) {
+      if (item_.kind == Item::Kind::added) co_return Delivered();
+      co_return co_await update(*position.newest);
+    }
+    if (there && is_later(needs_.ids, *there, stamp_)) {
+      // A scan takes the place of the changes that were pending when it began.
+      const bool has_attributes =
+          item_.kind == Item::Kind::scanned && (!item_.version.tags().empty() || item_.version.has_lock());
+      if (!is_marker && (item_.kind == Item::Kind::changed || has_attributes)) co_return co_await update_noncurrent();
+      const bool lost = item_.kind == Item::Kind::added && there->origin != stamp_.origin;
+      co_return Delivered{lost ? Delivered::How::superseded : Delivered::How::needless};
+    }
+    // Markers carry no stamp at other servers, so any marker above the older versions stands for this one.
+    if (is_marker && position.deleted) co_return Delivered();
+    // A change must not bring back what has been deleted there.
+    if (position.deleted && item_.kind == Item::Kind::changed && item_.time != 0) co_return Delivered();
+  }
+  if (is_marker) co_return co_await put_marker();
+  co_return co_await put_content();
+}
+
+// --- What the target has ---
+
+task<Result<Sender::Replica>> Sender::describe(std::string version) {
+  Replica out;
+  out.name = s3client::ObjectName(name_.bucket, name_.key, std::move(version));
+  s3client::Request request("HEAD", out.name);
+  request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
+  auto head = co_await needs_.client.call(std::move(request));
+  // An object with a customer's key gets 400, and is nobody's replica.
+  if (!head && head.error().code == Errc::invalid && !out.name.version.empty()) co_return out;
+  CO_TRY(out.head, std::move(head));
+  out.name.version = out.head.header("x-amz-version-id");
+  out.stamp = stamp_in(out.head);
+  co_return out;
+}
+
+task<Result<std::vector<s3client::Listed>>> Sender::list_versions(std::uint32_t limit) {
+  s3client::ListOptions options;
+  options.prefix = name_.key;
+  options.limit = limit;
+  CO_TRY(auto page, co_await needs_.client.list_versions(name_.bucket, std::move(options)));
+  std::erase_if(page.entries, [&](const s3client::Listed& entry) { return entry.key != name_.key; });
+  co_return std::move(page.entries);
+}
+
+task<Result<Sender::Position>> Sender::find_position() {
+  Position out;
+  auto current = co_await describe("");
+  if (current) {
+    out.newest = *std::move(current);
+    co_return out;
+  }
+  const Error& error = current.error();
+  if (error.code == Errc::not_found && s3client::error_code(error) != "DeleteMarker") co_return out;
+  if (s3client::retry_helps(error)) co_return error;
+  // The answer to a HEAD has no body, so a listing also tells why the target refuses.
+  CO_TRY(const auto versions, co_await list_versions(kMarkersSearched));
+  out.deleted = std::ranges::any_of(versions, [](const s3client::Listed& entry) { return entry.latest && entry.delete_marker; });
+  const auto newest = std::ranges::find(versions, false, &s3client::Listed::delete_marker);
+  if (newest == versions.end()) co_return out;
+  CO_TRY(out.newest, co_await describe(newest->version));
+  co_return out;
+}
+
+// --- Attributes ---
+
+task<Result<Delivered>> Sender::update_noncurrent() {
+  CO_TRY(auto versions, co_await list_versions(kVersionsSearched));
+  // Most targets keep the ETag, so the first question usually finds it.
+  const std::string etag = gateway::objects::etag_text(item_.version);
+  std::ranges::stable_partition(versions, [&](const s3client::Listed& listed) { return listed.etag == etag; });
+  for (const s3client::Listed& listed : versions) {
+    if (listed.delete_marker || (listed.size != item_.version.size() && !item_.version.has_link())) continue;
+    CO_TRY(Replica replica, co_await describe(listed.version));
+    if (replica.stamp && replica.stamp->names_same_version(stamp_)) co_return co_await update(std::move(replica));
+  }
+  co_return Delivered();
+}
+
+task<Result<Delivered>> Sender::update(Replica replica) {
+  const bool changed = item_.kind == Item::Kind::changed;
+  for (auto& request : attribute_requests(replica.name, replica.head, item_.version, changed, needs_.clock.wall())) {
+    const auto answer = co_await needs_.client.call(std::move(request));
+    if (answer) continue;
+    // A lock of the replica's own may forbid the change for years.
+    if (s3client::error_code(answer.error()) == "AccessDenied") own_error_.emplace(Errc::invalid, answer.error().message);
+    co_return answer.error();
+  }
+  co_return Delivered();
+}
+
+// --- Versions ---
+
+task<Result<Delivered>> Sender::put_marker() {
+  s3client::Request request("DELETE", name_);
+  request.headers[std::string(gateway::objects::kStampHeader)] = stamp_.text();
+  CO_CHECK(co_await needs_.client.call(std::move(request)));
+  co_return Delivered{Delivered::How::sent};
+}
+
+task<Result<Delivered>> Sender::put_content() {
+  auto headers = replica_headers(item_.version, rule_, stamp_, needs_.clock.wall());
+  if (!headers) co_return own_error_.emplace(headers.error());
+  auto opened = co_await needs_.source.open(item_);
+  if (!opened) co_return own_error_.emplace(opened.error());
+  content_ = *std::move(opened);
+
+  s3client::PutOptions options;
+  options.headers = *std::move(headers);
+  if (can_repeat_parts(content_->parts)) {
+    options.parts = content_->parts;
+  } else if (!content_->resolved && item_.version.etag_parts() == 0) {
+    options.final_headers = digest_headers(item_.version);
+    options.single_max = kS3PartBytesMax;
+  }
+  options.md5_of = [this](s3client::Range range) { return md5_of(range); };
+  s3client::Body body([this] { return read_next(); }, content_->size);
+  CO_CHECK(co_await needs_.client.put(name_, std::move(body), std::move(options)));
+  co_return Delivered{Delivered::How::sent, content_->size};
+}
+
+task<Result<Bytes>> Sender::read(s3client::Range range) {
+  range.length = std::min(range.length, kPieceBytes);
+  auto piece = co_await content_->read(range);
+  if (!piece) own_error_ = piece.error();
+  co_return piece;
+}
+
+task<Result<Bytes>> Sender::read_next() {
+  if (offset_ == content_->size) co_return Bytes();
+  const s3client::Range rest{offset_, content_->size - offset_};
+  CO_TRY(Bytes piece, co_await read(rest));
+  offset_ += piece.size();
+  co_return piece;
+}
+
+task<Result<std::string>> Sender::md5_of(s3client::Range range) {
+  Digest digest(DigestKind::md5);
+  while (range.length != 0) {
+    CO_TRY(const Bytes piece, co_await read(range));
+    digest.update(piece.view());
+    range.offset += piece.size();
+    range.length -= piece.size();
+  }
+  co_return digest.finish();
+}
+
+}  // namespace gabion::replication

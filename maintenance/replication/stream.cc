@@ -1,0 +1,376 @@
+#include "maintenance/replication/stream.h"
+
+#include <algorithm>
+
+#include "common/log.h"
+
+namespace gabion::replication {
+namespace {
+
+constexpr Duration kBusyLook = std::chrono::milliseconds(50);
+constexpr Duration kIdleLook = std::chrono::milliseconds(500);  // whether to stop; it asks nobody
+constexpr Duration kSaveGap = std::chrono::milliseconds(500);
+constexpr Duration kCountGap = std::chrono::seconds(1);
+constexpr Duration kFirstPause = std::chrono::milliseconds(250), kLongestPause = std::chrono::seconds(15);
+constexpr int kReadAttempts = 25;  // about five minutes, in which a node can restart
+constexpr std::size_t kReasonBytesMax = 500;
+
+std::string reason_of(const Error& error) {
+  std::size_t end = std::min(error.message.size(), kReasonBytesMax);
+  while (end != 0 && (error.message[end] & 0xc0) == 0x80) --end;
+  return error.message.substr(0, end);
+}
+
+void clear_failures(Progress& progress) {
+  progress.clear_failed();
+  progress.clear_unlisted();
+  progress.clear_unlisted_from();
+  progress.clear_unlisted_to();
+}
+
+}  // namespace
+
+void restart(Progress& progress, bool replicas, WallMicros now) {
+  progress.clear_cursor();
+  progress.set_scan_us(now);
+  progress.set_oldest_pending_us(now);
+  progress.set_replicas(replicas);
+  clear_failures(progress);
+}
+
+Stream::Stream(Needs needs, Route route, Progress progress)
+    : needs_(std::move(needs)), route_(std::move(route)), progress_(std::move(progress)), fetched_(progress_.cursor()) {}
+
+task<void> Stream::run() {
+  const std::string own;
+  for (int failures = 0; !stopping_;) {
+    const auto done = co_await step();
+    if (done) {
+      failures = 0;
+      troubles_.erase(own);
+      co_await rest();
+    } else if (done.error().code == Errc::conflict) {
+      stopping_ = true;
+    } else {
+      co_await back_off(own, done.error(), ++failures);
+    }
+  }
+  co_await gate_.close();
+  advance();
+  co_await save(true);  // only spares the next stream some questions
+}
+
+task<Result<void>> Stream::step() {
+  if (std::exchange(retry_wanted_, false)) {
+    for (const FailedVersion& failed : progress_.failed()) {
+      Item item;
+      item.key = failed.key();
+      enqueue(std::move(item), true, nullptr);
+    }
+  }
+  Result<void> fetched;
+  if (queued_.objects >= needs_.window) {
+    fetched = co_await look_ahead();
+  } else if (!caught_up_) {
+    fetched = co_await fetch();
+  }
+  const Executor executor = co_await asio::this_coro::executor;
+  for (std::size_t wanted = ready_.size(); wanted != 0 && workers_ < needs_.workers; --wanted) {
+    if (spawn(executor, gate_, "replication", work())) ++workers_;
+  }
+  advance();
+  CO_CHECK(co_await save(false));
+  co_return fetched;
+}
+
+task<void> Stream::rest() {
+  if (!caught_up_) {
+    if (queued_.objects >= needs_.window) co_await needs_.clock.sleep(kBusyLook);
+    co_return;
+  }
+  const bool idle = lanes_.empty() && progress_.SerializeAsString() == saved_;
+  if (co_await needs_.source.wait(needs_.clock.now() + (idle ? kIdleLook : kBusyLook))) caught_up_ = false;
+}
+
+// --- From the source into the lanes ---
+
+const Rule* Stream::rule_for(const Item& item) const {
+  // A replica is not sent on, so two buckets can replicate to each other.
+  const bool sends_replicas = progress_.replicas() && item.time == 0;
+  if (item.kind == Item::Kind::removed || (item.version.source().replica() && !sends_replicas)) return nullptr;
+  return route_.select(item.key, item.version);
+}
+
+Stream::Amount Stream::amount_of(const Batch& batch) const {
+  Amount out;
+  for (const Item& item : batch.items) {
+    if (rule_for(item) == nullptr) continue;
+    ++out.objects;
+    if (item.kind != Item::Kind::changed) out.bytes += item.version.size();
+  }
+  return out;
+}
+
+task<Result<void>> Stream::fetch() {
+  const bool was_calm = whole_keys_ == 0;
+  CO_TRY(Batch batch, co_await needs_.source.next(fetched_));
+  const Amount amount = amount_of(batch);
+  beyond_.objects -= std::min(beyond_.objects, amount.objects);
+  beyond_.bytes -= std::min(beyond_.bytes, amount.bytes);
+  if (batch.caught_up || beyond_.objects == 0) {
+    beyond_ = {};
+    counted_.reset();
+  }
+  fetched_ = batch.cursor;
+  caught_up_ = batch.caught_up;
+  Mark& mark = marks_.emplace_back();
+  mark.cursor = std::move(batch.cursor);
+  mark.scan = batch.scan;
+  if (batch.scan) {
+    // The feed scans again after an outage that was longer than its journal is kept.
+    if (progress_.scan_us() == 0) progress_.set_scan_us(needs_.clock.wall());
+    careful_ = true;
+    enqueue_scanned(std::move(batch.items), mark);
+    co_return Result<void>();
+  }
+  last_whole_key_.clear();
+  for (Item& item : batch.items) {
+    const bool ends_failure = item.kind == Item::Kind::removed && (!progress_.failed().empty() || lanes_.contains(item.key));
+    if (ends_failure || rule_for(item) != nullptr) enqueue(std::move(item), false, &mark);
+  }
+  if (caught_up_ && was_calm) careful_ = false;
+  co_return Result<void>();
+}
+
+// The first and the last key may have older versions in other batches, which must be sent first.
+void Stream::enqueue_scanned(std::vector<Item> items, Mark& mark) {
+  if (items.empty()) return;
+  const Item first = items.front(), last = items.back();
+  if (first.key != last_whole_key_) enqueue(first, true, &mark);
+  for (auto end = items.begin(); end != items.end();) {
+    const auto begin = end;
+    end = std::find_if(begin, items.end(), [&](const Item& item) { return item.key != begin->key; });
+    if (begin == items.begin() || end == items.end()) continue;
+    for (auto item = end; item-- != begin;) {
+      if (rule_for(*item) != nullptr) enqueue(std::move(*item), false, &mark);
+    }
+  }
+  if (last.key != first.key) enqueue(last, true, &mark);
+  last_whole_key_ = last.key;
+}
+
+void Stream::enqueue(Item item, bool whole_key, Mark* mark) {
+  if (whole_key) {
+    ++whole_keys_;
+    careful_ = true;
+  }
+  if (mark != nullptr) {
+    ++mark->unfinished;
+    if (mark->oldest == 0) mark->oldest = item.time;
+  }
+  ++queued_.objects;
+  if (item.kind == Item::Kind::added || item.kind == Item::Kind::scanned) queued_.bytes += item.version.size();
+  std::deque<Work>& lane = lanes_[item.key];
+  if (lane.empty()) ready_.push_back(item.key);
+  Work& work = lane.emplace_back();
+  work.item = std::move(item);
+  work.whole_key = whole_key;
+  work.careful = careful_;
+  work.mark = mark;
+}
+
+task<Result<void>> Stream::look_ahead() {
+  if (caught_up_ || needs_.clock.now() < next_count_) co_return Result<void>();
+  CO_TRY(const Batch batch, co_await needs_.source.next(counted_.value_or(fetched_)));
+  const Amount amount = amount_of(batch);
+  beyond_.objects += amount.objects;
+  beyond_.bytes += amount.bytes;
+  counted_ = batch.cursor;
+  if (batch.caught_up) next_count_ = needs_.clock.now() + kCountGap;
+  co_return Result<void>();
+}
+
+// --- Progress ---
+
+void Stream::advance() {
+  const auto is_scan = [](const Mark& mark) { return mark.scan; };
+  while (!marks_.empty() && marks_.front().unfinished == 0) {
+    progress_.set_cursor(std::move(marks_.front().cursor));
+    if (std::ranges::none_of(marks_, is_scan)) {
+      progress_.clear_scan_us();
+      progress_.clear_replicas();
+    }
+    marks_.pop_front();
+  }
+  // Behind an unfinished mark, only the last of several finished ones is needed.
+  for (auto mark = marks_.begin(); mark != marks_.end();) {
+    const auto next = std::next(mark);
+    if (next != marks_.end() && mark->unfinished == 0 && next->unfinished == 0) marks_.erase(mark);
+    mark = next;
+  }
+  if (progress_.scan_us() != 0) {
+    progress_.set_oldest_pending_us(progress_.scan_us());
+  } else if (!marks_.empty() || caught_up_) {
+    progress_.set_oldest_pending_us(marks_.empty() ? 0 : marks_.front().oldest);
+  }
+  progress_.set_pending_objects(queued_.objects + beyond_.objects);
+  progress_.set_pending_bytes(queued_.bytes + beyond_.bytes);
+  const auto longest = std::ranges::min_element(troubles_, {}, [](const auto& entry) { return entry.second.since; });
+  progress_.set_problem(troubles_.empty() ? std::string() : longest->second.message);
+  progress_.set_problem_since_us(troubles_.empty() ? 0 : longest->second.since);
+}
+
+task<Result<void>> Stream::save(bool at_once) {
+  if (!at_once && needs_.clock.now() < next_save_) co_return Result<void>();
+  std::string bytes = progress_.SerializeAsString();
+  if (bytes == saved_) co_return Result<void>();
+  const std::string cursor = progress_.cursor();
+  next_save_ = needs_.clock.now() + kSaveGap;
+  CO_CHECK(co_await needs_.save(progress_));
+  if (cursor != released_) CO_CHECK(co_await needs_.source.release(cursor));
+  released_ = cursor;
+  saved_ = std::move(bytes);
+  co_return Result<void>();
+}
+
+// --- From the lanes to the target ---
+
+task<void> Stream::work() {
+  while (!stopping_ && !ready_.empty()) {
+    const auto lane = lanes_.find(ready_.front());
+    ready_.pop_front();
+    const Work& first = lane->second.front();
+    const Item& item = first.item;
+    if (first.whole_key) {
+      co_await send_key(item.key);
+    } else {
+      co_await send_version(item, first.careful);
+    }
+    if (stopping_) break;
+    if (first.whole_key) --whole_keys_;
+    if (first.mark != nullptr) --first.mark->unfinished;
+    --queued_.objects;
+    if (item.kind == Item::Kind::added || item.kind == Item::Kind::scanned) queued_.bytes -= item.version.size();
+    lane->second.pop_front();
+    if (lane->second.empty()) {
+      lanes_.erase(lane);
+    } else {
+      ready_.push_back(lane->first);
+    }
+  }
+  --workers_;
+}
+
+task<void> Stream::send_key(std::string key) {
+  std::set<std::uint64_t> listed;  // failures that are not repeated here are over
+  for (const FailedVersion& failed : progress_.failed()) {
+    if (failed.key() == key) listed.insert(failed.sequence());
+  }
+  std::optional<std::string> after;
+  for (int failures = 0; !stopping_;) {
+    auto versions = co_await needs_.source.history(key, after);
+    if (!versions) {
+      co_await back_off(key, versions.error(), ++failures);
+      continue;
+    }
+    troubles_.erase(key);
+    if (versions->empty()) {
+      forget_failures([&](const FailedVersion& failed) { return failed.key() == key && listed.contains(failed.sequence()); });
+      break;
+    }
+    after = versions->back().version.version_id();
+    for (Item& item : *versions) {
+      if (listed.contains(item.version.sequence()) && !item.version.delete_marker()) item.kind = Item::Kind::changed;
+      if (!co_await send_version(item, true)) listed.erase(item.version.sequence());
+    }
+  }
+}
+
+// False if it has failed, or the stream is stopping.
+task<bool> Stream::send_version(const Item& item, bool careful) {
+  if (item.kind == Item::Kind::removed) {
+    const std::uint64_t sequence = item.version.sequence();
+    forget_failures([&](const FailedVersion& failed) { return failed.sequence() == sequence && failed.key() == item.key; });
+  }
+  const Rule* const rule = rule_for(item);
+  if (rule == nullptr) co_return true;
+  for (int failures = 0, unreadable = 0; !stopping_;) {
+    const auto delivered = co_await attempt(item, *rule, careful || failures != 0);
+    if (stopping_ && !delivered) break;
+    const Errc code = delivered ? Errc{} : delivered.error().code;
+    if (!delivered && code != Errc::invalid && (code != Errc::corrupt || ++unreadable < kReadAttempts)) {
+      co_await back_off(item.key, delivered.error(), ++failures);
+      continue;
+    }
+    troubles_.erase(item.key);
+    if (delivered) {
+      count(*delivered);
+    } else {
+      note_failure(item, delivered.error());
+    }
+    co_return delivered.has_value();
+  }
+  co_return false;
+}
+
+task<Result<Delivered>> Stream::attempt(const Item& item, const Rule& rule, bool careful) {
+  const auto client = co_await needs_.connect();
+  if (!client) co_return Error(Errc::unavailable, client.error().message);
+  Sender sender({needs_.source, **client, needs_.clock, needs_.ids, progress_.bucket()}, item, rule);
+  co_await needs_.slots.take();
+  Result<Delivered> delivered = Error(Errc::cancelled, "replication is stopping");
+  if (!stopping_) delivered = co_await sender.send(careful);
+  needs_.slots.give_back();
+  co_return delivered;
+}
+
+task<void> Stream::back_off(const std::string& key, const Error& error, int failures) {
+  if (troubles_.empty() && !stopping_) {
+    LOG(warn, "replication", "replication is waiting, and will retry", field("bucket", progress_.bucket_name()),
+        field("destination", route_.destination()), field("error", error.message));
+  }
+  Trouble& trouble = troubles_[key];
+  trouble.message = reason_of(error);
+  if (trouble.since == 0) trouble.since = needs_.clock.wall();
+  const TimePoint end = needs_.clock.now() + std::min(kFirstPause * (1 << std::min(failures - 1, 10)), kLongestPause);
+  while (!stopping_ && needs_.clock.now() < end) co_await needs_.clock.sleep(kFirstPause);
+}
+
+void Stream::count(const Delivered& delivered) {
+  if (delivered.how == Delivered::How::superseded) {
+    progress_.set_superseded(progress_.superseded() + 1);
+    needs_.totals.superseded.add();
+  } else if (delivered.how == Delivered::How::sent) {
+    progress_.set_sent_objects(progress_.sent_objects() + 1);
+    progress_.set_sent_bytes(progress_.sent_bytes() + delivered.bytes);
+    needs_.totals.objects.add();
+    needs_.totals.bytes.add(delivered.bytes);
+  }
+}
+
+void Stream::note_failure(const Item& item, const Error& error) {
+  const std::uint64_t sequence = item.version.sequence();
+  forget_failures([&](const FailedVersion& failed) { return failed.sequence() == sequence && failed.key() == item.key; });
+  if (progress_.failed_size() < kFailuresListed) {
+    LOG(warn, "replication", "a version cannot be replicated", field("bucket", progress_.bucket_name()),
+        field("destination", route_.destination()), field("key", item.key), field("error", error.message));
+    FailedVersion& failed = *progress_.add_failed();
+    failed.set_key(item.key);
+    failed.set_sequence(sequence);
+    failed.set_version_id(item.version.version_id());
+    failed.set_reason(reason_of(error));
+    failed.set_time_us(needs_.clock.wall());
+    return;
+  }
+  progress_.set_unlisted(progress_.unlisted() + 1);
+  if (needs_customer_key(item.version)) return;  // its status needs no record
+  progress_.set_unlisted_from(progress_.unlisted_to() == 0 ? sequence : std::min(progress_.unlisted_from(), sequence));
+  progress_.set_unlisted_to(std::max(progress_.unlisted_to(), sequence));
+}
+
+void Stream::forget_failures(const std::function<bool(const FailedVersion&)>& which) {
+  auto& failed = *progress_.mutable_failed();
+  failed.erase(std::remove_if(failed.begin(), failed.end(), which), failed.end());
+}
+
+}  // namespace gabion::replication

@@ -1,0 +1,34 @@
+// The part of the admin API about replication, with its health findings and its entries in destruction receipts. Thread-safe;
+// `overview` and `clock` outlive it.
+#pragma once
+
+#include <vector>
+
+#include "common/crypto/opaque_ids.h"
+#include "server/admin/admin_part.h"
+#include "server/admin/operation.h"
+
+namespace gabion::replication {
+class Overview;
+}
+
+namespace gabion::serve {
+
+class ReplicationApi final : public AdminPart {
+ public:
+  ReplicationApi(replication::Overview& overview, OpaqueIds ids, Clock& clock)
+      : overview_(overview), ids_(std::move(ids)), clock_(clock) {}
+
+  static std::vector<AdminOperation> operations();
+  bool serves(std::string_view path) const override;
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  task<Result<void>> report(Context ctx, ClusterView& view) override;
+  task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction& what, boost::json::object& receipt) override;
+
+ private:
+  replication::Overview& overview_;
+  const OpaqueIds ids_;
+  Clock& clock_;
+};
+
+}  // namespace gabion::serve

@@ -1,0 +1,73 @@
+#include "server/node_replication.h"
+
+#include "gateway/data/core.h"
+#include "gateway/s3/replication.h"
+#include "maintenance/replication/overview.h"
+#include "maintenance/replication/replicator.h"
+#include "metadata/level.h"
+#include "server/admin/remotes_api.h"
+#include "server/admin/replication_api.h"
+#include "server/config/threads.h"
+#include "server/storage.h"
+
+namespace gabion::serve {
+
+struct NodeReplication::Parts final : gateway::s3::Replication {
+  Parts(Storage& storage, const gateway::objects::Layer& layer, Clock& clock, Rng& rng, MetricsRegistry& registry)
+      : remotes(storage.metadata(), storage.secrets().master_key, clock, rng),
+        overview(storage.metadata(), clock),
+        replicator({{storage.metadata(), storage.data(), layer, storage.blocks().core().work_limit, clock},
+                    remotes,
+                    registry,
+                    storage.version_ids(),
+                    static_cast<std::uint32_t>(storage.self()),
+                    [&storage] { return storage.level() >= metadata::kLevelImports; }}),
+        remotes_api(remotes, storage.tenancy().directory()),
+        replication_api(overview, storage.version_ids(), clock) {}
+
+  task<Result<bool>> has_remote(Context ctx, std::string tenant, std::string name) override {
+    const auto remote = co_await remotes.find(ctx, std::move(name));
+    if (!remote && remote.error().code != Errc::not_found) co_return remote.error();
+    co_return remote.has_value() && remote->tenant == tenant;
+  }
+
+  task<Result<std::string_view>> status(Context ctx, const metadata::Bucket& bucket, const std::string& key,
+                                        const metadata::Version& version) override {
+    CO_TRY(const auto found, co_await overview.status(ctx, bucket, key, version));
+    if (!found) co_return std::string_view();
+    if (*found == replication::Status::completed) co_return std::string_view("COMPLETED");
+    co_return std::string_view(*found == replication::Status::failed ? "FAILED" : "PENDING");
+  }
+
+  IoThread thread{"replication"};  // outlives the transports, whose threads wake it
+  remotes::Remotes remotes;
+  replication::Overview overview;
+  replication::Replicator replicator;
+  RemotesApi remotes_api;
+  ReplicationApi replication_api;
+};
+
+NodeReplication::NodeReplication(Storage& storage, const gateway::objects::Layer& layer, Clock& clock, Rng& rng,
+                                 MetricsRegistry& registry)
+    : parts_(std::make_unique<Parts>(storage, layer, clock, rng, registry)) {
+  parts_->remotes.add_user([this](Context ctx, std::string name) { return parts_->overview.uses_of(ctx, std::move(name)); });
+  storage.add_admin_part(parts_->remotes_api);
+  storage.add_admin_part(parts_->replication_api);
+}
+
+NodeReplication::~NodeReplication() = default;
+
+remotes::Remotes& NodeReplication::remotes() { return parts_->remotes; }
+
+gateway::s3::Replication& NodeReplication::for_s3() { return *parts_; }
+
+void NodeReplication::start() {
+  parts_->replicator.start(parts_->thread.executor());
+  started_ = true;
+}
+
+void NodeReplication::stop() {
+  if (std::exchange(started_, false)) block_on(parts_->thread.executor(), parts_->replicator.stop());
+}
+
+}  // namespace gabion::serve

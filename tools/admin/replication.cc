@@ -1,0 +1,262 @@
+// The commands `gabion admin remote` and `gabion admin replication`.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <memory>
+
+#include "common/encoding.h"
+#include "common/span_text.h"
+#include "common/text.h"
+#include "common/text_file.h"
+#include "tools/admin/command_line.h"
+
+namespace gabion::admin {
+namespace {
+
+constexpr std::size_t kRemoteCaBytesMax = 40 * KiB;
+constexpr Duration kReplicationLook = std::chrono::milliseconds(300);
+constexpr Duration kOrderPatience = std::chrono::minutes(2);  // another node may have to take over
+
+struct RemoteWish {
+  std::string name;
+  std::optional<std::string> url, region, tenant, ca_file, access_key;
+  std::string secret_key_file, session_token_file;
+  bool no_check = false;
+};
+
+struct ReplicationWish {
+  std::string tenant = "default";
+  std::string bucket, destination;
+  bool replicas = false;
+};
+
+// --- Remotes ---
+
+std::string remote_path(const RemoteWish& wish, std::string_view rest = {}) {
+  return fmt::format("remotes/{}{}", percent_encode(trim(wish.name), Slash::encode), rest);
+}
+
+// From the file if one is named, else from the variable; empty if there is neither.
+Result<std::string> remote_secret(const std::string& file, const char* variable) {
+  if (!file.empty()) return read_secret_file(file);
+  const char* const value = std::getenv(variable);
+  if (value == nullptr || *value == '\0') return std::string();
+  auto secret = secret_of(value);
+  if (!secret) return Error(Errc::invalid, fmt::format("{} {}", variable, secret.error().message));
+  return secret;
+}
+
+Result<void> add_remote_credentials(const RemoteWish& wish, bool needed, boost::json::object& body) {
+  TRY(std::string access_key, remote_secret("", "GABION_REMOTE_ACCESS_KEY"));
+  TRY(const std::string secret_key, remote_secret(wish.secret_key_file, "GABION_REMOTE_SECRET_KEY"));
+  TRY(const std::string token, remote_secret(wish.session_token_file, "GABION_REMOTE_SESSION_TOKEN"));
+  if (wish.access_key) access_key = trim(*wish.access_key);
+  if (needed ? access_key.empty() || secret_key.empty() : !access_key.empty() && secret_key.empty()) {
+    return Error(Errc::invalid,
+                 "give the remote's credentials with --access-key and --secret-key-file, or in GABION_REMOTE_ACCESS_KEY and "
+                 "GABION_REMOTE_SECRET_KEY");
+  }
+  if (!access_key.empty()) body["accessKey"] = access_key;
+  if (!secret_key.empty()) body["secretKey"] = secret_key;
+  if (!token.empty()) body["sessionToken"] = token;
+  return {};
+}
+
+Result<boost::json::object> remote_body(const RemoteWish& wish, bool is_new) {
+  boost::json::object body;
+  if (is_new) body["name"] = trim(wish.name);
+  if (wish.url) body["url"] = trim(*wish.url);
+  if (wish.region) body["region"] = trim(*wish.region);
+  if (wish.tenant) body["tenant"] = trim(*wish.tenant);
+  if (wish.ca_file) body["caText"] = "";
+  if (wish.ca_file && !wish.ca_file->empty()) {
+    TRY(body["caText"], read_text_file(*wish.ca_file, kRemoteCaBytesMax));
+  }
+  TRY_OK(add_remote_credentials(wish, is_new, body));
+  if (body.empty()) return Error(Errc::invalid, "nothing to change: give credentials, --url, --region, --tenant or --ca-file");
+  if (wish.no_check) body["noCheck"] = true;
+  return body;
+}
+
+int tell_remote(Session& session, const Answer& answer, std::string_view done) {
+  return session.show(answer, [&](const boost::json::object& remote) {
+    session.note(fmt::format("the remote {} {}\n", text_of(remote, "name"), done));
+    return std::string();
+  });
+}
+
+int write_remote(Session& session, const RemoteWish& wish, bool is_new) {
+  const auto body = remote_body(wish, is_new);
+  if (!body) return session.fail(Exit::usage, body.error().message);
+  if (body->contains("secretKey") && !session.client.is_private()) {
+    session.note("warning: the remote's secret key travels to the admin port without TLS\n");
+  }
+  return tell_remote(session, session.client.post(is_new ? "remotes" : remote_path(wish), *body),
+                     is_new ? "was added" : "was changed");
+}
+
+Table remote_table(const boost::json::object& body) {
+  Table table({"NAME", "URL", "REGION", "TENANT", "ACCESS KEY"});
+  for (const auto& item : list_of(body, "items")) {
+    const boost::json::object& remote = item.as_object();
+    table.add({text_of(remote, "name"), text_of(remote, "url"), or_dash(text_of(remote, "region")),
+               or_dash(text_of(remote, "tenant")), text_of(remote, "accessKey")});
+  }
+  return table;
+}
+
+void add_remote_options(CLI::App& command, RemoteWish& wish) {
+  command.add_option("--access-key", wish.access_key, "access key at the remote; default: GABION_REMOTE_ACCESS_KEY");
+  command.add_option("--secret-key-file", wish.secret_key_file, "file with its secret key; default: GABION_REMOTE_SECRET_KEY");
+  command.add_option("--session-token-file", wish.session_token_file,
+                     "file with a session token; default: GABION_REMOTE_SESSION_TOKEN");
+  command.add_option("--tenant", wish.tenant, "tenant whose buckets may replicate to it; default: none");
+  command.add_option("--region", wish.region, "region to sign requests for; default: us-east-1, or what the server names");
+  command.add_option("--ca-file", wish.ca_file, "PEM certificates to trust at the remote, besides the system's");
+  command.add_flag("--no-check", wish.no_check, "do not connect to the remote first");
+}
+
+void add_remote_noun(CLI::App& app, const AddVerb& verb) {
+  const auto wish = std::make_shared<RemoteWish>();
+  CLI::App* noun = app.add_subcommand("remote", "Name other S3 servers for backup, replication and import");
+  noun->require_subcommand(1)->fallthrough();
+  const auto named = [&](const char* name, const char* help, std::function<int(Session&)> run) {
+    CLI::App* added = verb(noun, name, help, std::move(run));
+    added->add_option("NAME", wish->name, "remote name")->required();
+    return added;
+  };
+  verb(noun, "ls", "List the remotes", [](Session& s) { return s.show_table(s.client.get("remotes"), remote_table); });
+  CLI::App* add = named("add", "Add a remote, after checking that it accepts the credentials",
+                        [wish](Session& s) { return write_remote(s, *wish, true); });
+  add->add_option("URL", wish->url, "http[s]://HOST[:PORT]")->required();
+  add_remote_options(*add, *wish);
+  CLI::App* set = named("set", "Change a remote's credentials or settings; an empty value removes a setting",
+                        [wish](Session& s) { return write_remote(s, *wish, false); });
+  set->add_option("--url", wish->url, "http[s]://HOST[:PORT]");
+  add_remote_options(*set, *wish);
+  named("check", "Connect to a remote with its credentials", [wish](Session& s) {
+    return tell_remote(s, s.client.post(remote_path(*wish, "/check"), {}), "accepts its credentials");
+  });
+  named("rm", "Remove a remote that nothing uses",
+        [wish](Session& s) { return tell_remote(s, s.client.post(remote_path(*wish, "/remove"), {}), "was removed"); });
+}
+
+// --- Replication ---
+
+std::string replication_path(const ReplicationWish& wish) {
+  if (wish.bucket.empty()) return "replication";
+  return fmt::format("replication/{}/{}", percent_encode(trim(wish.tenant), Slash::encode),
+                     percent_encode(trim(wish.bucket), Slash::encode));
+}
+
+Table replication_table(Session& session, const boost::json::object& body) {
+  Table table({"TENANT", "BUCKET", "DESTINATION", "STATE", "LAG", "PENDING", "PENDING SIZE", "SENT", "FAILED", "PROBLEM"});
+  for (const auto& item : list_of(body, "items")) {
+    const boost::json::object& one = item.as_object();
+    table.add({text_of(one, "tenant"), text_of(one, "bucket"), text_of(one, "destination"), text_of(one, "state"),
+               span_text(number_of(one, "lagSeconds")), std::to_string(number_of(one, "pendingObjects")),
+               session.size_of(one, "pendingBytes"), std::to_string(number_of(one, "sentObjects")),
+               std::to_string(number_of(one, "failedObjects")), or_dash(text_of(one, "problem"))});
+  }
+  return table;
+}
+
+// Without --wait, it shows the answer. With it, it asks until every change is replicated.
+int show_replication(Session& session, const ReplicationWish& wish, Answer answer) {
+  const TimePoint began = session.clock.now();
+  std::string told;
+  std::uint64_t failed = 0;
+  while (session.options.wait && answer.exit == Exit::ok) {
+    std::string unfinished;
+    failed = 0;
+    for (const auto& item : list_of(answer.body, "items")) {
+      const boost::json::object& one = item.as_object();
+      if (!wish.destination.empty() && text_of(one, "destination") != wish.destination) continue;
+      failed += number_of(one, "failedObjects");
+      if (text_of(one, "state") == "current") continue;
+      unfinished = fmt::format("{} to {} is {}{}{}", text_of(one, "bucket"), text_of(one, "destination"), text_of(one, "state"),
+                               one.contains("problem") ? ": " : "", text_of(one, "problem"));
+    }
+    if (unfinished.empty()) break;
+    if (std::exchange(told, unfinished) != unfinished) session.note(unfinished + "\n");
+    const std::uint64_t limit = session.options.wait_seconds;
+    if (limit != 0 && session.clock.now() - began > std::chrono::seconds(limit)) return session.fail(Exit::timeout, unfinished);
+    if (!session.client.pause(kReplicationLook)) return session.fail(Exit::interrupted, "replication goes on");
+    answer = session.client.get(replication_path(wish));
+  }
+  const int shown = session.show_table(answer, [&](const boost::json::object& body) { return replication_table(session, body); });
+  if (shown != 0 || failed == 0) return shown;
+  return session.fail(Exit::job_failed, fmt::format("{} versions have failed; see: gabion admin replication failed", failed));
+}
+
+Table replication_failures(const boost::json::object& body) {
+  Table table({"TENANT", "BUCKET", "DESTINATION", "KEY", "VERSION", "REASON"});
+  for (const auto& item : list_of(body, "items")) {
+    const boost::json::object& one = item.as_object();
+    const auto add = [&](std::string key, std::string version, std::string reason) {
+      table.add({text_of(one, "tenant"), text_of(one, "bucket"), text_of(one, "destination"), std::move(key), std::move(version),
+                 std::move(reason)});
+    };
+    for (const auto& entry : list_of(one, "failures")) {
+      const boost::json::object& failure = entry.as_object();
+      add(text_of(failure, "key"), text_of(failure, "versionId"), text_of(failure, "reason"));
+    }
+    const std::uint64_t more = number_of(one, "failedObjects") - list_of(one, "failures").size();
+    if (more != 0) add("-", "-", fmt::format("{} more are not listed", more));
+  }
+  return table;
+}
+
+// What the operator does next may rely on the order being in force.
+Answer await_order(Session& session, const ReplicationWish& wish, Answer answer) {
+  const TimePoint end = session.clock.now() + kOrderPatience;
+  const auto is_starting = [](const boost::json::value& item) { return text_of(item.as_object(), "state") == "starting"; };
+  while (answer.exit == Exit::ok && std::ranges::any_of(list_of(answer.body, "items"), is_starting)) {
+    if (session.clock.now() > end) return {Exit::timeout, "the order is stored, but no node has taken it yet", {}};
+    if (!session.client.pause(kReplicationLook)) return {Exit::interrupted, "the order is stored", {}};
+    answer = session.client.get(replication_path(wish));
+  }
+  return answer;
+}
+
+int order_replication(Session& session, const ReplicationWish& wish, std::string_view what) {
+  if (trim(wish.bucket).empty()) return session.fail(Exit::usage, "BUCKET is empty");
+  boost::json::object body;
+  if (!wish.destination.empty()) body["destination"] = wish.destination;
+  if (wish.replicas) body["replicas"] = true;
+  const Answer given = session.client.post(fmt::format("{}/{}", replication_path(wish), what), body);
+  return show_replication(session, wish, await_order(session, wish, given));
+}
+
+void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) {
+  const auto wish = std::make_shared<ReplicationWish>();
+  CLI::App* noun = app.add_subcommand("replication", "Watch and repair the replication of buckets to remotes");
+  noun->require_subcommand(1)->fallthrough();
+  noun->add_option("--tenant", wish->tenant, "tenant of the bucket")->capture_default_str();
+  CLI::App* status = verb(noun, "status", "Show the lag of each bucket and destination",
+                          [wish](Session& s) { return show_replication(s, *wish, s.client.get(replication_path(*wish))); });
+  CLI::App* failed = verb(noun, "failed", "List the versions that could not be replicated, and why", [wish](Session& s) {
+    return s.show_table(s.client.get(replication_path(*wish)), replication_failures);
+  });
+  CLI::App* retry = verb(noun, "retry", "Send a bucket's failed versions again",
+                         [wish](Session& s) { return order_replication(s, *wish, "retry"); });
+  CLI::App* resync = verb(noun, "resync", "Compare all versions of a bucket with the target, and send what it lacks",
+                          [wish](Session& s) { return order_replication(s, *wish, "resync"); });
+  resync->add_flag("--replicas", wish->replicas, "also send versions that are replicas, to fill a site that was lost");
+  for (CLI::App* command : {status, failed}) command->add_option("BUCKET", wish->bucket, "default: all buckets of all tenants");
+  for (CLI::App* command : {retry, resync}) command->add_option("BUCKET", wish->bucket, "bucket name")->required();
+  for (CLI::App* command : {status, retry, resync}) {
+    command->add_flag("--wait{0}", options.wait_text, "wait until every change is replicated; --wait=SECONDS sets a limit");
+    if (command != status) command->add_option("--destination", wish->destination, "only this REMOTE:BUCKET");
+  }
+}
+
+}  // namespace
+
+void add_replication_commands(CLI::App& app, Options& options, const AddVerb& verb) {
+  add_remote_noun(app, verb);
+  add_replication_noun(app, options, verb);
+}
+
+}  // namespace gabion::admin
