@@ -1,5 +1,5 @@
 """Services that refuse or fail, as mocks: a syslog server that wants a client certificate, webhooks with a size limit, a Vault that locks
-roles, ends tokens and redirects, and Kubernetes as an identity provider."""
+roles, ends tokens and redirects, and Kubernetes as an identity provider. Also how soon a first inventory comes."""
 
 import base64
 import json
@@ -252,8 +252,21 @@ def kubernetes(directory):
         check(pod.get_object(Bucket="data", Key="key")["Body"].read() == DATA, "what the pod reads")
 
 
+def inventory(directory):
+    """With days of the usual length, which the other tests of inventories shorten."""
+    with Server(directory / "inventory", drives=1) as server:
+        fill(server)
+        s3 = boto3.Session(ROOT.access_key, ROOT.secret_key, region_name=ROOT.region).client("s3", endpoint_url=server.endpoint)
+        s3.put_bucket_policy(Bucket="data", Policy=json.dumps({"Statement": {
+            "Effect": "Allow", "Principal": {"Service": "s3.amazonaws.com"}, "Action": "s3:PutObject", "Resource": "arn:aws:s3:::data/*"}}))
+        s3.put_bucket_inventory_configuration(Bucket="data", Id="all", InventoryConfiguration={
+            "Id": "all", "IsEnabled": True, "IncludedObjectVersions": "Current", "Schedule": {"Frequency": "Daily"},
+            "Destination": {"S3BucketDestination": {"Bucket": "arn:aws:s3:::data", "Format": "CSV", "Prefix": "lists"}}})
+        wait_until(lambda: s3.list_objects_v2(Bucket="data", Prefix="lists/")["KeyCount"], PATIENCE, "the first list", step=0.5)
+
+
 def body(directory):
-    parts = (syslog, webhooks, vault_role, vault_token, kubernetes)
+    parts = (syslog, webhooks, vault_role, vault_token, kubernetes, inventory)
     with ThreadPoolExecutor(len(parts)) as pool:
         for part, done in [(part, pool.submit(part, directory)) for part in parts]:
             done.result()
