@@ -12,7 +12,7 @@ constexpr std::uint64_t kSegmentBytesMin = 32 * MiB;
 constexpr std::uint64_t kSegmentBytesMax = 256 * MiB;
 constexpr std::uint64_t kSegmentsPerDrive = 128;
 constexpr std::uint64_t kOffsetsEnd = 2 * GiB;  // the index keeps offsets in 32 bits
-constexpr Duration kPauseStep = std::chrono::milliseconds(250);
+constexpr Duration kPauseStep = std::chrono::milliseconds(100);
 constexpr std::size_t kChecksumStep = 4 * kCellBytes;
 constexpr int kReadAttempts = 8;
 

@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "common/disk/shortage.h"
 #include "common/log.h"
+#include "common/sleep_unless.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/cluster/retry.h"
@@ -25,6 +26,7 @@ constexpr Duration kWatchInterval = std::chrono::seconds(2);
 constexpr Duration kAskInterval = std::chrono::milliseconds(500);
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
 constexpr const char* kTenant = "default";
+constexpr int kExitFenced = 78;  // EX_CONFIG: a restart does not help
 
 std::size_t memory_budget(const Config& config) {
   if (config.memory_bytes != 0) return config.memory_bytes;
@@ -40,6 +42,7 @@ Result<std::unique_ptr<Storage>> Storage::open(const Config& config, const GetEn
                                                SteeredClock& clock, Rng& rng, MetricsRegistry& registry) {
   std::unique_ptr<Storage> storage(new Storage(config, std::move(io), clock, rng, registry));
   if (auto opened = storage->open_all(getenv, key_place); !opened) {
+    if (storage->fence_watch_) block_on(storage->background_.executor(), storage->fence_watch_->stop());
     block_on(storage->background_.executor(), storage->port_->stop(Duration::zero()));
     if (storage->metadata_) block_on(storage->background_.executor(), storage->metadata_->stop());
     return opened.error();
@@ -72,7 +75,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   port_->router().add({rpc::Method::join}, *join_service_);
   open_rotation();
   tenancy_ = std::make_unique<Tenancy>(Tenancy::Needs{config_, secrets_, metadata(), clock_, rng_, accounts_thread_.executor(),
-                                                      io_threads_, [this](const auto& record) { rotation_->hear(record); }});
+                                                      io_threads_, [this](const auto& record) { hear(record); }});
   keys_ = std::make_unique<gateway::data::KeyStore>(secrets_.master_key, metadata(), clock_, rng_);
   maintenance_ = std::make_unique<NodeMaintenance>(NodeMaintenance::Needs{
       config_, self(), *metadata_, metadata(), *keys_, version_ids_, clock_, rng_, moving_.executor(), background_.executor(),
@@ -81,7 +84,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   layout_ = std::make_unique<ClusterLayout>(*port_, drives_, self(), clock_);
   duties_ = std::make_unique<ClusterDuties>(
       ClusterDuties::Options{self(), config_, *metadata_, *port_, *layout_, drives_, clock_, rng_,
-                             audit_ ? &audit_->log() : nullptr});
+                             audit_ ? &audit_->log() : nullptr, secrets_.place.get()});
   if (port_->connected()) TRY_OK(listen());
   if (founding) {
     std::vector<metadata::DriveInfo> drives;
@@ -105,7 +108,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   if (!key) return Error(Errc::invalid, "the master key is not the one this cluster was created with: " + key.error().message);
   secrets_.place->proven(drives_.metadata_disks(), secrets_.master_key.all());
   TRY(const SecretKey ids, block_on(background_.executor(), keys_->ids_secret(Context{})));
-  version_ids_ = OpaqueIds(ids);
+  version_ids_.replace(ids);
   TRY(events_, NodeEvents::open(config_, self(), version_ids_, metadata(), clock_, registry_));
   if (founding && !config_.cluster_listen.empty()) {
     TRY_OK(block_on(background_.executor(), open_to_others(config_.cluster_listen)));
@@ -144,7 +147,25 @@ Result<void> Storage::open_metadata(bool founding, bool fresh) {
   if (membership_.metadata()) TRY_OK(metadata_->open_member(self(), cluster_, start));
   metadata_->open_router(self());
   if (membership_.state().nodes_size() != 0) metadata_->follow({membership_.state(), membership_.version()});
+  if (membership_.metadata()) watch_for_fence();
   return {};
+}
+
+void Storage::watch_for_fence() {
+  const auto others = [this] {
+    std::vector<NodeId> members = metadata_->members();
+    std::erase(members, self());
+    return members;
+  };
+  const auto end = [disks = drives_.disks()](NodeId told_by) {
+    LOG(error, "serve", fmt::format("stopping: this node {}", kFencedOff), field("told_by", to_string(told_by)));
+    if (auto known = read_membership(disks); known && *known) {
+      (*known)->set_fenced(true);
+      (void)write_membership(disks, **known);  // it logs its failures, and the next start asks again
+    }
+    std::_Exit(kExitFenced);
+  };
+  fence_watch_ = std::make_unique<FenceWatch>(FenceWatch::Options{*port_, clock_, others, end}, background_.executor());
 }
 
 Result<void> Storage::listen() {
@@ -328,6 +349,7 @@ void Storage::stop() {
   // Together: where the metadata is out of reach, each may take its whole patience, and those not told yet would begin again.
   Gate needing_the_lead, moving_data;
   tenancy_->begin_stop(executor, needing_the_lead);
+  if (fence_watch_) spawn(executor, needing_the_lead, "stop", fence_watch_->stop());
   spawn(executor, needing_the_lead, "stop", rotation_->stop());
   spawn(executor, needing_the_lead, "stop", duties_->stop());
   maintenance_->begin_stop(needing_the_lead, moving_data);
@@ -352,16 +374,14 @@ task<void> Storage::watch() {
                            [this](LocalDrive& drive, std::string why) { return lose_drive(drive, std::move(why)); });
     failure_ = storage_failure(drives_, metadata_->member());
     renew();
-    for (Duration slept{}; slept < kWatchInterval && !stopping_; slept += std::chrono::milliseconds(100)) {
-      co_await clock_.sleep(std::chrono::milliseconds(100));
-    }
+    co_await sleep_unless(clock_, kWatchInterval, [this]() -> bool { return stopping_; });
   }
 }
 
 task<void> Storage::watch_metadata_space() {
   while (!stopping_ && metadata_->member() != nullptr) {
     co_await metadata_->member()->check_space();
-    co_await clock_.sleep(kAskInterval);
+    co_await sleep_unless(clock_, kAskInterval, [this]() -> bool { return stopping_; });
   }
 }
 
@@ -371,7 +391,7 @@ task<void> Storage::ask_failed_drives() {
     Context ctx;
     ctx.deadline = clock_.now() + kAskInterval;
     if (co_await layout_->placement().refresh_failed(ctx)) maintenance_->wake_repair();
-    co_await clock_.sleep(kAskInterval);
+    co_await sleep_unless(clock_, kAskInterval, [this]() -> bool { return stopping_; });
   }
 }
 
@@ -386,7 +406,7 @@ task<void> Storage::give_up_hanging_drives() {
     // A call that waits for descriptors or memory is no sign of a hung drive.
     if (const std::uint64_t total = shortage_retries(); std::exchange(retries, total) != total) awake_since = now;
     if (now - awake_since >= patience) drives_.give_up_hanging();
-    co_await clock_.sleep(kAskInterval);
+    co_await sleep_unless(clock_, kAskInterval, [this]() -> bool { return stopping_; });
   }
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/sleep_unless.h"
 #include "gateway/billing/prices.h"
 #include "metadata/cluster/edit_state.h"
 #include "server/cluster/authority_change.h"
@@ -179,7 +180,7 @@ task<void> Storage::keep_membership() {
 
 task<void> Storage::follow_authority() {
   while (!stopping_) {
-    co_await clock_.sleep(kStepInterval);
+    co_await sleep_unless(clock_, kStepInterval, [this]() -> bool { return stopping_; });
     if (!has_step_to_take(membership_.state(), self())) continue;
     const metadata::ClusterState heard = membership_.state();
     renew();

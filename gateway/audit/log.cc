@@ -7,11 +7,11 @@
 
 #include "common/encoding.h"
 #include "common/log.h"
+#include "common/sleep_unless.h"
 
 namespace gabion::gateway::audit {
 namespace {
 
-constexpr Duration kNap = std::chrono::milliseconds(100);  // how soon stop() is noticed
 
 // Before each text in the queue.
 struct Entry {
@@ -65,7 +65,7 @@ task<void> Log::stop() {
 
 task<void> Log::tick() {
   while (!stopping_) {
-    for (Duration slept{}; slept < options_.flush_interval && !stopping_; slept += kNap) co_await clock_.sleep(kNap);
+    co_await sleep_unless(clock_, options_.flush_interval, [this]() -> bool { return stopping_; });
     flush();
     const std::uint64_t expired = works_ ? segments_.expired(clock_.wall()) : 0;
     if (expired == 0) continue;

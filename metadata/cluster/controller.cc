@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/sleep_unless.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
@@ -47,7 +48,7 @@ task<void> Controller::run() {
       if (!looked) log_once("look", looked.error());
       else logged_.erase("look");
     }
-    co_await options_.clock->sleep(options_.round);
+    co_await sleep_unless(*options_.clock, options_.round, [this]() -> bool { return stopping_; });
   }
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "common/sleep_unless.h"
 #include "metadata/cluster/deletions.h"
 #include "metadata/cluster/edit_state.h"
 
@@ -41,7 +42,7 @@ task<void> Splitter::run() {
     } else {
       deletions_looked_at_.reset();
     }
-    if (!removing) co_await options_.clock->sleep(options_.round);
+    if (!removing) co_await sleep_unless(*options_.clock, options_.round, [this]() -> bool { return stopping_; });
   }
 }
 

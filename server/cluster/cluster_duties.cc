@@ -87,9 +87,12 @@ task<void> ClusterDuties::wait_for_time() {
 
 task<void> ClusterDuties::stop() {
   options_.layout.epochs().on_newer(nullptr);
-  if (members_) co_await members_->stop();
-  if (spread_) co_await spread_->stop();
-  if (splitter_) co_await splitter_->stop();
+  const Executor executor = co_await asio::this_coro::executor;
+  Gate stopping;
+  if (members_) spawn(executor, stopping, "stop", members_->stop());
+  if (spread_) spawn(executor, stopping, "stop", spread_->stop());
+  if (splitter_) spawn(executor, stopping, "stop", splitter_->stop());
+  co_await stopping.close();
   if (controller_) co_await controller_->stop();
   if (agent_) co_await agent_->stop();
 }
