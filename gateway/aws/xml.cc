@@ -4,6 +4,7 @@
 #include <charconv>
 #include <pugixml.hpp>
 
+#include "common/characters.h"
 #include "common/encoding.h"
 #include "common/text.h"
 
@@ -11,7 +12,8 @@ namespace gabion::gateway::s3 {
 namespace {
 
 bool needs_escape(char c) {
-  return static_cast<unsigned char>(c) < 0x20 || c == '&' || c == '<' || c == '>' || c == '"' || c == 0x7f;
+  const auto byte = static_cast<unsigned char>(c);
+  return byte < 0x20 || byte >= 0x7f || c == '&' || c == '<' || c == '>' || c == '"';
 }
 
 void append_escaped(std::string& out, char c) {
@@ -94,9 +96,14 @@ void append_xml_text(std::string& out, std::string_view text) {
   std::size_t from = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (!needs_escape(text[i])) [[likely]] continue;
-    out.append(text.substr(from, i - from));
-    append_escaped(out, text[i]);
-    from = i + 1;
+    const Character next = first_character(text.substr(i));
+    if (next.bytes == 1 || !next.is_xml()) {
+      out.append(text.substr(from, i - from));
+      if (next.is_xml()) append_escaped(out, text[i]);
+      else out.append(kReplacementCharacter);
+      from = i + next.bytes;
+    }
+    i += next.bytes - 1;
   }
   out.append(text.substr(from));
 }

@@ -23,8 +23,8 @@ namespace gabion::gateway::s3 {
 inline constexpr std::string_view kXmlNamespace = "http://s3.amazonaws.com/doc/2006-03-01/";
 inline constexpr std::size_t kXmlDepthMax = 20;
 
-// Text content with exactly what XML demands escaped. Control characters become numeric references, as AWS writes them;
-// strict parsers refuse some of those, which is why listings offer encoding-type=url.
+// Text content with exactly what XML demands escaped. What XML 1.0 cannot hold, such as most control characters and invalid
+// UTF-8, becomes U+FFFD. Listings with encoding-type=url give such keys exactly.
 void append_xml_text(std::string& out, std::string_view text);
 
 // Writes elements in order. Tag names are literals of ours and never escaped.

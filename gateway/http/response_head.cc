@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "common/characters.h"
+#include "common/markup.h"
 #include "gateway/http/exchange.h"
 
 namespace gabion::gateway::http {
@@ -41,7 +43,7 @@ void append_head(std::string& out, const ResponseHead& head) {
 std::string error_document(std::string_view code, std::string_view message, std::string_view request_id,
                            std::string_view host_id) {
   std::string out = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error><Code>";
-  out.append(code).append("</Code><Message>").append(message);
+  out.append(code).append("</Code><Message>").append(escape_markup(xml_characters(message)));
   out.append("</Message><RequestId>").append(request_id).append("</RequestId><HostId>").append(host_id);
   out.append("</HostId></Error>");
   return out;

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "common/characters.h"
 #include "common/encoding.h"
 #include "common/text.h"
 
@@ -44,6 +45,9 @@ void append_json_string(std::string& out, std::string_view text) {
 }
 
 void append_xml_string(std::string& out, std::string_view text) {
+  // U+FFFE and U+FFFF are UTF-8 and no XML.
+  const std::string replaced = text.find("\xef\xbf") == std::string_view::npos ? std::string() : xml_characters(text);
+  if (!replaced.empty()) text = replaced;
   append_escaped(
       out, text, [](unsigned char c) { return c < 0x20 || c == '"' || c == '&' || c == '<' || c == '>'; },
       [&](unsigned char c) {

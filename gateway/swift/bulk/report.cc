@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "common/characters.h"
 #include "common/encoding.h"
 #include "common/markup.h"
 #include "common/text.h"
@@ -34,9 +35,9 @@ std::string xml_report(const Report& report) {
     out += fmt::format("<{0}>{1}</{0}>\n", element, value);
   };
   for (const auto& [name, count] : report.counts) add(name, count);
-  for (const auto& [name, text] : report.details) add(name, escape_markup(text));
+  for (const auto& [name, text] : report.details) add(name, escape_markup(xml_characters(text)));
   out += fmt::format("<response_body>{}</response_body>\n<response_status>{}</response_status>\n<errors>\n",
-                     escape_markup(report.message), status_line(report.status));
+                     escape_markup(xml_characters(report.message)), status_line(report.status));
   for (const auto& [name, problem] : report.failures) {
     out += fmt::format("<object><name>{}</name><status>{}</status></object>\n", name, problem);
   }

@@ -18,7 +18,7 @@ TEST_CASE("text is escaped exactly, and keys come back through a parser") {
   const std::string document = std::move(xml).finish();
   CHECK(document ==
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Root xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"
-        "<A>a&lt;b&gt;&amp;&quot;c'&#xD;&#xA;&#x9;&#x1;&#x1F;&#x7F;\xE2\x82\xAC</A><N>18446744073709551615</N><B>true</B>"
+        "<A>a&lt;b&gt;&amp;&quot;c'&#xD;&#xA;&#x9;\uFFFD\uFFFD&#x7F;\xE2\x82\xAC</A><N>18446744073709551615</N><B>true</B>"
         "<D>2009-10-12T17:50:50.000Z</D></Root>");
   const auto parsed = XmlDocument::parse(document, "Root");
   REQUIRE(parsed.has_value());
