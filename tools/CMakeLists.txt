@@ -1,9 +1,10 @@
 # tools: the gabion command line over server/, admin/ (the operator) and bench/ (the load generator).
 add_subdirectory(admin)
+add_subdirectory(backup)
 add_subdirectory(bench)
 
-add_executable(gabion main.cc)
-target_link_libraries(gabion PRIVATE admin serve bench web_bundle CLI11::CLI11)
+add_executable(gabion command_words.cc main.cc)
+target_link_libraries(gabion PRIVATE admin backup_tool serve bench web_bundle CLI11::CLI11)
 if(GABION_JEMALLOC)
   target_sources(gabion PRIVATE jemalloc.cc)
   target_link_libraries(gabion PRIVATE ${gabion_jemalloc})

@@ -1,16 +1,25 @@
 // The gabion command line: one binary for the server, the load generator and the tools.
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <functional>
-#include <map>
+#include <optional>
+#include <utility>
 
+#include "common/typed.h"
 #include "gateway/console/bundle.h"
+#include "server/cluster/metadata_recovery.h"
 #include "server/config/config.h"
+#include "server/config/local_server.h"
+#include "server/config/variables.h"
 #include "server/node.h"
 #include "tools/admin/admin.h"
+#include "tools/backup/backup.h"
 #include "tools/bench/bench.h"
+#include "tools/command_words.h"
 
 namespace {
 
@@ -21,7 +30,7 @@ constexpr int kExitConfig = 78;  // EX_CONFIG
 // The flags of a command that takes the server's configuration.
 struct ConfigFlags {
   std::string file;
-  std::map<std::string, std::string> texts;  // by key
+  gabion::serve::Flags texts;
   std::vector<std::string> drives;
 
   void add_to(CLI::App& command) {
@@ -29,29 +38,62 @@ struct ConfigFlags {
     for (const gabion::serve::Option& option : gabion::serve::options()) {
       if (option.flag.empty()) continue;
       const std::string key(option.key);
-      command.add_option_function<std::string>(
-          std::string(option.flag), [this, key](const std::string& text) { texts[key] = text; }, std::string(option.help));
+      const auto keep = [this, key](const std::string& text) { texts.emplace(key, text); };
+      const bool is_list = std::holds_alternative<std::vector<std::string> gabion::serve::Config::*>(option.target);
+      command.add_option_function<std::string>(std::string(option.flag), keep, std::string(option.help))
+          ->trigger_on_parse(is_list);
     }
     command.add_option("DRIVE", drives, "data directories, one per drive; /disk{1...6} expands");
   }
 
   gabion::Result<gabion::serve::Loaded> load() {
-    if (!drives.empty()) {
-      std::string joined;
-      for (const std::string& drive : drives) joined += (joined.empty() ? "" : ",") + drive;
-      texts["drives"] = joined;
-    }
+    for (const std::string& drive : std::exchange(drives, {})) texts.emplace("drives", drive);
     return gabion::serve::load(file, texts, [](const char* name) { return std::getenv(name); });
   }
 };
 
+void print_problem(const std::string& text) { fmt::print(stderr, "gabion: {}\n", gabion::printable(text)); }
+
+void warn_of_variables() {
+  for (const auto& unknown : gabion::serve::unknown_variables(environ)) print_problem("warning: " + unknown.warning());
+}
+
+// `gabion admin` runs in shells and scripts with variables of their own, so it names only those that seem meant for it.
+std::vector<std::string> admin_variable_warnings() {
+  std::vector<std::string> warnings;
+  for (const auto& unknown : gabion::serve::unknown_variables(environ)) {
+    const bool is_meant = unknown.name.starts_with("GABION_ADMIN") || unknown.name.starts_with("GABION_ROOT");
+    if (is_meant || !unknown.nearest.empty()) warnings.push_back(unknown.warning());
+  }
+  return warnings;
+}
+
+// Gives the exit code if the command line is wrong or asks for help.
+std::optional<int> parse_words(CLI::App& app, std::vector<std::string> given) {
+  gabion::tools::CommandWords understood = gabion::tools::understand(app, std::move(given));
+  std::ranges::reverse(understood.words);
+  try {
+    app.parse(understood.words);
+    return std::nullopt;
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0 && understood.mistake.empty()) return app.exit(error);
+    const bool lacks_command = understood.mistake.empty() && std::string_view(error.what()).starts_with("A subcommand");
+    const std::string problem = understood.mistake.empty() ? error.what() : understood.mistake;
+    const std::string help = lacks_command ? app.help() : fmt::format("See: {} --help\n", understood.command);
+    fmt::print(stderr, "{}: {}\n{}", understood.command, gabion::printable(problem), help);
+    return understood.command.starts_with("gabion admin") ? kExitAdminUsage : kExitUsage;
+  }
+}
+
 int serve(ConfigFlags& flags) {
   const auto loaded = flags.load();
   if (!loaded) {
-    fmt::print(stderr, "gabion: {}\n", loaded.error().message);
+    warn_of_variables();
+    print_problem(loaded.error().message);
     return kExitConfig;
   }
   if (loaded->config.drives.empty()) {
+    warn_of_variables();
     fmt::print(stderr, "gabion: no drives: name at least one directory, as in `gabion serve /srv/gabion/drive{{1...6}}`\n");
     return kExitUsage;
   }
@@ -59,10 +101,26 @@ int serve(ConfigFlags& flags) {
   return gabion::serve::run_node(loaded->config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
 }
 
+int recover(ConfigFlags& flags, const std::vector<std::string>& lost, bool confirmed) {
+  const auto loaded = flags.load();
+  if (!loaded || loaded->config.drives.empty()) {
+    print_problem(loaded ? "no drives: give the same --config or directories as to `gabion serve`" : loaded.error().message);
+    return kExitConfig;
+  }
+  const auto report = gabion::serve::recover_metadata(loaded->config, lost, confirmed);
+  if (!report) {
+    print_problem(report.error().message);
+    return EXIT_FAILURE;
+  }
+  fmt::print("{}", *report);
+  return 0;
+}
+
 int show_config(ConfigFlags& flags) {
+  warn_of_variables();
   const auto loaded = flags.load();
   if (!loaded) {
-    fmt::print(stderr, "gabion: {}\n", loaded.error().message);
+    print_problem(loaded.error().message);
     return kExitConfig;
   }
   fmt::print("{}", gabion::serve::show(*loaded));
@@ -75,7 +133,6 @@ int main(int argc, char** argv) {
   CLI::App app("Gabion, an S3-compatible distributed object store with erasure coding and encryption", "gabion");
   app.set_version_flag("--version", GABION_VERSION);
   app.require_subcommand(1);
-  app.failure_message(CLI::FailureMessage::help);
   std::function<int()> run;
 
   ConfigFlags serve_flags;
@@ -88,6 +145,17 @@ int main(int argc, char** argv) {
       "Root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or their _FILE forms; generated otherwise.\n"
       "Every flag has a GABION_ variable and a key in the --config file: see `gabion config show`.");
   serve_command->callback([&] { run = [&] { return serve(serve_flags); }; });
+
+  ConfigFlags recover_flags;
+  std::vector<std::string> lost;
+  bool confirmed = false;
+  CLI::App* recover_command =
+      app.add_subcommand("recover-metadata", "Continue from this stopped node when the other metadata members are lost for good");
+  recover_command->add_option("--config", recover_flags.file, "the node's TOML file")->envname("GABION_CONFIG");
+  recover_command->add_option("--lost", lost, "the other voting members, as in n2,n3")->delimiter(',')->allow_extra_args(false);
+  recover_command->add_flag("--yes", confirmed, "accept the losses; without it the command only reports them");
+  recover_command->add_option("DRIVE", recover_flags.drives, "the node's data directories");
+  recover_command->callback([&] { run = [&] { return recover(recover_flags, lost, confirmed); }; });
 
   ConfigFlags config_flags;
   CLI::App* config_command = app.add_subcommand("config", "Inspect the configuration");
@@ -103,14 +171,11 @@ int main(int argc, char** argv) {
   config_flags.add_to(*show_command);
   show_command->callback([&] { run = [&] { return show_config(config_flags); }; });
 
-  gabion::admin::add_admin_command(app, run);
+  gabion::admin::add_admin_command(
+      app, run, {gabion::serve::local_admin_endpoint, gabion::serve::local_credentials, admin_variable_warnings});
+  gabion::offline::add_backup_command(app, run);
   gabion::bench::add_bench_command(app, run);
 
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    const int code = app.exit(error);
-    return code == 0 ? 0 : app.got_subcommand("admin") ? kExitAdminUsage : kExitUsage;
-  }
+  if (const auto code = parse_words(app, {argv + std::min(argc, 1), argv + argc})) return *code;
   return run();
 }

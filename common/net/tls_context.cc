@@ -6,26 +6,16 @@
 
 #include <csignal>
 #include <cstring>
-#include <fstream>
-#include <sstream>
 
 #include "common/bytes.h"
 #include "common/check.h"
 #include "common/net/tls_setup.h"
+#include "common/text_file.h"
 
 namespace gabion::net {
 namespace {
 
 constexpr std::uintmax_t kFileBytesMax = 1 * MiB;
-
-Result<std::string> read_file(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return Error(Errc::not_found, "cannot open " + path + ": " + std::strerror(errno));
-  std::ostringstream text;
-  text << in.rdbuf();
-  if (!in || text.str().size() > kFileBytesMax) return Error(Errc::invalid, "cannot read " + path);
-  return text.str();
-}
 
 // HTTP/1.1 for clients that ask by ALPN; clients that offer only other protocols go on without.
 int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_length, const unsigned char* offered,
@@ -89,8 +79,8 @@ Result<std::vector<TlsContext::Pair>> TlsContext::read_files() const {
   std::vector<Pair> pairs;
   for (const CertificateFiles& files : files_) {
     Pair& pair = pairs.emplace_back();
-    TRY(pair.chain, read_file(files.chain));
-    TRY(pair.key, read_file(files.key));
+    TRY(pair.chain, read_text_file(files.chain, kFileBytesMax));
+    TRY(pair.key, read_text_file(files.key, kFileBytesMax));
   }
   return pairs;
 }

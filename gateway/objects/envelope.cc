@@ -3,6 +3,7 @@
 #include "gateway/objects/access_log.h"
 #include "gateway/objects/rules/backend.h"
 #include "gateway/objects/serving/recording.h"
+#include "gateway/objects/trace.h"
 
 namespace gabion::gateway::objects {
 
@@ -72,6 +73,9 @@ task<Duration> Envelope::finish(const Outcome<>& result) {
   }
   audited_.finish(summary, completion);
   const Duration latency = backend_.clock.now() - start_;
+  if (companions.trace != nullptr && companions.trace->has_listeners()) {
+    companions.trace->add(audit_events(*call_, summary, completion).back(), began_, latency);
+  }
   if (companions.access_log)
     log_access(*companions.access_log, *call_, summary, completion, {began_, latency, timed_.turnaround()});
   co_return latency;

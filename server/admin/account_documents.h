@@ -143,8 +143,9 @@ struct KeyRequest {
   std::optional<std::string> user;
   std::optional<bool> root;
   std::optional<std::string> policy, description;
+  std::optional<std::string> access_key, secret_key;  // both or neither; absent: they are generated
 };
-BOOST_DESCRIBE_STRUCT(KeyRequest, (), (user, root, policy, description))
+BOOST_DESCRIBE_STRUCT(KeyRequest, (), (user, root, policy, description, access_key, secret_key))
 
 struct NewKey {
   std::string tenant, user, access_key, secret_key;

@@ -239,6 +239,16 @@ task<Result<object>> create_access_key(AccountsCall& call) {
   if (user.empty() != of_root) co_return Error(Errc::invalid, "specify the key's owner: \"user\" with a name, or \"root\": true");
   CO_TRY(const std::string policy, text_in(call.body, "policy"));
   CO_TRY(const std::string description, text_in(call.body, "description"));
+  if (call.body.contains("accessKey") || call.body.contains("secretKey")) {
+    iam::GivenKey given;
+    CO_TRY(given.id, text_in(call.body, "accessKey"));
+    CO_TRY(given.secret, text_in(call.body, "secretKey"));
+    given.user = user;
+    given.policy = policy;
+    given.description = description;
+    CO_TRY(const iam::NewKey imported, co_await call.accounts.import_key(call.ctx, call.actor(), std::move(given)));
+    co_return doc::write(new_key_json(imported, call.names[0]));
+  }
   CO_TRY(const iam::NewKey key, co_await call.accounts.create_key(call.ctx, call.actor(), user, policy, description));
   co_return doc::write(new_key_json(key, call.names[0]));
 }

@@ -1,9 +1,12 @@
 #include "server/admin/disk_call.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "common/log.h"
+#include "gateway/iam/accounts.h"
 
 namespace gabion::serve {
 namespace {
@@ -31,6 +34,27 @@ task<void> create_home_disk(const gateway::objects::Layer& layer, gateway::http:
 }
 
 }  // namespace
+
+Error admin_error_of(const gateway::objects::Failure& failure) {
+  switch (failure.code->status) {
+    case 400: return {Errc::invalid, failure.message};
+    case 403: return {Errc::denied, failure.message};
+    case 404: return {Errc::not_found, failure.message};
+    case 500: return {Errc::internal, failure.message};
+    default: return {failure.code->status < 500 ? Errc::conflict : Errc::unavailable, failure.message};
+  }
+}
+
+gateway::iam::IdentityPtr root_of_view(const gateway::iam::TenantView& tenant) {
+  auto root = std::make_shared<gateway::iam::Identity>(*gateway::iam::root_of(tenant.name(), tenant.data().tenant.id()));
+  root->operates = false;
+  return root;
+}
+
+Result<void> check_not_suspended(const gateway::iam::TenantView& tenant) {
+  if (!tenant.data().tenant.suspended()) return {};
+  return Error(Errc::conflict, fmt::format("tenant {0} is suspended: run `gabion admin tenant resume {0}`", tenant.name()));
+}
 
 DiskCall::Origin::Origin(const gateway::objects::Layer& layer, Context ctx, gateway::iam::IdentityPtr who,
                          const gateway::http::RequestHead* client)

@@ -6,7 +6,26 @@
 #include "gateway/http/exchange.h"
 #include "gateway/objects/inner_call.h"
 
+namespace gabion::gateway::iam {
+class TenantView;
+}
+
 namespace gabion::serve {
+
+Error admin_error_of(const gateway::objects::Failure& failure);
+
+template <class T>
+Result<T> for_admin(gateway::objects::Outcome<T> outcome) {
+  if (!outcome) return admin_error_of(outcome.error());
+  if constexpr (std::is_void_v<T>)
+    return {};
+  else
+    return *std::move(outcome);
+}
+
+// The tenant's root, without the rights of an operator.
+gateway::iam::IdentityPtr root_of_view(const gateway::iam::TenantView& tenant);
+Result<void> check_not_suspended(const gateway::iam::TenantView& tenant);
 
 // One call, with the rate limits and quotas of `identity`. It belongs to one task; the layer outlives it.
 class DiskCall {

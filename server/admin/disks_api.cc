@@ -26,25 +26,6 @@ using boost::json::object;
 
 constexpr std::size_t kDisksSizedAtOnce = 1000;
 
-Error disk_error(const objects::Failure& failure) {
-  switch (failure.code->status) {
-    case 400: return {Errc::invalid, failure.message};
-    case 403: return {Errc::denied, failure.message};
-    case 404: return {Errc::not_found, failure.message};
-    case 500: return {Errc::internal, failure.message};
-    default: return {failure.code->status < 500 ? Errc::conflict : Errc::unavailable, failure.message};
-  }
-}
-
-template <class T>
-Result<T> for_admin(objects::Outcome<T> outcome) {
-  if (!outcome) return disk_error(outcome.error());
-  if constexpr (std::is_void_v<T>)
-    return {};
-  else
-    return *std::move(outcome);
-}
-
 struct DisksRequest {
   const DisksApi::Parts& parts;
   const objects::Layer& layer;
@@ -56,12 +37,6 @@ struct DisksRequest {
   gateway::disk::Sharing sharing() const { return {layer, *parts.directory}; }
   objects::PageQuery page() const { return objects::PageQuery(names.size() > 2 ? names[2] : std::string()); }
 };
-
-iam::IdentityPtr root_of_view(const iam::TenantView& tenant) {
-  auto root = std::make_shared<iam::Identity>(*iam::root_of(tenant.name(), tenant.data().tenant.id()));
-  root->operates = false;
-  return root;
-}
 
 template <class List, class Items, class Write>
 object disk_page(const Items& items, const std::string& next, Write write) {
@@ -182,7 +157,7 @@ task<Result<object>> remove_disk_member(DisksRequest& request) { return change_d
 // --- Trash ---
 
 Error trash_error(const objects::Failure& failure, const std::string& path) {
-  if (failure.code != &gateway::s3::kNoSuchKey) return disk_error(failure);
+  if (failure.code != &gateway::s3::kNoSuchKey) return admin_error_of(failure);
   return {Errc::not_found, fmt::format("'{}' is not in the trash", path)};
 }
 
@@ -230,7 +205,7 @@ task<Result<object>> create_disk_link(DisksRequest& request) {
   if (!created && created.error().code == &gateway::s3::kNoSuchKey) {
     co_return Error(Errc::not_found, fmt::format("there is no file or folder '{}'", wanted.node.path));
   }
-  if (!created) co_return disk_error(created.error());
+  if (!created) co_return admin_error_of(created.error());
   co_return doc::write(doc::NewLink{share_link_json(created->link), created->url});
 }
 
@@ -331,9 +306,7 @@ task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRo
   const auto members = route.operation.body_members;
   CO_CHECK(check_member_names(body, members == nullptr ? std::vector<std::string>() : members()));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
-  if (route.about != DisksRoute::About::devices && tenant->data().tenant.suspended()) {
-    co_return Error(Errc::conflict, fmt::format("tenant {0} is suspended: run `gabion admin tenant resume {0}`", names[0]));
-  }
+  if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
   const bool of_disk = route.about == DisksRoute::About::one_disk;
   DiskCall call(*parts.layer, ctx, root_of_view(*tenant),
                 objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""));

@@ -23,4 +23,13 @@ Result<bool> flag_in(const boost::json::object& from, std::string_view name) {
   return value->get_bool();
 }
 
+Result<std::uint64_t> unsigned_in(const boost::json::object& from, std::string_view name, std::uint64_t otherwise) {
+  const auto* value = from.if_contains(name);
+  if (value == nullptr) return otherwise;
+  boost::system::error_code code;
+  const auto number = value->to_number<std::uint64_t>(code);
+  if (code) return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number", name));
+  return number;
+}
+
 }  // namespace gabion::serve

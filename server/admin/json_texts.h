@@ -18,4 +18,7 @@ Result<std::string> text_in(const boost::json::object& from, std::string_view na
 // False when there is no such member; `invalid` when it is not a boolean.
 Result<bool> flag_in(const boost::json::object& from, std::string_view name);
 
+// `otherwise` when there is no such member; `invalid` when it is not a whole number of at least 0.
+Result<std::uint64_t> unsigned_in(const boost::json::object& from, std::string_view name, std::uint64_t otherwise);
+
 }  // namespace gabion::serve

@@ -25,7 +25,7 @@ constexpr std::size_t kCompleteMax = 64;
 struct Found {
   std::vector<OpenDrive> identified;
   std::vector<OpenDrive> blank;
-  std::vector<std::string> missing;  // paths
+  std::vector<std::pair<std::string, Error>> missing;  // paths that cannot be used, and why
   std::vector<std::string> strange;  // paths of directories with something else in them
 };
 
@@ -61,7 +61,7 @@ Result<bool> is_unused(Disk& disk) {
 // A drive that cannot be used but does not contradict the others: the cluster serves without it.
 void leave_out(Found& found, const std::string& path, const Error& error) {
   LOG(error, "serve", "drive is not usable; serving without it", field("drive", path), field("error", error.message));
-  found.missing.push_back(path);
+  found.missing.emplace_back(path, error);
 }
 
 Result<void> examine(const std::string& path, std::uint32_t position, Found& found) {
@@ -122,7 +122,11 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
   if (!found.strange.empty()) {
     return about(found.strange.front(), "is not a Gabion drive and not empty; use an empty directory");
   }
-  if (!found.missing.empty()) return about(found.missing.front(), "a new cluster needs all its directories: create it first");
+  if (!found.missing.empty()) {
+    const auto& [path, error] = found.missing.front();
+    if (error.code != Errc::not_found) return about(path, "cannot be used: " + error.message);
+    return about(path, "a new cluster needs all its directories: create it first");
+  }
   DriveSet set;
   std::optional<ClusterId> begun;
   if (!found.identified.empty()) begun = found.identified.front().identity.cluster;

@@ -7,7 +7,7 @@
 
 namespace gabion::serve {
 
-// The value of an Authorization header, which is all of the file but for the end of its line; empty without a file. Blocks.
+// The value of an Authorization header, which is the one line of the file; empty without a file. Blocks.
 Result<std::string> read_authorization(const std::string& file);
 
 }  // namespace gabion::serve

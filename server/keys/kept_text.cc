@@ -52,6 +52,14 @@ std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const cha
   return newest ? std::optional(newest->text) : std::nullopt;
 }
 
+Result<void> check_readable(const std::vector<Disk*>& drives, const char* file) {
+  for (Disk* drive : drives) {
+    const auto opened = drive->open(file, OpenMode::read);
+    if (!opened && opened.error().code != Errc::not_found) return opened.error();
+  }
+  return {};
+}
+
 std::vector<Disk*> agreeing(std::vector<Disk*> drives, const char* file) {
   const auto newest = read_kept(drives, file);
   std::erase_if(drives, [&](Disk* drive) {

@@ -13,6 +13,8 @@ namespace gabion::serve {
 
 // The newest sound copy. Nothing when no drive has one.
 std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const char* file);
+// Fails if a drive has the file and cannot read it, which explains why no copy was found.
+Result<void> check_readable(const std::vector<Disk*>& drives, const char* file);
 // Those that have no other text than the newest.
 std::vector<Disk*> agreeing(std::vector<Disk*> drives, const char* file);
 // Gives a new drive the newest copy, if there is one, with its generation.

@@ -19,8 +19,8 @@ std::string random_text(Rng& rng, std::size_t length) {
 
 Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives, bool create, Rng& rng,
                               const std::function<const char*(const char*)>& getenv) {
-  TRY(const auto access, from_environment("GABION_ROOT_ACCESS_KEY", getenv));
-  TRY(const auto secret, from_environment("GABION_ROOT_SECRET_KEY", getenv));
+  TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", getenv));
+  TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", getenv));
   if (access.has_value() != secret.has_value()) {
     return Error(Errc::invalid, "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY must be set together");
   }
@@ -36,6 +36,7 @@ Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives
   secrets.credentials_on_drives = true;
   auto stored = read_kept(drives, kCredentialsFile);
   if (!stored && !create) {
+    TRY_OK(check_readable(drives, kCredentialsFile));
     return Error(Errc::invalid, "no root credentials: set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY");
   }
   if (!stored) stored = random_text(rng, 20) + ":" + random_text(rng, 40);
@@ -50,6 +51,7 @@ Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives
 Result<void> load_master_key(Secrets& secrets, const std::vector<Disk*>& drives, bool create, Rng& rng) {
   TRY(auto keys, secrets.place->load(drives, {secrets.access_key, secrets.secret_key}));
   if (keys.empty() && !create) {
+    TRY_OK(check_readable(drives, kMasterKeyFile));
     return Error(Errc::invalid, "the master key is not on any drive: set GABION_MASTER_KEY or GABION_MASTER_KEY_FILE");
   }
   if (keys.empty()) keys.push_back(SecretKey::random(rng));

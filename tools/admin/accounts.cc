@@ -1,11 +1,11 @@
 // Tenants, users, access keys and policies.
 #include <fmt/format.h>
 
-#include <fstream>
-#include <iterator>
-
 #include "common/encoding.h"
+#include "common/text_file.h"
+#include "common/typed.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/secret_input.h"
 
 namespace gabion::admin {
 namespace {
@@ -43,10 +43,9 @@ int remove(Session& session, const std::string& path, const std::string& what) {
 
 // "{...}" itself, or the file that has it.
 Result<std::string> document_of(const std::string& given) {
-  if (given.empty() || given.front() == '{') return given;
-  std::ifstream in(given, std::ios::binary);
-  if (!in) return Error(Errc::not_found, fmt::format("{} cannot be read", given));
-  return std::string((std::istreambuf_iterator<char>(in)), {});
+  constexpr std::size_t kDocumentBytesMax = 1 << 20;
+  if (given.empty() || strip(given).starts_with('{')) return std::string(strip(given));
+  return read_text_file(given, kDocumentBytesMax);
 }
 
 }  // namespace
@@ -195,7 +194,20 @@ int key_create(Session& session, const std::string& tenant, const KeyWish& wish)
   else body["user"] = wish.user;
   if (!policy->empty()) body["policy"] = *policy;
   if (!wish.description.empty()) body["description"] = wish.description;
-  return show_key(session, session.client.post(account_path(tenant, "keys"), body));
+  if (wish.access_key.empty()) return show_key(session, session.client.post(account_path(tenant, "keys"), body));
+  Result<std::string> secret = wish.secret;
+  if (wish.secret.empty()) secret = read_secret_input(session, wish.secret_file.empty() ? "-" : wish.secret_file, "secret key");
+  if (!secret) return session.fail(Exit::usage, secret.error().message);
+  body["accessKey"] = strip(wish.access_key);
+  body["secretKey"] = *secret;
+  Answer answer = session.client.post(account_path(tenant, "keys"), body);
+  const std::string made = text_of(answer.body, "accessKey");
+  if (answer.exit == Exit::ok && made != strip(wish.access_key)) {  // release 0.1.0 ignores the members that it does not know
+    (void)session.client.post(account_path(tenant, "keys", made, "delete"), {});
+    return session.fail(Exit::conflict, "this node runs an older version, which cannot take a given key");
+  }
+  if (!session.options.json) answer.body.erase("secretKey");
+  return show_lines(session, answer);
 }
 
 int key_act(Session& session, const std::string& tenant, const std::string& key, const std::string& action) {

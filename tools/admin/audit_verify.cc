@@ -1,10 +1,12 @@
 // `gabion admin audit verify`: judges logs here, with a key that need not come from whoever wrote them.
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <fstream>
 #include <map>
 #include <memory>
 
+#include "common/typed.h"
 #include "gateway/audit/chain.h"
 #include "tools/admin/audit_records.h"
 
@@ -22,9 +24,10 @@ Result<Checkpoints> read_known(const std::string& file) {
   Checkpoints out;
   if (file.empty()) return out;
   std::ifstream in(file, std::ios::binary);
-  if (!in) return Error(Errc::invalid, fmt::format("{} cannot be read", file));
+  if (!in) return errno_error(errno, "cannot open", file);
   bool any = false;
   for (std::string line; std::getline(in, line);) {
+    if (line.ends_with('\r')) line.pop_back();
     const auto start = line.find("{\"node\":");
     if (start == std::string::npos) continue;
     line.erase(0, start);
@@ -96,8 +99,9 @@ int verify_files(Session& session, const std::vector<std::string>& files, const 
   std::string node = "n0";  // of the line before: what is no record is held against its log
   for (const std::string& file : files) {
     std::ifstream in(file, std::ios::binary);
-    if (!in) return session.fail(Exit::usage, fmt::format("{} cannot be read", file));
+    if (!in) return session.fail(Exit::usage, errno_error(errno, "cannot open", file).message);
     for (std::string line; std::getline(in, line);) {
+      line = strip(line);
       if (const auto record = gateway::audit::parse_record(line)) node = to_string(record->place.node);
       verifier(node).add(line);
     }

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include "common/typed.h"
+#include "tools/admin/backup_commands.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -17,6 +19,27 @@ std::string authority_line(const boost::json::object& body) {
   return "the cluster CA is being rotated; waiting for " + joined(list_of(authority, "waitsFor"), ", ");
 }
 
+std::string problems_text(const boost::json::object& body) {
+  std::string out;
+  for (const auto& item : list_of(body, "problems")) {
+    if (!item.is_object()) continue;
+    const auto text = [&](std::string_view name) { return printable(text_of(item.get_object(), name)); };
+    const std::string action = text("action").empty() ? "" : "  → " + text("action");
+    out += fmt::format("{:<9} {}  {}{}\n", text("severity"), text("code"), text("message"), action);
+  }
+  return out;
+}
+
+std::string problem_lines(const boost::json::object& body) {
+  std::string out;
+  for (const auto& item : list_of(body, "problems")) {
+    if (!item.is_object()) continue;
+    const auto text = [&](std::string_view name) { return printable(text_of(item.get_object(), name)); };
+    out += fmt::format("problem\t{}\t{}\t{}\t{}\n", text("severity"), text("code"), text("message"), text("action"));
+  }
+  return out;
+}
+
 std::string status_text(const Session& session, const boost::json::object& body) {
   const auto count = [&](std::string_view name) { return number_of(body, name); };
   const auto& space = object_of(body, "capacity");
@@ -30,13 +53,10 @@ std::string status_text(const Session& session, const boost::json::object& body)
   out += fmt::format("data      {} used of {} raw ({})   {}   ring epoch {}\n", session.size_of(space, "usedBytes"),
                      session.size_of(space, "rawBytes"), used_percent(space), text_of(body, "storageClass"), count("ringEpoch"));
   if (body.contains("redundancy")) out += fmt::format("safety    {}\n", text_of(object_of(body, "redundancy"), "summary"));
-  for (const auto& item : list_of(body, "problems")) {
-    if (!item.is_object()) continue;
-    const auto& problem = item.get_object();
-    const std::string action = text_of(problem, "action");
-    out += fmt::format("{:<9} {}  {}{}\n", text_of(problem, "severity"), text_of(problem, "code"), text_of(problem, "message"),
-                       action.empty() ? "" : "  → " + action);
+  for (const auto& item : list_of(body, "backups")) {
+    if (item.is_object()) out += fmt::format("backup    {}\n", backup_line(session, item.get_object()));
   }
+  out += problems_text(body);
   for (const auto& item : list_of(body, "notices")) {
     if (!item.is_object()) continue;
     out += fmt::format("notice    {}  {}\n", text_of(item.get_object(), "code"), text_of(item.get_object(), "message"));
@@ -68,12 +88,13 @@ std::string status_lines(const boost::json::object& body) {
       add(name, std::to_string(number_of(redundancy, name)));
     }
   }
-  for (const auto& item : list_of(body, "problems")) {
+  for (const auto& item : list_of(body, "backups")) {
     if (!item.is_object()) continue;
-    const auto& problem = item.get_object();
-    add("problem", fmt::format("{}\t{}\t{}\t{}", text_of(problem, "severity"), text_of(problem, "code"),
-                               text_of(problem, "message"), text_of(problem, "action")));
+    const auto& backup = item.get_object();
+    add("backup", fmt::format("{}\t{}\t{}\t{}", text_of(backup, "name"), text_of(backup, "state"),
+                              number_of(backup, "lagSeconds"), or_dash(text_of(backup, "lastGoodDrill"))));
   }
+  out += problem_lines(body);
   for (const auto& item : list_of(body, "notices")) {
     if (item.is_object()) add("notice", text_of(item.get_object(), "code") + "\t" + text_of(item.get_object(), "message"));
   }
@@ -89,6 +110,17 @@ int show_status(Session& session, const Answer& answer) {
 }  // namespace
 
 int cluster_status(Session& session) { return show_status(session, session.client.get("cluster")); }
+
+int cluster_health(Session& session) {
+  const Answer answer = session.client.get("cluster");
+  const std::string health = text_of(answer.body, "health");
+  const int shown = session.show(answer, [&](const boost::json::object& body) {
+    if (session.terminal.out_is_terminal) return health_word(health) + "\n" + problems_text(body);
+    return fmt::format("health\t{}\n{}", health, problem_lines(body));
+  });
+  if (answer.exit != Exit::ok || health == "ok") return shown;
+  return static_cast<int>(health == "error" ? Exit::health_error : Exit::health_warn);
+}
 
 int cluster_init(Session& session, const std::string& listen) {
   boost::json::object body;

@@ -1,14 +1,15 @@
 // The command line of `gabion admin`. The only file here that sees CLI11, which takes seconds to compile.
 #include <CLI/CLI.hpp>
-#include <cstdlib>
+#include <cctype>
 #include <memory>
 
-#include "client/s3/trust.h"
 #include "common/text.h"
+#include "common/typed.h"
 #include "tools/admin/admin.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/key_commands.h"
+#include "tools/admin/target.h"
 #include "tools/admin/usage.h"
 
 namespace gabion::admin {
@@ -18,10 +19,9 @@ constexpr std::uint64_t kTokenSeconds = 3600;
 
 // What is given on the command line: one for the whole of `gabion admin`.
 struct Given {
-  std::string endpoint = "http://127.0.0.1:9001";
-  bench::Trust trust;
+  TargetWish target;
+  Machine machine;
   Options options;
-  std::string wait;  // empty without --wait
   std::uint64_t valid_seconds = kTokenSeconds;
   std::uint64_t group = 0;
   std::string name, path;
@@ -40,63 +40,46 @@ struct Given {
   std::string confirm;
 };
 
-std::string from_environment(std::initializer_list<const char*> names) {
-  for (const char* name : names) {
-    const char* value = std::getenv(name);
-    if (value != nullptr && *value != '\0') return value;
-  }
-  return "";
-}
-
 using Command = std::function<int(Session&)>;
 
-int run_command(Given& given, const Command& command) {
+int run_command(Given& given, const Command& command, bool needs_server) {
   Terminal terminal = standard_terminal();
   const auto refuse = [&](Exit exit, const std::string& text) {
     terminal.err("gabion admin: " + text + "\n");
     return static_cast<int>(exit);
   };
-  const auto endpoint = bench::parse_endpoint(given.endpoint);
-  if (!endpoint) {
-    return refuse(Exit::usage, "'" + given.endpoint + "' is not a valid endpoint; use http://HOST:PORT or https://HOST:PORT");
-  }
-  bench::Credentials credentials;
-  credentials.access_key = from_environment({"GABION_ROOT_ACCESS_KEY", "AWS_ACCESS_KEY_ID"});
-  credentials.secret_key = from_environment({"GABION_ROOT_SECRET_KEY", "AWS_SECRET_ACCESS_KEY"});
-  if (credentials.access_key.starts_with("ASIA")) credentials.session_token = from_environment({"AWS_SESSION_TOKEN"});
-  credentials.region = "us-east-1";
-  if (credentials.access_key.empty() || credentials.secret_key.empty()) {
-    return refuse(Exit::denied, "no credentials; set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or AWS_ACCESS_KEY_ID and "
-                                "AWS_SECRET_ACCESS_KEY, to the cluster's root credentials");
-  }
-  if (!given.wait.empty()) {
-    const auto seconds = parse_u64(given.wait);
-    if (!seconds) return refuse(Exit::usage, "--wait=" + given.wait + " is not a number of seconds");
+  for (const std::string& warning : given.machine.warnings()) terminal.err("gabion admin: warning: " + warning + "\n");
+  auto target = needs_server ? find_target(given.target, given.machine) : Result<Target>(Target());
+  if (!target) return refuse(target.error().code == Errc::denied ? Exit::denied : Exit::usage, target.error().message);
+  if (!given.options.wait_text.empty()) {
+    const auto seconds = parse_seconds(given.options.wait_text);
+    if (!seconds) return refuse(Exit::usage, "--wait=" + given.options.wait_text + " is not a time such as 90s, 10m or 1h30m");
     given.options.wait = true;
     given.options.wait_seconds = *seconds;
   }
-  std::shared_ptr<asio::ssl::context> tls;
-  if (endpoint->secure) {
-    auto made = bench::make_tls(given.trust);
-    if (!made) return refuse(Exit::usage, made.error().message);
-    tls = std::move(*made);
-    if (given.trust.insecure) terminal.err("gabion admin: warning: --insecure: the server's certificate is not verified\n");
+  if (target->endpoint.secure) {
+    if (const auto usable = curl::check(target->trust); !usable) return refuse(Exit::usage, usable.error().message);
+    if (target->trust.insecure) terminal.err("gabion admin: warning: --insecure: the server's certificate is not verified\n");
   }
   RealClock clock;
-  Client client(*endpoint, std::move(credentials), clock, std::move(tls));
+  Client client(target->endpoint, target->credentials, clock, target->trust);
   Session session(client, terminal, given.options, clock);
-  return command(session);
+  const int code = command(session);
+  if (code == static_cast<int>(Exit::denied)) session.note("the credentials came from " + target->source + "\n");
+  return code;
 }
 
 class Builder {
  public:
-  Builder(CLI::App& app, std::function<int()>& run) : app_(app), run_(run), given_(std::make_shared<Given>()) {}
+  Builder(CLI::App& app, std::function<int()>& run, Machine machine) : app_(app), run_(run), given_(std::make_shared<Given>()) {
+    given_->machine = std::move(machine);
+  }
 
   void build();
 
  private:
   CLI::App* noun(const char* name, const char* help);
-  CLI::App* verb(CLI::App* parent, const char* name, const char* help, Command command);
+  CLI::App* verb(CLI::App* parent, const char* name, const char* help, Command command, bool needs_server = true);
   void plan_flags(CLI::App* command);
   void wait_flag(CLI::App* command);
   void cluster();
@@ -130,16 +113,16 @@ CLI::App* Builder::noun(const char* name, const char* help) {
   return added;
 }
 
-CLI::App* Builder::verb(CLI::App* parent, const char* name, const char* help, Command command) {
+CLI::App* Builder::verb(CLI::App* parent, const char* name, const char* help, Command command, bool needs_server) {
   CLI::App* added = parent->add_subcommand(name, help);
-  added->callback([this_run = &run_, given = given_, command = std::move(command)] {
-    *this_run = [given, command] { return run_command(*given, command); };
+  added->callback([this_run = &run_, given = given_, command = std::move(command), needs_server] {
+    *this_run = [given, command, needs_server] { return run_command(*given, command, needs_server); };
   });
   return added;
 }
 
 void Builder::wait_flag(CLI::App* command) {
-  command->add_flag("--wait{0}", given_->wait, "wait until it finishes; --wait=SECONDS stops waiting after that time");
+  command->add_flag("--wait{0}", given_->options.wait_text, "wait until it finishes; --wait=TIME stops waiting after that time");
 }
 
 void Builder::plan_flags(CLI::App* command) {
@@ -152,7 +135,10 @@ void Builder::plan_flags(CLI::App* command) {
 
 void Builder::cluster() {
   CLI::App* parent = noun("cluster", "Manage the cluster");
-  verb(parent, "status", "Show nodes, drives, health and jobs", cluster_status);
+  for (CLI::App* each : {&app_, parent}) {
+    verb(each, "status", "Show nodes, drives, health and jobs", cluster_status);
+    verb(each, "health", "List the cluster's problems; exits with 11 for warnings and 12 for errors", cluster_health);
+  }
   auto* init = verb(parent, "init", "Turn a standalone node into a cluster that other nodes can join",
                     [given = given_](Session& session) { return cluster_init(session, given->path); });
   init->add_option("--listen", given_->path, "ADDRESS:PORT of the cluster port, unless cluster.listen is set");
@@ -169,7 +155,9 @@ void Builder::cluster() {
   wait_flag(rotate);
   auto* token = verb(parent, "token", "Print a one-time join token",
                      [given = given_](Session& session) { return cluster_token(session, given->valid_seconds); });
-  token->add_option("--valid", given_->valid_seconds, "token lifetime in seconds")->capture_default_str();
+  token->add_option("--valid", given_->valid_seconds, "token lifetime, in seconds or as in 2h")
+      ->transform(typed_seconds())
+      ->capture_default_str();
 }
 
 void Builder::node() {
@@ -177,7 +165,9 @@ void Builder::node() {
   verb(parent, "ls", "List nodes", node_list);
   auto* add = verb(parent, "add", "Print the command that joins a new node to this cluster",
                    [given = given_](Session& session) { return node_add(session, given->valid_seconds); });
-  add->add_option("--valid", given_->valid_seconds, "join token lifetime in seconds")->capture_default_str();
+  add->add_option("--valid", given_->valid_seconds, "join token lifetime, in seconds or as in 2h")
+      ->transform(typed_seconds())
+      ->capture_default_str();
   const auto change = [&](const char* name, Verb what, const char* help) {
     auto* command = verb(parent, name, help,
                          [given = given_, what](Session& session) { return node_change(session, what, given->name); });
@@ -345,8 +335,8 @@ void Builder::tenant() {
   CLI::App* set = named(parent, "set", "Change a tenant's settings", "TENANT",
                         [](Session& session, const Given& given) { return tenant_set(session, given.name, given.tenant_wish); });
   set->add_option("--email", wish.email, "email address that identifies the tenant in ACLs; '' removes it");
-  set->add_option("--public-access", wish.public_access, "whether the tenant's buckets may be made public")
-      ->check(CLI::IsMember({"allow", "block"}));
+  set->add_option("--public-access", wish.public_access, "whether the tenant's buckets may be made public: allow or block")
+      ->transform(typed_word({"allow", "block"}));
   named(parent, "show", "Show a tenant", "TENANT",
         [](Session& session, const Given& given) { return tenant_show(session, given.name); });
   const auto act = [&](const char* action, const char* help) {
@@ -404,7 +394,7 @@ void Builder::deduplication() {
   });
   set->add_option("MODE", given_->name, "on, off, or inherit (a bucket follows its tenant; a tenant defaults to off)")
       ->required()
-      ->check(CLI::IsMember({"on", "off", "inherit"}));
+      ->transform(typed_word({"on", "off", "inherit"}));
   set->add_option("--bucket", given_->bucket, "only this bucket");
 }
 
@@ -433,7 +423,9 @@ void Builder::usage() {
   show->add_option("--bucket", given_->usage.bucket, "only this bucket");
   show->add_option("--from", given_->usage.from, "start time: 2026-12-18T21:00:00Z, 2026-12-18, or an age such as 7d");
   show->add_option("--to", given_->usage.to, "end time, in the same forms as --from; default: now");
-  show->add_option("--by", given_->usage.by, "period length: hour, day or month")->capture_default_str();
+  show->add_option("--by", given_->usage.by, "period length: hour, day or month")
+      ->transform(typed_word({"hour", "day", "month"}))
+      ->capture_default_str();
   show->add_flag("--csv", given_->usage.csv, "print CSV, one line per value");
   CLI::App* bill = verb(&app_, "bill", "Calculate a tenant's monthly bill from a price list",
                         [given = given_](Session& session) { return show_bill(session, given->bill); });
@@ -443,23 +435,40 @@ void Builder::usage() {
   bill->add_flag("--csv", given_->bill.csv, "print CSV with FOCUS columns");
 }
 
+// Names of nodes and storage classes may be typed in any case, in every command below `command`.
+void accept_any_case(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    if (option->check_name("NODE") || option->check_name("--node")) option->transform(to_lower);
+    if (!option->check_name("CLASS")) continue;
+    option->transform([](std::string name) {
+      for (char& c : name) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+      return name;
+    });
+  }
+  for (CLI::App* child : command.get_subcommands([](CLI::App*) { return true; })) accept_any_case(*child);
+}
+
 void Builder::build() {
   app_.require_subcommand(1);
   app_.fallthrough();
-  app_.add_option("--endpoint", given_->endpoint, "admin port of any node")
-      ->envname("GABION_ADMIN_ENDPOINT")
-      ->capture_default_str();
-  auto* ca_file = app_.add_option("--ca-file", given_->trust.ca_file,
+  app_.add_option("--endpoint", given_->target.endpoint,
+                  "admin port of any node; default: that of the context or the local server, or http://127.0.0.1:9001")
+      ->envname("GABION_ADMIN_ENDPOINT");
+  app_.add_option("--context", given_->target.context, "use this context's endpoint and keys")->envname("GABION_ADMIN_CONTEXT");
+  app_.add_option("--config", given_->target.config, "the local server's configuration file, to find its port and credentials")
+      ->envname("GABION_CONFIG");
+  auto* ca_file = app_.add_option("--ca-file", given_->target.trust.ca_file,
                                   "PEM file of CA certificates to trust in addition to the system's");
   ca_file->envname("GABION_ADMIN_CA_FILE");
-  app_.add_flag("--insecure", given_->trust.insecure, "do not verify the server's TLS certificate");
+  app_.add_flag("--insecure", given_->target.trust.insecure, "do not verify the server's TLS certificate");
   app_.add_flag("--json", given_->options.json, "print JSON");
   app_.add_flag("--bytes", given_->options.bytes, "print sizes in bytes");
   app_.add_flag("--quiet", given_->options.quiet, "suppress notes and progress output");
   app_.footer(
-      "Credentials are the cluster's root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or AWS_ACCESS_KEY_ID\n"
-      "and AWS_SECRET_ACCESS_KEY. Exit codes: 0 done, 1 nothing to do or not applied, 2 usage, 3 not allowed, 4 not found,\n"
-      "5 refused for safety, 6 stale plan or conflict, 7 still running, 9 cluster unavailable, 10 job failed, 130 interrupted.");
+      "The root credentials come from --context, GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY or their _FILE forms,\n"
+      "the current context, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the server on this machine, in this order.\n"
+      "Exit codes: 0 done, 1 nothing to do or not applied, 2 usage, 3 not allowed, 4 not found, 5 refused for safety,\n"
+      "6 stale plan or conflict, 7 still running, 9 cluster unavailable, 10 job failed, 11 and 12 unhealthy, 130 interrupted.");
   cluster();
   node();
   drive();
@@ -473,6 +482,10 @@ void Builder::build() {
   const AddVerb add_verb = [this](CLI::App* parent, const char* name, const char* help, Command command) {
     return verb(parent, name, help, std::move(command));
   };
+  add_inspection_commands(app_, add_verb);
+  add_context_commands(app_, given_->target, [this](CLI::App* parent, const char* name, const char* help, Command command) {
+    return verb(parent, name, help, std::move(command), false);
+  });
   add_account_commands(app_, given_->options, add_verb);
   add_query_commands(app_, given_->options, add_verb);
   add_disk_commands(app_, add_verb);
@@ -482,13 +495,17 @@ void Builder::build() {
   audit();
   usage();
   add_key_commands(app_, given_->options, add_verb);
+  add_replication_commands(app_, given_->options, add_verb);
+  add_import_commands(app_, given_->options, add_verb);
+  add_backup_commands(app_, given_->options, add_verb);
   add_upgrade_commands(app_, given_->options, add_verb);
+  accept_any_case(app_);
 }
 
 }  // namespace
 
-void add_admin_command(CLI::App& app, std::function<int()>& run) {
-  Builder(*app.add_subcommand("admin", "Operate a cluster"), run).build();
+void add_admin_command(CLI::App& app, std::function<int()>& run, Machine machine) {
+  Builder(*app.add_subcommand("admin", "Operate a cluster"), run, std::move(machine)).build();
 }
 
 }  // namespace gabion::admin

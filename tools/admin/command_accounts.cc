@@ -113,6 +113,11 @@ void AccountNouns::access_key() {
   owner->require_option(1);
   create->add_option("--policy", given_->key_wish.policy, "policy that restricts the key: a file or a JSON document");
   create->add_option("--description", given_->key_wish.description, "description of the key");
+  KeyWish& wish = given_->key_wish;
+  auto* id = create->add_option("--access-key", wish.access_key, "use this key, e.g. from another server; default: generate one");
+  auto* file = create->add_option("--secret-key-file", wish.secret_file, "file with its secret; default: prompt for it");
+  file->needs(id);
+  create->add_option("--secret-key", wish.secret, "its secret, which other local users can see")->needs(id)->excludes(file);
   const auto act = [&](const char* action, const char* help) {
     return named(parent, action, help, "KEY", [action](Session& session, const Words& given) {
       return key_act(session, given.tenant, given.name, action);

@@ -52,9 +52,11 @@ void DiskNouns::disks() {
   command(disk_, "ls", "List a tenant's disks with their sizes", disk_list);
   of_disk(disk_, "create", "Create a disk with no members", disk_create)
       ->add_option("--history-days", given_->history_days,
-                   "days to keep deleted and overwritten files; default: disk.history_days");
+                   "days to keep deleted and overwritten files; default: disk.history_days")
+      ->transform(typed_days());
   of_disk(disk_, "set", "Change how long a disk keeps its trash and history", disk_set)
       ->add_option("--history-days", given_->history_days, "days to keep deleted and overwritten files")
+      ->transform(typed_days())
       ->required();
 }
 
@@ -63,7 +65,8 @@ void DiskNouns::share() {
   CLI::App* share = of_disk(disk_, "share", "List a disk's members, or add, change or remove one", disk_share);
   auto* user = share->add_option("--user", member.user, "user to add, change or remove");
   auto* group = share->add_option("--group", member.group, "group to add, change or remove")->excludes(user);
-  auto* role = share->add_option("--role", member.role, "reader, editor or manager");
+  auto* role = share->add_option("--role", member.role, "reader, editor or manager")
+                   ->transform(typed_word({"reader", "editor", "manager"}));
   auto* remove = share->add_flag("--remove", member.remove, "remove the member")->excludes(role);
   share->add_option("--id", member.id, "ID of a deleted user or group to remove")->excludes(user, group)->needs(remove);
 }
@@ -85,12 +88,14 @@ void DiskNouns::link() {
   of_disk(parent, "ls", "List the share links of all users of a disk", link_list);
   CLI::App* create = of_disk(parent, "create", "Create a share link; prints its URL once", link_create);
   create->add_option("PATH", given_->path, "file or folder; / for the whole disk")->required();
-  create->add_option("--access", link.access, "view, download or upload")->capture_default_str();
+  create->add_option("--access", link.access, "view, download or upload")
+      ->transform(typed_word({"view", "download", "upload"}))
+      ->capture_default_str();
   create->add_option("--code", link.code, "access code that visitors must enter");
   create->add_option("--expires", link.expires,
                      "a span such as 12h or 30d, 2027-01-31, 2027-01-31T12:00:00Z, or never; default: 7d");
-  create->add_option("--max-downloads", link.max_downloads, "limit of downloads");
-  create->add_option("--max-files", link.max_files, "limit of files that an upload link accepts");
+  create->add_option("--max-downloads", link.max_downloads, "limit of downloads")->transform(typed_count());
+  create->add_option("--max-files", link.max_files, "limit of files that an upload link accepts")->transform(typed_count());
   create->add_option("--max-bytes", link.max_bytes, "limit of bytes that an upload link accepts, e.g. 5GiB");
   of_disk(parent, "revoke", "Revoke a share link", link_revoke)->add_option("ID", given_->id, "link ID")->required();
 }

@@ -12,6 +12,18 @@ namespace gabion::admin {
 // Adds a verb to a noun. The command runs once everything on the command line was understood.
 using AddVerb = std::function<CLI::App*(CLI::App* noun, const char* name, const char* help, std::function<int(Session&)>)>;
 
+// For Option::transform(): values as people type them (common/typed.h) become plain numbers, or one of the words.
+CLI::Validator typed_seconds();
+CLI::Validator typed_days();
+CLI::Validator typed_size();
+CLI::Validator typed_count();
+CLI::Validator typed_word(std::vector<std::string> words);
+
+// bucket, object, trace.
+void add_inspection_commands(CLI::App& app, const AddVerb& verb);
+// context. Its commands need no server. `target` lives as long as they do.
+struct TargetWish;
+void add_context_commands(CLI::App& app, const TargetWish& target, const AddVerb& verb);
 // user, group, role, key, policy.
 void add_account_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // mfa, oidc, session.
@@ -20,6 +32,12 @@ void add_query_commands(CLI::App& app, Options& options, const AddVerb& verb);
 void add_key_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // disk.
 void add_disk_commands(CLI::App& app, const AddVerb& verb);
+// import.
+void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb);
+// remote, replication.
+void add_replication_commands(CLI::App& app, Options& options, const AddVerb& verb);
+// backup.
+void add_backup_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // upgrade.
 void add_upgrade_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // For a command that destroys. Gives --backups.

@@ -13,6 +13,7 @@
 namespace gabion::admin {
 
 int cluster_status(Session& session);
+int cluster_health(Session& session);
 int cluster_init(Session& session, const std::string& listen);
 int cluster_rotate_authority(Session& session);
 // `key_file`: "-" asks for the key; "", where that may be, has a new one made.
@@ -96,6 +97,8 @@ struct KeyWish {
   std::string user;    // "": root
   std::string policy;  // document or file; "": the key may do what its owner may
   std::string description;
+  std::string access_key;           // "": one is generated
+  std::string secret, secret_file;  // of a given key; with neither it is asked for
 };
 int key_list(Session& session, const std::string& tenant);
 int key_create(Session& session, const std::string& tenant, const KeyWish& wish);

@@ -39,19 +39,6 @@ int show_disk_items(Session& session, const Answer& answer, const std::vector<st
   });
 }
 
-// One list with the items of all pages.
-Answer get_disk_pages(Session& session, const std::string& path) {
-  Answer all = session.client.get(path);
-  for (std::string next = text_of(all.body, "next"); all.exit == Exit::ok && !next.empty();) {
-    Answer page = session.client.get(path + "/pages/" + percent_encode(next, Slash::encode));
-    if (page.exit != Exit::ok) return page;
-    for (const auto& item : list_of(page.body, "items")) all.body["items"].as_array().push_back(item);
-    next = text_of(page.body, "next");
-  }
-  all.body.erase("next");
-  return all;
-}
-
 // "3" or "3/10".
 std::string count_of_limit(const DiskItem& link, std::string_view count, std::string_view limit) {
   const std::string used = std::to_string(number_of(link, count));
@@ -137,7 +124,7 @@ int disk_share(Session& session, const DiskWish& wish) {
 }
 
 int trash_list(Session& session, const DiskWish& wish) {
-  const Answer answer = get_disk_pages(session, disk_path(wish, "trash"));
+  const Answer answer = get_pages(session, disk_path(wish, "trash"));
   return show_disk_items(session, answer, {"DELETED", "SIZE", "PATH"}, [&](const DiskItem& item) {
     return std::vector{text_of(item, "deleted"), item.contains("bytes") ? session.size_of(item, "bytes") : "-",
                        escaped_text(text_of(item, "path"))};
@@ -170,7 +157,7 @@ int trash_empty(Session& session, const DiskWish& wish) {
 }
 
 int link_list(Session& session, const DiskWish& wish) {
-  const Answer answer = get_disk_pages(session, disk_path(wish, "links"));
+  const Answer answer = get_pages(session, disk_path(wish, "links"));
   return show_disk_items(session, answer, {"ID", "ACCESS", "CREATOR", "CODE", "EXPIRES", "USES", "PATH"}, link_row);
 }
 

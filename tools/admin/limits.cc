@@ -6,6 +6,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "common/typed.h"
 #include "tools/admin/commands.h"
 
 namespace gabion::admin {
@@ -118,12 +119,17 @@ int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const
   for (const LimitField& field : limit_fields(noun)) {
     const auto given = wish.values.find(field.name);
     if (given == wish.values.end() || given->second.empty()) continue;
-    if (given->second == "none") {
+    const std::string word = to_lower(strip(given->second));
+    if (word == "none" || word == "unlimited" || word == "off") {
       body[field.name] = nullptr;
       continue;
     }
-    const auto number = field.is_size ? parse_size(given->second) : parse_u64(given->second);
-    if (!number) return session.fail(Exit::usage, fmt::format("{} {}: expected a number or none", field.option, given->second));
+    const std::string_view amount = std::string_view(word).substr(0, word.size() - (word.ends_with("/s") ? 2 : 0));
+    const auto number = field.is_size ? parse_size(amount) : parse_count(amount);
+    if (!number || (noun == LimitNoun::quota && amount != word)) {
+      const char* const expected = field.is_size ? "a size such as 50MiB or 1.5TB" : "a number such as 500 or 1M";
+      return session.fail(Exit::usage, fmt::format("{} {}: expected {}, or none", field.option, given->second, expected));
+    }
     body[field.name] = *number;
   }
   return session.show_table(session.client.post(limits_path(tenant), body),

@@ -1,54 +1,14 @@
 // The master key: giving it to a sealed node, and putting another in its place. It is never an argument, which others on the
 // machine could see.
 #include <fmt/format.h>
-#include <termios.h>
-#include <unistd.h>
 
-#include <cstdio>
-#include <fstream>
-#include <iterator>
-
+#include "common/typed.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/secret_input.h"
 
 namespace gabion::admin {
 namespace {
-
-// What is typed is not shown.
-class Hidden {
- public:
-  Hidden() : changed_(tcgetattr(STDIN_FILENO, &before_) == 0) {
-    if (!changed_) return;
-    termios silent = before_;
-    silent.c_lflag &= ~static_cast<tcflag_t>(ECHO);
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
-  }
-  ~Hidden() {
-    if (changed_) tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
-  }
-  Hidden(const Hidden&) = delete;
-  Hidden& operator=(const Hidden&) = delete;
-
- private:
-  termios before_{};
-  const bool changed_;
-};
-
-// From a file, or "-": from whoever types it, or standard input.
-Result<std::string> read_key(Session& session, const std::string& file) {
-  std::string text;
-  if (file != "-") {
-    std::ifstream in(file, std::ios::binary);
-    if (!in) return Error(Errc::invalid, file + " cannot be read");
-    text.assign(std::istreambuf_iterator<char>(in), {});
-  } else {
-    if (isatty(STDIN_FILENO) != 0) session.terminal.err("master key: ");
-    const Hidden hidden;
-    for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar()) text.push_back(static_cast<char>(c));
-    if (isatty(STDIN_FILENO) != 0) session.terminal.err("\n");
-  }
-  return text;
-}
 
 int show_change(Session& session, const Answer& answer) {
   return session.show(answer, [](const boost::json::object& body) { return master_key_line(body) + "\n"; });
@@ -67,10 +27,10 @@ int unseal(Session& session, const std::string& key_file) {
   if (!session.client.is_private()) {
     return session.fail(Exit::refused, "the key would be sent unencrypted; use an https:// endpoint, or run this on the node");
   }
-  const auto key = read_key(session, key_file);
+  const auto key = read_hidden(session, key_file, "master key");
   if (!key) return session.fail(Exit::usage, key.error().message);
   boost::json::object body;
-  body["masterKey"] = *key;
+  body["masterKey"] = strip(*key);
   const Answer answer = session.client.post("unseal", body);
   if (answer.exit == Exit::not_found) return session.fail(Exit::no_change, "this node is not sealed");
   return session.show(answer, [](const boost::json::object&) { return "the node is unsealed and starting\n"; });
@@ -84,9 +44,9 @@ int cluster_rotate_master_key(Session& session, const std::string& key_file) {
     if (!session.client.is_private()) {
       return session.fail(Exit::refused, "the key would be sent unencrypted; use an https:// endpoint, or run this on a node");
     }
-    const auto key = read_key(session, key_file);
+    const auto key = read_hidden(session, key_file, "master key");
     if (!key) return session.fail(Exit::usage, key.error().message);
-    wish["masterKey"] = *key;
+    wish["masterKey"] = strip(*key);
   }
   const Answer answer = session.client.post("cluster/master-key", wish);
   if (answer.exit != Exit::ok || !session.options.wait) return show_change(session, answer);

@@ -74,7 +74,7 @@ int follow(Session& session, const Followed& followed) {
   const Duration limit = std::chrono::seconds(session.options.wait_seconds);
   TimePoint heard = start, said = start - kLineInterval;
   const auto erase = [&] {
-    if (drawing) session.terminal.err("\r\033[K");
+    if (drawing) session.terminal.err(kEraseLine);
   };
   for (;;) {
     const Answer answer = session.client.get(followed.path);

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
+#include "common/typed.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -70,8 +71,9 @@ int repair_pause(Session& session, bool paused) {
 }
 
 int repair_rate(Session& session, const std::string& rate) {
-  const auto bytes = rate == "auto" ? std::optional<std::uint64_t>(0) : parse_size(rate);
-  if (!bytes || (*bytes == 0 && rate != "auto")) {
+  const bool is_auto = equals_ignoring_case(strip(rate), "auto");
+  const auto bytes = is_auto ? std::optional<std::uint64_t>(0) : parse_byte_rate(rate);
+  if (!bytes || (*bytes == 0 && !is_auto)) {
     session.terminal.err(fmt::format("gabion admin: '{}' is not a rate; use a size such as 50MiB, or auto\n", rate));
     return static_cast<int>(Exit::usage);
   }

@@ -4,14 +4,17 @@
 
 #include <algorithm>
 
+#include "common/characters.h"
+#include "common/encoding.h"
 #include "common/span_text.h"
 #include "common/text.h"
+#include "common/typed.h"
 
 namespace gabion::admin {
 
 int Session::show(const Answer& answer, const std::function<std::string(const boost::json::object&)>& text) {
   if (answer.exit != Exit::ok) return fail(answer);
-  terminal.out(options.json ? boost::json::serialize(answer.body) + "\n" : text(answer.body));
+  terminal.out(options.json ? printable_json(boost::json::serialize(answer.body)) + "\n" : printable_lines(text(answer.body)));
   return static_cast<int>(Exit::ok);
 }
 
@@ -23,7 +26,7 @@ int Session::show_table(const Answer& answer, const std::function<Table(const bo
 }
 
 int Session::fail(const Answer& answer) {
-  if (options.json && !answer.body.empty()) terminal.out(boost::json::serialize(answer.body) + "\n");
+  if (options.json && !answer.body.empty()) terminal.out(printable_json(boost::json::serialize(answer.body)) + "\n");
   return fail(answer.exit, answer.message);
 }
 
@@ -41,6 +44,18 @@ std::string Session::size(std::uint64_t bytes) const { return options.bytes ? st
 
 std::string Session::size_of(const boost::json::object& object, std::string_view name) const {
   return is_told(object, name) ? size(number_of(object, name)) : "-";
+}
+
+Answer get_pages(Session& session, const std::string& path) {
+  Answer all = session.client.get(path);
+  for (std::string next = text_of(all.body, "next"); all.exit == Exit::ok && !next.empty();) {
+    Answer page = session.client.get(path + "/pages/" + percent_encode(next, Slash::encode));
+    if (page.exit != Exit::ok) return page;
+    for (const auto& item : list_of(page.body, "items")) all.body["items"].as_array().push_back(item);
+    next = text_of(page.body, "next");
+  }
+  all.body.erase("next");
+  return all;
 }
 
 bool is_told(const boost::json::object& object, std::string_view name) {
@@ -109,7 +124,12 @@ std::string lines_of(const boost::json::object& body) {
     std::string value = member.value().is_string()  ? std::string(member.value().get_string())
                         : member.value().is_array() ? joined(member.value().get_array(), ", ")
                                                     : boost::json::serialize(member.value());
-    out += fmt::format("{}\t{}\n", std::string_view(member.key()), value);
+    if (value.starts_with('{') && printable(value) != value) {  // a policy of several lines
+      boost::system::error_code code;
+      const auto document = boost::json::parse(value, code);
+      if (!code) value = printable_json(boost::json::serialize(document));
+    }
+    out += fmt::format("{}\t{}\n", printable(member.key()), printable(value));
   }
   return out;
 }

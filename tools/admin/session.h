@@ -21,6 +21,7 @@ struct Options {
   bool dry_run = false;
   bool allow_fewer_voters = false;
   std::string plan_id;
+  std::string wait_text;  // what --wait was given; the next two are made from it
   bool wait = false;
   std::uint64_t wait_seconds = 0;  // 0: as long as it takes
 };
@@ -30,7 +31,7 @@ class Session {
   Session(Client& client, Terminal& terminal, const Options& options, Clock& clock)
       : client(client), terminal(terminal), options(options), clock(clock) {}
 
-  // Prints the document, or in its place what `text` makes of it.
+  // Prints the document, or in its place what `text` makes of it. Control characters but tabs and line ends are escaped.
   int show(const Answer& answer, const std::function<std::string(const boost::json::object&)>& text);
   int show_table(const Answer& answer, const std::function<Table(const boost::json::object&)>& table);
   // Prints why it did not work and gives the exit code.
@@ -45,6 +46,9 @@ class Session {
   const Options& options;
   Clock& clock;
 };
+
+// One list with the items of all pages.
+Answer get_pages(Session& session, const std::string& path);
 
 std::string text_of(const boost::json::object& object, std::string_view name);
 // For a cell of a table that would be empty.

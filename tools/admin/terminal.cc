@@ -7,13 +7,14 @@
 #include <cstdio>
 
 #include "common/check.h"
+#include "common/typed.h"
 
 namespace gabion::admin {
 namespace {
 
 bool ask(std::string_view question) {
   if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return false;
-  fmt::print(stderr, "{} [y/N] ", question);
+  fmt::print(stderr, "{} [y/N] ", printable(question));
   std::fflush(stderr);
   const int first = std::getchar();
   for (int c = first; c != '\n' && c != EOF;) c = std::getchar();
@@ -25,10 +26,10 @@ bool ask(std::string_view question) {
 Terminal standard_terminal() {
   Terminal terminal;
   terminal.out = [](std::string_view text) {
-    fmt::print("{}", text);
+    fmt::print("{}", isatty(STDOUT_FILENO) != 0 ? printable_lines(text) : text);
     std::fflush(stdout);
   };
-  terminal.err = [](std::string_view text) { fmt::print(stderr, "{}", text); };
+  terminal.err = [](std::string_view text) { fmt::print(stderr, "{}", text == kEraseLine ? text : printable_lines(text)); };
   terminal.out_is_terminal = isatty(STDOUT_FILENO) != 0;
   terminal.err_is_terminal = isatty(STDERR_FILENO) != 0;
   terminal.confirm = ask;
@@ -40,20 +41,24 @@ std::size_t width_of(std::string_view text) {
       std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
 }
 
+std::string printable_lines(std::string_view text) {
+  std::string out;
+  for (std::size_t end = text.find("\r\n"); end != std::string_view::npos; end = text.find("\r\n")) {  // as CSV has them
+    out += printable(text.substr(0, end), "\t\n") + "\r\n";
+    text.remove_prefix(end + 2);
+  }
+  return out + printable(text, "\t\n");
+}
+
 std::string escaped_text(std::string_view text) {
   std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    const bool c1_control = byte == 0xC2 && i + 1 < text.size() && static_cast<unsigned char>(text[i + 1]) < 0xA0;
-    if (c1_control) out += fmt::format("\\xc2\\x{:02x}", static_cast<unsigned char>(text[++i]));
-    else if (byte < 0x20 || byte == 0x7F || byte == '\\') out += fmt::format("\\x{:02x}", byte);
-    else out += text[i];
-  }
-  return out;
+  for (const char c : text) out += c == '\\' ? std::string_view("\\x5c") : std::string_view(&c, 1);
+  return printable(out);
 }
 
 void Table::add(std::vector<std::string> row) {
   GABION_CHECK(row.size() == columns_.size(), "a row has a cell for each column");
+  for (std::string& cell : row) cell = printable(cell);
   rows_.push_back(std::move(row));
 }
 
@@ -81,11 +86,7 @@ std::string Table::aligned() const {
 std::string Table::tab_separated() const {
   std::string out;
   for (const auto& row : rows_) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      std::string cell = row[i];
-      std::replace_if(cell.begin(), cell.end(), [](char c) { return c == '\t' || c == '\n'; }, ' ');
-      out += (i == 0 ? "" : "\t") + cell;
-    }
+    for (std::size_t i = 0; i < row.size(); ++i) out += (i == 0 ? "" : "\t") + row[i];
     out += "\n";
   }
   return out;

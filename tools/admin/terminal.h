@@ -18,8 +18,12 @@ struct Terminal {
   std::function<bool(std::string_view question)> confirm;
 };
 
+inline constexpr std::string_view kEraseLine = "\r\033[K";
+
+// Control characters are escaped on standard error, except for kEraseLine alone, and on standard output if it is a terminal.
 Terminal standard_terminal();
 
+// Control characters in cells are escaped.
 class Table {
  public:
   explicit Table(std::vector<std::string> columns) : columns_(std::move(columns)) {}
@@ -35,6 +39,8 @@ class Table {
 
 // Columns that a terminal needs for UTF-8 text of single-width characters.
 std::size_t width_of(std::string_view text);
+// As printable() of common/typed.h, keeping tabs and the ends of lines.
+std::string printable_lines(std::string_view text);
 // For names that users chose. Control characters and backslashes become \xNN, so that each name is one unambiguous cell.
 std::string escaped_text(std::string_view text);
 

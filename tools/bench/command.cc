@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "common/text.h"
+#include "common/typed.h"
 #include "tools/bench/bench.h"
 #include "tools/bench/report.h"
 
@@ -25,21 +26,12 @@ Operation operation_named(const std::string& name) {
 
 // A number of seconds, or one with its unit: 90, 200ms, 90s, 2m, 1h.
 std::chrono::milliseconds duration_of(const char* option, const std::string& text) {
-  std::string_view number = text;
-  std::uint64_t unit = 1000;
-  if (number.ends_with("ms")) {
-    unit = 1;
-    number.remove_suffix(2);
-  } else if (!number.empty() && std::string_view("smh").find(number.back()) != std::string_view::npos) {
-    unit *= number.back() == 'h' ? 3600 : number.back() == 'm' ? 60 : 1;
-    number.remove_suffix(1);
-  }
-  const auto count = parse_u64(number);
+  const auto count = parse_milliseconds(text);
   constexpr std::uint64_t kMost = std::uint64_t{365} * 24 * 3600 * 1000;
-  if (!count || *count > kMost / unit) {
+  if (!count || *count > kMost) {
     throw CLI::ValidationError(option, "'" + text + "' is not a duration such as 30s, 5m or 1h");
   }
-  return std::chrono::milliseconds(*count * unit);
+  return std::chrono::milliseconds(*count);
 }
 
 void add_target_options(CLI::App& command, BenchOptions& options) {
@@ -71,8 +63,12 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
         options.part_size = *size;
       },
       "part size of --op multipart [8MiB]");
-  command.add_option("--objects", options.objects,
-                     "number of different keys [put, multipart: endless; others: 1000]");
+  const auto as_count = [](const std::string& text) {
+    const auto count = parse_count(text);
+    return count ? std::to_string(*count) : text;
+  };
+  command.add_option("--objects", options.objects, "number of different keys [put, multipart: endless; others: 1000]")
+      ->transform(as_count);
   command.add_option("--concurrency", options.concurrency, "connections, each with one request at a time")
       ->check(CLI::Range(1u, 65535u))
       ->capture_default_str();

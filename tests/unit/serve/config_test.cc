@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "server/config/config.h"
+#include "server/config/variables.h"
 #include "tests/support/temp_dir.h"
 
 namespace gabion::serve {
@@ -57,6 +58,38 @@ TEST_CASE("sizes, times and lists are read with their units, and drives expand")
   CHECK(loaded->config.drives == std::vector<std::string>{"/d1", "/d2", "/d3"});
 }
 
+TEST_CASE("values are read as people type them, in a file as editors save it") {
+  const ConfigFile file("\ufeffdrives = [\"/mnt/a,b\", 'c\\,d']\r\n[usage]\r\ndurable = true\r\n[disk]\r\nwebdav = false\r\n"
+                        "history_days = \"2w\"\r\n[limits]\r\nconnections = 1e3\r\n");
+  const Environment env{{"GABION_LOG_LEVEL", "WARNING\r"}, {"GABION_AUDIT_KEEP", "1h30m"}, {"GABION_REPAIR_RATE", "1.5MB/s"},
+                        {"GABION_REPLACE", "/mnt/a,b,/mnt/c"}, {"GABION_SWIFT", "No"}, {"GABION_CLUSTER_ROLES", "Gateway"}};
+  const Flags flags{{"domains", "a.example"}, {"domains", "b.example"}, {"events.webhooks", "a=http://a.example/?x=1,2"}};
+  const Loaded loaded = load(file.path(), flags, environment(env)).value();
+  const Config& config = loaded.config;
+  using Texts = std::vector<std::string>;
+  CHECK(config.drives == Texts{"/mnt/a,b", "c\\,d"});
+  CHECK(config.replace == Texts{"/mnt/a,b", "/mnt/c"});
+  CHECK(config.domains == Texts{"a.example", "b.example"});
+  CHECK(config.events_webhooks == Texts{"a=http://a.example/?x=1,2"});
+  CHECK(Texts{config.usage_durable, config.disk_webdav, config.swift_api, config.log_level, config.cluster_roles.at(0)} ==
+        Texts{"yes", "off", "off", "warn", "gateway"});
+  CHECK(config.disk_history_days == 14);
+  CHECK(config.connections == 1000);
+  CHECK(config.audit_keep_seconds == 5400);
+  CHECK(config.repair_bytes_per_second == 1'500'000);
+  const ConfigFile shown(show(loaded));
+  const Environment none;
+  CHECK(load(shown.path(), {}, environment(none)).value().config.drives == config.drives);
+}
+
+TEST_CASE("unknown variables are named with the nearest known one") {
+  const char* const variables[] = {"GABION_LISTEN=x", "GABION_LISTNE=x", "GABION_ZZZ=", "X=x", "GABION_PORT=tcp://a:1", nullptr};
+  const auto unknown = unknown_variables(variables);
+  REQUIRE(unknown.size() == 2);
+  CHECK(unknown[0].warning() == "the unknown variable GABION_LISTNE is ignored; did you mean GABION_LISTEN?");
+  CHECK(unknown[1].warning() == "the unknown variable GABION_ZZZ is ignored");
+}
+
 TEST_CASE("clients' keys come without TLS where there is none, or as the configuration says") {
   const auto takes = [](const std::string& text) {
     const ConfigFile file(text);
@@ -77,7 +110,7 @@ TEST_CASE("what is wrong is refused with where it is and what to write instead")
     const auto loaded = load(file.path(), {}, environment(none));
     return loaded ? std::string("accepted") : loaded.error().message;
   };
-  CHECK_THAT(problem("lisen = \"x\"\n"), ContainsSubstring(":1:") && ContainsSubstring("unknown setting 'lisen'"));
+  CHECK_THAT(problem("lisen = \"x\"\n"), ContainsSubstring(":1:") && ContainsSubstring("'lisen'; did you mean 'listen'"));
   CHECK_THAT(problem("\n[tls]\nkey = 1.5\n"), ContainsSubstring(":3:") && ContainsSubstring("must be a string"));
   CHECK_THAT(problem("threads = \"many\"\n"), ContainsSubstring("'many' is not a number"));
   CHECK_THAT(problem("threads = 99999\n"), ContainsSubstring("not between 0 and 1024"));

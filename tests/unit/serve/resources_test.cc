@@ -110,7 +110,7 @@ TEST_CASE("resources: body texts take at most a quarter of the memory budget, wh
 }
 
 TEST_CASE("resources: proxy settings are checked") {
-  const auto error_of = [](std::map<std::string, std::string> flags) {
+  const auto error_of = [](const Flags& flags) {
     const auto loaded = load("", flags, [](const char*) -> const char* { return nullptr; });
     return loaded ? std::string() : loaded.error().message;
   };
