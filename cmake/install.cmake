@@ -6,7 +6,8 @@ install(TARGETS gabion RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES conf/debian/gabion.sysusers DESTINATION lib/sysusers.d RENAME gabion.conf)
 install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(FILES conf/gabion.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(FILES conf/gabion.toml conf/haproxy.cfg conf/nginx.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY conf/container conf/grafana conf/helm conf/prometheus DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 # The unit contains absolute paths, and --prefix is known only when installing. An existing configuration file is kept.
 install(CODE "
@@ -33,15 +34,29 @@ install(CODE [[
   endif()
 ]])
 
+# Manual pages and shell completions, from the programs' own help. Reading it takes seconds, so the result is kept.
+install(CODE "
+  set(built \"${PROJECT_BINARY_DIR}\")
+  set(generate \"${PROJECT_SOURCE_DIR}/tools/generate-manuals\")")
+install(CODE [[
+  function(install_manuals program)
+    set(manuals "${built}/manuals/${program}")
+    set(last "${manuals}/fish/vendor_completions.d/${program}.fish")
+    if("${built}/${program}" IS_NEWER_THAN "${last}" OR "${generate}" IS_NEWER_THAN "${last}")
+      execute_process(COMMAND "${generate}" "${built}/${program}" "${manuals}" COMMAND_ERROR_IS_FATAL ANY)
+    endif()
+    file(INSTALL "${manuals}/" DESTINATION "${prefix}/share")
+  endfunction()
+  install_manuals(gabion)
+]])
+
 # The sync client and its tray, each only if it has been built.
 foreach(program gabion-sync gabion-sync-tray)
   if(TARGET ${program})
     install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} OPTIONAL)
   endif()
 endforeach()
-install(CODE "
-  set(built \"${PROJECT_BINARY_DIR}\")
-  set(tray \"${PROJECT_SOURCE_DIR}/client/sync/tray\")")
+install(CODE "set(tray \"${PROJECT_SOURCE_DIR}/client/sync/tray\")")
 install(CODE [[
   function(install_with_bindir source folder name)
     file(READ "${source}" text)
@@ -51,6 +66,7 @@ install(CODE [[
     file(REMOVE "${built}/${name}")
   endfunction()
   if(EXISTS "${built}/gabion-sync")
+    install_manuals(gabion-sync)
     install_with_bindir("${conf}/gabion-sync.service" "${prefix}/lib/systemd/user" gabion-sync.service)
     file(INSTALL "${conf}/gabion-sync.sysctl" DESTINATION "${prefix}/lib/sysctl.d" RENAME 30-gabion-sync.conf)
   endif()
@@ -58,6 +74,7 @@ install(CODE [[
     get_filename_component(xdg "${etc}/../xdg" ABSOLUTE)
     install_with_bindir("${tray}/org.gabion.Sync.desktop" "${prefix}/share/applications" org.gabion.Sync.desktop)
     install_with_bindir("${tray}/autostart.desktop" "${xdg}/autostart" org.gabion.Sync.desktop)
+    file(INSTALL "${conf}/debian/gabion-sync-tray.1" DESTINATION "${prefix}/share/man/man1")
     file(INSTALL "${tray}/icons/" DESTINATION "${prefix}/share/icons/hicolor/scalable/apps")
   endif()
 ]])

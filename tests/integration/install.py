@@ -37,7 +37,8 @@ def like_the_package(directory):
     cmake_install("/usr", DESTDIR=str(staged))
     package = run(REPOSITORY / "tools/package", "--binary", binary(), "--output", directory / "package").strip()
     run("dpkg-deb", "--raw-extract", package, unpacked)
-    for name in (f"usr/{UNIT}", "usr/lib/sysusers.d/gabion.conf", "etc/gabion/gabion.toml"):
+    for name in (f"usr/{UNIT}", "usr/lib/sysusers.d/gabion.conf", "etc/gabion/gabion.toml",
+                 "usr/share/bash-completion/completions/gabion"):
         check_equal((unpacked / name).read_text(), (staged / name).read_text(), name)
     check_equal((unpacked / "DEBIAN/conffiles").read_text(), "/etc/gabion/gabion.toml\n", "the conffiles")
     check("libssl3" in run("dpkg-deb", "--field", package, "Depends"), "the dependencies come from the binary")
@@ -68,10 +69,42 @@ def client_packages(directory):
         check(f"={prefix}/bin/gabion-sync" in (prefix / name).read_text(), f"{name} starts the installed program")
 
 
+def completions(share):
+    bash = f'source {share}/bash-completion/completions/$1; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); '
+    bash += '"_${1//-/_}"; echo "${COMPREPLY[@]}"'
+    zsh = 'words=("$@") CURRENT=$# PREFIX=$@[-1]; _describe() { print -l -- ${${(P)2}%%:*} }; '
+    zsh += f"() {{ source {share}/zsh/vendor-completions/_$1 }} $1"
+    for line, wanted, unwanted in (
+        ("gabion admin --endpoint node bucket ", "create", "drain"),
+        ("gabion admin trace --s", "--slower-than", "--listen"),
+        ("gabion admin key create --te", "--tenant", "--slower-than"),
+        ("gabion-sync ", "conflicts", "admin"),
+    ):
+        words = line.split(" ")
+        fish = f"source {share}/fish/vendor_completions.d/{words[0]}.fish; complete -C '{line}' | cut -f1"
+        for command in (["bash", "-c", bash, "-", *words], ["zsh", "-fc", zsh, "-", *words], ["fish", "--no-config", "-c", fish]):
+            offered = run(*command, HOME=str(share)).split()
+            check(wanted in offered and unwanted not in offered, f"{command[0]} completes {line!r} with {offered}")
+
+
+def manual_pages(directory):
+    for package, page, text in (
+        ("unpacked", "gabion", "--admin-listen"),
+        ("unpacked", "gabion-admin", "gabion admin object locate"),
+        ("gabion-sync", "gabion-sync", "approve-deletes"),
+        ("gabion-sync-tray", "gabion-sync-tray", "--autostart"),
+    ):
+        path = directory / package / f"usr/share/man/man1/{page}.1.gz"
+        shown = run("man", "--local-file", path, MANWIDTH="200", LC_ALL="C")
+        check(text in shown, f"the manual page of {page} lacks {text}")
+
+
 def body(directory):
     into_prefix(directory / "prefix")
     like_the_package(directory)
     client_packages(directory)
+    manual_pages(directory)
+    completions(directory / "staged/usr/share")
     say("cmake --install and tools/package")
 
 

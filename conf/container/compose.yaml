@@ -1,0 +1,34 @@
+# One node with one drive, on this machine's loopback address. From the root of a clone:
+#
+#   docker compose -f conf/container/compose.yaml up -d
+#   docker compose -f conf/container/compose.yaml exec gabion gabion admin status
+#
+# See docs/guide/containers.md.
+name: gabion
+
+services:
+  gabion:
+    image: gabion
+    build:
+      context: ../..
+      dockerfile: conf/container/Containerfile
+    ports:
+      - 127.0.0.1:9000:9000
+      - 127.0.0.1:9001:9001
+    environment:
+      # The browser's connection arrives from the container network, so it does not count as local. Set up TLS and remove this
+      # line before the ports are published to other machines.
+      GABION_WEB_PLAIN_HTTP: "yes"
+    volumes:
+      - data:/data
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    ulimits:
+      nofile: 524288
+      core: 0
+    stop_grace_period: 2m
+    restart: unless-stopped
+
+volumes:
+  data:

@@ -1,0 +1,36 @@
+# Build the image from conf/container/Containerfile and push it to your own registry.
+image: ""
+
+# The name of a Secret with the keys access-key and secret-key: the root credentials.
+rootSecret: ""
+
+# Use 1, or at least 3. Before you lower it, drain and remove the nodes: docs/operate/add-and-remove-nodes.md.
+replicas: 4
+
+# Lets the first pod create a cluster if its drives are empty and no other pod answers. Set it to false once the cluster exists,
+# so that a lost volume cannot start a second cluster.
+createCluster: true
+
+# Volumes of each pod. These cannot be changed after the installation.
+drives:
+  count: 1
+  size: 100Gi
+  storageClassName: ""
+
+# Whether each pod needs a machine of its own. Gabion counts each pod as a failure domain.
+onePodPerMachine: true
+
+# Further settings as variables, e.g. GABION_REGION: eu-1. See docs/reference/configuration.md.
+settings: {}
+
+resources:
+  requests:
+    cpu: "1"
+    memory: 2Gi
+  limits:
+    memory: 4Gi
+
+# The Service of the S3 port.
+service:
+  type: ClusterIP
+  port: 9000

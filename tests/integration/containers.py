@@ -1,0 +1,87 @@
+"""The Compose file and the Helm chart pass their tools' checks. Neither Docker nor Kubernetes runs here, so the command and the
+variables of the chart's pods are run as processes on loopback: they must form one cluster, and keep it across a restart."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import yaml
+from conda import conda_prefix
+from operator_cli import wait_status
+from outcome import check, check_equal, run_test, say
+from server import ROOT, Server, binary, free_port
+
+CONF = Path(__file__).resolve().parents[2] / "conf"
+VALUES = "image=gabion,rootSecret=root,drives.count=2,settings.GABION_SHUTDOWN_DELAY=0"
+
+
+def output_of(*command):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    check_equal(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def make_pod(directory, index, container, first=None):
+    pod = Server(directory / f"store-{index}", drives=0)
+    pod.cluster_address = f"127.0.0.1:{free_port()}"
+    first = first or pod
+    variables = {each["name"]: each.get("value", f"store-{index}") for each in container["env"]}
+    for name, here in {
+        "DRIVES": variables["DRIVES"].replace("/drives/", f"{pod.directory}/"),
+        "PEERS_ADMIN": first.admin_endpoint,
+        "PEERS_CLUSTER": first.cluster_address,
+        "GABION_LISTEN": f"127.0.0.1:{pod.port}",
+        "GABION_ADMIN_LISTEN": f"127.0.0.1:{pod.admin_port}",
+        "GABION_CLUSTER_LISTEN": pod.cluster_address,
+        "GABION_CLUSTER_ADVERTISE": pod.cluster_address,
+        "GABION_ROOT_ACCESS_KEY_FILE": str(directory / "access-key"),
+        "GABION_ROOT_SECRET_KEY_FILE": str(directory / "secret-key"),
+    }.items():
+        check(name in variables, f"the chart does not set {name}")
+        variables[name] = here
+    pod.command = [word.replace("$$", "$") for word in container["command"]]  # the script ignores further arguments
+    pod.credentials_environment, pod.environment = {}, variables | {"PATH": f"{directory}/bin:/usr/bin:/bin"}
+    return pod
+
+
+def run_pods(directory, container):
+    (directory / "bin").mkdir()
+    os.symlink(os.path.abspath(binary()), directory / "bin/gabion")
+    (directory / "access-key").write_text(ROOT.access_key)
+    (directory / "secret-key").write_text(ROOT.secret_key)
+    first = make_pod(directory, 0, container)
+    pods = [first, *(make_pod(directory, index, container, first) for index in (1, 2))]
+    for is_first_start in (True, False):
+        for pod in reversed(pods):
+            pod.start(wait=False)
+        for pod in pods:
+            pod.wait_ready(120)
+        wait_status(first, lambda status: (status["nodesUp"], status["drivesUp"]) == (3, 6), "one cluster has all drives")
+        if is_first_start:
+            check(first.s3().create_bucket("kept").ok and first.s3().put("kept", "key", b"content").ok, "the upload failed")
+        check_equal(pods[2].s3().get("kept", "key").body, b"content", "the object, through another pod")
+        for pod in pods:
+            pod.stop()
+    check(not any("unknown variable" in pod.log_tail(10_000) for pod in pods), "the chart sets a variable that is ignored")
+
+
+def body(directory):
+    tools = conda_prefix(sys.argv[1], "kubernetes-helm=4.2.0", "docker-compose=5.5.1") / "bin"
+    compose = json.loads(output_of(tools / "docker-compose", "-f", CONF / "container/compose.yaml", "config", "--format", "json"))
+    service = compose["services"]["gabion"]
+    recipe = Path(service["build"]["context"], service["build"]["dockerfile"]).read_text()
+    settings = output_of(binary(), "config", "sample")
+    for name in [*service["environment"], *re.findall(r"GABION_\w+", recipe)]:
+        check(re.search(rf"\({name}[,)]", settings), f"{name} is no setting")
+    output_of(tools / "helm", "lint", "--strict", CONF / "helm/gabion", "--set", VALUES)
+    documents = yaml.safe_load_all(output_of(tools / "helm", "template", "store", CONF / "helm/gabion", "--set", VALUES))
+    stateful = next(document for document in documents if document["kind"] == "StatefulSet")
+    run_pods(directory, stateful["spec"]["template"]["spec"]["containers"][0])
+    say("the chart's pods form a cluster")
+
+
+if __name__ == "__main__":
+    run_test(body)
