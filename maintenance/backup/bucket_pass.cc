@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string_view>
 
 #include "maintenance/backup/row_writer.h"
@@ -34,6 +35,7 @@ class BucketPass {
   task<Result<void>> take_batch();
   task<Result<void>> write(const std::vector<FeedItem>& items, Duration patience);
   void note_unreadable(const std::vector<FeedItem>& items, const std::vector<repository::Damage>& missing);
+  task<Result<std::optional<FeedItem>>> find_stored(const Unreadable& version);
   task<Result<void>> try_unreadable();
   task<Result<void>> commit();
   bool needs_scan() const;
@@ -149,20 +151,31 @@ task<Result<void>> BucketPass::take_batch() {
   co_return Result<void>();
 }
 
+// It is either the current version of its key, or the first older one from its sequence on.
+task<Result<std::optional<FeedItem>>> BucketPass::find_stored(const Unreadable& version) {
+  FeedCursor there = position_;
+  there.set_scanning(true);
+  there.set_scan_key(version.stored_key());
+  for (const bool older : {false, true}) {
+    if (older) there.set_scan_below(version.sequence() + 1);
+    CO_TRY(FeedBatch batch, co_await feed_.next(work_.soon(), there, 1));
+    for (FeedItem& item : batch.items) {
+      if (item.stored_key == version.stored_key() && item.version.sequence() == version.sequence()) {
+        co_return std::optional(std::move(item));
+      }
+    }
+  }
+  co_return std::optional<FeedItem>();
+}
+
 // A row is written again with the time that it had, so that earlier points get the content too.
 task<Result<void>> BucketPass::try_unreadable() {
   std::vector<FeedItem> items;
   for (const Unreadable& one : cursor_.unreadable()) {
-    FeedCursor there = position_;
-    there.set_scanning(true);
-    there.set_scan_key(one.stored_key());
-    there.set_scan_below(one.sequence() + 1);
-    CO_TRY(FeedBatch batch, co_await feed_.next(work_.soon(), std::move(there), 1));
-    if (batch.items.empty()) continue;  // a change will remove it from the list
-    FeedItem& item = batch.items.front();
-    if (item.stored_key != one.stored_key() || item.version.sequence() != one.sequence()) continue;
-    item.order = one.time_us();
-    items.push_back(std::move(item));
+    CO_TRY(std::optional<FeedItem> item, co_await find_stored(one));
+    if (!item) continue;  // a change will remove it from the list
+    item->order = one.time_us();
+    items.push_back(*std::move(item));
   }
   co_return co_await write(items, Duration());
 }

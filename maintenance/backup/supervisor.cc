@@ -70,15 +70,15 @@ task<void> Supervisor::watch(Executor executor) {
     const auto all = co_await work_.backups.list(work_.soon());
     if (!all) continue;
     measure(*all);
-    for (const auto& [id, known] : known_) known->erased = true;
+    for (const auto& [id, known] : known_) {
+      known->erased = std::ranges::none_of(*all, [&](const Backup& backup) { return backup.definition.id() == id; });
+    }
     for (const Backup& backup : *all) {
       std::shared_ptr<Known>& known = known_[backup.definition.id()];
-      if (!known) {
-        known = std::make_shared<Known>();
-        spawn(executor, gate_, "attend a backup", attend(known));
-      }
+      const bool is_new = !known;
+      if (is_new) known = std::make_shared<Known>();
       known->backup = backup;
-      known->erased = false;
+      if (is_new) spawn(executor, gate_, "attend a backup", attend(known));
     }
     std::erase_if(known_, [](const auto& entry) { return entry.second->erased; });
   }

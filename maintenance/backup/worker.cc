@@ -63,10 +63,7 @@ void Worker::hear(const Definition& definition) {
       retry.at = TimePoint::min();
     };
     hurry(survey_retry_);
-    for (auto& [id, bucket] : buckets_) {
-      hurry(bucket.retry);
-      if (!bucket.cursor.unreadable().empty()) bucket.idle_until = TimePoint::min();
-    }
+    for (auto& [id, bucket] : buckets_) hurry(bucket.retry);
   }
   definition_ = definition;
 }
@@ -123,7 +120,7 @@ task<Result<void>> Worker::survey() {
   follow(existing);
   for (auto& [id, bucket] : buckets_) {
     const bool idle = changed && !std::binary_search(changed->begin(), changed->end(), id);
-    if (!idle || bucket.busy || work_.clock.now() >= bucket.idle_until) enqueue(id);
+    if (!idle || bucket.busy || needs_thorough_pass(bucket, mark)) enqueue(id);
     if (!bucket.queued) bucket.reached = mark;
   }
   mark_ = mark;
@@ -204,6 +201,11 @@ void Worker::follow(const std::vector<metadata::Bucket>& existing) {
   }
 }
 
+bool Worker::needs_thorough_pass(const Followed& bucket, const Mark& mark) const {
+  const bool asked_for = mark.flushes > bucket.reached.flushes && !bucket.cursor.unreadable().empty();
+  return asked_for || work_.clock.now() >= bucket.idle_until;
+}
+
 void Worker::enqueue(metadata::BucketId id) {
   if (!std::exchange(buckets_.at(id).queued, true)) queue_.push_back(id);
 }
@@ -232,9 +234,12 @@ task<void> Worker::pass(metadata::BucketId id) {
   const Mark mark = mark_;
   PassOrder order;
   order.info = bucket.info;
-  order.thorough = work_.clock.now() >= bucket.idle_until;
+  order.thorough = needs_thorough_pass(bucket, mark);
   order.stopping = stopping_function();
-  order.progress = [this, &bucket](const Progress& progress) {
+  Progress sum;
+  order.progress = [this, &bucket, &sum](const Progress& progress) {
+    sum.versions += progress.versions;
+    sum.bytes += progress.bytes;
     status_.set_versions(status_.versions() + progress.versions);
     status_.set_bytes(status_.bytes() + progress.bytes);
     if (progress.gap) status_.set_gap_us(work_.clock.wall());
@@ -248,6 +253,8 @@ task<void> Worker::pass(metadata::BucketId id) {
   changed_ = true;
   if (stopping()) co_return;
   if (!passed) {
+    status_.set_versions(status_.versions() - sum.versions);
+    status_.set_bytes(status_.bytes() - sum.bytes);
     const std::string error = fmt::format("bucket {}: {}", bucket.info.bucket().name(), passed.error().message);
     LOG(warn, "backup", "a backup waits", field("backup", definition_.name()), field("error", error));
     bucket.retry.fail(work_.clock.now(), error);

@@ -60,6 +60,7 @@ class Worker {
   task<Result<void>> save_configuration(repository::Repository repository);
   task<Result<void>> follow_deleted(repository::Repository repository, const std::vector<metadata::Bucket>& existing);
   void follow(const std::vector<metadata::Bucket>& existing);
+  bool needs_thorough_pass(const Followed& bucket, const Mark& mark) const;
   void enqueue(metadata::BucketId id);
 
   task<void> keep_passing();

@@ -87,7 +87,7 @@ BOOST_DESCRIBE_STRUCT(BackupPurgeRequest, (), (order))
 // Every moment from `from` to `until` can be restored.
 struct RestorePoint {
   std::string tenant, bucket;
-  Time from, until;
+  std::string from, until;  // RFC 3339, with microseconds
   bool deleted = false;  // the bucket
 };
 BOOST_DESCRIBE_STRUCT(RestorePoint, (), (tenant, bucket, from, until, deleted))

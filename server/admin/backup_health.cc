@@ -38,7 +38,8 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
     warn("BACKUP_LAGGING", fmt::format("is {} behind", span_text(lag)), "status");
   }
   if (status.unreadable_count() != 0) {
-    warn("BACKUP_INCOMPLETE", fmt::format("lacks {} versions that the cluster cannot read", status.unreadable_count()), "status");
+    warn("BACKUP_INCOMPLETE", fmt::format("lacks versions that the cluster cannot read: {}", status.unreadable_count()),
+         "status");
   }
   if (status.gap_us() != 0 && backup::seconds_since(status.gap_us(), now) < kGapShown) {
     warn("BACKUP_GAP", fmt::format("had to scan a bucket again {} ago; some times cannot be restored", age(status.gap_us())),

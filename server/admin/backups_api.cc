@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <tuple>
 
+#include "common/exact_date.h"
 #include "common/text.h"
 #include "gateway/data/keys/keys.h"
 #include "gateway/iam/accounts.h"
@@ -140,7 +141,6 @@ task<Result<object>> show_backup(BackupCall& call) {
 }
 
 doc::RestorePointList points_json(const backup::Backup& backup, std::vector<repository::SavedBucket> saved) {
-  constexpr WallMicros kShown = 1000;  // times are written in milliseconds, and must lie within the interval
   const auto rank = [](const repository::SavedBucket& one) {
     return std::tuple(one.info.bucket().owner(), one.info.bucket().name(), one.info.bucket().created_us());
   };
@@ -153,9 +153,8 @@ doc::RestorePointList points_json(const backup::Backup& backup, std::vector<repo
       one.points.back().set_to_us(std::max(one.points.back().to_us(), backup.status.protected_until_us()));
     }
     for (const repository::Interval& interval : one.points) {
-      const WallMicros from = (interval.from_us() + kShown - 1) / kShown * kShown;
       out.items.push_back({one.info.bucket().owner(), std::string(gateway::objects::name_in_tenant(one.info.bucket().name())),
-                           doc::Time{from}, doc::Time{std::max(from, interval.to_us())}, deleted});
+                           exact_date(interval.from_us()), exact_date(interval.to_us()), deleted});
     }
   }
   return out;

@@ -9,7 +9,8 @@ from disk_tenant import succeeds
 from operator_cli import admin
 from outcome import check_equal, run_test, say, wait_until
 from payload import stream
-from server import Server, pause
+from s3 import S3
+from server import ROOT, Server, pause
 
 KIB = 1 << 10
 SIZES = (100, 20 * KIB, 300 * KIB)
@@ -50,9 +51,9 @@ def body(directory):
             say(" ".join(step))
             history.load.start()
             admin(server, *step)
-            succeeds(server.s3().request("POST", "/admin/v1/backups/main/prune"))
-            admin(server, "backup", "now")
-            pause(rng.uniform(0.05, 0.4))
+            for request in ("now", "prune"):
+                succeeds(S3("127.0.0.1", server.admin_port, ROOT).request("POST", f"/admin/v1/backups/main/{request}"))
+            pause(rng.uniform(0.05, 0.3))
             server.kill()
             history.load.stop()
             server.start()

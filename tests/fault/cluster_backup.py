@@ -4,6 +4,7 @@ on drives that are away are named, do not stop the rest, and are saved when the 
 from backups import JOB_FAILED, check_saved, points, saved, status, wait_no_problem, wait_problem
 from disaster import Repository, flush, moment
 from disk_tenant import succeeds
+from one_of_everything import set_versioning
 from operator_cli import admin, admin_json, founder, joiner, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
@@ -45,7 +46,8 @@ def unreadable(directory):
     with Server(directory / "server") as server:
         s3 = server.s3()
         succeeds(s3.create_bucket("data"))
-        for key, data in (("a", b"inline"), ("b\x1b[2J", DATA), ("c", b"inline too")):
+        set_versioning(s3, "data")
+        for key, data in (("a", b"inline"), ("b\x1b[2J", DATA), ("c", b"inline too"), ("history", DATA), ("history", b"newer")):
             succeeds(s3.put("data", key, data))
         server.stop()
         for drive in server.drives[3:]:
@@ -55,8 +57,8 @@ def unreadable(directory):
         wait_until(lambda: admin(server, "backup", "ls", code=None).returncode == 0, 60, "the server answers")
         admin(server, "backup", "add", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
         said = admin(server, "backup", "now", "--wait", code=JOB_FAILED).stdout
-        check("unreadable\tdata/b\\x1b[2J" in said and "3 versions" in said, f"the unreadable object: {said}")
-        wait_problem(server, "BACKUP_INCOMPLETE", "1 versions")
+        check("unreadable\tdata/b\\x1b[2J" in said and "5 versions" in said, f"the unreadable object: {said}")
+        wait_problem(server, "BACKUP_INCOMPLETE", "cannot read: 2")
         then = moment()
         server.stop()
         for drive in server.drives[3:]:

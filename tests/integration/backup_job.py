@@ -43,7 +43,7 @@ def refusals(server, repository):
         (["main", "ofsite/bucket"], USAGE, "neither a remote"),
         (["main", "https://example.org/bucket"], USAGE, "remote add"),
         (["main", home / "absent" / "deeper"], NOT_FOUND, "absent"),
-        (["main", home / "used"], USAGE, "files"),
+        (["main", home / "used"], USAGE, "not empty"),
         (["main", server.drives[0] / "backup"], USAGE, "inside the drive"),
         (["main", repository.path, "--keep", "often"], USAGE, "14d"),
         (["main", repository.path, "--tenant", "nobody"], NOT_FOUND, "nobody"),
@@ -80,6 +80,8 @@ def first_pass(server, repository):
     everything = b"".join(path.read_bytes() for path in files_of(repository))
     check(stream(300, 300) not in everything and b"size/300" not in everything, "the repository is not encrypted")
     check("for the test" not in admin(server, "audit", "export").stdout + server.log_path.read_text(), "the passphrase is logged")
+    (first,) = points(server)
+    check_equal(len(saved(server, "data", "--at", first["from"])), 6, "the objects at the first point")
     check_saved(server, "data", "after the first pass")
 
 
@@ -124,7 +126,7 @@ def unmounted(server, repository):
     away.rename(repository.path)
     flush(server)
     wait_no_problem(server)
-    check_equal(list(saved(server, "data", "--prefix", "mean", "--at", moment())), ["meanwhile"], "the change of that time")
+    check_equal(list(saved(server, "data", "--prefix", "mean", "--at", "latest")), ["meanwhile"], "the change of that time")
 
 
 def damage(server, repository):

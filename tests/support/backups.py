@@ -2,7 +2,7 @@
 
 import itertools
 
-from disaster import moment, restore
+from disaster import restore
 from operator_cli import admin_json, problems, wait_status
 from outcome import check
 
@@ -25,7 +25,7 @@ def contents(s3, bucket):
 def saved(server, bucket, *more, code=0):
     """What a restore of a bucket of the default tenant gives."""
     name = f"restored-{next(copies)}"
-    restore(server, "--bucket", bucket, "--to", name, *(more or ["--at", moment()]), code=code)
+    restore(server, "--bucket", bucket, "--to", name, *(more or ["--at", "latest"]), code=code)
     return contents(server.s3(), name)
 
 

@@ -109,6 +109,7 @@ async function backups() {
   await adminJson("backup now");
   await page.getByRole("row", { name: /^nightly Waiting/ }).waitFor();
   await page.getByRole("heading", { name: "A backup cannot continue" }).waitFor();
+  await page.getByRole("row", { name: /^nightly/ }).scrollIntoViewIfNeeded();
   await inspect(page, "cluster-health-backup");
   renameSync(`${repository}.away`, repository);
 }

@@ -244,7 +244,7 @@ int backup_now(Session& session, const BackupWish& wish) {
     session.show({Exit::ok, "", backup}, [&session](const auto& body) { return backup_facts(session, body); });
     const std::uint64_t unreadable = number_of(backup, "unreadableCount");
     if (unreadable == 0) return kBackupOk;
-    return session.fail(Exit::job_failed, fmt::format("all is backed up except {} unreadable versions", unreadable));
+    return session.fail(Exit::job_failed, fmt::format("all is backed up except unreadable versions: {}", unreadable));
   };
   return follow_backup(session, text_of(ticket.body, "name"), "the backup", end);
 }

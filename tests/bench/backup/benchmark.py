@@ -18,6 +18,7 @@ import time
 from backups import status
 from disaster import Repository, flush
 from disk_tenant import succeeds
+from operator_cli import admin
 from outcome import check, check_equal, need, run_test, say
 from server import ROOT, Server, binary, clean_environment
 
@@ -71,12 +72,16 @@ def first_backup(server, repository):
             samples.append(server.memory()[0])
 
     sampler = threading.Thread(target=sample)
-    sampler.start()
+
+    def back_up():
+        admin(server, "backup", "add", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
+        sampler.start()  # after scrypt has returned its memory
+        run(server, binary(), "admin", "--endpoint", server.admin_endpoint, "backup", "now", "--wait")
+
     try:
-        seconds = timed(lambda: repository.add(server))
+        seconds = timed(back_up)
     finally:
         done.set()
-        sampler.join()
     return seconds, (max(samples, default=before) - before) >> 20
 
 
