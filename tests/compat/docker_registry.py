@@ -1,5 +1,5 @@
-"""The Docker registry (CNCF Distribution), unmodified, with its S3 driver: an image is pushed in chunks, pulled through redirects to
-presigned URLs, deleted and collected."""
+"""The Docker registry (CNCF Distribution), unmodified, with its S3 driver: an image is pushed in chunks, pulled through
+redirects to presigned URLs, deleted and collected."""
 
 import hashlib
 import json
@@ -17,7 +17,8 @@ OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def send(method, url, data=None, kind="application/octet-stream"):
-    with OPENER.open(urllib.request.Request(url, data, {"Content-Type": kind, "Accept": MANIFEST}, method=method), timeout=120) as got:
+    request = urllib.request.Request(url, data, {"Content-Type": kind, "Accept": MANIFEST}, method=method)
+    with OPENER.open(request, timeout=120) as got:
         return got, got.read()
 
 
@@ -37,10 +38,11 @@ def body(server, work):
     s3.create_bucket("registry")
     driver = {"regionendpoint": server.endpoint, "region": ROOT.region, "bucket": "registry", "secure": False,
               "accesskey": ROOT.access_key, "secretkey": ROOT.secret_key}
-    (work / "config.yml").write_text(json.dumps({"version": "0.1", "http": {"addr": f"127.0.0.1:{port}"}, "log": {"level": "error"},
-                                                 "storage": {"s3": driver, "delete": {"enabled": True}}}))
-    registry = subprocess.Popen(["docker-registry", "serve", work / "config.yml"], env=client.environment, stdin=subprocess.DEVNULL,
-                                stdout=subprocess.DEVNULL)
+    settings = {"version": "0.1", "http": {"addr": f"127.0.0.1:{port}"}, "log": {"level": "error"},
+                "storage": {"s3": driver, "delete": {"enabled": True}}}
+    (work / "config.yml").write_text(json.dumps(settings))
+    registry = subprocess.Popen(["docker-registry", "serve", work / "config.yml"], env=client.environment,
+                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
     at_end.extend([registry.kill, registry.wait])
     wait_until(lambda: port_answers(port), 60, "the registry listens")
 
@@ -51,9 +53,8 @@ def body(server, work):
     passed("multipart", "a layer is pushed in chunks")
 
     check_equal(json.loads(send("GET", f"{repository}/manifests/1.0")[1]), manifest, "the manifest")
-    request = urllib.request.Request(f"{repository}/blobs/{manifest['layers'][0]['digest']}")
-    with OPENER.open(request, timeout=120) as pulled:
-        check(pulled.url.startswith(server.endpoint) and pulled.read() == layer, "the layer comes unchanged from a presigned URL")
+    pulled, content = send("GET", f"{repository}/blobs/{manifest['layers'][0]['digest']}")
+    check(pulled.url.startswith(server.endpoint) and content == layer, "the layer comes unchanged from a presigned URL")
     passed("objects", "a pull is redirected")
     check_equal(json.loads(send("GET", f"{repository}/tags/list")[1])["tags"], ["1.0"], "the tags")
 

@@ -63,7 +63,8 @@ def settings(mc):
 def watch(mc, work):
     output, s3 = work / "events", mc.server.s3()
     with open(output, "wb") as file:
-        process = subprocess.Popen([PROGRAM, "--json", "watch", "g/box"], env=mc.environment, stdin=subprocess.DEVNULL, stdout=file)
+        process = subprocess.Popen([PROGRAM, "--json", "watch", "g/box"], env=mc.environment, stdin=subprocess.DEVNULL,
+                                   stdout=file)
     at_end.extend([process.kill, process.wait])
     wait_until(lambda: s3.put("box", "a b/c", b"x").ok and "ObjectCreated:Put" in output.read_text(), 60, "a creation", step=0.5)
     s3.delete("box", "a b/c")

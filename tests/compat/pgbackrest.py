@@ -1,5 +1,5 @@
-"""pgBackRest, unmodified, with its repository in a bucket: WAL archiving, full and incremental backups, expiry, and a restore that
-PostgreSQL recovers from. pgBackRest speaks only TLS."""
+"""pgBackRest, unmodified, with its repository in a bucket: WAL archiving, full and incremental backups, expiry, and a restore
+that PostgreSQL recovers from. pgBackRest speaks only TLS."""
 
 import os
 import shutil

@@ -1,5 +1,5 @@
-"""Terraform and OpenTofu with AWS's provider, unmodified, set up as docs/guide/terraform.md says: one applies S3 and IAM resources,
-the other changes and destroys them, and the plan after each step is empty. Usage: terraform.py BUILD_DIR"""
+"""Terraform and OpenTofu with AWS's provider, unmodified, set up as docs/guide/terraform.md says: one applies S3 and IAM
+resources, the other changes and destroys them, and the plan after each step is empty. Usage: terraform.py BUILD_DIR"""
 
 import json
 import re

@@ -1,5 +1,5 @@
-"""ListenBucketNotification, which `mc watch` uses: changes made at another node arrive in order, also after a split, and the stream
-ends with the caller's right to it."""
+"""ListenBucketNotification, which `mc watch` uses: changes made at another node arrive in order, also after a split, and the
+stream ends with the caller's right to it."""
 
 import http.client
 import json
@@ -46,8 +46,9 @@ def check_delivery(first, second):
         writer.put("box", key, b"x")
     writer.copy("box", "in/copy.txt", "box", "in/a.png")
     writer.delete("box", "in/before.txt")
-    check_equal(events(stream, "in/before.txt"), [("s3:ObjectCreated:Put", "in/a b+ü.txt"), ("s3:ObjectCreated:Copy", "in/copy.txt"),
-                                                  ("s3:ObjectRemoved:Delete", "in/before.txt")], "the events")
+    expected = [("s3:ObjectCreated:Put", "in/a b+ü.txt"), ("s3:ObjectCreated:Copy", "in/copy.txt"),
+                ("s3:ObjectRemoved:Delete", "in/before.txt")]
+    check_equal(events(stream, "in/before.txt"), expected, "the events")
     admin(first, "range", "split", "--bucket", "box", "--key", "in/m", "--yes", "--wait=120")
     for folder in ("in/a", "in/z"):
         keys = [f"{folder}/{number}.txt" for number in range(5)]

@@ -10,7 +10,7 @@ from server import Server
 
 def refused(answer, status, *words):
     message = xml_text(answer.body, "Message") or answer.headers.get("x-minio-error-desc", "")
-    check(answer.status == status and all(word in message for word in words), f"the refusal must name {words}: {message} {answer}")
+    check(answer.status == status and all(word in message for word in words), f"it must name {words}: {message} {answer}")
 
 
 def check_refusals(s3):
@@ -44,8 +44,8 @@ def check_refusals(s3):
 def listed(answer):
     """The metadata and tags of each entry."""
     entries = [entry for entry in ET.fromstring(answer.body) if entry.find("{*}Key") is not None]
-    return [({item.tag.partition("}")[2]: item.text for item in entry.iterfind("{*}UserMetadata/*")}, entry.findtext("{*}UserTags"))
-            for entry in entries]
+    return [({item.tag.partition("}")[2]: item.text for item in entry.iterfind("{*}UserMetadata/*")},
+             entry.findtext("{*}UserTags")) for entry in entries]
 
 
 def check_listings(s3):

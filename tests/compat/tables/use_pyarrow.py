@@ -29,5 +29,6 @@ print("passed listings: a partitioned data set")
 
 s3.move("lake/raw/all.parquet", "lake/moved.parquet")
 s3.delete_dir("lake/cities")
-assert sorted(info.path for info in s3.get_file_info(fs.FileSelector("lake", recursive=True))) == ["lake/moved.parquet", "lake/raw"]
+left = s3.get_file_info(fs.FileSelector("lake", recursive=True))
+assert sorted(info.path for info in left) == ["lake/moved.parquet", "lake/raw"]
 print("passed files: move, and deletion of a directory")

@@ -184,14 +184,21 @@ TEST_CASE("a large unread body closes the connection and says so") {
       s.exchange("PUT /ignore-body HTTP/1.1\r\nHost: a\r\nContent-Length: 10000000\r\n\r\nhello");
   CHECK(has(r, "403 Forbidden"));
   CHECK(has(r, "\r\nConnection: close\r\n"));
+  CHECK(!s.closed());
+  s.pass(2s);
   CHECK(s.closed());
 }
 
-TEST_CASE("an endless unread chunked body is cut off after the limit") {
+TEST_CASE("an endless unread chunked body is thrown away while it comes, for ten minutes at most") {
   SessionFixture s;
   s.send("PUT /ignore-body HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n");
   for (int i = 0; i < 5; ++i) s.send("fa00\r\n" + std::string(64'000, 'x') + "\r\n");
   CHECK(responses(s.received()) == 1);
+  for (int second = 0; second < 600; ++second) {
+    REQUIRE(!s.closed());
+    s.pass(1s);
+    s.send("1000\r\n" + std::string(0x1000, 'x') + "\r\n");
+  }
   CHECK(s.closed());
 }
 

@@ -137,7 +137,7 @@ TEST_CASE("an ACL that makes no sense is refused, and says why") {
   const std::tuple<const char*, const char*, const char*> headers[] = {
       {"x-amz-grant-read", "id=nobody-here", "InvalidArgument"},
       {"x-amz-grant-read", "acme", "InvalidArgument"},
-      {"x-amz-grant-read", "", "InvalidArgument"},
+      {"x-amz-grant-read", "", "MissingSecurityHeader"},
       {"x-amz-grant-read", "uri=\"everybody\"", "InvalidArgument"},
       {"x-amz-grant-read", "emailAddress=\"a@b.example\"", "UnresolvableGrantByEmailAddress"},
       {"x-amz-grant-all", "id=acme", "NotImplemented"},

@@ -165,7 +165,7 @@ TEST_CASE("rules that are wrong or cannot be carried out are refused, and the ol
        "MalformedXML"},
       {lifecycle_rule(expiration("")), "MalformedXML"},
       {lifecycle_rule(expiration("<Date>2030-01-01T00:00:01Z</Date>")), "InvalidArgument"},
-      {lifecycle_rule(expiration("<Date>20300101</Date>")), "MalformedXML"},
+      {lifecycle_rule(expiration("<Date>1.1.2030</Date>")), "MalformedXML"},
       {lifecycle_rule(noncurrent("<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")), "MalformedXML"},
       {lifecycle_rule(noncurrent("<NoncurrentDays>0</NoncurrentDays>")), "InvalidArgument"},
       {lifecycle_rule(noncurrent(

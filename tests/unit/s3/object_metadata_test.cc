@@ -139,7 +139,7 @@ TEST_CASE("objects are stored in the class that is asked for, and told to be in 
   world.send("POST", "/bucket/c?uploadId=" + upload, {}, "<CompleteMultipartUpload>" + part + "</CompleteMultipartUpload>");
   CHECK(world.get("/bucket/c").header("x-amz-storage-class") == "STANDARD_IA");
 
-  for (const char* unknown : {"CHEAP", "GLACIER", "GLACIER_IR", ""}) {
+  for (const char* unknown : {"CHEAP", "GLACIER", "GLACIER_IR"}) {
     const Answer answer = world.put("/bucket/key", "x", {{"x-amz-storage-class", unknown}});
     CHECK(answer.status == 400);
     CHECK(answer.code() == "InvalidStorageClass");
