@@ -22,6 +22,8 @@ def check_recorded(drives, manifest, when):
     for number, entry in enumerate(manifest["requests"]):
         request = entry["request"]
         answer = s3_answer(drives.client(manifest["keys"][request["who"]], node=number), request)
+        if request.get("key") == "kept/retention":  # 0.1.0 reported this hold, which was never set, as OFF
+            entry["answer"].pop(".headers.x-amz-object-lock-legal-hold", None)
         problems += [f"{request}: {text}" for text in differences(entry["answer"], answer)]
     for entry in manifest["commands"]:
         answer = dict(leaves(drives.admin(*entry["command"])))

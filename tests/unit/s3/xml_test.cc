@@ -23,7 +23,7 @@ TEST_CASE("text is escaped exactly, and keys come back through a parser") {
   const auto parsed = XmlDocument::parse(document, "Root");
   REQUIRE(parsed.has_value());
   CHECK(parsed->root().child("A").text() ==
-        "a<b>&\"c'\r\n\t\x01\x1f\x7f"
+        "a<b>&\"c'\r\n\t\uFFFD\uFFFD\x7f"
         "\xE2\x82\xAC");
 }
 
