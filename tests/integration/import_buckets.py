@@ -1,5 +1,6 @@
 """`gabion admin import` from a second Gabion, and from a small server that bends the rules."""
 
+import contextlib
 import hashlib
 import os
 import threading
@@ -7,7 +8,7 @@ import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from import_rig import EXPIRY_RULE, MIB, Target, boto, check_same, describe, error_of, fill, findings, in_days, put_parts
-from operator_cli import admin, problems, wait_status
+from operator_cli import admin, admin_json, problems, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from relay import Relay
 from s3 import S3
@@ -47,8 +48,11 @@ def first_copy(source, s3, target):
     s3.put_bucket_encryption(Bucket="history", **kms_default("shared"))
     s3.put_bucket_encryption(Bucket="locked", **kms_default("only-there"))
     s3.put_object(Bucket="plain", Key="secret", Body=b"x", SSECustomerAlgorithm="AES256", SSECustomerKey=b"k" * 32)
+    s3.copy_object(Bucket="plain", Key="twin", CopySource="plain/described")
+    admin(target.server, "dedup", "set", "on", "--tenant", "acme", "--bucket", "plain")
 
     status = target.start("old", "--wait", code=10)
+    check_equal(admin_json(target.server, "dedup", "get", "--tenant", "acme")["items"][0]["savedBytes"], 300_000, "saved bytes")
     check_equal(list(findings(status["lastCopy"])), ["plain/secret"], "what was not carried over")
     check("customer-provided key" in target.run("status").stdout, "the status says why")
     notes = [f"{it['bucket']}: {it['reason']}" for it in status["notes"]]
@@ -168,8 +172,9 @@ class OddSource(BaseHTTPRequestHandler):
         self.send_response(status)
         for name, value in (*headers, ("Content-Length", len(body))):
             self.send_header(name, str(value))
-        self.end_headers()
-        self.wfile.write(b"" if self.command == "HEAD" else body[:cut])
+        with contextlib.suppress(ConnectionError):  # the next command ends the requests of a pass
+            self.end_headers()
+            self.wfile.write(b"" if self.command == "HEAD" else body[:cut])
         self.close_connection = cut is not None
 
     def listing(self, prefix):

@@ -117,7 +117,8 @@ def describe(s3, bucket):
     out = {}
     for page in s3.get_paginator("list_object_versions").paginate(Bucket=bucket):
         for listed in page.get("Versions", []) + page.get("DeleteMarkers", []):
-            item = {"time": listed["LastModified"], "latest": listed["IsLatest"], "null": listed["VersionId"] == "null"}
+            time = listed["LastModified"].replace(microsecond=0)  # MinIO lists milliseconds; Gabion, like AWS, does not
+            item = {"time": time, "latest": listed["IsLatest"], "null": listed["VersionId"] == "null"}
             if "ETag" in listed:
                 item.update(describe_version(s3, bucket, listed))
             out.setdefault((listed["Key"], "ETag" in listed), []).append(item)

@@ -7,4 +7,4 @@ gabion_test(metadata_test unit
   LINK metadata metadata_remote)
 gabion_test(aging_test unit SOURCES level_test.cc rocks_defects_test.cc tombstones_test.cc LINK metadata)
 gabion_test(wrapped_keys_test unit SOURCES key_fences_test.cc wrapped_keys_test.cc LINK metadata metadata_remote)
-gabion_test(tree_test unit SOURCES tree_test.cc LINK metadata)
+gabion_test(tree_test unit SOURCES imported_test.cc tree_test.cc LINK metadata)
