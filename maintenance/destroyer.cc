@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "gateway/data/keys/key_edits.h"
+#include "gateway/upkeep/version_feed.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -238,7 +239,7 @@ task<Result<void>> Destroyer::remove_objects(Context ctx, Destruction& what, con
     what.set_bytes(what.bytes() + page.bytes);
     CO_CHECK(co_await save(ctx, what));
   }
-  co_return Result<void>();
+  co_return co_await upkeep::drop_holds(ctx, metadata_, bucket.id());
 }
 
 task<Result<Destroyer::Page>> Destroyer::list(Context ctx, const Destruction& what, const metadata::Bucket& bucket,

@@ -1,5 +1,5 @@
 # metadata: the replicated state machine over RocksDB and its log. The gateway includes metadata.h and records.pb.h only.
-gabion_protobuf(metadata_records SOURCES records.proto tree.proto remote/rpc.proto)
+gabion_protobuf(metadata_records SOURCES records.proto tree.proto version_log.proto remote/rpc.proto)
 
 gabion_component(metadata FOLDERS local log raft state store
                  LINK common ring rocks metadata_records ${gabion_rocksdb} PkgConfig::raft PkgConfig::utf8proc)

@@ -29,6 +29,8 @@ inline constexpr BucketId kDiskBit = BucketId{1} << 48;
 constexpr bool is_disk(BucketId bucket) { return (bucket & kDiskBit) != 0; }
 class TreeRequest;  // tree.proto
 class TreePage;
+class VersionLogRequest;  // version_log.proto
+class VersionLogPage;
 // Group 0 has the cluster's state and the directory of buckets; and keys like any other, as far as they were not split off.
 using GroupId = std::uint32_t;
 inline constexpr GroupId kRootGroup = 0;
@@ -329,6 +331,8 @@ class Metadata {
   // --- A node of release 0.1.0 answers these with Errc::invalid. ---
   // Callers include metadata/tree.pb.h.
   virtual task<Result<TreePage>> tree(Context ctx, TreeRequest request) = 0;
+  // Callers include metadata/version_log.pb.h.
+  virtual task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) = 0;
   // Both are answered from the leader's memory, and include every change that was acknowledged before the call.
   virtual task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) = 0;
   virtual task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) = 0;

@@ -93,6 +93,8 @@ void erase_documents(Transaction& tx, const Bucket& bucket);
 Result<std::optional<Bucket>> bucket_record(Transaction& tx, BucketId id);
 // What keeps a version with this lock from being removed at this time, as LOCKED tells it; empty: nothing.
 std::string_view held_by(const Lock& lock, WallMicros now, bool bypass_governance);
+// False if the bucket was deleted, or is another group's as a whole.
+Result<bool> may_be_followed(Transaction& tx, BucketId bucket);
 // The group takes what is written to the bucket.
 Result<bool> takes_bucket(Transaction& tx, BucketId id);
 // The refusal, or nullopt when the conditions hold for what there is; nullptr: nothing.
@@ -112,6 +114,7 @@ struct Predecessors {
   Versioning versioning = VERSIONING_NEVER;  // that decides it
 
   tree::Walk walk;                           // on a disk: where the key leads
+  const Imported* imported = nullptr;        // of the command
 
   // nullptr: nothing goes.
   const Version* replaced() const { return replaces_current ? &*current : null_version ? &*null_version : nullptr; }
