@@ -190,6 +190,32 @@ def keys(api, tenant):
     wait_until(lambda: not api("GetMasterKey")["changing"], 120, "the master key is rotated", step=0.1)
 
 
+def restores(api, tenant):
+    """Of the bucket "saved", which the backups "local" and "remote" have."""
+
+    def ended(job):
+        wait_until(lambda: api("GetRestore", job["name"])["state"] == "done", 90, f"{job['name']} is done", step=0.1)
+        return job["name"]
+
+    for backup in ("local", "remote"):
+        wait_until(lambda backup=backup: "protectedUntil" in api("GetBackup", backup), 90, "the first pass is over", step=0.1)
+    api("StartDrill", backup="local")
+    saved = {"backup": "local", "tenant": "acme", "bucket": "saved", "prefix": "p"}
+    api("ResumeRules", ended(api("StartRestore", **saved, to="saved-copy", confirmed=True)))
+    succeeds(tenant.api.s3.put("saved", "plan-b", b"y"))
+    at = api("ListRestores")["items"][-1]["at"]
+    planned = ended(api("StartRestore", **saved, inPlace=True, at=at, atAsGiven="a moment ago", dryRun=True))
+    check_equal([each["key"] for each in api("ListRestoreFindings", planned, 0)["items"]], ["plan-b"], "what would be deleted")
+    make_certificate(tenant.server.directory, "repository")
+    remote = {"endpoint": tenant.server.endpoint, "repositoryBucket": "repositories", "repositoryPrefix": "", "sessionToken": "",
+              "region": "us-east-1", "accessKey": ROOT.access_key, "secretKey": ROOT.secret_key,
+              "caCertificates": (tenant.server.directory / "chain.pem").read_text()}  # fmt: skip
+    ended(api("StartRestore", **remote, passphrase=PASSWORD, dryRun=True))
+    local = {"directory": str(tenant.server.directory / "local"), "passphrase": PASSWORD, "dryRun": True}
+    wait_until(lambda: api.attempt("CancelRestore", api("StartRestore", **local)["name"])[0] == 200, 90, "one is cancelled")
+    wait_until(lambda: all(job["state"] != "running" for job in api("ListRestores")["items"]), 90, "the drill is over", step=0.1)
+
+
 def backups(api, tenant):
     succeeds(tenant.api.s3.create_bucket("saved"))
     succeeds(tenant.api.s3.put("saved", "plan", b"x"))
@@ -198,6 +224,7 @@ def backups(api, tenant):
     succeeds(tenant.server.s3().create_bucket("repositories"))
     api("AddRemote", name="itself", url=tenant.server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
     api("AddBackup", name="remote", remote="itself/repositories", **wish)
+    restores(api, tenant)
     api("RemoveBackup", "remote")
     number = api("FlushBackup", "local")["number"]
     wait_until(lambda: api("GetBackup", "local")["flushesDone"] >= number, 90, "the backup is flushed", step=0.1)

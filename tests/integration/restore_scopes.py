@@ -43,6 +43,7 @@ def body(directory):
     large = os.urandom(LARGE)
     etag = succeeds(acme.api.s3.put("photos", "large", large)).headers["etag"]
     repository.add(old, "--tenant", "acme", "--bucket", "notes")
+    check_equal(admin_json(old, "backup", "drill", "main", "--wait")["versions"], 2, "a drill right after the first pass")
     admin(old, "backup", "add", "far", "offsite/vault/acme", "--passphrase-file", str(repository.passphrase), "--tenant", "acme")
     admin(old, "backup", "now", "far", "--wait")
     then = moment()

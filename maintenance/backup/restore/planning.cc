@@ -251,7 +251,7 @@ task<Result<Plan>> plan_drill(const Services& services, std::string backup, cons
   plan.job.set_kind(KIND_DRILL);
   plan.job.set_backup(std::move(backup));
   plan.job.set_node(found.definition.node());
-  plan.job.set_at_us(found.status.protected_until_us());
+  plan.job.set_at_us(services.clock.wall());  // for each bucket, its last point
   co_return plan;
 }
 
