@@ -56,8 +56,8 @@ struct Companions {
   std::function<task<void>()> settle_usage = nullptr;  // waits until the meter's counts are durable, or cannot be made so
   std::function<s3::Md5Lanes*()> md5_lanes = nullptr;  // of the calling thread; may return nullptr
   Trace* trace = nullptr;
-  ChangeWatcher* watcher = nullptr;                    // without it, a long poll returns at once
-  std::function<std::uint32_t()> level = nullptr;      // the cluster's feature level; without it, the newest
+  ChangeWatcher* watcher = nullptr;                // without it, a long poll returns at once
+  std::function<std::uint32_t()> level = nullptr;  // the cluster's feature level; without it, the newest
 };
 
 class Layer {

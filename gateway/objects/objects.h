@@ -140,7 +140,7 @@ struct Removal {
 struct RemoveOptions {
   RemoveOptions() = default;
   bool bypass_governance = false;
-  std::string mfa;  // "SERIAL CODE", for buckets with MFA delete
+  std::string mfa;                       // "SERIAL CODE", for buckets with MFA delete
   bool marker_fails_conditions = false;  // PreconditionFailed, and not "deleted already", if a delete marker is current
 };
 

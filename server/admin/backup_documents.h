@@ -88,7 +88,7 @@ BOOST_DESCRIBE_STRUCT(BackupPurgeRequest, (), (order))
 struct RestorePoint {
   std::string tenant, bucket;
   std::string from, until;  // RFC 3339, with microseconds
-  bool deleted = false;  // the bucket
+  bool deleted = false;     // the bucket
 };
 BOOST_DESCRIBE_STRUCT(RestorePoint, (), (tenant, bucket, from, until, deleted))
 

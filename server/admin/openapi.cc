@@ -43,9 +43,8 @@ std::vector<AdminOperation> all_admin_operations() {
   std::vector<AdminOperation> all = {
       http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key.")};
   for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
-                           BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(),
-                           RemotesApi::operations(), ReplicationApi::operations(), BackupsApi::operations(),
-                           RestoreApi::operations(),
+                           BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(),
+                           ReplicationApi::operations(), BackupsApi::operations(), RestoreApi::operations(),
                            AccountsApi::operations(), DisksApi::operations(), KeysApi::operations(), UsageApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
