@@ -480,6 +480,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   front.report_not_ready();
   notify_stopping();
   block_on(threads.executors().front(), clock.sleep(std::chrono::seconds(config.shutdown_delay_seconds)));
+  (*storage)->begin_stop();
   certificates.stop();
   front.stop(std::chrono::seconds(config.shutdown_seconds));
   (*storage)->stop();

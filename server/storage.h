@@ -48,6 +48,8 @@ class Storage {
 
   // Background work: repair, collection, compaction, watching the drives. Returns once this node knows what time it is.
   void start();
+  // Before the last requests are waited for.
+  void begin_stop() { metadata_->begin_stop(); }
   // Ends background work, flushes and seals. No request may be under way.
   void stop();
 

@@ -35,6 +35,7 @@ namespace gabion::curl {
   X(free)
 
 struct Library {
+// NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a name that is declared
 #define GABION_CURL_MEMBER(name) decltype(&::curl_##name) name = nullptr;
   GABION_CURL_FUNCTIONS(GABION_CURL_MEMBER)
 #undef GABION_CURL_MEMBER

@@ -13,6 +13,7 @@
 namespace gabion::metadata {
 namespace {
 
+constexpr Duration kStoppingPatience = std::chrono::seconds(3);  // longer than an election
 constexpr Duration kFirstPause = std::chrono::milliseconds(10);
 constexpr Duration kLongestPause = std::chrono::milliseconds(200);
 constexpr std::size_t kBucketsPerPage = 5000;
@@ -147,7 +148,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
       if (last.code == Errc::not_leader && leader() != NodeId{} && leader() != avoided && attempt < 3) continue;
     }
     const TimePoint now = options_.clock->now();
-    if (now + pause >= give_up) break;
+    if (now + pause >= give_up || (now - began >= kStoppingPatience && options_.stopping && options_.stopping())) break;
     co_await options_.clock->sleep(pause / 2 + Duration(options_.rng->below(static_cast<std::uint64_t>(pause.count()))) / 2);
     pause = std::min(2 * pause, kLongestPause);
   }

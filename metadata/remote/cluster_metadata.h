@@ -31,6 +31,8 @@ struct ClusterMetadataOptions {
   Rng* rng = nullptr;                    // thread-safe
   Duration patience = std::chrono::seconds(10);  // of callers without a deadline
   Duration attempt = std::chrono::seconds(2);    // for one member, before another is asked
+  // Thread-safe. A node that stops ends its tasks one after the other, so each then looks for a leader only briefly.
+  std::function<bool()> stopping;
 };
 
 class ClusterMetadata final : public Metadata {

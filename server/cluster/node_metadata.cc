@@ -107,6 +107,7 @@ std::unique_ptr<metadata::ClusterMetadata> NodeMetadata::make_way(metadata::Grou
     options.local = &local;
     options.local_leader = [&local] { return local.leader(); };
   }
+  options.stopping = [this] { return stopping_.load(); };
   options.peers = &options_.port;
   options.clock = &options_.clock;
   options.rng = &options_.rng;

@@ -2,6 +2,7 @@
 // lead, and the answers to other nodes. Open it before the cluster port listens; stop() before destruction, after the port.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <set>
@@ -46,6 +47,8 @@ class NodeMetadata {
   void open_router(NodeId self);
   // The members of the metadata and its groups, as the cluster's state says.
   void follow(const metadata::Metadata::VersionedClusterState& current);
+  // See ClusterMetadataOptions::stopping.
+  void begin_stop() { stopping_ = true; }
   // Lets others lead what this node leads, while the port still works: so that nobody waits for an election.
   task<void> hand_over();
   task<void> stop();
@@ -71,6 +74,7 @@ class NodeMetadata {
   std::unique_ptr<metadata::StateSource> source_;
   std::unique_ptr<metadata::LocalMetadata> member_;
   NodeId self_{};
+  std::atomic<bool> stopping_{false};
   std::unique_ptr<metadata::ClusterMetadata> root_;  // the way to group 0
   std::unique_ptr<metadata::RoutedMetadata> routed_;
   std::unique_ptr<metadata::MetadataService> service_;

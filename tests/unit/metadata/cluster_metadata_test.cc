@@ -63,6 +63,7 @@ struct Group {
     options.clock = &world.clock();
     options.rng = &world.rng();
     options.patience = patience;
+    options.stopping = [this] { return stopping; };
     metadata = std::make_unique<ClusterMetadata>(std::move(options));
     metadata->set_members({NodeId{2}, NodeId{3}, NodeId{4}});
   }
@@ -72,6 +73,7 @@ struct Group {
   sim::SimWorld world{1};
   MemoryMetadata state{world.clock()};
   NodeId leader{4};
+  bool stopping = false;
   std::vector<std::unique_ptr<MemberOfGroup>> members;
   LoopbackPeers peers{NodeId{1}};
   std::unique_ptr<ClusterMetadata> metadata;
@@ -133,6 +135,15 @@ TEST_CASE("without a leader the caller learns it in time, and whether a command 
   group.leader = NodeId{3};
   group.world.at(group.world.now_ns() + 1, [&] { group.peers.at(NodeId{3}).down = true; });
   CHECK(group.commit(create_bucket("c")).error().code == Errc::unknown_outcome);
+}
+
+TEST_CASE("a node that stops looks for a leader only briefly") {
+  Group group;
+  group.leader = NodeId{};
+  group.stopping = true;
+  const TimePoint began = group.world.clock().now();
+  CHECK(group.commit(create_bucket("b")).error().code == Errc::unavailable);
+  CHECK(group.world.clock().now() - began < seconds(4));
 }
 
 TEST_CASE("the caller's deadline is kept") {
