@@ -393,6 +393,12 @@ int do_truncate(const char* path, off_t size, fuse_file_info*) {
   return 0;
 }
 
+// Holds space only, which no crash changes.
+int do_fallocate(const char*, int mode, off_t offset, off_t length, fuse_file_info* info) {
+  if (mode != FALLOC_FL_KEEP_SIZE || info->fh == kControlHandle) return -EOPNOTSUPP;
+  return fallocate(static_cast<int>(info->fh), mode, offset, length) == 0 ? 0 : -errno;
+}
+
 int do_release(const char*, fuse_file_info* info) {
   if (info->fh == kControlHandle) return 0;
   std::lock_guard lock(state.mutex);
@@ -462,6 +468,7 @@ fuse_operations operations() {
   table.fsync = do_fsync;
   table.fsyncdir = do_fsyncdir;
   table.truncate = do_truncate;
+  table.fallocate = do_fallocate;
   table.release = do_release;
   table.unlink = do_unlink;
   table.mkdir = do_mkdir;

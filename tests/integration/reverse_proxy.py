@@ -108,6 +108,7 @@ def check_transparency(client):
     large = bytes(64 * 1024 * 1024)
     for _ in range(3):
         check_equal(client.put(BUCKET, "parts", large, {"if-none-match": "*"}).status, 412, "the early refusal of a large upload")
+        client.close()  # nginx ends a connection whose body it has not forwarded, and does not say so in the response
     say("nginx passes requests unchanged, and Location names the public endpoint")
 
 

@@ -59,7 +59,7 @@ def shared_paths(server):
 
 def wrong_settings(directory):
     keystone = ["--keystone-url", "https://keystone.test"]
-    for flags, cause in [(["--swift", "yes"], "on or off"), (["--swift-url", "swift.test"], "is not an http"),
+    for flags, cause in [(["--swift", "maybe"], "on or off"), (["--swift-url", "swift.test"], "is not an http"),
                          (["--swift-domain", "test", "--domain", "s3.test"], "overlaps"),
                          (["--swift-cname-lookup", "on"], "needs swift.domains"), (["--swift-cname-lookup", "dns.test"], "IPv4"),
                          (["--swift-service-user", "glance"], "is not TENANT:USER"),

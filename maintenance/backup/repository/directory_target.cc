@@ -105,7 +105,7 @@ class DirectoryTarget final : public Target {
       if (files.size() == limit) break;
       files.push_back({name, 0});
       if (folder.find('/') == std::string::npos) continue;
-      const auto file = disk_->open(folder + "/" + name, OpenMode::read);
+      const auto file = disk_->open(std::string(folder).append("/").append(name), OpenMode::read);
       if (!file && file.error().code == Errc::not_found) {
         files.pop_back();
         continue;

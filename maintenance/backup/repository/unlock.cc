@@ -27,7 +27,7 @@ Result<SecretKey> stretch(const Unlock& unlock, std::string_view passphrase) {
       EVP_PBE_scrypt(passphrase.data(), passphrase.size(), reinterpret_cast<const unsigned char*>(unlock.salt().data()),
                      unlock.salt().size(), std::uint64_t{1} << unlock.log2_n(), unlock.r(), unlock.p(), 2 * GiB,
                      reinterpret_cast<unsigned char*>(bytes.data()), bytes.size());
-  const SecretKey key(bytes);
+  SecretKey key(bytes);
   OPENSSL_cleanse(bytes.data(), bytes.size());
   if (ok != 1) return Error(Errc::exhausted, "there is not enough memory to derive a key from the passphrase");
   return key;
@@ -42,7 +42,7 @@ std::string id_of_key(const SecretKey& key) {
 std::string format_text(std::string_view id) { return fmt::format("{}{}\nid {}\n", kFormatStart, kFormat, id); }
 
 Result<std::string> parse_format(std::string_view text) {
-  const Error malformed(Errc::corrupt, "it is no format file");
+  Error malformed(Errc::corrupt, "it is no format file");
   if (!text.starts_with(kFormatStart)) return malformed;
   const auto lines = split(text.substr(kFormatStart.size()), '\n');
   const auto format = lines.empty() ? std::nullopt : parse_u64(lines[0]);
