@@ -33,7 +33,7 @@ Result<std::vector<std::string>> names_in(const boost::json::object& body, std::
   std::vector<std::string> names;
   const boost::json::value* const list = body.if_contains(name);
   if (list == nullptr) return names;
-  const Error wrong(Errc::invalid, fmt::format("'{}' must be a list of texts", name));
+  Error wrong(Errc::invalid, fmt::format("'{}' must be a list of texts", name));
   if (!list->is_array()) return wrong;
   for (const boost::json::value& item : list->get_array()) {
     if (!item.is_string()) return wrong;

@@ -111,9 +111,11 @@ void fence_nodes(ClusterState& state, const std::set<NodeId>& lost) {
 class MetadataRecovery {
  public:
   explicit MetadataRecovery(const Config& config) : config_(config) {}
-  ~MetadataRecovery() { wait(port_.stop(Duration::zero())); }
+  // Before destruction.
+  void stop() { wait(port_.stop(Duration::zero())); }
 
-  Result<std::string> run(const std::vector<std::string>& names, bool confirmed) {
+  // Changes nothing, and describes the losses.
+  Result<std::string> check(const std::vector<std::string>& names) {
     TRY_OK(open());
     for (const std::string& name : names) {
       TRY(const NodeId node, find_lost_node(membership_, trim(name)));
@@ -124,7 +126,7 @@ class MetadataRecovery {
     TRY_OK(check_lost_voters(membership_, groups, lost_));
     TRY_OK(check_has_groups(membership_.state(), groups));
     TRY_OK(wait(check_unreachable()));
-    return describe_losses(membership_, groups, lost_) + (confirmed ? "" : "Nothing was changed. To recover, add --yes.\n");
+    return describe_losses(membership_, groups, lost_);
   }
 
   // The node does not serve until this has ended, so an interrupted recovery is run again.
@@ -241,10 +243,13 @@ class MetadataRecovery {
 
 Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed) {
   MetadataRecovery recovery(config);
-  TRY(std::string report, recovery.run(lost, confirmed));
-  if (!confirmed) return report;
-  TRY_OK(recovery.carry_out());
-  return report +
+  Result<std::string> report = recovery.check(lost);
+  const Result<void> done = report && confirmed ? recovery.carry_out() : Result<void>();
+  recovery.stop();
+  if (!report) return report;
+  TRY_OK(done);
+  if (!confirmed) return *report + "Nothing was changed. To recover, add --yes.\n";
+  return *report +
          "The metadata is recovered. Next:\n"
          "  1. Start this node, and restart every other remaining node.\n"
          "  2. Add nodes with the metadata role until there are three.\n"

@@ -25,6 +25,7 @@ VaultWatch::VaultWatch(VaultTransit& vault, Clock& clock)
   background_.start(thread_.executor(), [this] { return cycle(); });
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a task that cannot be stopped must end the process
 VaultWatch::~VaultWatch() {
   background_.pause();
   vault_.cancel();

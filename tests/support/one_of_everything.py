@@ -14,6 +14,7 @@ from console_api import Console
 from disk_api import DiskApi
 from disk_tenant import Tenant, allow, succeeds
 from operator_cli import admin, admin_json
+from outcome import wait_until
 from s3 import NAMESPACE, object_path, xml_text
 from tenancy import Admin, client
 from totp import one_time_code
@@ -143,6 +144,7 @@ class Everything:
     def objects(self):
         s3 = self.s3
         succeeds(s3.create_bucket("plain"))
+        wait_until(lambda: s3.put("plain", "cold", b"", {"x-amz-storage-class": "STANDARD_IA"}).ok, 60, "the class is known")
         described = {"content-type": "text/x", "cache-control": "max-age=5", "x-amz-meta-color": "blue", "x-amz-tagging": "a=1"}
         for key, size, headers in (("empty", 0, {}), ("Grüße & <more>", 300, described), ("coded", 300_000, {}),
                                    ("cold", 200_000, {"x-amz-storage-class": "STANDARD_IA"}), ("named", 20_000, kms("payroll")),
