@@ -1,4 +1,6 @@
 // What programs written for AWS rely on: account numbers, session tags, the condition keys of web tokens, and paged lists.
+#include <fmt/format.h>
+
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 #include "gateway/policy/account_number.h"
@@ -74,8 +76,8 @@ TEST_CASE("in policies an account's number means its tenant, and no other") {
     CAPTURE(who);
     const std::string name = "r" + std::to_string(++roles);
     REQUIRE(world.create_role(name, R"({"Effect":"Allow","Action":"sts:AssumeRole","Principal":)" + who + "}").status == 200);
-    CHECK(world.call(acme, assume + kByNumber + ":role/" + name).status == 200);
-    CHECK(world.call(other, assume + kByNumber + ":role/" + name).status == 403);
+    CHECK(world.call(acme, fmt::format("{}{}:role/{}", assume, kByNumber, name)).status == 200);
+    CHECK(world.call(other, fmt::format("{}{}:role/{}", assume, kByNumber, name)).status == 403);
   }
   // Neither spelling of a request gets around the other in a Deny.
   for (const std::string& denied : {kByNumber, std::string("arn:aws:iam::default")}) {
@@ -105,8 +107,8 @@ TEST_CASE("the names of inline policies are sorted and paged") {
   const std::string document = world.escaped(policy_of(R"({"Effect":"Allow","Action":"s3:*","Resource":"*"})"));
   for (const std::string name : {"c", "a", "b"}) {
     REQUIRE(
-        world.call(world.root, "Action=PutUserPolicy&UserName=Bob&PolicyName=" + name + "&PolicyDocument=" + document).status ==
-        200);
+        world.call(world.root, fmt::format("Action=PutUserPolicy&UserName=Bob&PolicyName={}&PolicyDocument={}", name, document))
+            .status == 200);
   }
   const Reply first = world.call(world.root, "Action=ListUserPolicies&UserName=Bob&MaxItems=2");
   CHECK(first.texts("member") == Texts{"a", "b"});
@@ -179,7 +181,7 @@ TEST_CASE("a provider keeps its issuer's last slash, and is found without it too
     CHECK(world.assume(name, R"("aud":"app")").status == 200);
     const Keys denied = world.user(name, policy_of(R"({"Effect":"Allow","Action":"*","Resource":"*"},
         {"Effect":"Deny","Action":"*","Resource":")" +
-                                                   bare + slash + "\"}"));
+                                                   fmt::format("{}{}\"}}", bare, slash)));
     CHECK(world.call(denied, get).status == 403);
     CHECK(world.call(denied, get + "/").status == 403);
   }
