@@ -124,9 +124,9 @@ class VaultPlace final : public MasterKeyPlace {
 
   // So that older versions of Vault's key can be barred once all nodes have started.
   std::string by_newest_version(std::string wrapped, const Keys& keys) {
-    auto anew = block_on(executor_, wrap(text_of(keys)));
-    if (!anew) LOG(warn, "serve", "the master key stays wrapped as it was", field("error", anew.error().message));
-    return anew && VaultTransit::version_of(*anew) > VaultTransit::version_of(wrapped) ? *std::move(anew) : std::move(wrapped);
+    auto newer = block_on(executor_, wrap(text_of(keys)));
+    if (!newer) LOG(warn, "serve", "the master key stays wrapped as it was", field("error", newer.error().message));
+    return newer && VaultTransit::version_of(*newer) > VaultTransit::version_of(wrapped) ? *std::move(newer) : std::move(wrapped);
   }
 
   task<Result<Keys>> unwrap(std::string wrapped) {

@@ -125,7 +125,7 @@ void Transfer::set_method() {
   set(CURLOPT_SEEKFUNCTION, +[](void* self, curl_off_t offset, int) { return static_cast<Transfer*>(self)->rewind(offset); });
 }
 
-// The authorities come from one store that all connections share: libcurl would read the system's anew for each of them.
+// The authorities come from one store that all connections share: libcurl would reload the system store for each.
 void Transfer::set_tls() {
   constexpr const char* kNoFile = nullptr;
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));

@@ -98,7 +98,7 @@ task<Result<Bytes>> RowWriter::Stream::next() {
       co_return bytes;
     }
     reader_.reset();
-    // The manifest may have been coded or wrapped anew.
+    // The manifest may have been re-encoded or rewrapped.
     if (!again) continue;
     const Error& error = bytes.error();
     if (error.code == Errc::exhausted || owner_.options_.stopping()) co_return Error(Errc::unavailable, error.message);

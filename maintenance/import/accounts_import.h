@@ -1,5 +1,5 @@
 // Creates or updates one policy, group or user of another server in a tenant. They have the path /imported/, and an entity with
-// another path is never taken over: already_exists. Doing it again sets policies, groups and state anew. Thread-safe.
+// another path is never taken over: already_exists. A repeated import replaces policies, groups and state. Thread-safe.
 #pragma once
 
 #include <string>

@@ -19,7 +19,7 @@ constexpr std::size_t kHistoryPerPage = 100;
 Result<FeedCursor> decode_cursor(const std::string& bytes) {
   FeedCursor out;
   if (out.ParseFromString(bytes)) return out;
-  return Error(Errc::corrupt, "the position of the replication cannot be decoded; `gabion admin replication resync` starts anew");
+  return Error(Errc::corrupt, "the position of the replication cannot be decoded; `gabion admin replication resync` starts over");
 }
 
 Item item_of(FeedItem from, bool scan) {

@@ -41,7 +41,7 @@ class VaultTransit {
 
   // Changes whenever the files of the credentials do.
   std::string credentials_digest() const;
-  // The next request logs in anew, as a node that starts would.
+  // The next request logs in again, as a node does at startup.
   void forget_login();
   // Extends the token of `token_file` as far as Vault allows, and tells how long it has left. nullopt: it never expires, or
   // there is no such file.

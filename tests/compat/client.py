@@ -76,7 +76,7 @@ def install_packages(source, directory, node_needed):
 
 
 def build(*command, cwd):
-    """Runs with the settings of whoever runs the tests, which know the way to the packages."""
+    """Runs with the environment of the test runner, which has the package manager settings."""
     done = subprocess.run([str(word) for word in command], cwd=cwd, capture_output=True, text=True, timeout=1200, check=False,
                           stdin=subprocess.DEVNULL, env={**os.environ, "GOTOOLCHAIN": "local"})
     check(done.returncode == 0, f"{command[0]} ended with {done.returncode}: {done.stdout[-1500:]}{done.stderr[-1500:]}")
