@@ -4,6 +4,7 @@
 
 #include "gateway/data/block_reader.h"
 #include "gateway/data/block_reads.h"
+#include "gateway/data/frame_codec.h"
 #include "maintenance/object_digests.h"
 
 namespace gabion::gateway::data {
@@ -89,24 +90,26 @@ class ObjectAttempt {
       co_return Result<void>();
     }
     if (const auto valid = check_manifest(leaf); !valid) co_return data_failure(valid.error());
-    if (offset > leaf.size() || length > leaf.size() - offset) {
-      co_return data_failure({Errc::corrupt, "a slice reaches beyond its manifest"});
-    }
+    auto decoder = RangeDecoder::open(leaf, *key, offset, length);
+    if (!decoder) co_return data_failure(decoder.error());
+    offset = decoder->stored_offset();
+    length = decoder->stored_length();
     const auto open = std::make_shared<OpenManifest>(id, std::move(leaf), *key);
     for (int i = 0; length != 0; ++i) {
       const auto block = block_ref(open->manifest, id, i);
       if (!block) co_return data_failure(block.error());
       const std::uint64_t begin = std::min<std::uint64_t>(offset, block->length);
       const std::uint64_t end = std::min<std::uint64_t>(offset + length, block->length);
-      CO_CHECK(co_await read_block(open, *block, begin, end));
+      CO_CHECK(co_await read_block(open, *block, begin, end, *decoder));
       offset -= begin;
       length -= end - begin;
     }
     co_return Result<void>();
   }
 
-  // Plaintext bytes [begin, end) of the block.
-  task<Result<void>> read_block(std::shared_ptr<OpenManifest> open, BlockRef block, std::uint64_t begin, std::uint64_t end) {
+  // Bytes [begin, end) of the block, which are the next that the decoder expects.
+  task<Result<void>> read_block(std::shared_ptr<OpenManifest> open, BlockRef block, std::uint64_t begin, std::uint64_t end,
+                                RangeDecoder& decoder) {
     const std::uint64_t fetch = core_.options.fetch_bytes;
     while (begin < end) {
       const bool wanted = co_await may_continue_();
@@ -118,7 +121,11 @@ class ObjectAttempt {
       CO_TRY(auto lease, co_await core_.deps.memory.acquire(ctx_, memory_for_segments(block, range)));
       const auto plain = co_await read_segments(core_, ctx_, open, block, range, std::move(lease), avoided_);
       if (!plain) co_return data_failure(plain.error());
-      digests_->update(plain->view().subspan(begin % kSegmentBytes, stop - begin));
+      for (Bytes stored = plain->slice(begin % kSegmentBytes, stop - begin); !stored.empty();) {
+        const auto decoded = decoder.decode(stored);
+        if (!decoded) co_return data_failure(decoded.error());
+        digests_->update(decoded->view());
+      }
       begin = stop;
     }
     co_return Result<void>();

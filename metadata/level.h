@@ -22,6 +22,14 @@ inline constexpr Level kLevelFollowers = 1;
 inline constexpr Level kLevelImports = 1;
 // Also level 1: the checksums from SHA512 on, Lock.hold_off, blocked encryption types, and listening to a bucket's events.
 inline constexpr Level kLevelClients = 1;
+// Also level 1: compressed leaves.
+inline constexpr Level kLevelCompression = 1;
+// Also level 1: replicas that move between nodes, and ranges that split by themselves.
+inline constexpr Level kLevelPlacement = 1;
+// Also level 1: the read of revisions, and hints in heartbeats that spare nodes their polling.
+inline constexpr Level kLevelHints = 1;
+// Also level 1: rings with more than 1,024 partitions.
+inline constexpr Level kLevelRingGrowth = 1;
 
 inline constexpr Level kNewestLevel = 1;
 

@@ -186,6 +186,7 @@ struct Statistics {
   std::uint64_t doomed_pending = 0;
   std::uint64_t slices_pending = 0;  // thousands of them, for DropSlices
   std::vector<DeduplicatedBytes> deduplicated;  // ascending by domain, of those that have any
+  std::vector<DeduplicatedBytes> compressed = {};  // likewise
 };
 
 struct CountRequest {
@@ -258,12 +259,22 @@ struct ChangedBuckets {
   std::vector<BucketId> buckets;  // that have new journal entries or other usage, ascending
 };
 
+// A caller that follows more groups than this uses lagging reads (common/context.h), so that idle groups cost nothing.
+inline constexpr std::size_t kPolledGroupsMax = 8;
+
 // The same for the records of buckets.
 struct DirectoryChanges {
   std::uint64_t position = 0;
   bool known = false;
   std::vector<Bucket> changed;       // created or changed: as they are now
   std::vector<std::string> removed;  // names
+};
+
+// Of what all nodes follow in group 0. Each grows with every change of its subject.
+struct Revisions {
+  std::uint64_t cluster_state = 0;  // its version; 0: none was set
+  std::uint64_t records = 0;        // as RecordPosition.after of a reader that has seen everything
+  std::uint64_t directory = 0;      // directory_changes() reports nothing from this position on
 };
 
 class Metadata {
@@ -344,6 +355,13 @@ class Metadata {
   virtual task<Result<ExpiredPage>> expired(Context, GroupId, ExpiredRequest) {
     co_return Error(Errc::internal, "the expiry index is not served here");
   }
+
+  // --- Of use from kLevelHints on. With the defaults, callers do what they would do without them. ---
+  virtual task<Result<Revisions>> revisions(Context) { co_return Error(Errc::invalid, "revisions are not served here"); }
+  // As groups(), but it may leave out those that have no keys of these buckets.
+  virtual task<Result<std::vector<GroupId>>> groups_of(Context ctx, std::vector<BucketId>) { return groups(ctx); }
+  // False: a few seconds ago no group had a repair intent.
+  virtual bool may_have_repairs() const { return true; }
 };
 
 }  // namespace gabion::metadata

@@ -1,11 +1,15 @@
 #include "gateway/data/block_store.h"
 
+#include <algorithm>
 #include <map>
 
 #include "gateway/data/block_reader.h"
 #include "gateway/data/block_writer.h"
+#include "gateway/data/compressing_writer.h"
+#include "gateway/data/decompressing_reader.h"
 #include "gateway/data/deduplicating_writer.h"
 #include "gateway/data/group_walk.h"
+#include "metadata/compressed.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -24,6 +28,8 @@ std::optional<ReadSource> clip(const metadata::Slice& slice, std::uint64_t begin
   source.length = to - from;
   return source;
 }
+
+bool is_compressed_source(const ReadSource& source) { return metadata::is_compressed(source.manifest); }
 
 // Of a manifest that has its bytes in itself: nothing is to be pinned, fetched or read ahead.
 class InlineReader final : public Reader {
@@ -49,20 +55,42 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write(Context ctx, std::string
   co_return writer;
 }
 
+task<Result<std::unique_ptr<Writer>>> BlockStore::write_compressed(Context ctx, std::string tenant,
+                                                                   std::optional<std::uint64_t> size_hint,
+                                                                   std::string storage_class, std::string account) {
+  if (size_hint && *size_hint <= kInlineMax) {
+    co_return co_await write(ctx, std::move(tenant), size_hint, std::move(storage_class));
+  }
+  CO_TRY(auto key, co_await core_.deps.keys.new_data_key(ctx, std::move(tenant)));
+  co_return co_await compressing_writer(ctx, size_hint, std::move(key), std::move(storage_class), std::move(account));
+}
+
+task<Result<std::unique_ptr<Writer>>> BlockStore::compressing_writer(Context ctx, std::optional<std::uint64_t> size_hint,
+                                                                     KeyStore::DataKey key, std::string storage_class,
+                                                                     std::string account) {
+  CO_TRY(auto grant, co_await frame_memory_.acquire(ctx, CompressingWriter::memory_for(size_hint)));
+  std::unique_ptr<Writer> writer = std::make_unique<CompressingWriter>(
+      core_, ctx, size_hint, std::move(key), std::move(storage_class), std::move(account), std::move(grant));
+  co_return writer;
+}
+
 task<Result<std::unique_ptr<Writer>>> BlockStore::write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
                                                              std::uint64_t offset, std::uint64_t length,
                                                              std::string storage_class) {
-  std::string wrapped = manifest.wrapped_key();
+  std::deque<ReadSource> leaves;
   std::uint64_t begin = 0;
   for (const metadata::Slice& slice : manifest.slices()) {
-    if (clip(slice, begin, offset, offset + length)) {
-      CO_TRY(const metadata::Manifest leaf, co_await find_manifest(ctx, group, slice.manifest()));
-      wrapped = leaf.wrapped_key();
-      break;
-    }
+    if (auto leaf = clip(slice, begin, offset, offset + length)) leaves.push_back(*std::move(leaf));
     begin += slice.length();
   }
-  CO_TRY(auto key, co_await core_.deps.keys.new_data_key_beside(ctx, std::move(wrapped)));
+  CO_CHECK(co_await find_manifests(ctx, group, leaves));
+  if (leaves.empty()) leaves.emplace_back().manifest = std::move(manifest);
+  CO_TRY(auto key, co_await core_.deps.keys.new_data_key_beside(ctx, leaves.front().manifest.wrapped_key()));
+  const auto compressed = std::ranges::find_if(leaves, is_compressed_source);
+  if (compressed != leaves.end() && length > kInlineMax) {
+    co_return co_await compressing_writer(ctx, length, std::move(key), std::move(storage_class),
+                                          compressed->manifest.compressed_for());
+  }
   std::unique_ptr<Writer> writer = std::make_unique<BlockWriter>(core_, ctx, length, std::move(key), std::move(storage_class));
   co_return writer;
 }
@@ -70,7 +98,10 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write_anew(Context ctx, metada
 task<Result<std::unique_ptr<Writer>>> BlockStore::write_deduplicated(Context ctx, std::string tenant,
                                                                      std::optional<std::uint64_t> size_hint,
                                                                      std::string storage_class, DeduplicationScope scope) {
-  if (size_hint && *size_hint <= kCopiesMax) {
+  if (size_hint && *size_hint <= kUndeduplicatedMax) {
+    if (scope.compress) {
+      co_return co_await write_compressed(ctx, std::move(tenant), size_hint, std::move(storage_class), std::move(scope.domain));
+    }
     co_return co_await write(ctx, std::move(tenant), size_hint, std::move(storage_class));
   }
   // Not the bucket's key but the one above it: other buckets will share the pieces.
@@ -112,6 +143,9 @@ task<Result<std::unique_ptr<Reader>>> BlockStore::read_for(KeyStore::Use use, Co
   // At once, too: by the time the last one is read its wrapping may be by a version that was destroyed after a rotation.
   for (ReadSource& source : sources) {
     CO_TRY(source.key, co_await core_.deps.keys.open_data_key(ctx, source.manifest.wrapped_key(), use));
+  }
+  if (std::ranges::any_of(sources, is_compressed_source)) {
+    co_return co_await read_compressed(core_, frame_memory_, ctx, std::move(sources), std::move(pins), use);
   }
   std::unique_ptr<Reader> reader = std::make_unique<BlockReader>(core_, ctx, std::move(sources), std::move(pins), use);
   co_return reader;
@@ -171,6 +205,7 @@ task<Result<metadata::Manifest>> BlockStore::find_manifest(Context ctx, metadata
 
 task<void> BlockStore::close() {
   co_await core_.gate.close();
+  co_await frame_memory_.close();
   co_await core_.alarms.close();
 }
 

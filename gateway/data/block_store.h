@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "gateway/data/core.h"
+#include "gateway/data/frame_memory.h"
 
 namespace gabion::gateway::data {
 
@@ -19,6 +20,8 @@ class BlockStore final : public DataStore {
 
   task<Result<std::unique_ptr<Writer>>> write(Context ctx, std::string tenant, std::optional<std::uint64_t> size_hint,
                                               std::string storage_class = {}) override;
+  task<Result<std::unique_ptr<Writer>>> write_compressed(Context ctx, std::string tenant, std::optional<std::uint64_t> size_hint,
+                                                         std::string storage_class, std::string account) override;
   task<Result<std::unique_ptr<Writer>>> write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
                                                    std::uint64_t offset, std::uint64_t length,
                                                    std::string storage_class) override;
@@ -47,11 +50,14 @@ class BlockStore final : public DataStore {
   task<Result<metadata::Manifest>> find_manifest(Context ctx, metadata::GroupId group, metadata::ManifestId id);
 
  private:
+  task<Result<std::unique_ptr<Writer>>> compressing_writer(Context ctx, std::optional<std::uint64_t> size_hint,
+                                                           KeyStore::DataKey key, std::string storage_class, std::string account);
   task<Result<std::unique_ptr<Reader>>> read_for(KeyStore::Use use, Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                                  metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length);
   task<Result<void>> find_manifests(Context ctx, metadata::GroupId group, std::deque<ReadSource>& sources);
 
   Core core_;
+  FrameMemory frame_memory_{core_.deps.clock, core_.deps.memory};
 };
 
 }  // namespace gabion::gateway::data

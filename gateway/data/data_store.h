@@ -22,10 +22,11 @@ namespace gabion::gateway::data {
 
 inline constexpr std::size_t kBlockBytes = 8 * MiB;     // plaintext of a full block
 inline constexpr std::size_t kSegmentBytes = 64 * KiB;  // plaintext of an encrypted segment
-// Objects up to this size live in the metadata; blocks up to kCopiesMax are stored as m+1 copies. By measurement:
-// docs/design/write-and-read-path.md.
-inline constexpr std::size_t kInlineMax = 8 * KiB;
-inline constexpr std::size_t kCopiesMax = 128 * KiB;
+// Objects up to this size live in the metadata; blocks up to kCopiesMax are stored as m+1 copies. These limits are for writers:
+// stored manifests may have larger ones of both. See docs/design/write-and-read-path.md.
+inline constexpr std::size_t kInlineMax = 8 * KiB - 1;
+inline constexpr std::size_t kCopiesMax = kInlineMax;
+inline constexpr std::size_t kUndeduplicatedMax = 128 * KiB;  // objects up to this size are not worth a fingerprint
 
 // What a finished write gave. `intents` are shards that could not be written; they travel in the same commit.
 struct Written {
@@ -66,6 +67,7 @@ struct DeduplicationScope {
   metadata::BucketId bucket = 0;
   std::string key;
   bool within_bucket = false;  // pieces and fingerprints are under the bucket's key, so no other bucket finds them
+  bool compress = false;       // each new piece, by itself
 };
 
 class DataStore {
@@ -76,6 +78,13 @@ class DataStore {
   // empty one is. Waits for memory.
   virtual task<Result<std::unique_ptr<Writer>>> write(Context ctx, std::string tenant, std::optional<std::uint64_t> size_hint,
                                                       std::string storage_class = {}) = 0;
+  // As write(), but the bytes are compressed where that makes them shorter: see compressing_writer.h. `account`: the tenant for
+  // whom the savings are counted.
+  virtual task<Result<std::unique_ptr<Writer>>> write_compressed(Context ctx, std::string tenant,
+                                                                 std::optional<std::uint64_t> size_hint,
+                                                                 std::string storage_class, std::string /*account*/) {
+    return write(ctx, std::move(tenant), size_hint, std::move(storage_class));
+  }
   // As write(), but blocks are not stored that the tenant has already: see deduplicating_writer.h. What it gives can be committed
   // for this object alone.
   virtual task<Result<std::unique_ptr<Writer>>> write_deduplicated(Context ctx, std::string tenant,
@@ -84,7 +93,7 @@ class DataStore {
     return write(ctx, std::move(tenant), size_hint, std::move(storage_class));
   }
   // For bytes [offset, offset + length) of a manifest, which are to be written anew in another storage class: they stay under the
-  // key that they are under now, whosever that is.
+  // key that they are under now, whosever that is, and are compressed if any of them were.
   virtual task<Result<std::unique_ptr<Writer>>> write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
                                                            std::uint64_t offset, std::uint64_t length,
                                                            std::string storage_class) = 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gateway/data/compressing_writer.h"
+
 namespace gabion::gateway::data {
 namespace {
 
@@ -11,12 +13,6 @@ constexpr std::size_t kWriteIdBytes = 16;
 SecretKey derive(const SecretKey& secret, std::string_view purpose, std::string_view storage_class) {
   const std::string key = hmac_sha256(as_text(secret.view()), std::string(purpose).append(storage_class));
   return *SecretKey::from_raw(key);
-}
-
-// Sealed and coded, in one buffer.
-std::size_t coded_memory(const Core& core, const std::string& storage_class, std::size_t plain) {
-  const BlockLayout layout(core.profile(storage_class), plain, plain <= kCopiesMax);
-  return MemoryBudget::footprint(layout.buffer_bytes());
 }
 
 }  // namespace
@@ -30,6 +26,21 @@ struct DeduplicatingWriter::Write {
   // The last piece is done, so nothing is kept any more after the collector has ended it.
   ~Write() {
     if (begun && !released) core.abandoned_writes.add(id);
+  }
+
+  bool compresses(std::size_t plain) const { return scope.compress && plain > kInlineMax; }
+  // What storing a piece takes: its frames, and one buffer in which it is sealed and coded.
+  std::size_t memory_to_store(std::size_t plain) const {
+    const BlockLayout layout(core.profile(storage_class), plain, plain <= kCopiesMax);
+    return MemoryBudget::footprint(layout.buffer_bytes()) + (compresses(plain) ? CompressingWriter::memory_for(plain) : 0);
+  }
+  std::unique_ptr<Writer> writer(std::size_t plain, KeyStore::DataKey key, MemoryBudget::Lease lease) const {
+    if (!compresses(plain)) {
+      return std::make_unique<BlockWriter>(core, ctx, plain, std::move(key), storage_class, std::move(lease));
+    }
+    FrameMemory::Grant grant;
+    grant.memory = std::move(lease);
+    return std::make_unique<CompressingWriter>(core, ctx, plain, std::move(key), storage_class, scope.domain, std::move(grant));
   }
 
   Core& core;
@@ -97,7 +108,7 @@ task<Result<void>> DeduplicatingWriter::begin_piece() {
     piece->capacity = std::min<std::uint64_t>(piece->capacity, *size_hint_ - written_.manifest.size());
   }
   const std::size_t buffers = (piece->capacity + kStep - 1) / kStep * MemoryBudget::footprint(std::min(kStep, piece->capacity));
-  const std::size_t bytes = buffers + coded_memory(core, write_->storage_class, piece->capacity);
+  const std::size_t bytes = buffers + write_->memory_to_store(piece->capacity);
   CO_TRY(piece->lease, co_await core.deps.memory.acquire(write_->ctx, bytes));
   filling_ = std::move(piece);
   co_return Result<void>();
@@ -122,7 +133,7 @@ void DeduplicatingWriter::add(ByteView plaintext) {
 task<Result<void>> DeduplicatingWriter::end_piece() {
   const auto piece = std::exchange(filling_, nullptr);
   piece->fingerprint = hmac_sha256(as_text(write_->fingerprints.view()), digest_.finish());
-  const std::size_t coded = coded_memory(write_->core, write_->storage_class, piece->length);
+  const std::size_t coded = write_->memory_to_store(piece->length);
   piece->lease = piece->lease.split(std::min(piece->lease.bytes(), coded));  // the rest is for others
   written_.manifest.set_size(written_.manifest.size() + piece->length);
   ++places_;
@@ -178,22 +189,22 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::find_or_store(Write& wri
 
 task<Result<metadata::ManifestId>> DeduplicatingWriter::store(Write& write, Piece& piece, metadata::Command command) {
   CO_TRY(auto key, co_await write.core.deps.keys.new_data_key(write.ctx, write.key_name));
-  BlockWriter writer(write.core, write.ctx, piece.length, std::move(key), write.storage_class, std::move(piece.lease));
+  const auto writer = write.writer(piece.length, std::move(key), std::move(piece.lease));
   std::size_t left = piece.length;
   for (const Buffer& buffer : piece.plain) {
     const ByteView plain = ByteView(buffer.span()).first(std::min(buffer.size(), left));
-    CO_CHECK(co_await writer.append(plain));
+    CO_CHECK(co_await writer->append(plain));
     left -= plain.size();
   }
   piece.plain.clear();
-  CO_TRY(Written written, co_await writer.finish());
+  CO_TRY(Written written, co_await writer->finish());
   metadata::KeepBlock& keep = *command.mutable_keep_block();
   *keep.mutable_manifest() = std::move(written.manifest);
   for (metadata::RepairIntent& intent : written.intents) *keep.add_intents() = std::move(intent);
   const auto kept = co_await write.core.deps.metadata.commit(write.ctx, std::move(command));
   // Somebody may have stored the same meanwhile: then this block is not needed, and goes with its writer.
   const bool in_use = may_have_committed(kept) && !(kept && kept->known());
-  if (in_use) writer.release();
+  if (in_use) writer->release();
   if (!kept) co_return kept.error();
   if (kept->outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "cannot pin a block for this object now");
   co_return kept->manifest();
@@ -201,7 +212,7 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::store(Write& write, Piec
 
 task<Result<Written>> DeduplicatingWriter::finish() {
   if (failed_) co_return *failed_;
-  if (places_ == 0 && (!filling_ || filling_->length <= kCopiesMax)) co_return co_await finish_small();
+  if (places_ == 0 && (!filling_ || filling_->length <= kUndeduplicatedMax)) co_return co_await finish_small();
   if (filling_) CO_CHECK(co_await end_piece());
   CO_CHECK(co_await settle(0));
   written_.manifest.set_write(write_->id);
@@ -213,8 +224,7 @@ task<Result<Written>> DeduplicatingWriter::finish_small() {
   CO_TRY(auto key, co_await core.deps.keys.new_data_key(write_->ctx, write_->key_name));
   const auto piece = std::exchange(filling_, nullptr);
   const std::size_t length = piece ? piece->length : 0;
-  small_ = std::make_unique<BlockWriter>(core, write_->ctx, length, std::move(key), write_->storage_class,
-                                         piece ? std::move(piece->lease) : MemoryBudget::Lease());
+  small_ = write_->writer(length, std::move(key), piece ? std::move(piece->lease) : MemoryBudget::Lease());
   if (piece) CO_CHECK(co_await small_->append(ByteView(piece->plain.front().span()).first(length)));
   co_return co_await small_->finish();
 }

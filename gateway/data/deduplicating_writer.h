@@ -58,7 +58,7 @@ class DeduplicatingWriter final : public Writer {
   std::shared_ptr<Piece> filling_;
   std::deque<std::shared_ptr<Piece>> on_their_way_;
   std::uint32_t places_ = 0;
-  std::unique_ptr<BlockWriter> small_;  // has all of it, when that is little
+  std::unique_ptr<Writer> small_;  // has all of it, when that is little
   Written written_;
   std::optional<Error> failed_;  // nothing is taken any more
 };

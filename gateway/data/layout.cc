@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "metadata/compressed.h"
 
 namespace gabion::gateway::data {
 
@@ -73,7 +74,7 @@ Result<void> check_manifest(const metadata::Manifest& manifest) {
   }
   std::uint64_t sum = 0;
   for (const metadata::Block& block : manifest.blocks()) sum += block.length();
-  if (sum != manifest.size()) return Error(Errc::corrupt, "a manifest's blocks do not add up to its size");
+  if (sum != metadata::stored_bytes_of(manifest)) return Error(Errc::corrupt, "a manifest's blocks do not add up to its size");
   return {};
 }
 

@@ -1,4 +1,5 @@
 // The format of stored bytes: how plaintext becomes a sealed block, and a sealed block shards. Pure arithmetic.
+// Of a compressed leaf, "plaintext" here is its stored frames in a row (frame_codec.h).
 //
 //   manifest   one random 256-bit data key; wrapped by the tenant's key (keys.h).
 //   block      up to 8 MiB of the manifest's plaintext; its ordinal is its place in the manifest, from 0. Its id is 16
@@ -12,8 +13,8 @@
 //   shards     the sealed block cut into k equal parts of ceil(sealed / k) rounded up to 64 bytes, the last padded with
 //              zeros, and m parity shards of the same length. A full block's shards are whole cells of the chunk server
 //              when k is a power of two, so a range read verifies just the segments it returns.
-//   copies     blocks of up to 128 KiB have no slivers but parity + 1 copies of the sealed block as shards 0..m.
-//   inline     objects of up to 8 KiB are sealed as one segment into the manifest itself. Nonce: eight bytes of ff, which
+//   copies     a small block that its manifest marks so has parity + 1 copies of the sealed block as shards 0..m.
+//   inline     small objects are sealed as one segment into the manifest itself. Nonce: eight bytes of ff, which
 //              is no block's ordinal, then zeros. Additional data: "gabion inline".
 #pragma once
 

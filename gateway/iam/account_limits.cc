@@ -16,6 +16,9 @@ Result<void> check_limits(const Limits& limits, Limited::Kind kind) {
   if (limits.has_deduplicate() && kind == Limited::Kind::user) {
     return Error(Errc::invalid, "deduplication is set for tenants and buckets, not for users");
   }
+  if (limits.has_compress() && kind == Limited::Kind::user) {
+    return Error(Errc::invalid, "compression is set for tenants and buckets, not for users");
+  }
   for (const std::uint64_t rate : {limits.bytes_in_per_second(), limits.bytes_out_per_second()}) {
     if (rate != 0 && rate < kBandwidthMin) return Error(Errc::invalid, "the minimum bandwidth limit is 64 KiB per second");
   }
@@ -57,6 +60,9 @@ Result<void> edit_bucket(TenantData& data, const std::string& name, const Accoun
 
 task<Result<void>> Accounts::set_limits(Context ctx, Actor actor, Limited what, LimitsEdit edit) {
   if (what.kind == Limited::Kind::bucket) CO_CHECK(co_await check_bucket_name(*options_.metadata, ctx, what.name));
+  Limits asked;
+  edit(asked);
+  if (asked.has_compress()) CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelCompression, "compression"));
   co_return co_await change(ctx, std::move(actor), [what = std::move(what), edit = std::move(edit)](TenantData& data) {
     if (what.kind == Limited::Kind::tenant) return edit_limits(data.tenant, edit, what.kind);
     if (what.kind == Limited::Kind::bucket) return edit_bucket(data, what.name, edit);

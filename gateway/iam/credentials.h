@@ -86,6 +86,8 @@ class CredentialSource {
   virtual bool has_user_or_role(std::string_view /*tenant*/, std::string_view /*arn*/) const { return false; }
   // Whether the bucket stores once what is the same in the tenant's objects; its name is the tenant's own for it.
   virtual bool deduplicates(std::string_view /*tenant*/, std::string_view /*bucket*/) const { return false; }
+  // Whether what is written to the bucket is compressed.
+  virtual bool compresses(std::string_view /*tenant*/, std::string_view /*bucket*/) const { return false; }
   // Also of a tenant that there is not.
   virtual TenantTraits traits(std::string_view tenant) const { return TenantTraits(tenant); }
   // Empty: it is nobody's.

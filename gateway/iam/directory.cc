@@ -2,7 +2,6 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "common/sleep_unless.h"
 #include "common/text.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
@@ -41,7 +40,7 @@ Directory::Directory(Options options)
 void Directory::start() { spawn(options_.executor, gate_, "follow the accounts", follow()); }
 
 task<void> Directory::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
   co_await run_on(options_.executor, write_uses(soon(), 0));
 }
@@ -54,9 +53,9 @@ Context Directory::soon() const {
 
 task<void> Directory::follow() {
   TimePoint uses_written = options_.clock->now();
-  const auto is_stopping = [this]() -> bool { return stopping_; };
-  for (std::string said; !stopping_; co_await sleep_unless(*options_.clock, options_.interval, is_stopping)) {
-    const auto followed = co_await catch_up_here();
+  for (std::string said; !stopping_; co_await stopping_.sleep(*options_.clock, options_.interval)) {
+    if (reading_) continue;
+    const auto followed = co_await read_alone(lagging(soon()));
     if (followed && options_.clock->now() - uses_written >= kUsesInterval) {
       co_await write_uses(soon(), kUseGrain);
       uses_written = options_.clock->now();
@@ -112,6 +111,13 @@ bool Directory::deduplicates(std::string_view tenant_name, std::string_view buck
   return known->data().tenant.limits().deduplicate();
 }
 
+bool Directory::compresses(std::string_view tenant_name, std::string_view bucket) const {
+  const TenantPtr known = tenant(tenant_name);
+  if (!known) return false;
+  const BucketLimits* const own = known->data().buckets.find(bucket);
+  return (own != nullptr && own->limits().has_compress() ? own->limits() : known->data().tenant.limits()).compress();
+}
+
 TenantTraits Directory::traits(std::string_view tenant_name) const {
   TenantTraits out(tenant_name);
   const auto now = snapshot_.load();
@@ -163,18 +169,23 @@ task<Result<void>> Directory::catch_up_here() {
       co_await ended->wait();
       continue;
     }
-    reading_ = true;
     ++begun_;
-    outcome_ = co_await read_news(soon());
+    outcome_ = co_await read_alone(soon());
     ended_ = begun_;
-    reading_ = false;
-    for (const auto& waiting : std::exchange(waiting_, {})) waiting->set();
   }
   co_return outcome_;
 }
 
+task<Result<void>> Directory::read_alone(Context ctx) {
+  reading_ = true;
+  auto read = co_await read_news(ctx);
+  reading_ = false;
+  for (const auto& waiting : std::exchange(waiting_, {})) waiting->set();
+  co_return read;
+}
+
 task<Result<void>> Directory::read_news(Context ctx) {
-  const TimePoint asked = options_.clock->now();
+  const TimePoint asked = options_.clock->now() - (ctx.may_lag ? kLagMax : Duration::zero());
   for (bool more = true; more;) {
     CO_TRY(const metadata::RecordPage page, co_await options_.metadata->records(ctx, position_, kPage));
     if (page.anew && position_.after != 0) {

@@ -15,6 +15,7 @@
 
 #include "common/async.h"
 #include "common/clock.h"
+#include "common/stop_flag.h"
 #include "gateway/iam/credentials.h"
 #include "gateway/iam/tenant_view.h"
 #include "metadata/metadata.h"
@@ -46,6 +47,7 @@ class Directory final : public CredentialSource {
   std::string tenant_named(std::string_view account) const override;
   bool has_user_or_role(std::string_view tenant_name, std::string_view arn) const override;
   bool deduplicates(std::string_view tenant_name, std::string_view bucket) const override;
+  bool compresses(std::string_view tenant_name, std::string_view bucket) const override;
   TenantTraits traits(std::string_view tenant_name) const override;
   std::string tenant_of_email(std::string_view email) const override;
   std::string default_class(std::string_view tenant_name) const override;
@@ -92,6 +94,7 @@ class Directory final : public CredentialSource {
   Context soon() const;
   task<void> follow();
   task<Result<void>> catch_up_here();
+  task<Result<void>> read_alone(Context ctx);  // others wait meanwhile
   task<Result<void>> read_news(Context ctx);
   void take(const metadata::Record& record);
   template <class T>
@@ -126,7 +129,7 @@ class Directory final : public CredentialSource {
   std::map<std::string, Use> uses_;  // guarded by uses_mutex_, as the next
   std::size_t uses_checked_at_ = 1000;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
 };
 
 }  // namespace gabion::gateway::iam

@@ -32,6 +32,9 @@ class Sessions final : public CredentialSource {
   bool deduplicates(std::string_view tenant, std::string_view bucket) const override {
     return directory_.deduplicates(tenant, bucket);
   }
+  bool compresses(std::string_view tenant, std::string_view bucket) const override {
+    return directory_.compresses(tenant, bucket);
+  }
   TenantTraits traits(std::string_view tenant) const override { return directory_.traits(tenant); }
   std::string tenant_of_email(std::string_view email) const override { return directory_.tenant_of_email(email); }
   std::string default_class(std::string_view tenant) const override { return directory_.default_class(tenant); }

@@ -205,8 +205,10 @@ task<Result<Loader::Load::Piece>> Loader::Load::store(Content& content, std::uin
   auto scope = objects::scope_of_bucket(loader_.accounts_, bucket_, item_.key);
   if (has_customer_key() || offset >= objects::kDeduplicatedMax) scope.reset();
   const std::string& storage_class = version_.storage_class();
-  auto opening = scope ? loader_.data_.write_deduplicated(ctx, std::move(key), length, storage_class, *std::move(scope))
-                       : loader_.data_.write(ctx, std::move(key), length, storage_class);
+  const bool compress = !has_customer_key() && objects::compresses(loader_.accounts_, bucket_);
+  auto opening = scope      ? loader_.data_.write_deduplicated(ctx, std::move(key), length, storage_class, *std::move(scope))
+                 : compress ? loader_.data_.write_compressed(ctx, std::move(key), length, storage_class, bucket_.owner())
+                            : loader_.data_.write(ctx, std::move(key), length, storage_class);
   Piece piece;
   CO_TRY(piece.writer, co_await std::move(opening));
   CO_CHECK(co_await content.copy(*piece.writer, length));

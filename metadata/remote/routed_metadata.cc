@@ -5,7 +5,9 @@
 #include "common/async.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/cluster/splits.h"
 #include "metadata/deduplicated.h"
+#include "metadata/level.h"
 #include "metadata/remote/routed_asking.h"
 #include "metadata/tree.pb.h"
 #include "metadata/version_log.pb.h"
@@ -17,10 +19,9 @@ constexpr Duration kLongestRoutePause = std::chrono::milliseconds(200);
 
 }  // namespace
 
-RoutedMetadata::RoutedMetadata(RoutedMetadataOptions options) : options_(std::move(options)), directory_(options_.clock) {
+RoutedMetadata::RoutedMetadata(RoutedMetadataOptions options)
+    : options_(std::move(options)), directory_(options_.clock), hints_(*options_.clock), table_(std::make_shared<const Table>()) {
   GABION_CHECK(options_.group && options_.clock != nullptr && options_.rng != nullptr, "an option is missing");
-  tables_.push_back(std::make_unique<Table>());
-  table_.store(tables_.back().get());
 }
 
 RoutedMetadata::~RoutedMetadata() = default;
@@ -35,9 +36,7 @@ void RoutedMetadata::follow(const VersionedClusterState& current) {
         field("error", table.error().message));
     return;
   }
-  if (*table == *tables_.back()) return;
-  tables_.push_back(std::make_unique<const Table>(*std::move(table)));
-  table_.store(tables_.back().get(), std::memory_order_release);
+  if (*table != *table_.load()) table_.store(std::make_shared<const Table>(*std::move(table)));
 }
 
 task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
@@ -53,10 +52,11 @@ task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
 }
 
 task<Result<void>> RoutedMetadata::look_again(Context ctx, const Table& stale, Attempts& attempts) {
-  if (&table() != &stale) co_return Result<void>();
-  const auto current = co_await cluster_state(ctx);
-  if (!current && current.error().code != Errc::not_found) co_return current.error();
-  if (&table() != &stale) co_return Result<void>();
+  if (table().get() != &stale) co_return Result<void>();
+  ctx.may_lag = false;
+  const auto now = co_await current(ctx);
+  if (!now && now.error().code != Errc::not_found) co_return now.error();
+  if (table().get() != &stale) co_return Result<void>();
   co_return co_await pause(ctx, attempts);
 }
 
@@ -76,7 +76,15 @@ task<Result<BucketPage>> RoutedMetadata::bucket_page(Context ctx, std::string af
 }
 
 task<Result<DirectoryChanges>> RoutedMetadata::directory_changes(Context ctx, ChangePosition since) {
-  return group(kRootGroup).directory_changes(ctx, since);
+  if (ctx.may_lag && since && hints_.is_directory_quiet(*since)) co_return DirectoryChanges{*since, true, {}, {}};
+  auto changes = co_await group(kRootGroup).directory_changes(ctx, since);
+  if (changes) hints_.confirm_directory(changes->position);
+  co_return changes;
+}
+
+task<Result<Revisions>> RoutedMetadata::revisions(Context ctx) {
+  if (const auto hinted = ctx.may_lag ? hints_.revisions() : std::nullopt) co_return *hinted;
+  co_return co_await group(kRootGroup).revisions(ctx);
 }
 
 task<Result<std::vector<Bucket>>> RoutedMetadata::owned_buckets(Context ctx, OwnedBucketsRequest request) {
@@ -110,11 +118,30 @@ task<Result<PartPage>> RoutedMetadata::list_parts(Context ctx, BucketId bucket, 
 }
 
 task<Result<std::vector<GroupId>>> RoutedMetadata::groups(Context ctx) {
-  const auto current = co_await cluster_state(ctx);
-  if (!current && current.error().code == Errc::not_found) co_return std::vector<GroupId>{kRootGroup};
-  if (!current) co_return current.error();
-  CO_TRY(const Table table, Table::of(current->state));
-  co_return table.groups();
+  const auto now = co_await current(ctx);
+  if (!now && now.error().code == Errc::not_found) co_return std::vector<GroupId>{kRootGroup};
+  if (!now) co_return now.error();
+  if (!(*now)->table) co_return (*now)->table.error();
+  co_return (*now)->table->groups();
+}
+
+task<Result<std::vector<GroupId>>> RoutedMetadata::groups_of(Context ctx, std::vector<BucketId> buckets) {
+  const auto now = co_await current(ctx);
+  if (!now && now.error().code == Errc::not_found) co_return std::vector<GroupId>{kRootGroup};
+  if (!now) co_return now.error();
+  const Result<Table>& known = (*now)->table;
+  if (!known) co_return known.error();
+  // A split at level 0 leaves no record of the parent, so readers of journals must follow every group.
+  if ((*now)->versioned.state.level() < kLevelHints) co_return known->groups();
+  std::set<GroupId> found;
+  const cluster::OwnedRange* const last = &known->ranges().back();
+  for (const BucketId bucket : buckets) {
+    const std::string end = cluster::end_of_rows(bucket, {});
+    for (const auto* range = &known->find(cluster::boundary_at(bucket, {})); range <= last && range->start < end; ++range) {
+      found.insert(range->owners.begin(), range->owners.end());
+    }
+  }
+  co_return std::vector<GroupId>(found.begin(), found.end());
 }
 
 task<Result<Manifest>> RoutedMetadata::manifest(Context ctx, GroupId group_id, ManifestId id) {
@@ -137,7 +164,10 @@ task<Result<VersionLogPage>> RoutedMetadata::version_log(Context ctx, VersionLog
 }
 
 task<Result<ChangedBuckets>> RoutedMetadata::changed_buckets(Context ctx, GroupId group_id, ChangePosition since) {
-  return group(group_id).changed_buckets(ctx, group_id, since);
+  if (ctx.may_lag && since && hints_.is_quiet(group_id, *since)) co_return ChangedBuckets{*since, true, {}};
+  auto changed = co_await group(group_id).changed_buckets(ctx, group_id, since);
+  if (changed) hints_.confirm(group_id, changed->position);
+  co_return changed;
 }
 
 task<Result<JournalPage>> RoutedMetadata::journal(Context ctx, GroupId group_id, BucketId bucket, std::uint64_t after,
@@ -173,19 +203,36 @@ task<Result<ExpiredPage>> RoutedMetadata::expired(Context ctx, GroupId group_id,
   return group(group_id).expired(ctx, group_id, std::move(request));
 }
 
+task<Result<std::shared_ptr<const RoutedMetadata::Current>>> RoutedMetadata::current(Context ctx) {
+  auto known = current_.load();
+  if (known != nullptr && known->versioned.state.level() >= kLevelHints) {
+    const auto now = co_await revisions(ctx);
+    if (!now && now.error().code != Errc::invalid) co_return now.error();
+    if (now && now->cluster_state == known->versioned.version) co_return known;
+  }
+  CO_TRY(VersionedClusterState read, co_await group(kRootGroup).cluster_state(ctx));
+  follow(read);
+  auto ranges = Table::of(read.state);
+  known = std::make_shared<const Current>(Current{std::move(read), std::move(ranges)});
+  current_.store(known);
+  co_return known;
+}
+
 task<Result<Metadata::VersionedClusterState>> RoutedMetadata::cluster_state(Context ctx) {
-  auto current = co_await group(kRootGroup).cluster_state(ctx);
-  if (current) follow(*current);
-  co_return current;
+  CO_TRY(const auto now, co_await current(ctx));
+  co_return now->versioned;
 }
 
 task<Result<RecordPage>> RoutedMetadata::records(Context ctx, RecordPosition since, std::size_t limit) {
-  return group(kRootGroup).records(ctx, since, limit);
+  const auto hinted = ctx.may_lag && since.after != 0 ? hints_.revisions() : std::nullopt;
+  if (hinted && hinted->records == since.after) co_return RecordPage{{}, since, false, false};
+  co_return co_await group(kRootGroup).records(ctx, since, limit);
 }
 
 task<Result<Statistics>> RoutedMetadata::statistics(Context ctx) {
   std::set<GroupId> all{kRootGroup};
-  for (const cluster::OwnedRange& range : table().ranges()) all.insert(range.owners.front());
+  const auto known = table();
+  for (const cluster::OwnedRange& range : known->ranges()) all.insert(range.owners.front());
   std::vector<task<Result<Statistics>>> asked;
   for (const GroupId id : all) asked.push_back(group(id).statistics(ctx));
   Statistics sum;
@@ -197,6 +244,7 @@ task<Result<Statistics>> RoutedMetadata::statistics(Context ctx) {
     sum.doomed_pending += one->doomed_pending;
     sum.slices_pending += one->slices_pending;
     add_deduplicated(sum.deduplicated, one->deduplicated);
+    add_deduplicated(sum.compressed, one->compressed);
   }
   co_return sum;
 }

@@ -90,6 +90,15 @@ ChangedBuckets decode(const ChangedBucketsAnswer& message) {
   return {message.position(), message.known(), {message.buckets().begin(), message.buckets().end()}};
 }
 
+RevisionsAnswer encode(const Revisions& value) {
+  RevisionsAnswer message;
+  message.set_cluster_state(value.cluster_state);
+  message.set_records(value.records);
+  message.set_directory(value.directory);
+  return message;
+}
+Revisions decode(const RevisionsAnswer& message) { return {message.cluster_state(), message.records(), message.directory()}; }
+
 DirectoryChangesAnswer encode(const DirectoryChanges& value) {
   DirectoryChangesAnswer message;
   message.set_position(value.position);
@@ -300,11 +309,12 @@ StatisticsAnswer encode(const Statistics& value) {
   message.set_doomed_pending(value.doomed_pending);
   message.set_slices_pending(value.slices_pending);
   for (const DeduplicatedBytes& bytes : value.deduplicated) *message.add_deduplicated() = bytes;
+  for (const DeduplicatedBytes& bytes : value.compressed) *message.add_compressed() = bytes;
   return message;
 }
 Statistics decode(StatisticsAnswer message) {
   return {message.buckets(), message.objects(), message.repairs_pending(), message.doomed_pending(), message.slices_pending(),
-          take<DeduplicatedBytes>(*message.mutable_deduplicated())};
+          take<DeduplicatedBytes>(*message.mutable_deduplicated()), take<DeduplicatedBytes>(*message.mutable_compressed())};
 }
 
 CountList encode(const CountPage& value) {

@@ -194,6 +194,7 @@ Result<bool> has_kept_blocks(Transaction& tx, const Manifest& manifest);
 // They are kept no longer: their references are the manifest's now.
 void take_kept_blocks(Transaction& tx, Manifest& manifest);
 // A manifest comes, or goes: where it has a fingerprint, its block is found by that, and its domain knows what it saves.
+// What it saves by compression is counted as well.
 Result<void> enter_domain(Transaction& tx, ManifestId id, const Manifest& manifest);
 Result<void> leave_domain(Transaction& tx, ManifestId id, const Manifest& manifest);
 // References to it are counted with what they save, from its first one on: see references.cc.

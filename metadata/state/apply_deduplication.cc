@@ -83,11 +83,8 @@ Result<std::vector<Kept>> find_kept(Transaction& tx, const EndWrite& command) {
   return found;
 }
 
-}  // namespace
-
-Result<void> count_in_domain(Transaction& tx, const std::string& domain, std::int64_t stored, std::int64_t saved) {
+Result<void> count_savings(Transaction& tx, std::string row, const std::string& domain, std::int64_t stored, std::int64_t saved) {
   DeduplicatedBytes bytes;
-  std::string row = keys::deduplicated(domain);
   TRY_OK(tx.read(Table::other, row, bytes));
   bytes.set_domain(domain);
   bytes.set_stored(bytes.stored() + static_cast<std::uint64_t>(stored));
@@ -97,7 +94,21 @@ Result<void> count_in_domain(Transaction& tx, const std::string& domain, std::in
   return {};
 }
 
+Result<void> count_compressed(Transaction& tx, const Manifest& manifest, std::int64_t sign) {
+  if (manifest.stored_size() == 0) return {};
+  const auto stored = static_cast<std::int64_t>(manifest.stored_size());
+  const auto saved = static_cast<std::int64_t>(manifest.size() - manifest.stored_size());
+  return count_savings(tx, keys::compressed(manifest.compressed_for()), manifest.compressed_for(), sign * stored, sign * saved);
+}
+
+}  // namespace
+
+Result<void> count_in_domain(Transaction& tx, const std::string& domain, std::int64_t stored, std::int64_t saved) {
+  return count_savings(tx, keys::deduplicated(domain), domain, stored, saved);
+}
+
 Result<void> enter_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {
+  TRY_OK(count_compressed(tx, manifest, 1));
   if (manifest.fingerprint().empty()) return {};
   TRY(const ManifestId known, find_block(tx, manifest.fingerprint()));
   TRY(const bool sound, is_sound(tx, known));
@@ -107,6 +118,7 @@ Result<void> enter_domain(Transaction& tx, ManifestId id, const Manifest& manife
 }
 
 Result<void> leave_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {
+  TRY_OK(count_compressed(tx, manifest, -1));
   if (manifest.fingerprint().empty()) return {};
   TRY(const ManifestId known, find_block(tx, manifest.fingerprint()));
   if (known == id) tx.erase(Table::other, keys::block_of(manifest.fingerprint()));

@@ -50,6 +50,7 @@ std::optional<CommandResult> check_write(const Preconditions& conditions, const 
 Result<void> add_manifest(Transaction& tx, const Step& step, PutObject& command) {
   take_kept_blocks(tx, *command.mutable_manifest());
   tx.write(Table::manifests, keys::manifest(step.made), command.manifest());
+  TRY_OK(enter_domain(tx, step.made, command.manifest()));
   add_stale_placements(tx, command.manifest(), *command.mutable_intents());
   return add_intents(tx, step.made, *command.mutable_intents());
 }

@@ -10,6 +10,7 @@ namespace {
 
 Result<void> take_bytes(Transaction& tx, const Step& step, TransitionVersion& command) {
   tx.write(Table::manifests, keys::manifest(step.made), command.bytes());
+  TRY_OK(enter_domain(tx, step.made, command.bytes()));
   add_stale_placements(tx, command.bytes(), *command.mutable_intents());
   return add_intents(tx, step.made, *command.mutable_intents());
 }

@@ -225,6 +225,7 @@ Result<CommandResult> put_part(Transaction& tx, const Step& step, PutPart& comma
     part.set_size(command.manifest().size());
     take_kept_blocks(tx, *command.mutable_manifest());
     tx.write(Table::manifests, keys::manifest(step.made), command.manifest());
+    TRY_OK(enter_domain(tx, step.made, command.manifest()));
     add_stale_placements(tx, command.manifest(), *command.mutable_intents());
     TRY_OK(add_intents(tx, step.made, *command.mutable_intents()));
   }

@@ -38,6 +38,7 @@ constexpr char kRememberedPlace = 'M';
 constexpr char kNullVersion = 'n';
 constexpr char kPart = 'p';
 constexpr char kPendingKey = 'q';
+constexpr char kCompressed = 'Q';
 constexpr char kReferences = 'r';
 constexpr char kRepair = 'R';
 constexpr char kRecordFeed = 's';
@@ -219,6 +220,7 @@ std::string kept_block(std::string_view write, std::uint32_t place) {
   return out;
 }
 std::string deduplicated(std::string_view domain) { return std::string(1, kDeduplicated).append(domain); }
+std::string compressed(std::string_view tenant) { return std::string(1, kCompressed).append(tenant); }
 std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32_t first) {
   std::string out = numbered(kSlicesAside, command);
   append_be64(out, manifest);
@@ -268,6 +270,7 @@ std::string all_loans() { return {kLoan}; }
 std::string all_blocks_by_fingerprint() { return {kBlockOf}; }
 std::string all_kept_blocks() { return {kKeptBlock}; }
 std::string all_deduplicated() { return {kDeduplicated}; }
+std::string all_compressed() { return {kCompressed}; }
 std::string all_slices_aside() { return {kSlicesAside}; }
 std::string usage_of(BucketId bucket) { return numbered(kUsage, bucket); }
 std::string all_usage() { return {kUsage}; }

@@ -93,6 +93,7 @@ std::string block_of(std::string_view fingerprint);                  // the mani
 std::string kept_block(std::string_view write, std::uint32_t place);
 std::string kept_blocks(std::string_view write);                     // prefix
 std::string deduplicated(std::string_view domain);
+std::string compressed(std::string_view tenant);
 std::string count(BucketId bucket);                                  // see counts.h, as the next
 std::string uncounted();
 std::string skipped();                                               // see Transaction::skipped()
@@ -129,6 +130,7 @@ std::string all_loans();
 std::string all_blocks_by_fingerprint();
 std::string all_kept_blocks();
 std::string all_deduplicated();
+std::string all_compressed();
 std::string all_slices_aside();
 std::string usage_of(BucketId bucket);
 std::string all_usage();

@@ -138,18 +138,28 @@ Result<Object> object(const State& state, BucketId bucket, std::string_view key,
 }
 
 // While rows are removed that a split has left, they are counted here and where they belong.
-Result<std::vector<BucketUsage>> usage(const KvStore& store, const Metadata::UsagePosition& after, std::size_t limit) {
+// Until a trim ends, the rows of buckets that the group lost are left over, and those of a bucket that it shares count too much.
+Result<std::vector<BucketUsage>> usage(const KvStore& live, const Metadata::UsagePosition& after, std::size_t limit,
+                                       const GroupRange& range) {
   std::vector<BucketUsage> out;
-  const auto rows = store.iterate(Table::other, keys::successor(keys::all_usage()));
-  TRY(const Row trims, store.get(Table::other, keys::trimming(), ReadMode::wait));
-  if (trims) return Error(Errc::conflict, "the group is still removing keys that it lost in a split");
+  const auto store = live.snapshot();
+  const auto rows = store->iterate(Table::other, keys::successor(keys::all_usage()));
+  TRY(const Row trims, store->get(Table::other, keys::trimming(), ReadMode::wait));
+  if (trims) {
+    TRY(const Row stored, store->get(Table::other, keys::totals(), ReadMode::wait));
+    TRY(const Totals totals, decode_totals(stored.value_or("")));
+    // A gateway of level 0 would take a dividing row for an exact one.
+    if (totals.level < kLevelPlacement) return Error(Errc::conflict, "the group is still removing keys that it lost in a split");
+  }
   for (rows->seek(keys::usage(after.bucket, after.writer)); rows->valid() && out.size() < limit; rows->next()) {
     const std::string_view row = rows->key().substr(1);
     const BucketId bucket = load_be64(row.data());
     const std::string_view writer = row.substr(keys::kBucketSize);
     if (bucket == after.bucket && writer == after.writer) continue;
+    if (trims && !range.touches(bucket)) continue;
     TRY(const StoredUsage usage, decode_usage(rows->value()));
     out.push_back(shown_usage(bucket, writer, usage));
+    out.back().set_dividing(trims && !range.covers(keys::rows_from(bucket, {}), keys::rows_from(bucket + 1, {})));
   }
   TRY_OK(rows->status());
   return out;
@@ -212,6 +222,7 @@ Result<std::vector<Metadata::ListedManifest>> manifests(const KvStore& store, Ma
     listed.id = load_be64(rows->key().data());
     TRY_OK(decode(rows->value(), listed.manifest));
     listed.manifest.clear_inline_data();
+    google::protobuf::RepeatedField<std::uint32_t>().Swap(listed.manifest.mutable_frames());  // clearing would keep the memory
   }
   TRY_OK(rows->status());
   return out;
@@ -285,6 +296,7 @@ Result<Statistics> statistics(const KvStore& store, ReadMode mode) {
   if (mode == ReadMode::cached_only) return Error(Errc::would_block, "what is deduplicated is read from the store");
   TRY(out.deduplicated, collect<DeduplicatedBytes>(store, Table::other, keys::all_deduplicated(), keys::all_deduplicated(),
                                                    SIZE_MAX));
+  TRY(out.compressed, collect<DeduplicatedBytes>(store, Table::other, keys::all_compressed(), keys::all_compressed(), SIZE_MAX));
   const auto aside = store.iterate(Table::other, keys::successor(keys::all_slices_aside()));
   for (aside->seek(keys::all_slices_aside()); aside->valid(); aside->next()) ++out.slices_pending;
   TRY_OK(aside->status());

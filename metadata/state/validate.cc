@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/bytes.h"
+#include "metadata/compressed.h"
 #include "metadata/loans.h"
 #include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
@@ -52,7 +53,31 @@ Result<void> check_upload_id(std::string_view id) {
   return {};
 }
 
+Result<void> check_compressed(const Manifest& manifest) {
+  if (!is_compressed(manifest)) return {};
+  std::uint64_t frames = 0, blocks = 0;
+  for (const std::uint32_t length : manifest.frames()) frames += length;
+  for (const Block& block : manifest.blocks()) blocks += block.length();
+  const bool adds_up = frames != 0 && frames == manifest.stored_size() && blocks == frames && frames < manifest.size();
+  if (adds_up && manifest.size() <= INT64_MAX && manifest.compressed_for().size() <= kDomainMax) return {};
+  return Error(Errc::invalid, "the frames of a compressed manifest do not match its blocks");
+}
+
+bool needs_compression(const Command& command) {
+  const auto adopts = [](const auto& adopted) {
+    return std::ranges::any_of(adopted, [](const AdoptedManifest& each) { return is_compressed(each.manifest()); });
+  };
+  switch (command.op_case()) {
+    case Command::kPutObject: return is_compressed(command.put_object().manifest()) || adopts(command.put_object().adopted());
+    case Command::kPutPart: return is_compressed(command.put_part().manifest()) || adopts(command.put_part().adopted());
+    case Command::kKeepBlock: return is_compressed(command.keep_block().manifest());
+    case Command::kTransitionVersion: return is_compressed(command.transition_version().bytes());
+    default: return false;
+  }
+}
+
 Result<void> check_leaf(const Manifest& manifest) {
+  TRY_OK(check_compressed(manifest));
   if (manifest.slices_size() != 0) return Error(Errc::invalid, "slices are made by the state machine only");
   if (manifest.fingerprint().empty() && manifest.domain().empty() && manifest.write().empty()) return {};
   return Error(Errc::invalid, "only blocks that are pinned for a write can be deduplicated");
@@ -63,7 +88,7 @@ Result<void> check_new(const Manifest& manifest) {
   if (manifest.slices_size() == 0) return check_leaf(manifest);
   if (manifest.slices_size() > kSharesMax) return Error(Errc::too_large, "a write has pinned too many blocks");
   bool sound = manifest.write().size() == kWriteIdSize && manifest.blocks_size() == 0 && manifest.inline_data().empty() &&
-               manifest.fingerprint().empty();
+               manifest.fingerprint().empty() && !is_compressed(manifest);
   std::uint64_t size = 0;
   for (const Slice& slice : manifest.slices()) {
     size += slice.length();
@@ -101,6 +126,7 @@ Result<void> check_adopted(const google::protobuf::RepeatedPtrField<AdoptedManif
   for (const AdoptedManifest& each : adopted) {
     const Manifest& manifest = each.manifest();
     if (manifest.slices_size() > kAdoptedMax) return Error(Errc::too_large, "a manifest of another group has too many slices");
+    TRY_OK(check_compressed(manifest));
     if (!manifest.fingerprint().empty()) {
       if (manifest.slices_size() != 0) return Error(Errc::invalid, "a manifest of slices has a fingerprint");
       TRY_OK(check_fingerprint(manifest.fingerprint(), manifest.domain()));
@@ -403,6 +429,7 @@ Result<void> validate(const Command& command) {
 
 Level level_needed(const Command& command) {
   if (needs_clients(command)) return kLevelClients;
+  if (needs_compression(command)) return kLevelCompression;
   if (command.set_document().kind() == DOCUMENT_REPLICATION ||
       std::ranges::count(command.create_bucket().documents(), DOCUMENT_REPLICATION, &Document::kind) != 0) {
     return kLevelImports;
@@ -415,7 +442,11 @@ Level level_needed(const Command& command) {
   switch (command.op_case()) {
     case Command::kSkipLostNumbers:
     case Command::kFollowBucket: return kLevelFollowers;
-    case Command::kSetClusterState: return command.set_cluster_state().state().level();
+    case Command::kSetClusterState: {
+      const ClusterState& state = command.set_cluster_state().state();
+      const bool placed = std::ranges::any_of(state.ranges(), [](const RangeInfo& range) { return range.members_size() != 0; });
+      return std::max(state.level(), placed || state.has_range_policy() ? kLevelPlacement : 0);
+    }
     default: return std::max(needs_swift(command) ? kLevelSwift : 0, needs_disks(command) ? kLevelDisks : 0);
   }
 }

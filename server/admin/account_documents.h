@@ -206,12 +206,13 @@ struct Limits {
   std::string name;
   std::optional<std::uint64_t> bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
       bytes_in_per_second, bytes_out_per_second;
-  std::optional<bool> deduplicate;
+  std::optional<bool> deduplicate, compress;
   std::optional<std::uint64_t> stored_bytes, stored_objects, stored_buckets;
 };
 BOOST_DESCRIBE_STRUCT(Limits, (),
                       (of, name, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
-                       bytes_in_per_second, bytes_out_per_second, deduplicate, stored_bytes, stored_objects, stored_buckets))
+                       bytes_in_per_second, bytes_out_per_second, deduplicate, compress, stored_bytes, stored_objects,
+                       stored_buckets))
 
 struct LimitList {
   std::vector<Limits> items;
@@ -223,10 +224,10 @@ struct LimitsRequest {
   std::optional<std::string> user, bucket;
   std::optional<Nullable<std::uint64_t>> bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
       bytes_in_per_second, bytes_out_per_second;
-  std::optional<Nullable<bool>> deduplicate;
+  std::optional<Nullable<bool>> deduplicate, compress;
 };
 BOOST_DESCRIBE_STRUCT(LimitsRequest, (),
                       (user, bucket, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
-                       bytes_in_per_second, bytes_out_per_second, deduplicate))
+                       bytes_in_per_second, bytes_out_per_second, deduplicate, compress))
 
 }  // namespace gabion::serve::doc

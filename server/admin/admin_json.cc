@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <boost/json/value_to.hpp>
 
 #include "common/text.h"
 #include "server/admin/cluster_health.h"
@@ -223,6 +224,7 @@ object capacity_json(const ClusterView& view) {
   for (const DeduplicatedView& of : view.deduplicated) {
     out.deduplicated.push_back({of.tenant, of.stored, of.saved});
   }
+  for (const DeduplicatedView& of : view.compressed) out.compressed.push_back({of.tenant, of.stored, of.saved});
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;
     const Space space = space_of(view, node.id);
@@ -341,6 +343,13 @@ Result<Change> change_of(const object& request) {
     TRY(change.node, node_of(node));
   }
   TRY(change.allow_fewer_voters, flag_in(request, "allowFewerVoters"));
+  if (const auto* const given = request.if_contains("partitions")) {
+    const auto partitions = boost::json::try_value_to<std::uint32_t>(*given);
+    if (!partitions || *partitions == 0 || change.kind != ChangeKind::rebalance) {
+      return Error(Errc::invalid, "'partitions' must be a positive number, and applies only to a rebalance");
+    }
+    change.partitions = *partitions;
+  }
   if (names_drive(change.kind)) {
     TRY(change.drive, text_of(request, "drive"));
   }

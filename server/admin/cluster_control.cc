@@ -10,6 +10,7 @@
 #include "common/pki/certificate.h"
 #include "common/pki/join_token.h"
 #include "gateway/usage/stock.h"
+#include "metadata/cluster/each_group.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/deduplicated.h"
@@ -100,6 +101,7 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
     all.repairs_pending += counted.repairs_pending;
     all.doomed_pending += counted.doomed_pending;
     metadata::add_deduplicated(all.deduplicated, counted.deduplicated);
+    metadata::add_deduplicated(all.compressed, counted.compressed);
   }
   Context briefly = ctx;
   briefly.deadline = std::min(ctx.deadline, options_.clock->now() + kCountTimeOfOne);
@@ -134,12 +136,18 @@ task<std::map<metadata::GroupId, metadata::Statistics>> NodeClusterControl::coun
                                                                                   std::vector<RaftGroupView> groups) {
   std::map<metadata::GroupId, metadata::Statistics> out;
   const TimePoint latest = std::min(ctx.deadline, options_.clock->now() + kCountTime);
+  std::vector<metadata::GroupId> led;
   for (const RaftGroupView& group : groups) {
-    if (group.leader == NodeId{} && group.group != metadata::kRootGroup) continue;
-    ctx.deadline = std::min(latest, options_.clock->now() + kCountTimeOfOne);
-    const auto counted = co_await options_.statistics(ctx, group.group);
-    if (counted) out[group.group] = *counted;
+    if (group.leader != NodeId{} || group.group == metadata::kRootGroup) led.push_back(group.group);
   }
+  const metadata::cluster::GroupStep count_one = [&](metadata::GroupId group) -> task<Result<void>> {
+    Context briefly = ctx;
+    briefly.deadline = std::min(latest, options_.clock->now() + kCountTimeOfOne);
+    const auto counted = co_await options_.statistics(briefly, group);
+    if (counted) out[group] = *counted;
+    co_return Result<void>();
+  };
+  (void)co_await metadata::cluster::for_each_group(std::move(led), count_one);
   co_return out;
 }
 
@@ -453,6 +461,7 @@ task<Result<RangeFacts>> NodeClusterControl::range_facts(Context ctx, const Clus
   RangeFacts facts;
   CO_TRY(facts.buckets, co_await options_.metadata->buckets(ctx));
   facts.groups = group_views(state);
+  facts.reports = options_.placement().groups;
   facts.removing = options_.removing(state);
   for (const auto& [group, counted] : co_await count(ctx, facts.groups)) facts.objects[group] = counted.objects;
   co_return facts;
@@ -494,6 +503,23 @@ task<Result<SplitView>> NodeClusterControl::begin_split(Context ctx, SplitWish w
   };
   CO_CHECK(co_await cluster::edit_state(*options_.metadata, ctx, begin));
   co_return split;
+}
+
+task<Result<RangePolicyView>> NodeClusterControl::set_range_policy(Context ctx, RangePolicyView wish) {
+  const auto set = [wish](ClusterState& state) { return change_range_policy(state, wish); };
+  CO_TRY(const auto changed, co_await cluster::edit_state(*options_.metadata, ctx, set));
+  co_return range_policy_view(changed.state);
+}
+
+task<Result<MoveView>> NodeClusterControl::begin_move(Context ctx, std::uint32_t group, NodeId from, NodeId to) {
+  const auto begin = [&](ClusterState& state) { return cluster::begin_move(state, options_.placement(), {group, from, to}); };
+  CO_TRY(const auto changed, co_await cluster::edit_state(*options_.metadata, ctx, begin));
+  co_return move_view(changed.state, group);
+}
+
+task<Result<MoveView>> NodeClusterControl::move(Context ctx, std::uint32_t group) {
+  CO_TRY(const auto current, co_await options_.metadata->cluster_state(ctx));
+  co_return move_view(current.state, group);
 }
 
 }  // namespace gabion::serve

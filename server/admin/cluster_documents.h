@@ -275,6 +275,12 @@ struct Deduplicated {
 };
 BOOST_DESCRIBE_STRUCT(Deduplicated, (), (tenant, stored_bytes, saved_bytes))
 
+struct Compressed {
+  std::string tenant;
+  std::uint64_t stored_bytes = 0, saved_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(Compressed, (), (tenant, stored_bytes, saved_bytes))
+
 struct NodeCapacity : Space {
   std::string name;
   std::uint64_t drives = 0;
@@ -285,9 +291,10 @@ struct Capacity {
   std::string storage_class;
   Space total;
   std::vector<Deduplicated> deduplicated;
+  std::vector<Compressed> compressed;
   std::vector<NodeCapacity> nodes;
 };
-BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, nodes))
+BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes))
 
 struct StorageClass {
   std::string name, code;
@@ -339,8 +346,9 @@ struct Change {
   ChangeKind kind{};
   std::optional<std::string> node, drive, path, class_, code;
   std::optional<bool> allow_fewer_voters;
+  std::optional<std::uint64_t> partitions;
 };
-BOOST_DESCRIBE_STRUCT(Change, (), (kind, node, drive, path, class_, code, allow_fewer_voters))
+BOOST_DESCRIBE_STRUCT(Change, (), (kind, node, drive, path, class_, code, allow_fewer_voters, partitions))
 
 struct PlanRequest {
   Change change;

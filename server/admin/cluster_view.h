@@ -141,7 +141,7 @@ struct RaftGroupView {
   bool lost = false;                    // it has no leader, as far as all nodes that are up tell
 };
 
-// What deduplication does for a tenant, in plaintext bytes.
+// What deduplication or compression does for a tenant, in bytes before erasure coding.
 struct DeduplicatedView {
   std::string tenant;
   std::uint64_t stored = 0, saved = 0;
@@ -170,7 +170,7 @@ struct ClusterView {
   RepairView repair;
   StoredView stored;
   AuthorityView authority;
-  std::vector<DeduplicatedView> deduplicated;
+  std::vector<DeduplicatedView> deduplicated, compressed;
   std::vector<RaftGroupView> groups;  // of the metadata, ascending
   std::vector<BackupView> backups;
   std::vector<Problem> reported;  // by the services of admin_part.h
@@ -197,6 +197,7 @@ struct Change {
   std::string storage_class;  // of *_class
   std::string profile;        // of set_class: "4+2"
   bool allow_fewer_voters = false;  // of drain_node
+  std::uint32_t partitions = 0;     // of rebalance; 0: as many as the drives need
 };
 
 struct LayoutView {

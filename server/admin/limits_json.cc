@@ -60,6 +60,7 @@ doc::Limits subject_json(const limits::Subject& subject, std::string_view name) 
     if (member.is_set(subject.limits)) out.*member.shown = (subject.limits.*member.get)();
   }
   if (subject.limits.has_deduplicate()) out.deduplicate = subject.limits.deduplicate();
+  if (subject.limits.has_compress()) out.compress = subject.limits.compress();
   const auto stored = subject.has_any_quota() ? subject.counters->stored.told() : std::nullopt;
   if (stored) {
     out.stored_bytes = stored->bytes;
@@ -87,7 +88,7 @@ std::vector<doc::Limits> limits_json(const iam::TenantView& tenant, const limits
 Result<LimitsChange> read_limits_change(const object& body) {
   LimitsChange out;
   std::vector<std::pair<Member, std::optional<std::uint64_t>>> changes;
-  std::optional<boost::json::value> deduplicate;  // a boolean or null
+  std::optional<boost::json::value> deduplicate, compress;  // a boolean or null
   for (const auto& given : body) {
     const bool is_user = given.key() == "user";
     if (is_user || given.key() == "bucket") {
@@ -98,10 +99,10 @@ Result<LimitsChange> read_limits_change(const object& body) {
       continue;
     }
     const std::string_view name = given.key();
-    if (name == "deduplicate") {
-      deduplicate = given.value();
-      if (deduplicate->is_null() || deduplicate->is_bool()) continue;
-      return Error(Errc::invalid, "\"deduplicate\" must be true, false or null");
+    if (name == "deduplicate" || name == "compress") {
+      (name == "compress" ? compress : deduplicate) = given.value();
+      if (given.value().is_null() || given.value().is_bool()) continue;
+      return Error(Errc::invalid, fmt::format("\"{}\" must be true, false or null", name));
     }
     const auto member = std::find_if(kMembers.begin(), kMembers.end(), [&](const Member& m) { return m.name == name; });
     if (member == kMembers.end()) return Error(Errc::invalid, fmt::format("there is no limit \"{}\"", name));
@@ -110,10 +111,12 @@ Result<LimitsChange> read_limits_change(const object& body) {
     if (code) return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number or null", member->name));
     changes.emplace_back(*member, given.value().is_null() ? std::nullopt : std::optional(number));
   }
-  if (changes.empty() && !deduplicate) return Error(Errc::invalid, "no limit is specified");
-  out.edit = [changes = std::move(changes), deduplicate](Limits& edited) {
+  if (changes.empty() && !deduplicate && !compress) return Error(Errc::invalid, "no limit is specified");
+  out.edit = [changes = std::move(changes), deduplicate, compress](Limits& edited) {
     if (deduplicate && deduplicate->is_null()) edited.clear_deduplicate();
     if (deduplicate && deduplicate->is_bool()) edited.set_deduplicate(deduplicate->get_bool());
+    if (compress && compress->is_null()) edited.clear_compress();
+    if (compress && compress->is_bool()) edited.set_compress(compress->get_bool());
     for (const auto& [member, value] : changes) {
       if (value) (edited.*member.set)(*value);
       else (edited.*member.clear)();

@@ -17,7 +17,7 @@ struct LimitsChange {
   gateway::iam::Accounts::LimitsEdit edit;
 };
 // {"user": "bob", "bytes": 1000, "objects": null}: a number sets a limit, null removes it, what is absent stays.
-// "deduplicate", of tenants and buckets, is a boolean and set in the same way.
+// "deduplicate" and "compress", of tenants and buckets, are booleans and set in the same way.
 Result<LimitsChange> read_limits_change(const boost::json::object& body);
 
 }  // namespace gabion::serve

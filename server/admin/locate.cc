@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "gateway/data/frame_codec.h"
 #include "metadata/cluster/layout.h"
 
 namespace gabion::serve {
@@ -68,11 +69,11 @@ task<void> locate_shards(const ShardSearch& search, gateway::data::BlockRef bloc
 // Adds the blocks of bytes [begin, end) of a manifest without slices, which are at `at` in the object.
 task<Result<void>> locate_range(const ShardSearch& search, const metadata::Manifest& manifest, std::uint64_t begin,
                                 std::uint64_t end, std::uint64_t at, doc::ObjectLocation& out) {
-  std::uint64_t first = 0;
+  std::uint64_t stored = 0, last = 0;
   for (int i = 0; i < std::max(1, manifest.blocks_size()) && out.items.size() < kLocatedBlocksMax; ++i) {
-    const std::uint64_t length = manifest.blocks().empty() ? manifest.size() : manifest.blocks(i).length();
-    const std::uint64_t from = std::max(begin, first), to = std::min(end, first + length);
-    first += length;
+    stored += manifest.blocks().empty() ? manifest.size() : manifest.blocks(i).length();
+    const std::uint64_t first = std::exchange(last, gateway::data::plain_offset(manifest, stored));
+    const std::uint64_t from = std::max(begin, first), to = std::min(end, last);
     if (from >= to) continue;
     doc::LocatedBlock& block = out.items.emplace_back();
     block.offset = at + from - begin;

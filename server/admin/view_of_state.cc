@@ -205,6 +205,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   out.repair.paused = state.background().paused();
   out.repair.bytes_per_second = state.background().bytes_per_second();
   for (const auto& bytes : statistics.deduplicated) out.deduplicated.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
+  for (const auto& bytes : statistics.compressed) out.compressed.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& node : state.nodes()) out.nodes.push_back(node_view(node, report_of(reports, node.id())));
   for (const auto& drive : state.drives()) out.drives.push_back(drive_view(state, drive, report_of(reports, drive.node())));
   for (const auto& job : state.jobs()) {

@@ -24,7 +24,8 @@ PRICES = 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.01\n'
 PASSWORD = "Correct horse, battery 9"
 # These need Vault, a sealed node or a key that operators hold. hashicorp_vault.py and master_key.py make them succeed.
 NEED_MORE = {("RotateVaultKey", ""), ("TrimVaultKey", ""), ("Unseal", ""), ("Unseal", "masterKey"),
-             ("RotateMasterKey", "masterKey")}  # fmt: skip
+             ("RotateMasterKey", "masterKey"), ("StartMove", ""), ("StartMove", "group"), ("StartMove", "from"),
+             ("StartMove", "to")}  # fmt: skip
 
 
 def in_days(days):
@@ -124,9 +125,9 @@ def accounts(api, _tenant):
 def limits(api, tenant):
     amounts = {"bytes": 10**12, "softBytes": 10**11, "objects": 10**6, "softObjects": 10**5, "buckets": 90, "softBuckets": 80,
                "requestsPerSecond": 10**6, "bytesInPerSecond": 10**10, "bytesOutPerSecond": 10**11}  # fmt: skip
-    (listed,) = api("SetLimits", "acme", **amounts, deduplicate=True)["items"]
+    (listed,) = api("SetLimits", "acme", **amounts, deduplicate=True, compress=True)["items"]
     check_equal({name: listed[name] for name in amounts}, amounts, "the limits that were set")
-    api("SetLimits", "acme", **dict.fromkeys(amounts), deduplicate=None)
+    api("SetLimits", "acme", **dict.fromkeys(amounts), deduplicate=None, compress=None)
     tenant.user("limited")
     succeeds(tenant.api.s3.create_bucket("limited"))
     api("SetLimits", "acme", user="limited", bytes=1000)
@@ -290,6 +291,9 @@ def layout(api, tenant):
     at = {"bucket": "split", "key": "m"}
     group = api("StartSplit", **at, planId=api("PlanSplit", **at)["id"])["group"]
     wait_until(lambda: api("GetSplit", group)["state"] != "pending", 90, "the range is split", step=0.1)
+    policy = api("SetRangePolicy", automatic=False, splitBytes=1 << 30, splitWritesPerSecond=100, splitAfterSeconds=60)
+    check_equal(api("ListRanges")["policy"]["splitBytes"], policy["splitBytes"], "the size at which ranges split")
+    check_equal(api("GetMove", group)["state"], "done", "the move of a group that never moved")
     check_equal(len(api("ListRanges")["items"]), 2, "the ranges")
 
 

@@ -5,6 +5,7 @@ generated from the seed. A payload that is cut, mixed from two or belongs to ano
 """
 
 import hashlib
+import random
 import struct
 import zlib
 from dataclasses import dataclass
@@ -65,3 +66,20 @@ def parse(data):
         raise Damaged("mixed: the body is not the one that the header describes")
     names = data[_FIXED.size:length - 4]
     return Payload(run, op, seed, size, names[:bucket_len].decode(), names[bucket_len:].decode())
+
+
+def access_log(seed, length):
+    """Lines as a web server writes them, with random clients, paths and sizes."""
+    rng, lines, size, second = random.Random(seed), [], 0, 0
+    agents = ("Mozilla/5.0 (X11; Linux x86_64; rv:128.0) Gecko/20100101 Firefox/128.0", "curl/8.5.0",
+              "Mozilla/5.0 (iPhone; CPU iPhone OS 17_5 like Mac OS X) AppleWebKit/605.1.15 Mobile/15E148")
+    while size < length:
+        bits = rng.getrandbits(96)
+        second += bits & 1
+        client = ".".join(str(bits >> shift & 255) for shift in (8, 16, 24, 32))
+        folder = ("products", "images", "api/v2/orders", "search")[bits >> 1 & 3]
+        lines.append(f'{client} - - [12/Mar/2026:{second // 3600 % 24:02}:{second // 60 % 60:02}:{second % 60:02} +0000] '
+                     f'"GET /{folder}/{bits >> 40 & 0xFFFFF} HTTP/1.1" {404 if bits >> 3 & 31 == 0 else 200} '
+                     f'{bits >> 60 & 0xFFFF} "-" "{agents[(bits >> 80) % 3]}"\n')
+        size += len(lines[-1])
+    return "".join(lines).encode()[:length]

@@ -85,10 +85,16 @@ def finish_upgrade(drives, manifest):
     check(root.request("DELETE", "/info").ok, "deleting that bucket")
     check_no_disks(drives, root)
     check_no_newer_s3(root)
+    done = drives.run("compression", "set", "on")
+    check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin compression set: {done}")
     wait_until(lambda: drives.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
     drives.admin("upgrade", "finish", "--yes")
     check_equal(drives.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
     wait_until(lambda: swift.request("HEAD").ok, SECONDS, "Swift is offered without a restart", step=0.2)
+
+
+def code_of_small_object(drives):
+    return drives.admin("object", "locate", "acme:plain", "kept/replicated")["items"][0]["code"]
 
 
 def continue_writing(drives, manifest):
@@ -133,8 +139,10 @@ def open_and_upgrade(archive, directory):
     drives = DriveSet(directory, manifest["nodes"], shift=manifest["time"] + 60 - int(time.time()))
     drives.start()
     check_recorded(drives, manifest, f"{archive.name}, opened")
+    check_equal(code_of_small_object(drives), "2 copies", "a small object as the release stored it")
     finish_upgrade(drives, manifest)
     written = continue_writing(drives, manifest)
+    wait_until(lambda: code_of_small_object(drives) == "2+1", SECONDS, "small objects are re-encoded", step=0.2)
     check_recorded(drives, manifest, f"{archive.name}, upgraded")
     drives.kill() if "killed" in archive.name else drives.stop()
     drives.start()

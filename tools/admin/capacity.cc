@@ -20,8 +20,10 @@ int capacity(Session& session) {
     for (const auto& item : list_of(body, "nodes")) {
       if (item.is_object()) add_row(session, table, text_of(item.get_object(), "name"), item.get_object());
     }
-    std::uint64_t saved = 0;  // by deduplication
-    for (const auto& item : list_of(body, "deduplicated")) saved += number_of(item.get_object(), "savedBytes");
+    std::uint64_t saved = 0;
+    for (const Saving& saving : {kDeduplication, kCompression}) {
+      for (const auto& item : list_of(body, saving.list)) saved += number_of(item.get_object(), "savedBytes");
+    }
     add_row(session, table, "total", object_of(body, "total"), session.size(saved));
     return table;
   });

@@ -26,6 +26,8 @@ struct Given {
   std::uint64_t group = 0;
   std::string name, path;
   std::string bucket, key;
+  std::string from;
+  SplitLimits split_limits;
   std::string tenant = "default";
   TenantWish tenant_wish;
   LimitWish limits;
@@ -38,6 +40,7 @@ struct Given {
   bool deep = false;
   BackupsWish backups;
   std::string confirm;
+  std::uint32_t partitions = 0;
 };
 
 using Command = std::function<int(Session&)>;
@@ -93,7 +96,7 @@ class Builder {
   void raft();
   void tenant();
   void limits(const char* name, const char* help, LimitNoun noun);
-  void deduplication();
+  void savings(const char* name, const std::string& what, Saving saving);
   // One that names something; `help` of the name is "as ...".
   using NamedCommand = std::function<int(Session&, const Given&)>;
   CLI::App* named(CLI::App* parent, const char* name, const char* help, const char* what, NamedCommand command);
@@ -213,7 +216,10 @@ void Builder::drive() {
 void Builder::ring() {
   CLI::App* parent = noun("ring", "Manage the placement ring, which maps data to drives");
   verb(parent, "show", "Show each drive's places in the ring and its share of the data", ring_show);
-  auto* rebalance = verb(parent, "rebalance", "Rebalance data according to the drive weights", ring_rebalance);
+  auto* rebalance = verb(parent, "rebalance", "Rebalance data according to the drive weights",
+                         [given = given_](Session& session) { return ring_rebalance(session, given->partitions); });
+  rebalance->add_option("--partitions", given_->partitions, "grow the ring to this many partitions: a power of two to 16384")
+      ->check(CLI::PositiveNumber);
   plan_flags(rebalance);
 }
 
@@ -295,6 +301,18 @@ void Builder::range() {
   split->add_option("--bucket", given_->bucket, "bucket in which to split")->required();
   split->add_option("--key", given_->key, "first key of the new range; default: the start of the bucket");
   plan_flags(split);
+  auto* automatic = verb(parent, "auto", "Let ranges split and replicas move by themselves, or stop that",
+                         [given = given_](Session& session) { return range_auto(session, given->name, given->split_limits); });
+  automatic->add_option("setting", given_->name, "on or off")->required();
+  automatic->add_option("--split-size", given_->split_limits.size, "split a range whose metadata exceeds this; at first 8GiB");
+  automatic->add_option("--split-rate", given_->split_limits.rate, "split a range with more writes per second; at first 5000");
+  automatic->add_option("--split-after", given_->split_limits.after, "how long that rate must last; at first 5m");
+  auto* move = verb(parent, "move", "Move a replica of a metadata group to another node",
+                    [given = given_](Session& session) { return range_move(session, given->group, given->from, given->name); });
+  move->add_option("group", given_->group, "group number")->required();
+  move->add_option("--from", given_->from, "node that gives up its replica, such as n1")->required();
+  move->add_option("--to", given_->name, "node that takes it")->required();
+  wait_flag(move);
 }
 
 void Builder::raft() {
@@ -383,14 +401,13 @@ void Builder::limits(const char* name, const char* help, LimitNoun noun) {
   of_one("rm", "Remove limits", limit_remove);
 }
 
-void Builder::deduplication() {
-  CLI::App* parent = noun("dedup", "Configure deduplication");
+void Builder::savings(const char* name, const std::string& what, Saving saving) {
+  CLI::App* parent = noun(name, ("Configure " + what).c_str());
   tenant_option(parent);
-  verb(parent, "get", "Show the deduplication settings and the space saved", [given = given_](Session& session) {
-    return deduplication_get(session, given->tenant);
-  });
-  CLI::App* set = verb(parent, "set", "Set deduplication for future writes", [given = given_](Session& session) {
-    return deduplication_set(session, given->tenant, given->bucket, given->name);
+  verb(parent, "get", ("Show the " + what + " settings and the space saved").c_str(),
+       [given = given_, saving](Session& session) { return saving_get(session, saving, given->tenant); });
+  CLI::App* set = verb(parent, "set", ("Set " + what + " for future writes").c_str(), [given = given_, saving](Session& session) {
+    return saving_set(session, saving, given->tenant, given->bucket, given->name);
   });
   set->add_option("MODE", given_->name, "on, off, or inherit (a bucket follows its tenant; a tenant defaults to off)")
       ->required()
@@ -491,7 +508,8 @@ void Builder::build() {
   add_disk_commands(app_, add_verb);
   limits("quota", "Manage storage quotas of tenants, users and buckets", LimitNoun::quota);
   limits("limit", "Manage request and bandwidth limits of tenants, users and buckets", LimitNoun::rate);
-  deduplication();
+  savings("dedup", "deduplication", kDeduplication);
+  savings("compression", "compression", kCompression);
   audit();
   usage();
   add_key_commands(app_, given_->options, add_verb);

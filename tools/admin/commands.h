@@ -35,7 +35,7 @@ int drive_add(Session& session, const std::string& node, const std::string& path
 int drive_replace(Session& session, const std::string& drive, const std::string& path);
 
 int ring_show(Session& session);
-int ring_rebalance(Session& session);
+int ring_rebalance(Session& session, std::uint32_t partitions);  // 0: as many as the drives need
 
 int capacity(Session& session);
 
@@ -63,6 +63,12 @@ int job_act(Session& session, const std::string& job, const std::string& action)
 
 int range_list(Session& session);
 int range_split(Session& session, const std::string& bucket, const std::string& key);
+// As typed; empty: it stays as it is.
+struct SplitLimits {
+  std::string size, rate, after;
+};
+int range_auto(Session& session, const std::string& setting, const SplitLimits& limits);
+int range_move(Session& session, std::uint64_t group, const std::string& from, const std::string& to);
 
 int tenant_list(Session& session);
 struct TenantWish {
@@ -132,9 +138,19 @@ int limit_show(Session& session, LimitNoun noun, const std::string& tenant, cons
 int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish);
 int limit_remove(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish);
 
+// A way to save space, by its names in the admin API and in the output.
+struct Saving {
+  const char* setting;  // among the limits
+  const char* list;     // of the capacity
+  const char* kind;
+  const char* column;
+};
+inline constexpr Saving kDeduplication{"deduplicate", "deduplicated", "Deduplication", "DEDUPLICATION"};
+inline constexpr Saving kCompression{"compress", "compressed", "Compression", "COMPRESSION"};
+int saving_get(Session& session, const Saving& saving, const std::string& tenant);
 // `wish`: on, off or inherit, for the tenant or one of its buckets.
-int deduplication_get(Session& session, const std::string& tenant);
-int deduplication_set(Session& session, const std::string& tenant, const std::string& bucket, const std::string& wish);
+int saving_set(Session& session, const Saving& saving, const std::string& tenant, const std::string& bucket,
+               const std::string& wish);
 
 int raft_status(Session& session);
 int raft_transfer(Session& session, std::uint64_t group, const std::string& to);

@@ -78,7 +78,12 @@ std::optional<data::DeduplicationScope> scope_of_bucket(const iam::CredentialSou
   scope.domain = bucket.owner();
   scope.bucket = bucket.id();
   scope.key = key;
+  scope.compress = compresses(accounts, bucket);
   return scope;
+}
+
+bool compresses(const iam::CredentialSource& accounts, const metadata::Bucket& bucket) {
+  return accounts.compresses(bucket.owner(), parse_bucket_name(bucket.name(), {}).bucket);
 }
 
 std::vector<Span> spans_of(const metadata::Manifest& manifest) {
@@ -92,9 +97,14 @@ task<Outcome<std::unique_ptr<data::Writer>>> open_writer(const Backend& backend,
   const Encryption& encryption = to.encryption;
   std::string key = key_name(call.bucket.record, encryption);
   auto scope = deduplication_scope(backend, call, to, size_hint.value_or(0));
-  auto opening = scope ? backend.data.write_deduplicated(call.context, std::move(key), size_hint, to.storage_class,
-                                                         *std::move(scope))
-                       : backend.data.write(call.context, std::move(key), size_hint, to.storage_class);
+  const metadata::Bucket& bucket = call.bucket.record;
+  const bool is_inline = size_hint && *size_hint <= data::kInlineMax;
+  const bool compress = !scope && !is_inline && !encryption.customer && compresses(backend.credentials, bucket);
+  data::DataStore& store = backend.data;
+  auto opening = scope      ? store.write_deduplicated(call.context, std::move(key), size_hint, to.storage_class,
+                                                       *std::move(scope))
+                 : compress ? store.write_compressed(call.context, std::move(key), size_hint, to.storage_class, bucket.owner())
+                            : store.write(call.context, std::move(key), size_hint, to.storage_class);
   auto writer = co_await std::move(opening);
   if (!writer && writer.error().code == Errc::not_found && !encryption.stored.key().empty()) {
     co_return Failure(kNoSuchEncryptionKey, "Key '" + encryption.key_arn + "' does not exist");

@@ -38,5 +38,7 @@ inline constexpr std::uint64_t kDeduplicatedMax = 64 * GiB;
 // nullopt: the bucket does not deduplicate.
 std::optional<data::DeduplicationScope> scope_of_bucket(const iam::CredentialSource& accounts, const metadata::Bucket& bucket,
                                                         std::string_view key);
+// The bucket's setting. The bytes of an SSE-C object are never compressed: they are ciphertext already.
+bool compresses(const iam::CredentialSource& accounts, const metadata::Bucket& bucket);
 
 }  // namespace gabion::gateway::objects
