@@ -1,8 +1,23 @@
 #include "common/alarms.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gabion::gateway::data {
+namespace {
+
+constexpr Duration kDozeMax = std::chrono::minutes(1);
+
+}  // namespace
+
+task<void> Alarms::close() {
+  {
+    const std::lock_guard lock(mutex_);
+    closing_ = true;
+    for (const Queue& queue : queues_) queue.wake->set();
+  }
+  co_await gate_.close();
+}
 
 void Alarms::at(const Executor& executor, TimePoint when, const std::shared_ptr<Event>& event) {
   Queues::iterator queue;
@@ -12,6 +27,8 @@ void Alarms::at(const Executor& executor, TimePoint when, const std::shared_ptr<
     const bool running = queue != queues_.end();
     if (!running) queue = queues_.insert(queues_.end(), Queue{executor, {}});
     queue->entries.push({when, event});
+    queue->added = true;
+    if (std::exchange(queue->dozing, false)) queue->wake->set();
     if (running) return;
   }
   if (!spawn(executor, gate_, "alarms", run(queue))) {
@@ -27,8 +44,10 @@ std::optional<Duration> Alarms::take_due(Queues::iterator queue, std::vector<std
   while (!entries.empty()) {
     auto event = entries.top().event.lock();
     // Once the gate closes, nobody sleeps on: every waiter is woken and sees for itself.
-    if (event && entries.top().when > now && !gate_.closing()) {
-      return std::min<Duration>(entries.top().when - now, kGrain);
+    if (event && entries.top().when > now && !closing_) {
+      queue->dozing = !std::exchange(queue->added, false);
+      return queue->dozing ? std::min<Duration>(entries.top().when - now, kDozeMax)
+                           : std::min<Duration>(entries.top().when - now, kGrain);
     }
     if (event) due.push_back(std::move(event));
     entries.pop();
@@ -43,7 +62,7 @@ task<void> Alarms::run(Queues::iterator queue) {
     const auto sleep = take_due(queue, due);
     for (const auto& event : due) event->set();
     if (!sleep) co_return;
-    co_await clock_.sleep(*sleep);
+    co_await clock_.wait(queue->wake, *sleep);
   }
 }
 

@@ -23,7 +23,7 @@ class Alarms {
   // Sets the event at `when`, if it still exists then. The executor is the waiter's. The waiter looks at the clock: it may be
   // woken early too.
   void at(const Executor& executor, TimePoint when, const std::shared_ptr<Event>& event);
-  task<void> close() { co_await gate_.close(); }
+  task<void> close();
 
  private:
   struct Entry {
@@ -34,6 +34,10 @@ class Alarms {
   struct Queue {
     Executor executor;
     std::priority_queue<Entry> entries;
+    // While alarms are being added the task looks every kGrain, so that adding costs no wake-up. Otherwise it dozes.
+    bool added = false;
+    bool dozing = false;
+    std::shared_ptr<Event> wake = std::make_shared<Event>();
   };
   using Queues = std::list<Queue>;
   task<void> run(Queues::iterator queue);
@@ -43,6 +47,7 @@ class Alarms {
   Clock& clock_;
   Gate gate_;
   std::mutex mutex_;
+  bool closing_ = false;  // guarded by mutex_
   Queues queues_;  // guarded by mutex_; of executors that have alarms, each with its task
 };
 

@@ -39,45 +39,53 @@ namespace gabion {
 class Event {
  public:
   void set() {
-    Waiter waiter;
-    {
-      const std::lock_guard lock(mutex_);
-      if (!waiter_) {
-        set_ = true;
-        return;
-      }
-      waiter = std::move(waiter_);
-      waiter_ = nullptr;
+    std::unique_lock lock(mutex_);
+    if (!waiter_) {
+      set_ = true;
+      return;
     }
-    waiter();
+    Waiter waiter(std::move(*waiter_));
+    waiter_.reset();
+    lock.unlock();
+    asio::post(std::move(waiter));
+  }
+
+  // Whether it is set; resets it.
+  bool take() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(set_, false);
   }
 
   task<void> wait() {
-    auto executor = co_await asio::this_coro::executor;
-    co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(
-        [this, executor](auto handler) {
-          auto shared = std::make_shared<decltype(handler)>(std::move(handler));
-          auto resume = [executor, shared] { asio::post(executor, [shared] { std::move (*shared)(); }); };
-          {
-            const std::lock_guard lock(mutex_);
-            if (!set_) {
-              GABION_CHECK(!waiter_, "two tasks wait for one event");
-              waiter_ = std::move(resume);
-              return;
-            }
-            set_ = false;
-          }
-          resume();
-        },
-        asio::use_awaitable);
+    return asio::async_initiate<const asio::use_awaitable_t<>, void()>([this](Waiter waiter) { enlist(std::move(waiter)); },
+                                                                       asio::use_awaitable);
   }
 
  private:
-  using Waiter = std::function<void()>;
+  // A suspended task. Posting it resumes the task on its own executor.
+  using Waiter = asio::async_result<asio::use_awaitable_t<>, void()>::handler_type;
+
+  void enlist(Waiter waiter) {
+    std::unique_lock lock(mutex_);
+    if (!std::exchange(set_, false)) {
+      GABION_CHECK(!waiter_, "two tasks wait for one event");
+      waiter_.emplace(std::move(waiter));
+      return;
+    }
+    lock.unlock();
+    asio::post(std::move(waiter));
+  }
+
   std::mutex mutex_;
   bool set_ = false;
-  Waiter waiter_;
+  std::optional<Waiter> waiter_;
 };
+
+// Lets everything that is ready on the caller's executor run first.
+inline task<void> let_others_run() {
+  return asio::async_initiate<const asio::use_awaitable_t<>, void()>([](auto handler) { asio::post(std::move(handler)); },
+                                                                     asio::use_awaitable);
+}
 
 class Gate {
  public:

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 
 #include "common/task.h"
 
@@ -15,6 +16,8 @@ using TimePoint = std::chrono::time_point<std::chrono::steady_clock, Duration>;
 // Microseconds since the Unix epoch, UTC.
 using WallMicros = std::uint64_t;
 
+class Event;  // async.h
+
 class Clock {
  public:
   virtual ~Clock() = default;
@@ -22,6 +25,8 @@ class Clock {
   virtual WallMicros wall() const = 0;
   // Resumes on the caller's executor after `duration`. Returns early only when the task is cancelled.
   virtual task<void> sleep(Duration duration) = 0;
+  // As Event::wait(), for `duration` at most. The event may be set once more afterwards. The default polls it between sleeps.
+  virtual task<void> wait(std::shared_ptr<Event> event, Duration duration);
 };
 
 class RealClock final : public Clock {
@@ -29,6 +34,7 @@ class RealClock final : public Clock {
   TimePoint now() const override;
   WallMicros wall() const override;
   task<void> sleep(Duration duration) override;
+  task<void> wait(std::shared_ptr<Event> event, Duration duration) override;
 };
 
 }  // namespace gabion

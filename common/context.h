@@ -16,10 +16,23 @@ struct Context {
   Priority priority = Priority::interactive;
   // Its gateway serves other tenants too: long work is to be done in pieces, between which they get theirs done.
   bool shared = false;
+  // The caller checks the shard bytes that it reads against their AES-GCM tags; the transport need not authenticate them.
+  bool caller_verifies = false;
+  // For polling: a metadata read may be answered without a message where heartbeats say that nothing has changed. See lagging().
+  bool may_lag = false;
   // Whose request it is, where tenants share what is scarce: tenant_number() of gateway/limits. 0: the cluster's own work.
   std::uint32_t tenant = 0;
   // By which ring it was decided where shards are put and which are removed; 0: by the one that this node acts by.
   std::uint64_t ring_epoch = 0;
 };
+
+inline constexpr Duration kLagMax = std::chrono::milliseconds(750);
+
+// Reads of records, directory changes, the cluster's state and its groups then include what was committed kLagMax before the
+// call, and what this node has committed. changed_buckets() may report a change a few seconds late. Other reads never lag.
+inline Context lagging(Context ctx) {
+  ctx.may_lag = true;
+  return ctx;
+}
 
 }  // namespace gabion

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <atomic>
+#include <memory>
+#include <utility>
 
 #include "common/clock.h"
 
@@ -16,6 +18,7 @@ class SteeredClock final : public Clock {
   TimePoint now() const override { return machine_.now(); }
   WallMicros wall() const override { return machine_.wall() - static_cast<WallMicros>(ahead_.load()); }
   task<void> sleep(Duration duration) override { return machine_.sleep(duration); }
+  task<void> wait(std::shared_ptr<Event> event, Duration duration) override { return machine_.wait(std::move(event), duration); }
   // The machine's wall time is so many microseconds ahead of the cluster's.
   void set_ahead(std::int64_t micros) { ahead_.store(micros); }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <tuple>
 
@@ -37,11 +38,17 @@ std::string conditions_signature(const metadata::ClusterState& state) {
                      state.level());
 }
 
+bool has_wasteful_copies(const CensusRecord& census, const metadata::ClusterState& state) {
+  return std::any_of(census.entries().begin(), census.entries().end(), [&](const CensusEntry& entry) {
+    return is_wasteful(coding_of(entry), class_profile(state, entry.storage_class()));
+  });
+}
+
 }  // namespace
 
 task<Result<CensusRecord>> take_census(metadata::Metadata& metadata, Context ctx, metadata::ClusterState state,
                                        KeyDestroyed destroyed, std::function<bool(std::size_t)> may_continue) {
-  std::map<std::tuple<std::string, unsigned, unsigned, bool>, std::uint64_t> bytes;
+  std::map<std::tuple<std::string, unsigned, unsigned, bool, bool>, std::uint64_t> bytes;
   std::size_t seen = 0;
   GroupWalk groups(metadata);
   for (;;) {
@@ -54,7 +61,8 @@ task<Result<CensusRecord>> take_census(metadata::Metadata& metadata, Context ctx
       for (const auto& [id, manifest] : page) {
         if (manifest.blocks().empty() || destroyed(manifest.wrapped_key())) continue;
         const Coding coding = coding_of(manifest);
-        bytes[{manifest.storage_class(), coding.profile.data, coding.profile.parity, coding.copies}] += manifest.size();
+        bytes[{manifest.storage_class(), coding.profile.data, coding.profile.parity, coding.copies, coding.oversized}] +=
+            manifest.size();
       }
       seen += page.size();
       if (!may_continue(seen)) co_return Error(Errc::cancelled, "the census was interrupted");
@@ -69,6 +77,7 @@ task<Result<CensusRecord>> take_census(metadata::Metadata& metadata, Context ctx
     entry.set_data_shards(std::get<1>(coding));
     entry.set_parity_shards(std::get<2>(coding));
     entry.set_copies(std::get<3>(coding));
+    entry.set_oversized(std::get<4>(coding));
     entry.set_bytes(sum);
   }
   co_return census;
@@ -82,7 +91,9 @@ bool census_is_current(const CensusRecord& census, const metadata::ClusterState&
   return census_covers(census, state) && census.conditions() == conditions_signature(state);
 }
 
-Coding coding_of(const CensusEntry& entry) { return {{entry.data_shards(), entry.parity_shards()}, entry.copies()}; }
+Coding coding_of(const CensusEntry& entry) {
+  return {{entry.data_shards(), entry.parity_shards()}, entry.copies(), entry.oversized()};
+}
 
 erasure::Profile class_profile(const metadata::ClusterState& state, std::string_view storage_class) {
   const auto classes = metadata::cluster::classes_of(state);
@@ -128,9 +139,9 @@ task<void> CensusTaker::cycle() {
 }
 
 task<Result<void>> CensusTaker::keep_current(Context ctx) {
-  CO_TRY(const auto current, co_await metadata_.cluster_state(ctx));
+  CO_TRY(const auto current, co_await metadata_.cluster_state(lagging(ctx)));
   const metadata::ClusterState& state = current.state;
-  CO_TRY(const auto stored, co_await records_.read<CensusRecord>(ctx, std::string(kCensusRecord)));
+  CO_TRY(const auto stored, co_await records_.read<CensusRecord>(lagging(ctx), std::string(kCensusRecord)));
   CensusRecord census = stored.empty() ? CensusRecord() : stored.front().value;
   // Erased at once: it would look valid again if the classes were changed back, though other profiles were written meanwhile.
   if (!stored.empty() && !census_covers(census, state)) {
@@ -144,10 +155,12 @@ task<Result<void>> CensusTaker::keep_current(Context ctx) {
     if (fresh.SerializeAsString() != census.SerializeAsString()) {
       CO_CHECK(co_await records_.write(ctx, std::string(kCensusRecord), fresh.SerializeAsString()));
     }
-    CO_TRY(weak, underprotected_bytes(fresh, state));
+    census = std::move(fresh);
+    CO_TRY(weak, underprotected_bytes(census, state));
   }
   underprotected_ = weak;
-  if (weak == 0 || !metadata::cluster::may_start_protecting(state, clock_.wall())) co_return Result<void>();
+  const bool due = weak != 0 || has_wasteful_copies(census, state);
+  if (!due || !metadata::cluster::may_start_protecting(state, clock_.wall())) co_return Result<void>();
   co_return co_await start_reencoding(ctx, state);
 }
 
@@ -164,15 +177,17 @@ task<Result<void>> CensusTaker::start_reencoding(Context ctx, metadata::ClusterS
   metadata::cluster::Facts facts;
   facts.now_us = clock_.wall();
   std::uint64_t job = 0;
+  const std::string reason = underprotected_ != 0 ? "old data is less protected than its storage class"
+                                                  : "small objects are stored as copies and take less space erasure-coded";
   const auto start = [&](metadata::ClusterState& now) -> Result<void> {
     if (conditions_signature(now) != conditions_signature(state) || !metadata::cluster::may_start_protecting(now, facts.now_us)) {
       return Error(Errc::cancelled, "the cluster changed during the census");
     }
-    job = metadata::cluster::start_job(now, metadata::JOB_REENCODE, "old data is less protected than its storage class", facts);
+    job = metadata::cluster::start_job(now, metadata::JOB_REENCODE, reason, facts);
     return {};
   };
   CO_CHECK(co_await metadata::cluster::edit_state(metadata_, ctx, start));
-  LOG(info, "census", "started re-encoding underprotected data", field("job", job), field("bytes", underprotected_.load()));
+  LOG(info, "census", "started re-encoding", field("job", job), field("reason", reason), field("bytes", underprotected_.load()));
   co_return Result<void>();
 }
 

@@ -1,10 +1,11 @@
 #include "maintenance/collector.h"
 
 #include <algorithm>
+#include <set>
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
-#include "gateway/data/group_walk.h"
+#include "metadata/cluster/each_group.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -81,14 +82,20 @@ task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
 task<Result<void>> Collector::refuse_late_copies(Context ctx, WallMicros doomed) {
   metadata::Command command;
   command.mutable_refuse_copies()->set_begun_before_us(doomed + 1);
-  GroupWalk groups(core_.deps.metadata);
-  for (;;) {
-    CO_TRY(const auto group, co_await groups.next(ctx));
-    if (!group || !groups.several()) break;
-    command.set_group(*group);
-    CO_CHECK(co_await core_.deps.metadata.commit(ctx, command));
+  const GroupStep refuse = [this, ctx, command](metadata::GroupId group) {
+    return repeat_in(ctx, group, command, TimePoint::max());
+  };
+  co_return co_await for_all_groups(ctx, refuse);
+}
+
+task<Result<void>> Collector::for_all_groups(Context ctx, GroupStep step) {
+  for (std::set<metadata::GroupId> done;;) {
+    CO_TRY(auto groups, co_await core_.deps.metadata.groups(ctx));
+    if (groups.size() == 1) co_return Result<void>();
+    std::erase_if(groups, [&done](metadata::GroupId group) { return !done.insert(group).second; });
+    if (groups.empty()) co_return Result<void>();
+    CO_CHECK(co_await metadata::cluster::for_each_group(std::move(groups), step));
   }
-  co_return Result<void>();
 }
 
 // Whoever walks all groups meets here what was live at the beginning, wherever it went: see orphans.h. Nobody walks before the
@@ -119,12 +126,16 @@ task<Result<std::vector<metadata::ManifestId>>> Collector::doomed_in(Context ctx
 
 task<Result<void>> Collector::commit_in(Context ctx, std::vector<metadata::GroupId> groups, metadata::Command command,
                                         TimePoint until) {
-  for (const metadata::GroupId group : groups) {
-    command.set_group(group);
-    for (bool more = true; more && !background_.stopping();) {
-      CO_TRY(const auto result, co_await core_.deps.metadata.commit(ctx, command));
-      more = result.more() && core_.deps.clock.now() < until;
-    }
+  const GroupStep repeat = [&](metadata::GroupId group) { return repeat_in(ctx, group, command, until); };
+  co_return co_await metadata::cluster::for_each_group(std::move(groups), repeat);
+}
+
+task<Result<void>> Collector::repeat_in(Context ctx, metadata::GroupId group, metadata::Command command, TimePoint until) {
+  command.set_group(group);
+  for (bool more = true; more;) {
+    if (background_.stopping()) co_return Error(Errc::cancelled, "garbage collection is stopping");
+    CO_TRY(const auto result, co_await core_.deps.metadata.commit(ctx, command));
+    more = result.more() && core_.deps.clock.now() < until;
   }
   co_return Result<void>();
 }

@@ -8,7 +8,8 @@
 // abandoned.
 //
 // The queue is processed in rounds (collector_rounds.cc). Asking all nodes for their readers takes two heartbeats, so it is done
-// once for a round of many batches, and the next round is confirmed while the previous one is erased.
+// once for a round of many batches from any groups, as is the fence against late copies. The next round is confirmed while the
+// previous one is erased.
 // Thread-safe. `store` outlives it; call stop() before destruction.
 #pragma once
 
@@ -31,7 +32,7 @@ class Collector {
     Duration journal_age = std::chrono::hours(7 * 24);  // who follows the journals has so long to hear of a change
     Duration disk_journal_age = std::chrono::hours(90 * 24);  // for sync clients that were away, and for rewinding
     std::size_t batch = 1000;         // entries in one metadata command
-    std::size_t round_batches = 128;  // batches in one round; bounds the memory
+    std::size_t round_batches = 128;  // full batches in one round; bounds the memory
     // In a cluster: whether this node is the one that collects, and what the readers of all other gateways hold on to, as
     // they tell after the call began. Empty: it does, and there are none.
     std::function<bool()> collects_here = {};
@@ -59,14 +60,16 @@ class Collector {
   task<void> cycle();
   bool collects_here() const { return !options_.collects_here || options_.collects_here(); }
   task<Result<std::uint64_t>> collect_groups(Context ctx);
-  task<Result<void>> collect_group(Context ctx, Pass& pass);
   task<Result<void>> read_round(Context ctx, Pass& pass, Round& round);
+  // Adds the due entries of a page of the current group's queue. False: the round takes no more.
+  bool take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const;
   // Reads the next round and decides which of its entries may be erased. Erases nothing.
   task<Result<void>> prepare_round(Context ctx, Pass& pass, Round& round);
   task<Result<void>> erase_round(Context ctx, Pass& pass, Round& round);
-  task<Result<void>> confirm(Context ctx, metadata::GroupId group, Batch& batch);
-  // Removes from the batch's unreferenced entries those that the other group has, live or doomed.
-  task<Result<void>> exclude_shared(Context ctx, metadata::GroupId other, Batch& batch);
+  task<Result<void>> confirm(Context ctx, Batch& batch);
+  // Removes from the unreferenced entries those that another group has, live or doomed.
+  task<Result<void>> exclude_shared(Context ctx, Round& round);
+  task<Result<void>> find_shared(Context ctx, metadata::GroupId other, Round& round);
   void decide(Batch& batch, const std::vector<metadata::ManifestId>& pinned_elsewhere);
   // Moves the blocks to erase between the round's batches, so that each batch has the next range of block IDs.
   static void sort_blocks(Round& round);
@@ -78,13 +81,17 @@ class Collector {
   task<Result<void>> take_batches(Round& round, const BatchStep& step);
   // Updates the backlog metric after `erased` entries, and adapts the concurrency to the rate of deletes meanwhile.
   task<void> follow_backlog(Context ctx, std::uint64_t erased);
+  using GroupStep = std::function<task<Result<void>>(metadata::GroupId)>;
+  // Runs `step` on every group, also on those that are split off meanwhile. Does nothing while there is only one.
+  task<Result<void>> for_all_groups(Context ctx, GroupStep step);
   task<Result<void>> refuse_late_copies(Context ctx, WallMicros doomed);
   task<Result<std::vector<metadata::ManifestId>>> doomed_in(Context ctx, metadata::GroupId group,
                                                             std::vector<metadata::ManifestId> ids);
-  // Repeats the command in each group while there is more to do, until `until`. One command at a time, so clients keep their
-  // share of the commits.
+  // Repeats the command in each group while there is more to do, until `until`. One command at a time in a group, so clients keep
+  // their share of the commits.
   task<Result<void>> commit_in(Context ctx, std::vector<metadata::GroupId> groups, metadata::Command command,
                                TimePoint until = TimePoint::max());
+  task<Result<void>> repeat_in(Context ctx, metadata::GroupId group, metadata::Command command, TimePoint until);
   // What deduplicated writes kept that commit nothing, and what large objects that are gone referred to.
   task<Result<void>> end_abandoned(Context ctx);
   task<Result<void>> drop_slices(Context ctx);

@@ -1,11 +1,14 @@
-// How the collector works through the queue of one metadata group. Each round takes these steps, in this order, and no step
-// begins before the previous one has succeeded for the whole round:
+// How the collector works through the queues of the metadata groups. A round has entries of any number of groups. It takes these
+// steps, in this order, and no step begins before the previous one has succeeded for the whole round:
 //
-//   1. all groups reject late copies     3. all nodes report their readers         5. the drives erase
-//   2. the group confirms the entries    4. the other groups report what they have 6. the group drops the entries
+//   1. all groups reject late copies      3. all nodes report their readers          5. the drives erase
+//   2. each group confirms its entries    4. the other groups report what they have  6. each group drops its entries
 //
-// Groups are collected one after the other. Two groups that both have an entry would otherwise each leave it to the other.
+// An entry that two groups have is never in work for both at once, or each would leave it to the other.
 #include <algorithm>
+#include <optional>
+#include <unordered_set>
+#include <utility>
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
@@ -20,7 +23,8 @@ using metadata::ManifestId;
 constexpr unsigned kEntryShardsMax = 40;    // of any profile
 constexpr std::size_t kBlocksPerEntry = 2;  // on average; a batch of larger entries has fewer of them
 constexpr std::size_t kBatchesPerPageMax = 16;
-constexpr std::size_t kErasesAtOnce = 4;  // they share the drives' syncs; more would delay the writes of clients
+constexpr std::size_t kBatchesPerQuestion = 8;  // to another group
+constexpr std::size_t kErasesAtOnce = 4;        // they share the drives' syncs; more would delay the writes of clients
 // With several groups: the others are asked meanwhile, and copies by gateways whose clocks are late continue.
 constexpr Duration kSharedGraceMin = metadata::kLoanAge / 2;
 // While a drive is down, entries that were tried before cannot be finished, and are tried again only this often.
@@ -58,9 +62,10 @@ void remove_ids(std::vector<ManifestId>& ids, const std::vector<ManifestId>& unw
 }  // namespace
 
 struct Collector::Batch {
+  metadata::GroupId group = 0;
   std::vector<QueueEntry> entries;  // ascending; until decide()
   std::size_t block_count = 0;
-  std::vector<ManifestId> unreferenced;  // ascending: confirmed, and in no other group that was asked so far
+  std::vector<ManifestId> unreferenced;  // ascending: confirmed; after exclude_shared(), in no other group
   // What decide() makes of them.
   std::vector<ManifestId> dead, living;
   bool has_blocks = false;      // the dead have
@@ -70,46 +75,38 @@ struct Collector::Batch {
 
 struct Collector::Round {
   std::vector<Batch> batches;
-  WallMicros newest = 0;  // when its last entry was queued
-  std::size_t next = 0;   // the batch that for_each_batch() takes next
+  std::size_t entries = 0, blocks = 0;
+  std::vector<std::pair<ManifestId, metadata::GroupId>> confirmed;  // of all batches, ascending
+  std::vector<ManifestId> shared;                                   // of those, what other groups have
+  bool has_others = false;                                          // there are several groups
+  WallMicros newest = 0;                                            // when its last entry was queued
+  std::size_t next = 0;                                             // the batch that for_each_batch() takes next
 };
 
 // One pass over the queues of all groups.
 struct Collector::Pass {
-  metadata::GroupId group = 0;
+  explicit Pass(metadata::Metadata& metadata) : groups(metadata) {}
+  GroupWalk groups;
+  std::optional<metadata::GroupId> group;  // whose queue is being read
   Duration grace{};
-  ManifestId after = 0;  // everything up to here was read
-  bool at_end = false;
-  bool skip_tried = false;  // entries that an earlier pass confirmed
+  ManifestId after = 0;                               // everything up to here was read
+  bool at_end = false;                                // of the last queue
+  std::unordered_set<ManifestId> erasing, preparing;  // the entries of the two rounds in work
+  bool skip_tried = false;                            // entries that an earlier pass confirmed
   std::uint64_t erased = 0;
   std::int64_t lag_seconds = 0;
 };
 
 task<Result<std::uint64_t>> Collector::collect_groups(Context ctx) {
-  Pass pass;
+  Pass pass(core_.deps.metadata);
   const auto view = core_.deps.placement.view();
   const TimePoint began = core_.deps.clock.now();
   pass.skip_tried = view->up_count() < view->drives.size() && began < retry_blocked_at_;
-  GroupWalk groups(core_.deps.metadata);
-  for (;;) {
-    CO_TRY(const auto group, co_await groups.next(ctx));
-    if (!group) break;
-    pass.group = *group;
-    pass.grace = groups.several() ? std::max(options_.grace, kSharedGraceMin) : options_.grace;
-    pass.after = 0;
-    pass.at_end = false;
-    CO_CHECK(co_await collect_group(ctx, pass));
-  }
-  if (!pass.skip_tried) retry_blocked_at_ = core_.deps.clock.now() + kBlockedRetry;
-  lag_seconds_.set(pass.lag_seconds);
-  co_return pass.erased;
-}
-
-task<Result<void>> Collector::collect_group(Context ctx, Pass& pass) {
   Round ready;
   while (!background_.stopping() && collects_here()) {
     Round next;
     const std::uint64_t erased_before = pass.erased;
+    pass.erasing = std::exchange(pass.preparing, {});
     std::vector<task<Result<void>>> stages;
     if (!ready.batches.empty()) stages.push_back(erase_round(ctx, pass, ready));
     if (!pass.at_end) stages.push_back(prepare_round(ctx, pass, next));
@@ -121,7 +118,9 @@ task<Result<void>> Collector::collect_group(Context ctx, Pass& pass) {
     if (!ready.batches.empty() || !next.batches.empty()) co_await follow_backlog(ctx, pass.erased - erased_before);
     ready = std::move(next);
   }
-  co_return Result<void>();
+  if (!pass.skip_tried) retry_blocked_at_ = core_.deps.clock.now() + kBlockedRetry;
+  lag_seconds_.set(pass.lag_seconds);
+  co_return pass.erased;
 }
 
 // The collector's commands queue with those of clients, so its share of the commits is its share of the queue. It takes a larger
@@ -139,31 +138,48 @@ task<void> Collector::follow_backlog(Context ctx, std::uint64_t erased) {
 }
 
 task<Result<void>> Collector::read_round(Context ctx, Pass& pass, Round& round) {
-  const auto is_full = [this](const Batch& batch) {
-    return batch.entries.size() >= options_.batch || batch.block_count >= options_.batch * kBlocksPerEntry;
-  };
   // In a cluster a read waits for the commits before it, so pages grow with the collector's share of those.
   const std::size_t page_size = std::min(commands_at_once_, kBatchesPerPageMax) * options_.batch;
   while (!background_.stopping()) {
-    CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, pass.group, pass.after, page_size));
-    pass.at_end = page.empty();
-    if (pass.at_end) break;
-    const WallMicros now = core_.deps.clock.wall();
-    for (const metadata::Doomed& doomed : page) {
-      const bool needs_batch = round.batches.empty() || is_full(round.batches.back());
-      if (needs_batch && round.batches.size() == options_.round_batches) co_return Result<void>();
-      pass.after = doomed.manifest();
-      const WallMicros due = doomed.doomed_us() + wall_span(pass.grace);
-      if (due > now) continue;
-      pass.lag_seconds = std::max(pass.lag_seconds, static_cast<std::int64_t>((now - due) / 1'000'000));
-      if (pass.skip_tried && doomed.confirmed()) continue;
-      Batch& batch = needs_batch ? round.batches.emplace_back() : round.batches.back();
-      batch.entries.push_back(queue_entry(doomed));
-      batch.block_count += batch.entries.back().blocks.size();
-      round.newest = std::max(round.newest, doomed.doomed_us());
+    if (!pass.group) {
+      CO_TRY(pass.group, co_await pass.groups.next(ctx));
+      pass.at_end = !pass.group;
+      if (!pass.group) break;
+      pass.grace = pass.groups.several() ? std::max(options_.grace, kSharedGraceMin) : options_.grace;
+      pass.after = 0;
     }
+    CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, *pass.group, pass.after, page_size));
+    if (page.empty()) pass.group.reset();
+    if (!take_page(pass, round, page)) break;
   }
   co_return Result<void>();
+}
+
+bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const {
+  const auto fills = [this](std::size_t batches, std::size_t entries, std::size_t blocks) {
+    return entries >= batches * options_.batch || blocks >= batches * options_.batch * kBlocksPerEntry;
+  };
+  const WallMicros now = core_.deps.clock.wall();
+  for (const metadata::Doomed& doomed : page) {
+    const Batch* const last = round.batches.empty() ? nullptr : &round.batches.back();
+    const bool needs_batch = last == nullptr || last->group != pass.group || fills(1, last->entries.size(), last->block_count);
+    if (needs_batch && fills(options_.round_batches, round.entries, round.blocks)) return false;
+    if (pass.erasing.contains(doomed.manifest()) || pass.preparing.contains(doomed.manifest())) return false;
+    pass.after = doomed.manifest();
+    const WallMicros due = doomed.doomed_us() + wall_span(pass.grace);
+    if (due > now) continue;
+    pass.lag_seconds = std::max(pass.lag_seconds, static_cast<std::int64_t>((now - due) / 1'000'000));
+    if (pass.skip_tried && doomed.confirmed()) continue;
+    Batch& batch = needs_batch ? round.batches.emplace_back() : round.batches.back();
+    batch.group = pass.group.value_or(0);
+    batch.entries.push_back(queue_entry(doomed));
+    batch.block_count += batch.entries.back().blocks.size();
+    pass.preparing.insert(doomed.manifest());
+    ++round.entries;
+    round.blocks += batch.entries.back().blocks.size();
+    round.newest = std::max(round.newest, doomed.doomed_us());
+  }
+  return true;
 }
 
 task<Result<void>> Collector::prepare_round(Context ctx, Pass& pass, Round& round) {
@@ -171,36 +187,29 @@ task<Result<void>> Collector::prepare_round(Context ctx, Pass& pass, Round& roun
   lag_seconds_.set(std::max(lag_seconds_.value(), pass.lag_seconds));
   if (round.batches.empty()) co_return Result<void>();
   CO_CHECK(co_await refuse_late_copies(ctx, round.newest));
-  const BatchStep confirm_one = [this, ctx, group = pass.group](Batch& batch) { return confirm(ctx, group, batch); };
+  const BatchStep confirm_one = [this, ctx](Batch& batch) { return confirm(ctx, batch); };
   CO_CHECK(co_await for_each_batch(round, commands_at_once_, confirm_one));
-  // Asked after the confirmation: from then on no new reader can find the manifests in this group.
+  // Asked after the confirmation: from then on no new reader can find the manifests in their groups.
   CO_TRY(const auto pinned, co_await pinned_elsewhere(ctx));
-  // A manifest that moves between groups while they are asked one after the other cannot slip through: where it was live a moment
-  // ago it is doomed now, for as long as the grace period, and that counts as well.
+  // A manifest that moves between groups while they are asked cannot slip through: where it was live a moment ago it is doomed
+  // now, for as long as the grace period, and that counts as well.
   const WallMicros asked = core_.deps.clock.wall();
-  GroupWalk groups(core_.deps.metadata);
-  while (!planted(Bug::collect_shared)) {
-    CO_TRY(const auto other, co_await groups.next(ctx));
-    if (!other) break;
-    if (*other == pass.group) continue;
-    const BatchStep ask_one = [this, ctx, group = *other](Batch& batch) { return exclude_shared(ctx, group, batch); };
-    CO_CHECK(co_await for_each_batch(round, commands_at_once_, ask_one));
-  }
+  if (!planted(Bug::collect_shared)) CO_CHECK(co_await exclude_shared(ctx, round));
   // What went from a group that was asked late to one that was asked early is forgotten by the former after the grace period.
-  if (groups.several() && core_.deps.clock.wall() - asked > wall_span(pass.grace) / 2) {
+  if (round.has_others && core_.deps.clock.wall() - asked > wall_span(pass.grace) / 2) {
     co_return Error(Errc::unavailable, "the metadata groups took too long to report their references");
   }
   for (Batch& batch : round.batches) decide(batch, pinned);
   co_return Result<void>();
 }
 
-task<Result<void>> Collector::confirm(Context ctx, metadata::GroupId group, Batch& batch) {
+task<Result<void>> Collector::confirm(Context ctx, Batch& batch) {
   if (planted(Bug::collect_unconfirmed)) {
     for (const QueueEntry& entry : batch.entries) batch.unreferenced.push_back(entry.manifest);
     co_return Result<void>();
   }
   metadata::Command command;
-  command.set_group(group);
+  command.set_group(batch.group);
   for (const QueueEntry& entry : batch.entries) command.mutable_confirm_doomed()->add_manifests(entry.manifest);
   CO_TRY(const auto result, co_await core_.deps.metadata.commit(ctx, std::move(command)));
   batch.unreferenced.assign(result.confirmed().begin(), result.confirmed().end());
@@ -208,12 +217,34 @@ task<Result<void>> Collector::confirm(Context ctx, metadata::GroupId group, Batc
   co_return Result<void>();
 }
 
+task<Result<void>> Collector::exclude_shared(Context ctx, Round& round) {
+  for (const Batch& batch : round.batches) {
+    for (const ManifestId id : batch.unreferenced) round.confirmed.emplace_back(id, batch.group);
+  }
+  std::ranges::sort(round.confirmed);
+  const GroupStep ask = [this, ctx, &round](metadata::GroupId other) { return find_shared(ctx, other, round); };
+  CO_CHECK(co_await for_all_groups(ctx, ask));
+  std::ranges::sort(round.shared);
+  for (Batch& batch : round.batches) remove_ids(batch.unreferenced, round.shared);
+  co_return Result<void>();
+}
+
 // First the live manifests and then the queue: a manifest can only go from the former to the latter meanwhile.
-task<Result<void>> Collector::exclude_shared(Context ctx, metadata::GroupId other, Batch& batch) {
-  CO_TRY(const auto live, co_await core_.deps.metadata.live_manifests(ctx, other, batch.unreferenced));
-  remove_ids(batch.unreferenced, live);
-  CO_TRY(const auto doomed, co_await doomed_in(ctx, other, batch.unreferenced));
-  remove_ids(batch.unreferenced, doomed);
+task<Result<void>> Collector::find_shared(Context ctx, metadata::GroupId other, Round& round) {
+  round.has_others = true;
+  for (auto next = round.confirmed.begin(); next != round.confirmed.end();) {
+    if (background_.stopping()) co_return Error(Errc::cancelled, "garbage collection is stopping");
+    std::vector<ManifestId> ids;
+    for (; next != round.confirmed.end() && ids.size() < kBatchesPerQuestion * options_.batch; ++next) {
+      if (next->second != other) ids.push_back(next->first);
+    }
+    if (ids.empty()) break;
+    CO_TRY(const auto live, co_await core_.deps.metadata.live_manifests(ctx, other, ids));
+    remove_ids(ids, live);
+    CO_TRY(const auto doomed, co_await doomed_in(ctx, other, std::move(ids)));
+    round.shared.insert(round.shared.end(), live.begin(), live.end());
+    round.shared.insert(round.shared.end(), doomed.begin(), doomed.end());
+  }
   co_return Result<void>();
 }
 
@@ -275,7 +306,7 @@ task<Result<void>> Collector::erase_batch(Context ctx, Batch& batch) {
 task<Result<void>> Collector::finish_batch(Context ctx, Pass& pass, Batch& batch) {
   if (!batch.erased) co_return Result<void>();
   metadata::Command command;
-  command.set_group(pass.group);
+  command.set_group(batch.group);
   auto& finished = *command.mutable_finish_doomed()->mutable_manifests();
   finished.Add(batch.dead.begin(), batch.dead.end());
   if (!batch.living.empty() && collects_here()) {

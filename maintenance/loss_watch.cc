@@ -65,7 +65,7 @@ task<Result<void>> LossWatch::list_unrepairable(Context ctx) {
 }
 
 task<Result<void>> LossWatch::review(Context ctx) {
-  CO_TRY(auto entries, co_await objects_.records().read<LostObject>(ctx, std::string(kLostRecords)));
+  CO_TRY(auto entries, co_await objects_.records().read<LostObject>(lagging(ctx), std::string(kLostRecords)));
   lost_ =
       std::count_if(entries.begin(), entries.end(), [](const Entry& entry) { return entry.value.damage() != DAMAGE_SUSPECT; });
   // Shards that were nowhere can come back only with a drive.
@@ -118,7 +118,7 @@ task<Result<void>> LossWatch::review_entry(Context ctx, Entry entry, Reread rere
 
 // The list is complete again when a scrub that began after the overflow has ended without another one.
 task<Result<void>> LossWatch::clear_overflow(Context ctx) {
-  CO_TRY(const auto overflows, co_await objects_.records().read<LostOverflow>(ctx, std::string(kLostOverflowRecord)));
+  CO_TRY(const auto overflows, co_await objects_.records().read<LostOverflow>(lagging(ctx), std::string(kLostOverflowRecord)));
   if (overflows.empty()) co_return Result<void>();
   const LostOverflow& overflow = overflows.front().value;
   CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx));

@@ -65,6 +65,8 @@ void Repairer::add_to(MetricsRegistry& registry) const {
 task<void> Repairer::cycle() {
   Context ctx;
   ctx.priority = Priority::background;
+  const bool idle = !background_.was_woken() && settled_.load() && waiting_.load() == 0 && core_.repairs.empty();
+  if (idle && !core_.deps.metadata.may_have_repairs()) co_return co_await core_.deps.placement.refresh_next(ctx);
   co_await core_.deps.placement.refresh(ctx);
   auto flushed = co_await flush(ctx);
   if (!flushed) LOG(warn, "repair", "bad shards could not be recorded", field("error", flushed.error().message));

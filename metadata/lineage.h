@@ -18,4 +18,14 @@ inline std::optional<GroupId> parent_group(GroupId group, const ClusterState& st
   return std::nullopt;
 }
 
+// The nearest group that `group` descends from and that is `wanted`.
+template <class Wanted>
+std::optional<GroupId> ancestor_group(GroupId group, const ClusterState& state, Wanted wanted) {
+  for (auto parent = parent_group(group, state); parent && *parent < group; parent = parent_group(group, state)) {
+    if (wanted(*parent)) return parent;
+    group = *parent;
+  }
+  return std::nullopt;
+}
+
 }  // namespace gabion::metadata

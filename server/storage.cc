@@ -9,9 +9,9 @@
 #include "common/check.h"
 #include "common/disk/shortage.h"
 #include "common/log.h"
-#include "common/sleep_unless.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/cluster_setup.h"
+#include "server/cluster/metadata_recovery.h"
 #include "server/cluster/retry.h"
 #include "server/config/addresses.h"
 #include "server/config/cgroup.h"
@@ -93,6 +93,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   }
   TRY_OK(place_replacements());
   TRY(auto current, wait_for_cluster());
+  TRY_OK(block_on(background_.executor(), announce_recovery(metadata(), current.state, membership_)));
   TRY_OK(check_class(current.state));
   TRY_OK(tell_description(current.state));
   TRY_OK(open_drives(current.state, fresh));
@@ -343,7 +344,7 @@ void Storage::stop() {
     LOG(warn, "serve", "a drive is hung and cannot be closed: exiting without a clean shutdown; no data is lost");
     std::_Exit(EXIT_SUCCESS);
   }
-  stopping_ = true;
+  stopping_.set();
   membership_changed_.set();
   block_on(executor, administration_->traffic().stop());
   // Together: where the metadata is out of reach, each may take its whole patience, and those not told yet would begin again.
@@ -374,14 +375,14 @@ task<void> Storage::watch() {
                            [this](LocalDrive& drive, std::string why) { return lose_drive(drive, std::move(why)); });
     failure_ = storage_failure(drives_, metadata_->member());
     renew();
-    co_await sleep_unless(clock_, kWatchInterval, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(clock_, kWatchInterval);
   }
 }
 
 task<void> Storage::watch_metadata_space() {
   while (!stopping_ && metadata_->member() != nullptr) {
     co_await metadata_->member()->check_space();
-    co_await sleep_unless(clock_, kAskInterval, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(clock_, kAskInterval);
   }
 }
 
@@ -391,7 +392,7 @@ task<void> Storage::ask_failed_drives() {
     Context ctx;
     ctx.deadline = clock_.now() + kAskInterval;
     if (co_await layout_->placement().refresh_failed(ctx)) maintenance_->wake_repair();
-    co_await sleep_unless(clock_, kAskInterval, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(clock_, kAskInterval);
   }
 }
 
@@ -406,7 +407,7 @@ task<void> Storage::give_up_hanging_drives() {
     // A call that waits for descriptors or memory is no sign of a hung drive.
     if (const std::uint64_t total = shortage_retries(); std::exchange(retries, total) != total) awake_since = now;
     if (now - awake_since >= patience) drives_.give_up_hanging();
-    co_await sleep_unless(clock_, kAskInterval, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(clock_, kAskInterval);
   }
 }
 

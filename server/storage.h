@@ -15,6 +15,7 @@
 #include "common/crypto/opaque_ids.h"
 #include "common/metrics.h"
 #include "common/steered_clock.h"
+#include "common/stop_flag.h"
 #include "gateway/data/block_store.h"
 #include "metadata/level.h"
 #include "server/admin/administration.h"
@@ -146,7 +147,7 @@ class Storage {
 
   AdminParts admin_parts_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   asio::thread_pool readers_{4};
   const Executor membership_writes_ = asio::make_strand(readers_.get_executor());
   IoThread background_{"background"};

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "common/log.h"
-#include "common/sleep_unless.h"
 #include "gateway/billing/prices.h"
 #include "metadata/cluster/edit_state.h"
 #include "server/cluster/authority_change.h"
@@ -34,6 +33,10 @@ Result<void> Storage::open_administration() {
   options.members = [this] { return metadata_->members(); };
   options.reports = [this] {
     return duties_->controller() == nullptr ? std::vector<NodeReport>() : reports_of(duties_->controller()->nodes());
+  };
+  options.placement = [this] {
+    if (duties_->controller() == nullptr) return metadata::cluster::PlacementFacts();
+    return metadata::cluster::placement_facts(duties_->controller()->nodes());
   };
   options.groups = [this] { return metadata_->groups(); };
   options.removing = [this](const metadata::ClusterState& state) { return duties_->trimming(state); };
@@ -180,7 +183,7 @@ task<void> Storage::keep_membership() {
 
 task<void> Storage::follow_authority() {
   while (!stopping_) {
-    co_await sleep_unless(clock_, kStepInterval, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(clock_, kStepInterval);
     if (!has_step_to_take(membership_.state(), self())) continue;
     const metadata::ClusterState heard = membership_.state();
     renew();

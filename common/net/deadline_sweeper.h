@@ -1,10 +1,11 @@
-// DeadlineSweeper gives the streams of one thread their deadlines without a timer for each operation: about
-// once a second it looks at every registered stream and expires those whose time has passed. Setting a
-// deadline is therefore one store. Everything here runs on the one thread that owns the sweeper; it outlives
-// the streams registered with it.
+// DeadlineSweeper gives the streams of one thread their deadlines without a timer for each operation: when the earliest deadline
+// has come, but at most once an interval, it looks at every registered stream and expires those whose time has passed. Setting a
+// deadline is therefore a store and a comparison. Everything here runs on the one thread that owns the sweeper; it outlives the
+// streams registered with it.
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <vector>
 
 #include "common/clock.h"
@@ -27,10 +28,7 @@ class DeadlineTarget {
   // targets.
   virtual void expire() = 0;
 
-  void start_deadline(TimePoint deadline) {
-    deadline_ = deadline;
-    expired_ = false;
-  }
+  void start_deadline(TimePoint deadline);
   bool expired() const { return expired_; }
   TimePoint now() const;
 
@@ -44,14 +42,12 @@ class DeadlineTarget {
 
 class DeadlineSweeper {
  public:
-  explicit DeadlineSweeper(Clock& clock, Duration interval = std::chrono::seconds(1))
-      : clock_(clock), interval_(interval) {}
+  explicit DeadlineSweeper(Clock& clock, Duration interval = std::chrono::seconds(1));
   ~DeadlineSweeper();
 
-  // Sweeps until stop(); the owner spawns it on the thread of the streams. Ends within one interval of
-  // stop().
+  // Sweeps until stop(); the owner spawns it on the thread of the streams.
   task<void> run();
-  void stop() { stopped_ = true; }
+  void stop();
   void sweep(TimePoint now);
 
  private:
@@ -59,6 +55,8 @@ class DeadlineSweeper {
   Clock& clock_;
   const Duration interval_;
   bool stopped_ = false;
+  TimePoint earliest_ = TimePoint::max();  // no deadline that has not expired is earlier
+  const std::shared_ptr<Event> wake_;
   std::vector<DeadlineTarget*> targets_;  // in no order; each knows its position
 };
 

@@ -7,7 +7,6 @@
 
 #include "common/encoding.h"
 #include "common/log.h"
-#include "common/sleep_unless.h"
 
 namespace gabion::gateway::audit {
 namespace {
@@ -52,7 +51,7 @@ void Log::go_on_from_end() {
 void Log::start() { spawn(writer_, gate_, "audit", tick()); }
 
 task<void> Log::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
   auto finish = [this] {
     take_queue();
@@ -65,7 +64,7 @@ task<void> Log::stop() {
 
 task<void> Log::tick() {
   while (!stopping_) {
-    co_await sleep_unless(clock_, options_.flush_interval, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(clock_, options_.flush_interval);
     flush();
     const std::uint64_t expired = works_ ? segments_.expired(clock_.wall()) : 0;
     if (expired == 0) continue;

@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "common/crypto/digest.h"
 #include "common/metrics.h"
+#include "common/stop_flag.h"
 #include "gateway/audit/chain.h"
 #include "gateway/audit/segment_writer.h"
 #include "gateway/audit/trail.h"
@@ -90,7 +91,8 @@ class Log final : public Trail {
   Clock& clock_;
   SegmentWriter segments_;
   Gate gate_;
-  std::atomic<bool> stopping_{false}, works_{true};
+  StopFlag stopping_;
+  std::atomic<bool> works_{true};
   std::atomic<std::uint64_t> durable_{0};  // the number of the newest durable record
   Counter records_, lost_;
 

@@ -9,7 +9,6 @@ namespace {
 
 constexpr std::size_t kKindsMax = 32;
 constexpr Duration kSummedFor = std::chrono::seconds(1);
-constexpr Duration kLookForStop = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -54,13 +53,13 @@ void Refusals::tell() {
 
 task<void> Refusals::run() {
   while (!stopping_) {
-    for (Duration slept{}; slept < kSummedFor && !stopping_; slept += kLookForStop) co_await clock_.sleep(kLookForStop);
+    co_await stopping_.sleep(clock_, kSummedFor);
     tell();
   }
 }
 
 task<void> Refusals::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
   tell();
 }

@@ -4,13 +4,13 @@
 // for start() and stop(); the trail and the clock outlive it.
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <mutex>
 #include <string>
 
 #include "common/async.h"
 #include "common/clock.h"
+#include "common/stop_flag.h"
 #include "gateway/audit/trail.h"
 
 namespace gabion::gateway::audit {
@@ -36,7 +36,7 @@ class Refusals {
   Trail& trail_;
   Clock& clock_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   std::mutex mutex_;
   std::map<std::string, Kind> kinds_;  // of this second; guarded by mutex_
 };

@@ -7,7 +7,6 @@
 namespace gabion::gateway::audit {
 namespace {
 
-constexpr Duration kShipperNap = std::chrono::milliseconds(100);  // how soon stop() is noticed
 constexpr std::size_t kPositionMax = 100;
 constexpr Duration kSizeRefusalLasts = std::chrono::minutes(10);
 
@@ -21,7 +20,7 @@ Shipper::Shipper(ShipperOptions options, const Log& log, std::vector<Disk*> disk
 void Shipper::start(const Executor& executor) { spawn(executor, gate_, "audit shipper", run()); }
 
 task<void> Shipper::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
 }
 
@@ -33,10 +32,6 @@ Cursor Shipper::position() const {
 void Shipper::set_position(const Cursor& cursor) {
   const std::lock_guard lock(mutex_);
   position_ = cursor;
-}
-
-task<void> Shipper::nap(Duration duration) {
-  for (Duration slept{}; slept < duration && !stopping_; slept += kShipperNap) co_await clock_.sleep(kShipperNap);
 }
 
 task<void> Shipper::run() {
@@ -51,7 +46,7 @@ task<void> Shipper::run() {
     auto page = co_await offload(readers_, std::move(read));
     if (!page) LOG(warn, "audit", "cannot read the audit log for delivery", field("error", page.error().message));
     if (!page || page->lines.empty()) {
-      co_await nap(options_.idle);
+      co_await stopping_.sleep(clock_, options_.idle);
       continue;
     }
     const std::size_t size = page->lines.size();
@@ -83,7 +78,7 @@ task<Result<void>> Shipper::send(std::string lines) {
       LOG(warn, "audit", "cannot deliver records to an audit receiver, will retry", field("receiver", options_.name),
           field("error", sent.error().message));
     }
-    co_await nap(pause);
+    co_await stopping_.sleep(clock_, pause);
   }
   co_return Error(Errc::cancelled, "stopping");
 }

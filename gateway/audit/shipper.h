@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/stop_flag.h"
 #include "gateway/audit/log.h"
 #include "gateway/audit/receivers.h"
 
@@ -36,7 +37,6 @@ class Shipper {
 
  private:
   task<void> run();
-  task<void> nap(Duration duration);
   task<Result<void>> send(std::string lines);
   void set_position(const Cursor& cursor);
   // Blocking.
@@ -51,7 +51,8 @@ class Shipper {
   const Executor readers_;
   Clock& clock_;
   Gate gate_;
-  std::atomic<bool> stopping_{false}, works_{true};
+  StopFlag stopping_;
+  std::atomic<bool> works_{true};
   mutable std::mutex mutex_;
   Cursor position_;  // guarded by mutex_
 };

@@ -177,6 +177,17 @@ task<bool> Placement::refresh(Context ctx) {
   co_return std::find(back.begin(), back.end(), true) != back.end();
 }
 
+task<void> Placement::refresh_next(Context ctx) {
+  constexpr std::size_t kDrivesAtOnce = 64;
+  const auto before = view();
+  std::vector<task<bool>> asked;
+  for (std::size_t i = 0; i < std::min(kDrivesAtOnce, before->drives.size()); ++i) {
+    const Member& member = before->drives[next_asked_.fetch_add(1) % before->drives.size()];
+    if (member.store != nullptr) asked.push_back(ask_one(ctx, member));
+  }
+  co_await gather(std::move(asked));
+}
+
 task<bool> Placement::refresh_failed(Context ctx) {
   const auto back = co_await ask(ctx, true);
   co_return std::find(back.begin(), back.end(), true) != back.end();

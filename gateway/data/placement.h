@@ -5,6 +5,7 @@
 // finds it well.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -106,6 +107,8 @@ class Placement {
   void update(Layout layout);
   // Asks every drive that is here how it is: failed ones that are well again come back up. Gives whether any did.
   task<bool> refresh(Context ctx);
+  // Only the next 64 in turn, for regular looks.
+  task<void> refresh_next(Context ctx);
   // Only those that failed.
   task<bool> refresh_failed(Context ctx);
 
@@ -114,6 +117,7 @@ class Placement {
   task<std::vector<bool>> ask(Context ctx, bool failed_only);
   task<bool> ask_one(Context ctx, Member member);
 
+  std::atomic<std::size_t> next_asked_{0};  // by refresh_next()
   chunkserver::RingEpochs* const epochs_;
   mutable std::mutex mutex_;
   std::shared_ptr<const ring::Ring> ring_;

@@ -1,7 +1,10 @@
 #include "gateway/limits/group_usage.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "gateway/limits/tallies.h"
 
 namespace gabion::gateway::limits {
 namespace {
@@ -12,7 +15,7 @@ constexpr std::size_t kRowsPerBucket = 16;  // a guess at the number of its writ
 void add_row(GroupUsage::Buckets& buckets, const metadata::BucketUsage& row) {
   Amount amount;
   for (const metadata::ClassUsage& stored : row.classes()) amount += Amount{stored.bytes(), stored.objects()};
-  buckets[row.bucket()].push_back({row.writer(), amount});
+  buckets[row.bucket()].push_back({row.writer(), amount, row.dividing()});
 }
 
 // A writer may be empty, so the position is in the previous bucket. No user id begins with this byte.
@@ -20,18 +23,37 @@ metadata::Metadata::UsagePosition just_before(metadata::BucketId bucket) { retur
 
 }  // namespace
 
-task<Result<void>> GroupUsage::refresh(Context ctx, metadata::Metadata& metadata) {
+task<Result<bool>> GroupUsage::refresh(Context ctx, metadata::Metadata& metadata) {
   // A leader of release 0.1.0 cannot answer this, and then everything is read.
   const auto changed = co_await metadata.changed_buckets(ctx, group_, position_);
-  if (changed && changed->known) {
-    CO_TRY(Buckets fresh, co_await read_some(ctx, metadata, changed->buckets));
-    for (const metadata::BucketId bucket : changed->buckets) buckets_.erase(bucket);
-    buckets_.merge(fresh);
+  const bool known = changed && changed->known;
+  Buckets fresh;
+  if (known) {
+    std::vector<metadata::BucketId> wanted;
+    std::ranges::set_union(changed->buckets, dividing_, std::back_inserter(wanted));
+    CO_TRY(fresh, co_await read_some(ctx, metadata, wanted));
+    for (const metadata::BucketId bucket : wanted) drop(bucket);
   } else {
-    CO_TRY(buckets_, co_await read_all(ctx, metadata));
+    CO_TRY(fresh, co_await read_all(ctx, metadata));
+    while (!buckets_.empty()) drop(buckets_.begin()->first);
   }
+  take(std::move(fresh));
   if (changed) position_ = changed->position;
-  co_return Result<void>();
+  co_return !known;
+}
+
+void GroupUsage::drop(metadata::BucketId bucket) {
+  if (tallies_ != nullptr && buckets_.contains(bucket)) tallies_->remove(group_, bucket);
+  buckets_.erase(bucket);
+  dividing_.erase(bucket);
+}
+
+void GroupUsage::take(Buckets fresh) {
+  for (auto& [bucket, rows] : fresh) {
+    const Rows& kept = buckets_[bucket] = std::move(rows);
+    if (std::ranges::any_of(kept, &Written::dividing)) dividing_.insert(bucket);
+    if (tallies_ != nullptr) tallies_->add(group_, bucket, kept);
+  }
 }
 
 task<Result<GroupUsage::Buckets>> GroupUsage::read_all(Context ctx, metadata::Metadata& metadata) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,18 +12,24 @@
 
 namespace gabion::gateway::limits {
 
+class Tallies;
+
 class GroupUsage {
  public:
   struct Written {
     std::string writer;
     Amount amount;
+    bool dividing = false;  // see BucketUsage
   };
-  using Buckets = std::map<metadata::BucketId, std::vector<Written>>;
+  using Rows = std::vector<Written>;
+  using Buckets = std::map<metadata::BucketId, Rows>;
 
-  explicit GroupUsage(metadata::GroupId group) : group_(group) {}
+  // `tallies`, unless nullptr, is kept in step with buckets(), and outlives it.
+  explicit GroupUsage(metadata::GroupId group, Tallies* tallies = nullptr) : group_(group), tallies_(tallies) {}
 
   // Afterwards buckets() includes every change that was acknowledged before the call. An error changes nothing.
-  task<Result<void>> refresh(Context ctx, metadata::Metadata& metadata);
+  // True: everything was read, as it is after a split.
+  task<Result<bool>> refresh(Context ctx, metadata::Metadata& metadata);
   const Buckets& buckets() const { return buckets_; }
 
  private:
@@ -30,7 +37,12 @@ class GroupUsage {
   // `wanted` is ascending.
   task<Result<Buckets>> read_some(Context ctx, metadata::Metadata& metadata, std::vector<metadata::BucketId> wanted) const;
 
+  void drop(metadata::BucketId bucket);
+  void take(Buckets fresh);
+
   metadata::GroupId group_;
+  Tallies* tallies_;
+  std::set<metadata::BucketId> dividing_;  // their rows change without being reported
   metadata::ChangePosition position_;
   Buckets buckets_;
 };

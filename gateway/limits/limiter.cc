@@ -8,6 +8,8 @@ namespace gabion::gateway::limits {
 namespace {
 
 constexpr Duration kAdjustEvery = std::chrono::milliseconds(100);
+constexpr Duration kAdjustIdleEvery = std::chrono::milliseconds(500);
+constexpr double kIdleShare = 0.02;  // of the processors
 
 Readings::Options readings_of(const Limiter::Options& options, std::function<std::shared_ptr<const Subjects>()> subjects) {
   Readings::Options out;
@@ -47,16 +49,19 @@ void Limiter::start() {
 }
 
 task<void> Limiter::stop() {
+  stopping_.set();
   co_await gate_.close();
   co_await readings_.stop();
 }
 
 task<void> Limiter::adjust_turns() {
-  while (!gate_.closing()) {
+  for (double busy = 0; !stopping_;) {
     const TimePoint began = clock_.now();
     const Duration before = worked_();
-    co_await clock_.sleep(kAdjustEvery);
-    turns_.adjust(std::chrono::duration<double>(worked_() - before) / (clock_.now() - began));
+    co_await stopping_.sleep(clock_, busy < kIdleShare && turns_.under_way() == 0 ? kAdjustIdleEvery : kAdjustEvery);
+    if (stopping_) break;
+    busy = std::chrono::duration<double>(worked_() - before) / (clock_.now() - began);
+    turns_.adjust(busy);
   }
 }
 
@@ -76,6 +81,7 @@ void Limiter::add_to(MetricsRegistry& registry) const {
 // --- Permit ---
 
 Permit::~Permit() {
+  if (!held_.empty()) limiter_->readings_.note_written(growth_.bucket);
   for (const Held& held : held_) held.subject->counters->stored.end(held.amount);
 }
 
@@ -120,13 +126,12 @@ task<Result<void>> Permit::grow(Context ctx, Growth growth) {
   for (const SubjectPtr& subject : subjects_) {
     if (subject->has_quota()) wanted.push_back({subject, growth.amount});
   }
-  const Amount before = growth_.amount;
-  if (!growth.key.empty()) growth_ = std::move(growth);
-  else growth_.amount = growth.amount;
-  growth_.amount += before;
+  growth_.amount += growth.amount;
+  growth_.bucket = growth.bucket;
+  if (!growth.key.empty()) growth_.key = std::move(growth.key);
   if (hold(wanted, limiter_->gateways_.load(std::memory_order_relaxed)) == nullptr) co_return Result<void>();
   CO_TRY(wanted, co_await without_replaced(ctx));
-  const auto read = co_await limiter_->readings_.read();
+  const auto read = co_await limiter_->readings_.read(subjects_, growth_.bucket);
   if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
   for (const Held& held : std::exchange(held_, {})) held.subject->counters->stored.cancel(held.amount);
   const Subject* const full = hold(wanted, 1);
@@ -165,7 +170,7 @@ task<Result<void>> Permit::confirm() {
     return nullptr;
   };
   if (full() == nullptr) co_return Result<void>();
-  const auto read = co_await limiter_->readings_.read();
+  const auto read = co_await limiter_->readings_.read(subjects_, growth_.bucket);
   if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
   if (const Subject* const subject = full()) co_return refuse(*subject);
   co_return Result<void>();

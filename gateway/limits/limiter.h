@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "common/stop_flag.h"
 #include "gateway/limits/readings.h"
 #include "gateway/limits/turns.h"
 
@@ -52,7 +53,7 @@ class Limiter {
 
   std::shared_ptr<const Subjects> subjects() const { return subjects_.load(); }
   // What is stored is told anew to all subjects with a quota.
-  task<Result<void>> read() { return readings_.read(); }
+  task<Result<void>> read() { return readings_.read(subjects()->with_quota(), 0); }
   void add_to(MetricsRegistry& registry) const;
 
  private:
@@ -69,6 +70,7 @@ class Limiter {
   Readings readings_;
   Counter over_quota_, over_rate_;
   Gate gate_;
+  StopFlag stopping_;
 };
 
 // Whom a request concerns.
@@ -81,8 +83,8 @@ struct Claim {
 
 struct Growth {
   Amount amount;
-  // Of the object in whose place this comes, which therefore does not count any more; without a key, of none. Told once.
   metadata::BucketId bucket = 0;
+  // Of the object in whose place this comes, which therefore does not count any more; empty: none. Told once.
   std::string key;
 };
 

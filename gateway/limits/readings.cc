@@ -1,13 +1,15 @@
 #include "gateway/limits/readings.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/log.h"
 
 namespace gabion::gateway::limits {
 namespace {
 
-constexpr int kRestTimes = 20;  // a reading takes at most so small a part of the time
+constexpr int kRestTimes = 20;  // sweeps take at most so small a part of the time
 constexpr Duration kRestMax = std::chrono::minutes(1);
-constexpr Duration kStep = std::chrono::milliseconds(100);  // how late a stop is noticed
 
 // Nobody is refused for it: it is for operators to see in time.
 void warn(const Subject& subject, const Amount& before, const Amount& now) {
@@ -26,39 +28,76 @@ void warn(const Subject& subject, const Amount& before, const Amount& now) {
 void Readings::start() { spawn(options_.executor, gate_, "follow what is stored", follow()); }
 
 task<void> Readings::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
+}
+
+Context Readings::soon() const {
+  Context ctx;
+  ctx.deadline = options_.clock->now() + options_.patience;
+  return ctx;
 }
 
 task<void> Readings::follow() {
   std::string said;
   while (!stopping_) {
-    const Duration rest = std::min(std::max(options_.interval, took_ * kRestTimes), kRestMax);
-    const bool due = began_at_ == TimePoint::min() || options_.clock->now() - began_at_ >= rest;
-    if (due && !options_.subjects()->with_quota().empty()) {
-      const auto read = co_await read_here();
-      std::string problem = read ? "" : read.error().message;
+    const TimePoint began = options_.clock->now();
+    if (!options_.subjects()->with_quota().empty()) {
+      const auto swept = co_await sweep();
+      if (stopping_) break;
+      const auto told = co_await read_here({}, 0);
+      std::string problem = !told ? told.error().message : swept ? "" : swept.error().message;
       if (problem != said && !problem.empty()) LOG(warn, "limits", "cannot refresh storage usage", field("error", problem));
       said = std::move(problem);
     }
-    co_await options_.clock->sleep(kStep);
+    const Duration took = options_.clock->now() - began;
+    co_await stopping_.sleep(*options_.clock, std::min(std::max(options_.interval, took * kRestTimes), kRestMax));
   }
 }
 
-task<Result<void>> Readings::read() { return run_on(options_.executor, read_here()); }
+// Readings for requests run between its steps. A group that does not answer holds up no other.
+task<Result<void>> Readings::sweep() {
+  CO_TRY(const auto groups, co_await options_.metadata->groups(lagging(soon())));
+  Result<void> outcome;
+  for (const metadata::GroupId group : groups) {
+    if (stopping_) break;
+    co_await enter();
+    if (auto refreshed = co_await refresh_group(lagging(soon()), group); !refreshed) outcome = std::move(refreshed);
+    leave();
+  }
+  co_return outcome;
+}
 
-// One at a time, for all who wait: so it has a deadline of its own. One that began before the call may have missed what it is
-// called for.
-task<Result<void>> Readings::read_here() {
+void Readings::note_written(metadata::BucketId bucket) {
+  const std::lock_guard lock(mutex_);
+  written_.insert(bucket);
+}
+
+task<Result<void>> Readings::read(std::vector<SubjectPtr> subjects, metadata::BucketId bucket) {
+  return run_on(options_.executor, read_here(std::move(subjects), bucket));
+}
+
+task<void> Readings::enter() {
+  if (!std::exchange(entered_, true)) co_return;
+  const auto turn = waiting_.emplace_back(std::make_shared<Event>());
+  co_await turn->wait();
+}
+
+void Readings::leave() {
+  entered_ = !waiting_.empty();
+  if (!entered_) return;
+  waiting_.front()->set();
+  waiting_.pop_front();
+}
+
+// A reading serves all who wait, so it has a deadline of its own. One that began before the call may have missed the caller's
+// changes.
+task<Result<void>> Readings::read_here(std::vector<SubjectPtr> subjects, metadata::BucketId bucket) {
   const std::uint64_t needed = begun_ + 1;
-  while (ended_ < needed) {
-    if (reading_) {
-      const auto ended = std::make_shared<Event>();
-      waiting_.push_back(ended);
-      co_await ended->wait();
-      continue;
-    }
-    reading_ = true;
+  wanted_.insert(subjects.begin(), subjects.end());
+  if (bucket != 0) note_written(bucket);
+  co_await enter();
+  if (ended_ < needed) {
     if (began_at_ != TimePoint::min()) {
       const Duration since = options_.clock->now() - began_at_;
       if (since < options_.gap) co_await options_.clock->sleep(options_.gap - since);
@@ -66,63 +105,84 @@ task<Result<void>> Readings::read_here() {
     ++begun_;
     outcome_ = co_await make_one();
     ended_ = begun_;
-    reading_ = false;
-    for (const auto& waiting : std::exchange(waiting_, {})) waiting->set();
   }
+  leave();
+  const auto is_untold = [this](const SubjectPtr& subject) {
+    return tallies_.of(*subject).dividing != 0 && subject->has_quota() && !subject->counters->stored.told();
+  };
+  if (outcome_ && std::ranges::any_of(subjects, is_untold)) co_return Error(Errc::unavailable, "a key range is being split");
   co_return outcome_;
 }
 
 task<Result<void>> Readings::make_one() {
   began_at_ = options_.clock->now();
-  const auto subjects = options_.subjects();
-  const auto limited = subjects->with_quota();
-  for (const SubjectPtr& subject : limited) subject->counters->stored.begin_reading();
-  Context ctx;
-  ctx.deadline = began_at_ + options_.patience;
-  Sums sums;
-  const auto read = co_await read_all(ctx, *subjects, sums);
-  took_ = options_.clock->now() - began_at_;
-  if (!read) co_return read;
+  const auto limited = options_.subjects()->with_quota();
+  std::set<SubjectPtr> wanted = std::exchange(wanted_, {});
+  // A subject whose share is handed out anew must be read exactly, or several gateways could exceed its quota together.
   for (const SubjectPtr& subject : limited) {
-    const Amount& now = sums[subject.get()];
-    const Amount before = subject->counters->stored.end_reading(now);
-    warn(*subject, before, now);
+    if (subject->counters->stored.begin_reading()) wanted.insert(subject);
   }
-  co_return read;
+  std::set<metadata::BucketId> written;
+  {
+    const std::lock_guard lock(mutex_);
+    written.swap(written_);
+  }
+  const auto refreshed = co_await refresh_for(soon(), std::move(wanted), written);
+  if (!refreshed) {
+    const std::lock_guard lock(mutex_);
+    written_.merge(written);
+    co_return refreshed;
+  }
+  for (const SubjectPtr& subject : limited) {
+    const Tallies::Tally& tally = tallies_.of(*subject);
+    if (tally.dividing == 0) warn(*subject, subject->counters->stored.end_reading(tally.amount), tally.amount);
+  }
+  co_return refreshed;
 }
 
-task<Result<void>> Readings::read_all(Context ctx, const Subjects& subjects, Sums& sums) {
-  CO_CHECK(co_await find_buckets(ctx, subjects, sums));
-  CO_TRY(const auto groups, co_await options_.metadata->groups(ctx));
-  for (const metadata::GroupId group : groups) CO_CHECK(co_await read_group(ctx, group, subjects, sums));
+task<Result<void>> Readings::refresh_for(Context ctx, std::set<SubjectPtr> subjects, std::set<metadata::BucketId> buckets) {
+  const bool exact = !subjects.empty() || !buckets.empty();
+  CO_CHECK(co_await refresh_directory(exact ? ctx : lagging(ctx)));
+  for (const SubjectPtr& subject : subjects) {
+    for (const auto& [bucket, contributions] : tallies_.of(*subject).buckets) buckets.insert(bucket);
+  }
+  if (!buckets.empty()) {
+    std::vector<metadata::BucketId> listed(buckets.begin(), buckets.end());
+    CO_TRY(const auto owners, co_await options_.metadata->groups_of(lagging(ctx), std::move(listed)));
+    std::set<metadata::GroupId> groups(owners.begin(), owners.end());
+    for (const metadata::BucketId bucket : buckets) tallies_.add_holders(bucket, groups);
+    for (const metadata::GroupId group : groups) CO_CHECK(co_await refresh_group(ctx, group));
+  }
+  co_return co_await add_new_groups(ctx);
+}
+
+task<Result<void>> Readings::refresh_directory(Context ctx) {
+  // A leader of release 0.1.0 cannot answer this, and then everything is read.
+  auto asked = co_await options_.metadata->directory_changes(ctx, directory_);
+  metadata::DirectoryChanges changes = asked ? *std::move(asked) : metadata::DirectoryChanges();
+  if (!changes.known) {
+    CO_TRY(changes.changed, co_await options_.metadata->buckets(ctx));
+  }
+  tallies_.follow(changes);
+  directory_ = asked ? metadata::ChangePosition(changes.position) : std::nullopt;
   co_return Result<void>();
 }
 
-// What is stored counts for who owns the bucket: an object may be another tenant's, and the usage names whoever wrote last.
-task<Result<void>> Readings::find_buckets(Context ctx, const Subjects& subjects, Sums& sums) {
-  CO_TRY(const auto all, co_await options_.metadata->buckets(ctx));
-  buckets_.clear();
-  for (const metadata::Bucket& bucket : all) {
-    const SubjectPtr owner = find(subjects.tenants, bucket.owner());
-    buckets_[bucket.id()] = {owner, find(subjects.buckets, bucket_name(bucket.owner(), bucket.name()))};
-    if (owner) ++sums[owner.get()].buckets;
-    if (const auto maker = find(subjects.users, bucket.maker())) ++sums[maker.get()].buckets;
-  }
+task<Result<void>> Readings::refresh_group(Context ctx, metadata::GroupId group) {
+  GroupUsage& usage = groups_.try_emplace(group, group, &tallies_).first->second;
+  CO_TRY(const bool anew, co_await usage.refresh(ctx, *options_.metadata));
+  read_once_.insert(group);
+  may_have_split_ = may_have_split_ || anew;
   co_return Result<void>();
 }
 
-task<Result<void>> Readings::read_group(Context ctx, metadata::GroupId group, const Subjects& subjects, Sums& sums) {
-  GroupUsage& usage = groups_.try_emplace(group, group).first->second;
-  CO_CHECK(co_await usage.refresh(ctx, *options_.metadata));
-  for (const auto& [id, writers] : usage.buckets()) {
-    const auto bucket = buckets_.find(id);
-    for (const auto& [writer, amount] : writers) {
-      if (const auto user = find(subjects.users, writer)) sums[user.get()] += amount;
-      if (bucket == buckets_.end()) continue;
-      for (const SubjectPtr& subject : {bucket->second.owner, bucket->second.bucket}) {
-        if (subject) sums[subject.get()] += amount;
-      }
-    }
+// The rows that a group has lost in a split are in a group that may not have been read yet.
+task<Result<void>> Readings::add_new_groups(Context ctx) {
+  while (may_have_split_) {
+    CO_TRY(auto groups, co_await options_.metadata->groups(ctx));
+    std::erase_if(groups, [this](metadata::GroupId group) { return read_once_.contains(group); });
+    for (const metadata::GroupId group : groups) CO_CHECK(co_await refresh_group(ctx, group));
+    may_have_split_ = !groups.empty();
   }
   co_return Result<void>();
 }

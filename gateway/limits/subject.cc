@@ -58,9 +58,10 @@ void Stored::cancel(const Amount& growth) {
   under_way_ -= growth;
 }
 
-void Stored::begin_reading() {
+bool Stored::begin_reading() {
   const std::lock_guard lock(mutex_);
   before_ += std::exchange(since_, Amount());
+  return before_.bytes != 0 || before_.objects != 0;
 }
 
 Amount Stored::end_reading(const Amount& told) {

@@ -47,7 +47,8 @@ class Stored {
   void end(const Amount& growth);     // it may be stored now
   void cancel(const Amount& growth);  // it is certainly not
 
-  void begin_reading();
+  // True: something was let in that no reading has included yet.
+  bool begin_reading();
   // What the reading found; gives what the one before had.
   Amount end_reading(const Amount& told);
   std::optional<Amount> told() const;

@@ -74,32 +74,26 @@ task<void> ChangeWatcher::run() {
 
 task<void> ChangeWatcher::poll() {
   Context ctx;
-  if (!groups_known_) {
-    ctx.deadline = clock_.now() + kPollPatience;
-    const auto groups = co_await metadata_.groups(ctx);
-    groups_known_ = groups.has_value();
-    if (groups) {
-      for (const metadata::GroupId group : *groups) positions_.try_emplace(group);
-    }
-  }
   ctx.deadline = clock_.now() + kPollPatience;
+  std::vector<metadata::BucketId> buckets = watched();
+  const auto groups = co_await metadata_.groups_of(lagging(ctx), std::move(buckets));
+  if (groups) groups_ = *groups;
+  ctx.deadline = clock_.now() + kPollPatience;
+  ctx.may_lag = groups_.size() > metadata::kPolledGroupsMax;
   std::vector<task<Answer>> questions;
-  questions.reserve(positions_.size());
-  for (const auto& [group, position] : positions_) questions.push_back(ask(ctx, group));
+  questions.reserve(groups_.size());
+  for (const metadata::GroupId group : groups_) questions.push_back(ask(ctx, group));
   const std::vector<Answer> answers = co_await gather(std::move(questions));
 
   // A failure loses nothing, as the position stays. If it lasts, the waiters find out for themselves.
   const TimePoint now = clock_.now();
-  if (groups_known_ && std::ranges::count(answers, Answer::failed) == 0) {
+  if (groups && std::ranges::count(answers, Answer::failed) == 0) {
     failing_since_.reset();
   } else if (!failing_since_ || now - *failing_since_ >= kSilenceMax) {
     wake_all_due_ = wake_all_due_ || failing_since_.has_value();
     failing_since_ = now;
   }
-  if (std::ranges::count(answers, Answer::unknown) != 0) {
-    wake_all_due_ = true;
-    groups_known_ = false;  // this is also how a group reports that it was split
-  }
+  if (std::ranges::count(answers, Answer::unknown) != 0) wake_all_due_ = true;
   if (!wake_all_due_ || now < next_wake_all_) co_return;
   wake_all_due_ = false;
   next_wake_all_ = now + kWakeAllGap;
@@ -113,6 +107,15 @@ task<ChangeWatcher::Answer> ChangeWatcher::ask(Context ctx, metadata::GroupId gr
   position = changed->position;
   wake(changed->buckets);
   co_return changed->known ? Answer::known : Answer::unknown;
+}
+
+std::vector<metadata::BucketId> ChangeWatcher::watched() {
+  const std::lock_guard lock(mutex_);
+  std::vector<metadata::BucketId> buckets;
+  for (auto place = waiters_.begin(); place != waiters_.end(); place = waiters_.upper_bound(place->first)) {
+    buckets.push_back(place->first);
+  }
+  return buckets;
 }
 
 void ChangeWatcher::wake(const std::vector<metadata::BucketId>& buckets) {

@@ -1,6 +1,6 @@
-// ChangeWatcher lets long polls wait for changes of a bucket. One task asks every metadata group four times a second which
-// buckets have changed, and only while a caller is waiting. It is a hint: a caller may be woken without a change, but no change
-// is missed. Thread-safe, but for start() and stop(). `metadata` and `clock` outlive it, and it outlives its watches. Call stop()
+// ChangeWatcher lets long polls wait for changes of a bucket. While a caller is waiting, one task asks the metadata groups of
+// the watched buckets four times a second which buckets have changed. A caller may be woken without a change, but no change is
+// missed. Thread-safe, but for start() and stop(). `metadata` and `clock` outlive it, and it outlives its watches. Call stop()
 // before destruction, while the executors of all waiters still run.
 #pragma once
 
@@ -65,6 +65,7 @@ class ChangeWatcher {
   task<void> run();
   task<void> poll();
   task<Answer> ask(Context ctx, metadata::GroupId group);
+  std::vector<metadata::BucketId> watched();
   void wake(const std::vector<metadata::BucketId>& buckets);
   void wake_all();
   static void mark_changed(Waiter& waiter);
@@ -82,7 +83,7 @@ class ChangeWatcher {
 
   // On the executor of start(). Positions are kept while nobody waits, so the next poll covers that time.
   std::map<metadata::GroupId, metadata::ChangePosition> positions_;
-  bool groups_known_ = false;
+  std::vector<metadata::GroupId> groups_;  // of the watched buckets
   bool wake_all_due_ = false;
   TimePoint next_wake_all_ = TimePoint::min();
   std::optional<TimePoint> failing_since_;

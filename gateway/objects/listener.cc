@@ -36,7 +36,7 @@ task<Outcome<>> Listener::start() {
   if (backend_.companions.watcher == nullptr) co_return Failure(s3::kServiceUnavailable);
   const metadata::BucketId bucket = call_.bucket.record.id();
   state_ = std::make_unique<State>(backend_.companions.watcher->watch(bucket));
-  CO_TRY(const auto groups, answered(call_, co_await backend_.metadata.groups(call_.context)));
+  CO_TRY(const auto groups, answered(call_, co_await read_groups()));
   for (const metadata::GroupId group : groups) {
     CO_TRY(const auto page, answered(call_, co_await backend_.metadata.journal(call_.context, group, bucket, kBeyondJournal, 1)));
     state_->cursors[group] = std::max(page.head, page.trimmed);
@@ -47,19 +47,25 @@ task<Outcome<>> Listener::start() {
 // A new group has its parent's entries of its keys, with the same sequences.
 task<Result<void>> Listener::add_new_groups(std::vector<metadata::GroupId> groups) {
   auto& cursors = state_->cursors;
-  std::erase_if(cursors, [&](const auto& known) { return !std::ranges::binary_search(groups, known.first); });
-  if (cursors.size() == groups.size()) co_return Result<void>();
-  CO_TRY(const auto current, co_await backend_.metadata.cluster_state(call_.context));
-  for (const metadata::GroupId group : groups) {
-    const std::uint64_t inherited = cursors[metadata::parent_group(group, current.state).value_or(metadata::kRootGroup)];
-    cursors.try_emplace(group, inherited);
+  const auto has_cursor = [&cursors](metadata::GroupId group) { return cursors.contains(group); };
+  if (!std::ranges::all_of(groups, has_cursor)) {
+    CO_TRY(const auto current, co_await backend_.metadata.cluster_state(call_.context));
+    for (const metadata::GroupId group : groups) {
+      const auto ancestor = metadata::ancestor_group(group, current.state, has_cursor);
+      cursors.try_emplace(group, ancestor ? cursors[*ancestor] : 0);
+    }
   }
+  std::erase_if(cursors, [&](const auto& known) { return !std::ranges::binary_search(groups, known.first); });
   co_return Result<void>();
+}
+
+task<Result<std::vector<metadata::GroupId>>> Listener::read_groups() {
+  return backend_.metadata.groups_of(call_.context, {call_.bucket.record.id()});
 }
 
 // The next page of any group; empty if none has one. not_found if entries were trimmed before they were read.
 task<Result<Listener::Entries>> Listener::read() {
-  CO_TRY(const auto groups, co_await backend_.metadata.groups(call_.context));
+  CO_TRY(const auto groups, co_await read_groups());
   CO_CHECK(co_await add_new_groups(groups));
   auto turns = groups;
   std::ranges::rotate(turns, std::ranges::upper_bound(turns, state_->last_read));
@@ -71,7 +77,7 @@ task<Result<Listener::Entries>> Listener::read() {
     const std::uint64_t reached = page.entries.empty() ? page.head : page.entries.back().sequence();
     if (reached <= from) continue;
     // The page may lack the entries of keys that went to a new group meanwhile. That group must first inherit this cursor.
-    CO_TRY(const auto now, co_await backend_.metadata.groups(call_.context));
+    CO_TRY(const auto now, co_await read_groups());
     if (now != groups) co_return Error(Errc::moved, "a range was split");
     state_->cursors[group] = reached;
     if (!page.entries.empty()) co_return std::move(page.entries);

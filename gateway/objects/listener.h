@@ -29,6 +29,7 @@ class Listener {
  private:
   struct State;
   task<Result<Entries>> read();
+  task<Result<std::vector<std::uint32_t>>> read_groups();  // of the bucket
   task<Result<void>> add_new_groups(std::vector<std::uint32_t> groups);
 
   const Backend& backend_;

@@ -68,7 +68,7 @@ task<void> Inventories::cycle() {
 
 // Whether a bucket with inventories has changed since the last call.
 task<bool> Inventories::has_news(Context ctx) {
-  const auto changes = co_await metadata_.directory_changes(ctx, directory_);
+  const auto changes = co_await metadata_.directory_changes(lagging(ctx), directory_);
   if (!changes) co_return false;
   directory_ = changes->position;
   co_return !changes->known || std::ranges::any_of(changes->changed, has_inventories);

@@ -10,6 +10,7 @@ namespace gabion::gateway::upkeep {
 namespace {
 
 constexpr std::size_t kExpiredPerPage = 250;
+constexpr std::size_t kGroupsPerInterval = 64;
 constexpr std::uint64_t kExpiredPerSecond = 10'000;
 constexpr std::uint32_t kCountedPerCommand = 10'000;
 constexpr Duration kExpiryPatience = std::chrono::seconds(10);
@@ -69,7 +70,7 @@ task<Result<void>> Expirer::sweep_all(Context ctx) {
   TimePoint ask_all_at = clock_.now();
   do {
     if (clock_.now() >= ask_all_at) {
-      CO_TRY(busy, co_await metadata_.groups(soon()));
+      CO_CHECK(co_await add_next_groups(busy));
       ask_all_at = clock_.now() + kInterval;
     }
     const std::vector<metadata::GroupId> turns = std::exchange(busy, {});
@@ -87,6 +88,15 @@ task<Result<void>> Expirer::sweep_all(Context ctx) {
     }
   } while (!busy.empty());
   co_return outcome;
+}
+
+task<Result<void>> Expirer::add_next_groups(std::vector<metadata::GroupId>& busy) {
+  CO_TRY(const auto all, co_await metadata_.groups(lagging(soon())));
+  for (std::size_t i = 0; i < std::min(kGroupsPerInterval, all.size()); ++i) {
+    const metadata::GroupId group = all[next_group_++ % all.size()];
+    if (std::ranges::find(busy, group) == busy.end()) busy.push_back(group);
+  }
+  co_return Result<void>();
 }
 
 task<Result<bool>> Expirer::sweep(Context ctx, metadata::GroupId group) {

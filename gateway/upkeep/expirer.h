@@ -1,7 +1,7 @@
-// Expirer deletes objects whose time (Swift's X-Delete-At) has passed. It follows the expiry index of each metadata group, so an
-// idle round costs one read for each group. After an upgrade it also has the groups count the objects that they had before. One
-// node works at a time; two for a moment do no harm, as every deletion is conditional on the expiry that was read. Thread-safe,
-// but for start() and stop(); everything handed in outlives it.
+// Expirer deletes objects whose time (Swift's X-Delete-At) has passed. It follows the expiry index of each group, and asks at
+// most 64 groups without a backlog in a round. After an upgrade it also has the groups count the objects that they had before.
+// One node works at a time; two for a moment do no harm, as every deletion is conditional on the expiry that was read.
+// Thread-safe, but for start() and stop(); everything handed in outlives it.
 #pragma once
 
 #include <atomic>
@@ -38,6 +38,8 @@ class Expirer {
 
   task<void> cycle();
   task<Result<void>> sweep_all(Context ctx);
+  // Adds the next groups in turn to those with a backlog.
+  task<Result<void>> add_next_groups(std::vector<metadata::GroupId>& busy);
   // One page. True: the group has more to do.
   task<Result<bool>> sweep(Context ctx, metadata::GroupId group);
   task<Result<void>> remove(Context ctx, const std::vector<metadata::ExpiredObject>& objects);
@@ -55,6 +57,7 @@ class Expirer {
   // On the executor of start().
   data::RateLimit limit_;
   bool has_level_ = false;
+  std::size_t next_group_ = 0;  // a place in the list of groups
   std::map<metadata::GroupId, metadata::ExpiryPosition> positions_;
   std::map<metadata::GroupId, TimePoint> retry_at_;
   TimePoint rescan_at_;  // for objects that a lock has kept, or that a wrong clock has passed

@@ -31,7 +31,8 @@ void add_journal(Told& told, metadata::GroupId group, std::uint64_t sequence) {
 // A new group has its parent's entries of its keys, with the same sequences. A split that ended at feature level 0 has left no
 // record of the parent, and then more entries are delivered twice.
 std::uint64_t inherited_sequence(Told& told, metadata::GroupId group, const metadata::ClusterState& state) {
-  const auto parent = metadata::parent_group(group, state);
+  const auto has_journal = [&told](metadata::GroupId other) { return find_journal(told, other) != nullptr; };
+  const auto parent = metadata::ancestor_group(group, state, has_journal);
   if (const Told::Journal* const journal = parent ? find_journal(told, *parent) : nullptr) return journal->sequence();
   std::uint64_t least = UINT64_MAX;
   for (const Told::Journal& journal : told.journals()) least = std::min(least, journal.sequence());
@@ -42,26 +43,22 @@ std::uint64_t inherited_sequence(Told& told, metadata::GroupId group, const meta
 
 std::string Follower::cursor_name(metadata::BucketId bucket) { return fmt::format("{:016x}", bucket); }
 
-task<Result<Follower::Groups>> Follower::read_groups(Context ctx) {
-  Groups groups;
-  CO_TRY(groups.all, co_await metadata_.groups(ctx));
-  auto current = co_await metadata_.cluster_state(ctx);
-  if (!current && current.error().code != Errc::not_found) co_return current.error();
-  if (current) groups.state = std::move(current->state);
-  co_return groups;
+task<Result<Follower::Groups>> Follower::read_groups(Context ctx, metadata::BucketId bucket) {
+  return metadata_.groups_of(ctx, {bucket});
 }
 
 task<Result<Told>> Follower::cursor(Context ctx, metadata::BucketId bucket, WallMicros since, const Groups& groups) {
   Told told;
   if (!told.ParseFromString(claims_.find(cursor_name(bucket)).value)) told.Clear();
   const bool is_new = told.journals().empty();
-  for (const metadata::GroupId group : groups.all) {
+  for (const metadata::GroupId group : groups) {
     if (find_journal(told, group) != nullptr) continue;
     if (is_new) {
       CO_TRY(const std::uint64_t beginning, co_await find_beginning(ctx, bucket, since, group));
       add_journal(told, group, beginning);
     } else {
-      add_journal(told, group, inherited_sequence(told, group, groups.state));
+      CO_TRY(const auto current, co_await metadata_.cluster_state(ctx));
+      add_journal(told, group, inherited_sequence(told, group, current.state));
     }
   }
   if (is_new) CO_CHECK(co_await store(ctx, bucket, told));
@@ -91,12 +88,12 @@ task<Result<void>> Follower::store(Context ctx, metadata::BucketId bucket, const
   co_return co_await claims_.write(ctx, std::move(name), revision, told.SerializeAsString());
 }
 
-task<Result<void>> Follower::follow(Context ctx, metadata::BucketId bucket, Told told, const Groups& groups, Sink& sink) {
-  for (const metadata::GroupId group : groups.all) {
+task<Result<bool>> Follower::follow(Context ctx, metadata::BucketId bucket, Told told, const Groups& groups, Sink& sink) {
+  for (const metadata::GroupId group : groups) {
     CO_TRY(const bool same_groups, co_await follow_group(ctx, bucket, group, told, groups, sink));
-    if (!same_groups) break;
+    if (!same_groups) co_return false;
   }
-  co_return Result<void>();
+  co_return true;
 }
 
 task<Result<bool>> Follower::follow_group(Context ctx, metadata::BucketId bucket, metadata::GroupId group, Told& told,
@@ -110,8 +107,8 @@ task<Result<bool>> Follower::follow_group(Context ctx, metadata::BucketId bucket
     const std::uint64_t reached = page.entries.empty() ? std::max(page.head, page.trimmed) : page.entries.back().sequence();
     if (reached <= from) break;
     // The page may lack the entries of keys that went to a new group meanwhile. That group must first inherit this cursor.
-    CO_TRY(const auto now, co_await metadata_.groups(ctx));
-    if (now != groups.all) co_return false;
+    CO_TRY(const auto now, co_await read_groups(ctx, bucket));
+    if (now != groups) co_return false;
     if (from < page.trimmed) {
       journal.set_sequence(page.trimmed);
       sink.expired(group, from, page.trimmed);

@@ -1,5 +1,5 @@
 // Follower hands the journal entries of buckets to a sink: at least once, and those of one key in order, also when key ranges are
-// split. A bucket's cursor (Told) has one sequence for each group, and is stored as a claim that is named after the bucket.
+// split. A bucket's cursor (Told) has a sequence for each of its groups, and is stored as a claim named after the bucket.
 // For one task, on the node that does the work of `claims`, which have caught up. `metadata` and `claims` outlive it.
 #pragma once
 
@@ -26,22 +26,19 @@ class Follower {
     virtual bool stopping() const = 0;
   };
 
-  // As they were before any journal was read.
-  struct Groups {
-    std::vector<metadata::GroupId> all;
-    metadata::ClusterState state;
-  };
+  // Those that have keys of a bucket, as they were before any journal was read.
+  using Groups = std::vector<metadata::GroupId>;
 
   Follower(metadata::Metadata& metadata, Claims& claims) : metadata_(metadata), claims_(claims) {}
 
   // The name of the claim.
   static std::string cursor_name(metadata::BucketId bucket);
-  task<Result<Groups>> read_groups(Context ctx);
+  task<Result<Groups>> read_groups(Context ctx, metadata::BucketId bucket);
   // The stored cursor, with every group in it. A bucket that has none starts a little before the time `since`.
   task<Result<Told>> cursor(Context ctx, metadata::BucketId bucket, WallMicros since, const Groups& groups);
   task<Result<void>> store(Context ctx, metadata::BucketId bucket, const Told& told);
-  // Delivers up to 10,000 entries of each group from the result of cursor() on. Returns early when the groups have changed.
-  task<Result<void>> follow(Context ctx, metadata::BucketId bucket, Told told, const Groups& groups, Sink& sink);
+  // Delivers up to 10,000 entries of each group from the result of cursor() on. False: the groups have changed meanwhile.
+  task<Result<bool>> follow(Context ctx, metadata::BucketId bucket, Told told, const Groups& groups, Sink& sink);
 
  private:
   // False: the groups have changed.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
+#include <utility>
 
 #include "common/log.h"
 
@@ -17,6 +18,12 @@ constexpr char kSubscribedMark = '+';
 constexpr Duration kRefusedSizeLasts = std::chrono::minutes(10);
 
 std::string subscribed_name(metadata::BucketId bucket) { return kSubscribedMark + Follower::cursor_name(bucket); }
+
+std::optional<metadata::BucketId> subscribed_bucket(const std::string& name) {
+  metadata::BucketId bucket = 0;
+  if (name.starts_with(kSubscribedMark)) std::from_chars(name.data() + 1, name.data() + name.size(), bucket, 16);
+  return name == subscribed_name(bucket) ? std::optional(bucket) : std::nullopt;
+}
 
 const metadata::Document* document_of(const metadata::Bucket& bucket) {
   for (const metadata::Document& document : bucket.documents()) {
@@ -67,14 +74,15 @@ task<Result<void>> Notifier::work(Context ctx) {
   CO_CHECK(co_await look_for_buckets(ctx));
   const bool has_cursors = claims_.all().size() > claims_.all().count(kWorker);
   if (subscriptions_.empty() && !has_cursors) co_return Result<void>();
-  CO_CHECK(co_await claims_.catch_up(ctx));
+  CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
   CO_TRY(const bool mine, co_await post_.is_mine(ctx));
   if (!mine) {
+    positions_.clear();
     failing_.set(0);
     co_return Result<void>();
   }
   CO_CHECK(co_await forget_others(ctx));
-  CO_TRY(const auto groups, co_await follower_.read_groups(ctx));
+  co_await note_changes(ctx);
   Result<void> outcome;
   away_ = false;
   for (auto& [bucket, subscription] : subscriptions_) {
@@ -83,8 +91,8 @@ task<Result<void>> Notifier::work(Context ctx) {
     if (!still_mine || background_.stopping()) break;
     if (auto kept = co_await keep_subscription(ctx, bucket, subscription); !kept) outcome = std::move(kept);
     // A target that is away is asked once a cycle, and each time for a bucket whose own pause is over.
-    if (away_ || clock_.now() < subscription.progress.next_try) continue;
-    if (const auto told = co_await tell(ctx, bucket, subscription, groups); !told) {
+    if (away_ || subscription.progress.caught_up || clock_.now() < subscription.progress.next_try) continue;
+    if (const auto told = co_await tell(ctx, bucket, subscription); !told) {
       const EventSource& source = subscription.source;
       outcome = Error(told.error().code, fmt::format("bucket {}:{}: {}", source.owner, source.bucket, told.error().message));
     }
@@ -94,19 +102,66 @@ task<Result<void>> Notifier::work(Context ctx) {
   co_return outcome;
 }
 
+task<void> Notifier::note_changes(Context ctx) {
+  std::vector<metadata::BucketId> buckets;
+  for (const auto& [bucket, subscription] : subscriptions_) {
+    if (!subscription.wanted.empty()) buckets.push_back(bucket);
+  }
+  const auto groups = co_await metadata_.groups_of(lagging(ctx), std::move(buckets));
+  bool known = groups.has_value();
+  ctx.may_lag = groups && groups->size() > metadata::kPolledGroupsMax;
+  for (std::size_t i = 0; groups && i < groups->size(); ++i) {
+    const metadata::GroupId group = (*groups)[i];
+    const auto changed = co_await metadata_.changed_buckets(ctx, group, positions_[group]);
+    known = known && changed && changed->known;
+    if (!changed) continue;
+    positions_[group] = changed->position;
+    for (const metadata::BucketId bucket : changed->buckets) {
+      if (const auto found = subscriptions_.find(bucket); found != subscriptions_.end()) found->second.progress.caught_up = false;
+    }
+  }
+  if (known) co_return;
+  for (auto& [bucket, subscription] : subscriptions_) subscription.progress.caught_up = false;
+}
+
 // --- Who wants what ---
+
+// Whether the directory need not be read: no bucket with notifications has changed, and no deleted one is being followed.
+task<bool> Notifier::are_subscriptions_current(Context ctx) {
+  const auto changes = co_await metadata_.directory_changes(lagging(ctx), directory_);
+  if (!changes) co_return false;
+  directory_ = changes->position;
+  const auto was_subscribed = [this](const std::string& name) { return subscribed_names_.contains(name); };
+  const auto matters = [&](const metadata::Bucket& one) { return document_of(one) != nullptr || was_subscribed(one.name()); };
+  if (!changes->known || std::ranges::any_of(changes->changed, matters)) co_return false;
+  if (std::ranges::any_of(changes->removed, was_subscribed)) co_return false;
+  if (!co_await claims_.catch_up(lagging(ctx))) co_return false;
+  const auto is_unknown = [this](const auto& claim) {
+    const auto bucket = subscribed_bucket(claim.first);
+    return bucket && !subscriptions_.contains(*bucket);
+  };
+  const auto is_deleted = [](const auto& one) { return one.second.deleted; };
+  co_return std::ranges::none_of(claims_.all(), is_unknown) && std::ranges::none_of(subscriptions_, is_deleted);
+}
 
 task<Result<void>> Notifier::look_for_buckets(Context ctx) {
   if (looked_ && clock_.now() - *looked_ < options_.directory) co_return Result<void>();
+  if (co_await are_subscriptions_current(ctx)) {
+    looked_ = clock_.now();
+    co_return Result<void>();
+  }
+  const metadata::ChangePosition position = std::exchange(directory_, std::nullopt);  // an error must not lose the changes
   // In this order, a bucket that has a record and is not listed has been deleted.
   CO_CHECK(co_await claims_.catch_up(ctx));
   CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
   std::map<metadata::BucketId, Subscription> subscriptions;
   std::set<metadata::BucketId> listed;
+  std::set<std::string> names;
   for (const metadata::Bucket& bucket : buckets) {
     listed.insert(bucket.id());
     const metadata::Document* const document = document_of(bucket);
     if (document == nullptr) continue;
+    names.insert(bucket.name());
     const auto known = subscriptions_.find(bucket.id());
     if (known != subscriptions_.end() && known->second.revision == document->revision()) {
       subscriptions.insert(*known);
@@ -115,16 +170,19 @@ task<Result<void>> Notifier::look_for_buckets(Context ctx) {
     CO_TRY(subscriptions[bucket.id()], co_await read_subscription(ctx, bucket));
   }
   for (const auto& [name, claim] : claims_.all()) {
-    metadata::BucketId bucket = 0;
-    if (name.starts_with(kSubscribedMark)) std::from_chars(name.data() + 1, name.data() + name.size(), bucket, 16);
-    if (name != subscribed_name(bucket) || listed.contains(bucket)) continue;
+    const auto subscribed = subscribed_bucket(name);
+    if (!subscribed || listed.contains(*subscribed)) continue;
+    const metadata::BucketId bucket = *subscribed;
     auto recalled = recall_subscription(claim);
     if (!recalled) continue;
     if (const auto known = subscriptions_.find(bucket); known != subscriptions_.end())
       recalled->progress = known->second.progress;
+    recalled->progress.caught_up = false;
     subscriptions.emplace(bucket, *std::move(recalled));
   }
   subscriptions_ = std::move(subscriptions);
+  subscribed_names_ = std::move(names);
+  directory_ = position;
   looked_ = clock_.now();
   co_return Result<void>();
 }
@@ -210,23 +268,24 @@ class Notifier::Delivery final : public Follower::Sink {
   bool idle_ = true;
 };
 
-task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscription& subscription,
-                                  const Follower::Groups& groups) {
+task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscription& subscription) {
+  CO_TRY(const auto groups, co_await follower_.read_groups(ctx, bucket));
   WallMicros since = UINT64_MAX;
   for (const Notification& notification : subscription.wanted) since = std::min<WallMicros>(since, notification.since_us());
   CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups));
   CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
   Delivery delivery(*this, subscription);
-  CO_CHECK(co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));
-  if (!delivery.idle() || background_.stopping()) co_return Result<void>();
+  CO_TRY(const bool complete, co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));
+  if (!complete || !delivery.idle() || background_.stopping()) co_return Result<void>();
   if (subscription.deleted) {
-    CO_TRY(const auto now, co_await metadata_.groups(ctx));
-    if (now != groups.all) co_return Result<void>();
+    CO_TRY(const auto now, co_await follower_.read_groups(ctx, bucket));
+    if (now != groups) co_return Result<void>();
     // The journal of a deleted bucket keeps no mark of what was trimmed. Events that waited and are gone were.
     if (subscription.progress.pause != Duration::zero()) delivery.expired(0, 0, 0);
     subscription.wanted.clear();
   }
   subscription.progress = Progress();
+  subscription.progress.caught_up = true;
   co_return Result<void>();
 }
 

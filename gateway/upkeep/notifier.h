@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,7 @@ class Notifier {
     TimePoint next_try = TimePoint::min();
     std::string page;       // the first entry of a page of which the target has taken only a part
     std::size_t taken = 0;  // of its wanted entries
+    bool caught_up = false;  // the journals had nothing more, and no group has reported a change since
   };
   // A bucket with notifications.
   struct Subscription {
@@ -62,11 +64,13 @@ class Notifier {
   task<void> cycle();
   task<Result<void>> work(Context ctx);
   task<Result<void>> look_for_buckets(Context ctx);
+  task<bool> are_subscriptions_current(Context ctx);
+  task<void> note_changes(Context ctx);
   task<Result<Subscription>> read_subscription(Context ctx, metadata::Bucket bucket);
   task<Result<void>> keep_subscription(Context ctx, metadata::BucketId bucket, const Subscription& subscription);
   std::optional<Subscription> recall_subscription(const Claims::Claim& claim) const;
   task<Result<void>> forget_others(Context ctx);
-  task<Result<void>> tell(Context ctx, metadata::BucketId bucket, Subscription& subscription, const Follower::Groups& groups);
+  task<Result<void>> tell(Context ctx, metadata::BucketId bucket, Subscription& subscription);
   task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Subscription& subscription, Told& told);
   task<Result<void>> send(Subscription& subscription, std::vector<metadata::JournalEntry> entries);
 
@@ -79,6 +83,9 @@ class Notifier {
   Post post_;
   Follower follower_;
   std::map<metadata::BucketId, Subscription> subscriptions_;
+  std::set<std::string> subscribed_names_;  // of their buckets, as the metadata has them
+  metadata::ChangePosition directory_;
+  std::map<metadata::GroupId, metadata::ChangePosition> positions_;
   std::optional<TimePoint> looked_;
   bool away_ = false;              // in this cycle the target has failed, whatever the message
   std::size_t refused_bytes_ = 0;  // a message of this size is too large, until

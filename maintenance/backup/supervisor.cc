@@ -56,6 +56,7 @@ void Supervisor::start(const Executor& executor) { spawn(executor, gate_, "watch
 
 task<void> Supervisor::stop() {
   *stopping_ = true;
+  wake();
   co_await gate_.close();
 }
 
@@ -64,10 +65,8 @@ Stopping Supervisor::stopping() const {
 }
 
 task<void> Supervisor::watch(Executor executor) {
-  const Stopping interrupted = [this] { return *stopping_ || woken_; };
-  for (; !*stopping_; co_await rest(work_.clock, kWatchInterval, interrupted)) {
-    woken_ = false;
-    const auto all = co_await work_.backups.list(work_.soon());
+  for (; !*stopping_; co_await work_.clock.wait(woken_, kWatchInterval)) {
+    const auto all = co_await work_.backups.list(lagging(work_.soon()));
     if (!all) continue;
     measure(*all);
     for (const auto& [id, known] : known_) {
@@ -108,7 +107,7 @@ task<bool> Supervisor::take(const Known& known, Claims& claims, Post& post) {
   // Any node can remove a backup, as its own node may be gone.
   const bool removed = definition.removed_us() != 0;
   if (!removed && definition.node() != 0 && definition.node() != work_.self) co_return false;
-  if (!co_await claims.catch_up(work_.soon())) co_return false;
+  if (!co_await claims.catch_up(lagging(work_.soon()))) co_return false;
   const Claims::Claim claim = claims.find(definition.id());
   if (!claim.value.empty() && claim.value != std::to_string(work_.self) && !claims.is_given_up(claim)) co_return false;
   if (!removed && definition.node() == 0) {

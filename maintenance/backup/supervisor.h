@@ -23,7 +23,7 @@ class Supervisor {
   void add_to(MetricsRegistry& registry);
   // The executor must run one handler at a time.
   void start(const Executor& executor);
-  void wake() { woken_ = true; }
+  void wake() { woken_->set(); }
   task<void> stop();
 
  private:
@@ -42,7 +42,7 @@ class Supervisor {
 
   const Work work_;
   const std::shared_ptr<std::atomic<bool>> stopping_ = std::make_shared<std::atomic<bool>>(false);
-  std::atomic<bool> woken_{false};
+  const std::shared_ptr<Event> woken_ = std::make_shared<Event>();
   Gate gate_;
   std::map<std::string, std::shared_ptr<Known>> known_;  // by id
   Gauge count_, failing_, unreadable_, drill_age_;

@@ -100,7 +100,7 @@ task<bool> Worker::is_survey_due() {
   if (now < look_at_) co_return false;
   look_at_ = now + kLookInterval;
   // The points of a bucket begin when it is first followed, so a new one does not wait for the interval.
-  const auto changes = co_await work_.metadata.directory_changes(work_.soon(), directory_position_);
+  const auto changes = co_await work_.metadata.directory_changes(lagging(work_.soon()), directory_position_);
   if (!changes) co_return false;
   directory_position_ = changes->position;
   const auto is_new = [this](const metadata::Bucket& one) { return covers(definition_, one) && !buckets_.contains(one.id()); };

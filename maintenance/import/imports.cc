@@ -73,7 +73,7 @@ Imports::~Imports() = default;
 void Imports::start(const Executor& executor) { spawn(executor, gate_, "tend the imports", work()); }
 
 task<void> Imports::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
 }
 
@@ -103,13 +103,13 @@ task<void> Imports::run(Running& running) {
       backoff = is_first ? kBackoffMin : std::min(2 * backoff, kBackoffMax);
       progress.set_error(passed.error().message.substr(0, 2 * KiB));
     }
-    woken_ = true;
+    stopping_.wake();
     const Duration rest = passed ? Duration(std::chrono::seconds(job.order.follow_seconds())) : backoff;
     const auto rested = co_await job.pause(rest);
     if (!rested) break;
   }
   running.has_ended = true;
-  woken_ = true;
+  stopping_.wake();
 }
 
 task<Result<void>> Imports::save(Running& running) {
@@ -124,7 +124,7 @@ task<Result<void>> Imports::save(Running& running) {
 // A job is started only from records that were read after its predecessor was saved for the last time.
 task<Result<void>> Imports::tend(gateway::upkeep::Claims& claims, gateway::upkeep::Post& post) {
   const Context ctx = import_context(services_.clock);
-  CO_TRY(const std::vector<Import> imports, co_await list(ctx));
+  CO_TRY(const std::vector<Import> imports, co_await list(lagging(ctx)));
   bool is_mine = false;
   if (std::ranges::any_of(imports, &Import::has_work)) {
     CO_CHECK(co_await claims.catch_up(ctx));
@@ -146,7 +146,7 @@ task<Result<void>> Imports::tend(gateway::upkeep::Claims& claims, gateway::upkee
     if (!is_ours || now->order.serial() != order.serial()) *running.job.stopping = true;
     const bool has_ended = running.has_ended;
     if (is_ours) CO_CHECK(co_await save(running));
-    if (has_ended) woken_ = true;
+    if (has_ended) stopping_.wake();
     it = has_ended ? running_.erase(it) : std::next(it);
   }
   co_return Result<void>();
@@ -155,11 +155,9 @@ task<Result<void>> Imports::tend(gateway::upkeep::Claims& claims, gateway::upkee
 task<void> Imports::work() {
   gateway::upkeep::Claims claims(services_.metadata, services_.clock, "import/post/");
   gateway::upkeep::Post post(claims, services_.clock, node_, "worker");
-  for (TimePoint due = services_.clock.now(); !stopping_; co_await services_.clock.sleep(std::chrono::milliseconds(100))) {
-    if (!woken_.exchange(false) && services_.clock.now() < due) continue;
+  for (; !stopping_; co_await stopping_.sleep(services_.clock, kTendingInterval)) {
     const auto tended = co_await tend(claims, post);
     if (!tended) LOG(debug, "import", "cannot read or write the records of imports", field("error", tended.error().message));
-    due = services_.clock.now() + kTendingInterval;
   }
   for (const auto& [remote, running] : running_) *running->job.stopping = true;
   co_await jobs_.close();

@@ -2,7 +2,6 @@
 // Thread-safe, but for start() and stop(). What it is given outlives it. See docs/design/import.md.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/stop_flag.h"
 #include "gateway/upkeep/claims.h"
 #include "maintenance/health_records.h"
 #include "maintenance/import/job.h"
@@ -68,7 +68,7 @@ class Imports {
   const std::uint32_t node_;
   gateway::data::HealthRecords records_;
   std::map<std::string, std::unique_ptr<Running>> running_;  // on the executor
-  std::atomic<bool> stopping_{false}, woken_{false};
+  StopFlag stopping_;
   Gate gate_, jobs_;
 };
 

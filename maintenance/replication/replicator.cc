@@ -122,7 +122,7 @@ task<void> Replicator::cycle() {
 task<Result<void>> Replicator::work(Context ctx) {
   CO_CHECK(co_await read_directory(ctx));
   if (settled_ && wanted_.empty()) co_return Result<void>();
-  CO_CHECK(co_await claims_.catch_up(ctx));
+  CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
   // A cluster that has never replicated has no post either.
   settled_ = claims_.all().empty();
   if (settled_ && wanted_.empty()) co_return Result<void>();
@@ -141,7 +141,7 @@ task<Result<void>> Replicator::work(Context ctx) {
 
 task<Result<void>> Replicator::read_directory(Context ctx) {
   metadata::Metadata& metadata = needs_.cluster.metadata;
-  CO_TRY(metadata::DirectoryChanges changes, co_await metadata.directory_changes(ctx, position_));
+  CO_TRY(metadata::DirectoryChanges changes, co_await metadata.directory_changes(lagging(ctx), position_));
   if (!changes.known) {
     CO_TRY(changes.changed, co_await metadata.buckets(ctx));
   }

@@ -7,13 +7,14 @@
 #include "metadata/cluster/clocks.h"
 #include "metadata/cluster/controller.h"
 #include "metadata/cluster/fence.h"
+#include "metadata/cluster/hints.h"
 
 namespace gabion::metadata::cluster {
 namespace {
 
 constexpr Duration kPatience = std::chrono::seconds(1);
 constexpr Duration kFetchPatience = std::chrono::seconds(3);
-constexpr Duration kTick = std::chrono::milliseconds(20);
+constexpr Duration kBeatGap = std::chrono::milliseconds(20);  // at least, however often it is woken
 
 template <class List>
 std::optional<unsigned> index_of(const List& list, NodeId node) {
@@ -76,7 +77,9 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
   for (const auto& leading : reply.leading()) orders.leading[NodeId{leading.node()}] = leading.groups();
   std::vector<std::uint32_t> repairers;
   for (const NodeInfo& info : state.nodes()) {
-    if (info.chunkserver() && !info.out() && index_of(reply.up(), NodeId{info.id()})) repairers.push_back(info.id());
+    if (info.chunkserver() && !info.out() && std::ranges::binary_search(orders.up, NodeId{info.id()})) {
+      repairers.push_back(info.id());
+    }
   }
   if (const auto index = index_of(repairers, node)) {
     orders.repair_index = *index;
@@ -88,16 +91,16 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
 void Agent::start(const Executor& executor) { spawn(executor, gate_, "cluster agent", run()); }
 
 task<void> Agent::stop() {
-  stopping_.store(true);
+  stopping_.set();
   co_await gate_.close();
 }
 
 task<void> Agent::run() {
-  while (!stopping_.load()) {
+  while (!stopping_.is_set()) {
     co_await beat();
-    const TimePoint next = options_.clock->now() + options_.interval;
-    do co_await options_.clock->sleep(kTick);
-    while (!stopping_.load() && !woken_.exchange(false) && options_.clock->now() < next);
+    const TimePoint earliest = options_.clock->now() + kBeatGap;
+    co_await stopping_.sleep(*options_.clock, options_.interval);
+    if (const Duration left = earliest - options_.clock->now(); left > Duration::zero()) co_await options_.clock->sleep(left);
   }
 }
 
@@ -109,11 +112,13 @@ task<void> Agent::beat() {
   heartbeat.set_leadership(leadership_);
   heartbeat.set_state_version(state_.version);
   heartbeat.set_clock_ahead_us(ahead_);
+  if (options_.hints != nullptr) heartbeat.set_hints_seen(options_.hints->seen());
   const TimePoint told = options_.clock->now();
   heartbeat.set_wall_us(options_.clock->wall());
   auto reply = co_await tell(std::move(heartbeat));
   if (!reply || !reply->leads()) co_return co_await fetch();  // which finds the leader
   if (options_.clock->now() - told < kPatience) heed_time(*reply);  // else the time was old when it was compared
+  if (options_.hints != nullptr) options_.hints->hear(*reply, told);
   beat_ = reply->beat();
   leadership_ = reply->leadership();
   if (reply->state_version() > state_.version) co_await fetch();

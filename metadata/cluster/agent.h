@@ -11,12 +11,14 @@
 
 #include "common/async.h"
 #include "common/rpc/rpc.h"
+#include "common/stop_flag.h"
 #include "metadata/cluster/heartbeat.pb.h"
 #include "metadata/metadata.h"
 
 namespace gabion::metadata::cluster {
 
 class Controller;
+class Hints;
 
 // What this node is to do now.
 struct Orders {
@@ -29,7 +31,7 @@ struct Orders {
     bool movers_settled = false;   // nobody moves shards by a ring older than the job's
     bool writers_settled = false;  // nobody may commit blocks that were placed by one
     bool fence_stands = false;     // of a job that looks for orphans or codes anew, see fence.h
-    bool protects = false;         // re-encoding: into a safer profile, not a narrower one. It pauses during a rebalance
+    bool protects = false;         // re-encoding: into a safer or smaller form, not a narrower one. It pauses during a rebalance
     bool deep = false;             // scrub
     // Scrub: the drives that this worker must verify or report as unread. The first worker also has those of absent nodes.
     std::vector<DriveId> drives = {};
@@ -53,6 +55,7 @@ struct AgentOptions {
   std::function<NodeId()> leader;                // as far as it is known; NodeId 0: not at all
   rpc::Peers* peers = nullptr;                   // nullptr: there is no other node
   Controller* controller = nullptr;              // of this node, when it is a member of the metadata
+  Hints* hints = nullptr;                        // is told what the leader says of changes; nullptr: nobody is
   Clock* clock = nullptr;
   Duration interval = std::chrono::milliseconds(500);
   // What the node tells: everything in the heartbeat but the beat and the version.
@@ -72,7 +75,7 @@ class Agent {
   void start(const Executor& executor);
   task<void> stop();
   // Somebody acts by a newer state, or has something to report: not to wait for the next beat.
-  void wake() { woken_.store(true); }
+  void wake() { stopping_.wake(); }
   // `clock` tells the time that the cluster goes by, as far as anybody can say.
   bool knows_time() const { return knows_time_.load(); }
 
@@ -85,8 +88,7 @@ class Agent {
 
   const AgentOptions options_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
-  std::atomic<bool> woken_{false};
+  StopFlag stopping_;
   std::atomic<bool> knows_time_{false};
   // run() alone uses the following.
   Metadata::VersionedClusterState state_;

@@ -6,10 +6,11 @@
 
 #include "common/check.h"
 #include "common/log.h"
-#include "common/sleep_unless.h"
+#include "metadata/cluster/each_group.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -37,18 +38,18 @@ Controller::Controller(ControllerOptions options)
 void Controller::start(const Executor& executor) { spawn(executor, gate_, "cluster controller", run()); }
 
 task<void> Controller::stop() {
-  stopping_.store(true);
+  stopping_.set();
   co_await gate_.close();
 }
 
 task<void> Controller::run() {
-  while (!stopping_.load()) {
+  while (!stopping_.is_set()) {
     if (follow_leadership()) {
       const auto looked = co_await look();
       if (!looked) log_once("look", looked.error());
       else logged_.erase("look");
     }
-    co_await sleep_unless(*options_.clock, options_.round, [this]() -> bool { return stopping_; });
+    co_await stopping_.sleep(*options_.clock, options_.round);
   }
 }
 
@@ -100,12 +101,22 @@ Facts Controller::facts() const {
 task<Result<void>> Controller::look() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kCommitPatience;
-  CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
-  registry_.set_state(current.state, current.version);
+  const TimePoint asked = options_.clock->now();
+  std::optional<Revisions> revisions;
+  if (state_.state.level() >= kLevelHints) {
+    const auto read = co_await options_.metadata->revisions(ctx);
+    if (!read && read.error().code != Errc::invalid) co_return read.error();
+    if (read) revisions = *read;
+  }
+  if (!revisions || revisions->cluster_state != state_.version) {
+    CO_TRY(state_, co_await options_.metadata->cluster_state(ctx));
+  }
+  if (registry_.version() != state_.version) registry_.set_state(state_.state, state_.version);
+  if (revisions) registry_.set_revisions(*revisions, asked);
   if (acting_) co_return Result<void>();
   const Executor executor = co_await asio::this_coro::executor;
   acting_ = true;
-  if (!spawn(executor, gate_, "cluster controller acts", act(std::move(current)))) acting_ = false;
+  if (!spawn(executor, gate_, "cluster controller acts", act(state_))) acting_ = false;
   co_return Result<void>();
 }
 
@@ -145,23 +156,28 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
 }
 
 task<Result<void>> Controller::tell_rings(std::uint64_t epoch, std::uint64_t oldest) {
+  std::set<GroupId> told = {kRootGroup};
+  for (;;) {
+    Context ctx;
+    ctx.deadline = options_.clock->now() + kCommitPatience;
+    CO_TRY(std::vector<GroupId> groups, co_await options_.metadata->groups(ctx));
+    std::erase_if(groups, [&told](GroupId group) { return !told.insert(group).second; });
+    if (groups.empty()) co_return Result<void>();
+    const GroupStep tell = [this, epoch, oldest](GroupId group) { return tell_rings_to(group, epoch, oldest); };
+    CO_CHECK(co_await for_each_group(std::move(groups), tell));
+  }
+}
+
+task<Result<void>> Controller::tell_rings_to(GroupId group, std::uint64_t epoch, std::uint64_t oldest) {
+  if (stopping_) co_return Error(Errc::cancelled, "the node is stopping");
   Context ctx;
   ctx.deadline = options_.clock->now() + kCommitPatience;
-  std::set<GroupId> told = {kRootGroup};
-  for (bool all = false; !all;) {
-    CO_TRY(const std::vector<GroupId> groups, co_await options_.metadata->groups(ctx));
-    all = true;
-    for (const GroupId group : groups) {
-      if (!told.insert(group).second) continue;
-      all = false;
-      Command command;
-      command.set_group(group);
-      command.mutable_set_rings()->set_epoch(epoch);
-      command.mutable_set_rings()->set_oldest(oldest);
-      CO_TRY(const CommandResult result, co_await options_.metadata->commit(ctx, std::move(command)));
-      if (result.outcome() != APPLIED) co_return Error(Errc::internal, fmt::format("group {} rejected the ring update", group));
-    }
-  }
+  Command command;
+  command.set_group(group);
+  command.mutable_set_rings()->set_epoch(epoch);
+  command.mutable_set_rings()->set_oldest(oldest);
+  CO_TRY(const CommandResult result, co_await options_.metadata->commit(ctx, std::move(command)));
+  if (result.outcome() != APPLIED) co_return Error(Errc::internal, fmt::format("group {} rejected the ring update", group));
   co_return Result<void>();
 }
 
@@ -292,7 +308,7 @@ bool Controller::care_for_job(ClusterState& state, Job& job, const std::vector<N
 task<Result<std::vector<ManifestId>>> Controller::pinned(Context ctx) {
   const std::uint64_t beat = registry_.next_beat();
   const TimePoint give_up = std::min(ctx.deadline, options_.clock->now() + kPinsPatience);
-  while (!stopping_.load() && leads() && options_.clock->now() < give_up) {
+  while (!stopping_.is_set() && leads() && options_.clock->now() < give_up) {
     auto told = registry_.pinned_since(beat);
     if (told) co_return *std::move(told);
     co_await options_.clock->sleep(kPinsPoll);

@@ -18,6 +18,7 @@
 
 #include "common/async.h"
 #include "common/rpc/rpc.h"
+#include "common/stop_flag.h"
 #include "metadata/cluster/layout.h"
 #include "metadata/cluster/registry.h"
 #include "metadata/metadata.h"
@@ -71,6 +72,7 @@ class Controller final : public rpc::Handler {
   task<Result<void>> change(Metadata::VersionedClusterState current);
   // Every group knows these rings when it returns.
   task<Result<void>> tell_rings(std::uint64_t epoch, std::uint64_t oldest);
+  task<Result<void>> tell_rings_to(GroupId group, std::uint64_t epoch, std::uint64_t oldest);
   // What is to be changed. False: nothing.
   Result<bool> give_up_lost(ClusterState& state);
   bool care_for_jobs(ClusterState& state);
@@ -84,10 +86,11 @@ class Controller final : public rpc::Handler {
   const ControllerOptions options_;
   Registry registry_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   // Of the executor of start().
   std::set<std::string> logged_;
   bool acting_ = false;
+  Metadata::VersionedClusterState state_;  // as it was read last
 
   std::mutex mutex_;
   bool led_ = false;

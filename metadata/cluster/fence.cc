@@ -5,11 +5,11 @@
 namespace gabion::metadata::cluster {
 namespace {
 
-// Of every shard, whatever other drives the rings know, and by which weights.
+// Of every shard, whatever other drives the rings know, and by which weights. `b` is the newer one.
 bool same_places(const ring::Ring& a, const ring::Ring& b) {
-  if (a.partitions() != b.partitions() || a.width() != b.width()) return false;
-  for (std::uint32_t partition = 0; partition < a.partitions(); ++partition) {
-    const auto row = a.row(partition), other = b.row(partition);
+  if (a.partitions() > b.partitions() || a.width() != b.width()) return false;
+  for (std::uint32_t partition = 0; partition < b.partitions(); ++partition) {
+    const auto row = a.row(partition >> (b.partition_bits() - a.partition_bits())), other = b.row(partition);
     for (std::size_t place = 0; place < row.size(); ++place) {
       if (a.drives()[row[place]].id != b.drives()[other[place]].id) return false;
     }

@@ -320,11 +320,12 @@ bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId
 }
 
 Result<Change> rebalance(ClusterState state, const Facts& facts) {
+  if (facts.partitions != 0) TRY_OK(check_partitions(state, facts.partitions));
   const ClusterState before = state;
   TRY(Change change, with_ring(before, std::move(state), "rebalance", facts));
   if (change.plan.job != 0) return change;
   // The drives have not changed: the same ones may be shared out better, and every block is looked at in any case.
-  TRY(const ring::Ring old, current_ring(before));
+  TRY(const ring::Ring old, current_ring(change.state));
   TRY(auto drives, ring_drives(change.state));
   TRY(const ring::Ring fresh, ring::build(old, std::move(drives), old.width(), old.partition_bits()));
   change.plan.movement = ring::movement(old, fresh);

@@ -22,7 +22,8 @@
 
 namespace gabion::metadata::cluster {
 
-inline constexpr unsigned kPartitionBits = 10;    // of a new ring. Enough for hundreds of drives
+inline constexpr unsigned kPartitionBits = 10;    // of a new ring; it grows with the number of drives
+inline constexpr unsigned kGrownPartitionBitsMax = 14;
 inline constexpr int kPreviousRingsMax = 16;      // changes whose data is still being moved
 inline constexpr int kFinishedJobsMax = 20;       // remembered
 
@@ -31,6 +32,7 @@ struct Facts {
   WallMicros now_us = 0;
   std::uint64_t stored_bytes = 0;  // on all drives, for the estimate
   std::vector<NodeId> workers;     // chunk servers that are up; none: all that are not out
+  std::uint32_t partitions = 0;    // that the operator wants the ring to have; 0: as many as the drives need
 };
 
 struct Plan {
@@ -73,7 +75,7 @@ Result<Change> replace_drive(ClusterState state, const DriveId& drive, DriveInfo
 // Records where the node's drives are mounted now. A drive that is missing, and whose path another drive has taken, gets the path
 // "missing-" and the start of its ID, so that its name no longer points to a healthy drive. False: nothing changed.
 bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId, std::string>& paths);
-// The ring computed anew, for better balance, and everything looked at again.
+// The ring computed anew, for better balance, and everything looked at again. invalid, denied: not with Facts::partitions.
 Result<Change> rebalance(ClusterState state, const Facts& facts);
 
 // --- Views of a state ---

@@ -20,6 +20,7 @@ void Registry::clear() {
   known_.clear();
   drives_.clear();
   version_ = 0;
+  hints_ = HintBoard();
 }
 
 void Registry::set_state(const ClusterState& state, std::uint64_t version) {
@@ -36,10 +37,24 @@ void Registry::set_state(const ClusterState& state, std::uint64_t version) {
   known_ = std::move(known);
   for (const DriveInfo& drive : state.drives()) {
     const auto id = DriveId::from_raw(drive.id());
-    if (id && !drive.out()) drives_[*id] = NodeId{drive.node()};
+    if (!id || drive.out()) continue;
+    drives_[*id] = NodeId{drive.node()};
+    if (const auto node = known_.find(NodeId{drive.node()}); node != known_.end()) node->second.drives.push_back(*id);
   }
   std::erase_if(heard_, [this](const auto& heard) { return !known_.contains(heard.first); });
-  note_drives();
+  std::erase_if(drive_failed_, [this](const auto& failed) { return !drives_.contains(failed.first); });
+  for (const auto& [node, heard] : heard_) note_drives(node);
+  groups_ = static_cast<std::size_t>(std::max(state.ranges_size(), 1)) + static_cast<std::size_t>(state.splits_size());
+}
+
+void Registry::set_revisions(const Revisions& revisions, TimePoint asked) {
+  const std::lock_guard lock(mutex_);
+  hints_.set_revisions(revisions, groups_, asked);
+}
+
+std::uint64_t Registry::version() const {
+  const std::lock_guard lock(mutex_);
+  return version_;
 }
 
 void Registry::set_known_ring(std::uint64_t epoch) {
@@ -84,8 +99,10 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   if (version_ == 0 || !known_.contains(node)) return reply;
   const TimePoint now = clock_.now();
   const auto clock = static_cast<std::int64_t>(heartbeat.wall_us()) - now.time_since_epoch() / std::chrono::microseconds(1);
+  hints_.hear(heartbeat, now);
+  hints_.add_to(reply, heartbeat.leadership() == leadership_ ? heartbeat.hints_seen() : 0, now);
   heard_[node] = {now, std::move(heartbeat), clock};
-  note_drives();
+  note_drives(node);
   if (const auto ahead = clock_ahead(node)) reply.set_clock_ahead_us(*ahead);
   for (const auto& [other, known] : known_) {
     if (known.out || !up(other)) continue;
@@ -136,19 +153,16 @@ std::optional<std::int64_t> Registry::clock_ahead(NodeId node) const {
   return waited_for == 0 ? std::optional(time.own_ahead) : std::nullopt;
 }
 
-// Drives that their nodes say to have failed, or do not speak of.
-void Registry::note_drives() {
+// Drives that their node says to have failed, or does not speak of.
+void Registry::note_drives(NodeId node) {
   std::set<DriveId> well;
-  for (const auto& [node, heard] : heard_) {
-    for (const DriveReport& drive : heard.last.drives()) {
-      const auto id = DriveId::from_raw(drive.id());
-      if (id && !drive.failed()) well.insert(*id);
-    }
+  for (const DriveReport& drive : heard_.at(node).last.drives()) {
+    const auto id = DriveId::from_raw(drive.id());
+    if (id && !drive.failed()) well.insert(*id);
   }
-  std::erase_if(drive_failed_,
-                [&](const auto& failed) { return well.contains(failed.first) || !drives_.contains(failed.first); });
-  for (const auto& [drive, node] : drives_) {
-    if (up(node) && !well.contains(drive)) drive_failed_.try_emplace(drive, clock_.now());
+  for (const DriveId& drive : known_.at(node).drives) {
+    if (well.contains(drive)) drive_failed_.erase(drive);
+    else if (up(node)) drive_failed_.try_emplace(drive, clock_.now());
   }
 }
 
@@ -163,9 +177,7 @@ std::vector<NodeStatus> Registry::nodes() const {
     if (!status.up) status.down_for = silence(node);
     if (const auto heard = heard_.find(node); heard != heard_.end()) status.last = heard->second.last;
     status.silent_for = silence(node);
-    for (const auto& [drive, owner] : drives_) {
-      if (owner == node) status.drives.insert(drive);
-    }
+    status.drives.insert(known.drives.begin(), known.drives.end());
     out.push_back(std::move(status));
   }
   return out;

@@ -12,6 +12,7 @@
 #include "common/ids.h"
 #include "common/rng.h"
 #include "metadata/cluster/heartbeat.pb.h"
+#include "metadata/cluster/hints.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::metadata::cluster {
@@ -36,6 +37,9 @@ class Registry {
   void clear();
   // The cluster as the leader read it last.
   void set_state(const ClusterState& state, std::uint64_t version);
+  // From a read that began at `asked`, after set_state() of that version or a newer one.
+  void set_revisions(const Revisions& revisions, TimePoint asked);
+  std::uint64_t version() const;  // of the state; 0: none was set in this leadership
   // Every group of the metadata knows of this ring: what is placed by an older one is noted by whoever takes it. Nobody hears
   // that the older ones are settled before.
   void set_known_ring(std::uint64_t epoch);
@@ -65,6 +69,7 @@ class Registry {
     bool reads = false;  // blocks: for clients, or to repair and move them
     bool out = false;
     TimePoint since;  // it is one that is waited for: a node that has just joined has not been silent all the time before
+    std::vector<DriveId> drives = {};  // that are not out
   };
   bool up(NodeId node) const;            // with the lock held, as the following
   Duration silence(NodeId node) const;
@@ -73,7 +78,7 @@ class Registry {
   std::uint64_t settled_ring(Oldest oldest) const;
   std::uint64_t settled_writers() const;
   std::optional<std::int64_t> clock_ahead(NodeId node) const;  // as in the reply
-  void note_drives();
+  void note_drives(NodeId node);
 
   Clock& clock_;
   Rng& rng_;
@@ -88,6 +93,8 @@ class Registry {
   std::map<DriveId, NodeId> drives_;            // of the state, but those that are out
   std::map<NodeId, Heard> heard_;
   std::map<DriveId, TimePoint> drive_failed_;
+  std::size_t groups_ = 0;  // of the state
+  HintBoard hints_;
 };
 
 }  // namespace gabion::metadata::cluster

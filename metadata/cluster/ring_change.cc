@@ -3,13 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
+
+constexpr std::size_t kPlacesPerDrive = 64;
+constexpr std::size_t kStateBytesMax = std::size_t{3} << 20;  // it must fit into one command
 
 std::size_t count_in_use(const ClusterState& state) {
   return static_cast<std::size_t>(
@@ -47,19 +52,29 @@ Plan plan_for(const ClusterState& before, const ClusterState& state, const ring:
   return plan;
 }
 
+// A drive's share is exact to one place, so partitions are split before a drive has fewer than kPlacesPerDrive on average.
+unsigned partition_bits_for(const ClusterState& state, const ring::Ring& old, unsigned width, const Facts& facts) {
+  unsigned bits = old.width() == 0 ? kPartitionBits : old.partition_bits();
+  if (state.level() < kLevelRingGrowth) return bits;
+  const std::size_t places = count_in_use(state) * kPlacesPerDrive;
+  while (bits < kGrownPartitionBitsMax && ((std::size_t{width} << bits) < places || (1u << bits) < facts.partitions)) ++bits;
+  return bits;
+}
+
 // Where places move, the old ring is kept and a job carries them over.
 Result<Change> with_width(const ClusterState& before, ClusterState state, Plan plan, unsigned width, const Facts& facts) {
   Change change;
   TRY(const ring::Ring old, current_ring(before));
   TRY(auto drives, ring_drives(state));
-  if (old.width() == width && old.drives() == drives) {
+  const unsigned bits = partition_bits_for(state, old, width, facts);
+  if (old.width() == width && old.drives() == drives && old.partition_bits() == bits) {
     change.plan = std::move(plan);
     change.state = std::move(state);
     return change;
   }
-  const unsigned bits = old.width() == 0 ? kPartitionBits : old.partition_bits();
   TRY(const ring::Ring fresh, ring::build(old, std::move(drives), width, bits));
   plan.ring_changes = true;
+  if (old.width() != 0 && bits != old.partition_bits()) plan.summary += fmt::format(", with {} partitions", fresh.partitions());
   plan.after = ring::quality(fresh);
   plan.movement = ring::movement(old, fresh);
   plan.places = std::uint64_t{fresh.partitions()} * fresh.width();
@@ -84,6 +99,17 @@ Result<ring::Ring> current_ring(const ClusterState& state) {
   return ring::Ring::decode(state.ring());
 }
 
+Result<void> check_partitions(const ClusterState& state, std::uint32_t partitions) {
+  TRY(const ring::Ring now, current_ring(state));
+  const std::uint32_t most = 1u << kGrownPartitionBitsMax;
+  if (!std::has_single_bit(partitions) || partitions < now.partitions() || partitions > most) {
+    return Error(Errc::invalid, fmt::format("the number of partitions must be a power of two from {}, which the ring has, to {}",
+                                            now.partitions(), most));
+  }
+  if (partitions == now.partitions() || state.level() >= kLevelRingGrowth) return {};
+  return Error(Errc::denied, "more partitions need every node to be upgraded; then run: gabion admin upgrade finish");
+}
+
 Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
   std::vector<ring::Drive> out;
   for (const DriveInfo& drive : state.drives()) {
@@ -105,7 +131,7 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
 
 Result<void> keep_ring(ClusterState& state, const std::string& ring) {
   auto& rings = *state.mutable_previous_rings();
-  if (rings.size() >= kPreviousRingsMax) {
+  if (rings.size() >= kPreviousRingsMax || state.ByteSizeLong() + 2 * ring.size() > kStateBytesMax) {
     return Error(Errc::conflict, "too many layout changes are still in progress: wait for the rebalance");
   }
   rings.Add(std::string(ring));

@@ -17,6 +17,8 @@ Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, 
 
 erasure::Profile profile_of(const ClusterState& state);
 Result<ring::Ring> current_ring(const ClusterState& state);
+// Whether the ring can be split into so many partitions.
+Result<void> check_partitions(const ClusterState& state, std::uint32_t partitions);
 // The drives as the ring is to have them. The node is the last level of their domain.
 Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state);
 // Newest first. conflict when too many are kept.

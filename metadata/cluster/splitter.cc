@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "common/log.h"
-#include "common/sleep_unless.h"
 #include "metadata/cluster/deletions.h"
 #include "metadata/cluster/edit_state.h"
 
@@ -19,20 +18,15 @@ std::string why(const CommandResult& refusal) {
   return refusal.detail().empty() ? Outcome_Name(refusal.outcome()) : refusal.detail();
 }
 
-bool splitting(const ClusterState& state, GroupId group) {
-  const auto& splits = state.splits();
-  return std::any_of(splits.begin(), splits.end(), [group](const PendingSplit& split) { return split.parent() == group; });
-}
-
 }  // namespace
 
 task<void> Splitter::stop() {
-  stopping_.store(true);
+  stopping_.set();
   co_await gate_.close();
 }
 
 task<void> Splitter::run() {
-  while (!stopping_.load()) {
+  while (!stopping_.is_set()) {
     bool removing = false;
     if (options_.leads()) {
       const auto looked = co_await look();
@@ -42,14 +36,14 @@ task<void> Splitter::run() {
     } else {
       deletions_looked_at_.reset();
     }
-    if (!removing) co_await sleep_unless(*options_.clock, options_.round, [this]() -> bool { return stopping_; });
+    if (!removing) co_await stopping_.sleep(*options_.clock, options_.round);
   }
 }
 
 task<Result<bool>> Splitter::look() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kSplitPatience;
-  CO_TRY(const auto current, co_await options_.metadata->cluster_state(ctx));
+  CO_TRY(const auto current, co_await options_.metadata->cluster_state(lagging(ctx)));
   for (const PendingSplit& split : current.state.splits()) {
     ctx.deadline = options_.clock->now() + kSplitPatience;
     const std::string what = fmt::format("group {} for group {}", split.parent(), split.child());
@@ -61,7 +55,7 @@ task<Result<bool>> Splitter::look() {
   // What those splits left over is seen in the next round, by the table that they are in.
   bool more = false;
   for (const KeyRange& range : untrimmed(current.state)) {
-    if (stopping_.load() || !options_.leads()) break;
+    if (stopping_.is_set() || !options_.leads()) break;
     const TimePoint began = options_.clock->now();
     ctx.deadline = began + kSplitPatience;
     const auto nothing_left = co_await trim(ctx, range);
@@ -110,7 +104,7 @@ task<void> Splitter::finish_deletions(const ClusterState& state) {
   std::rotate(buckets->begin(), std::upper_bound(buckets->begin(), buckets->end(), deletion_tried_), buckets->end());
   for (const BucketId bucket : *buckets) {
     // Splits are waiting. Those that are left come first the next time.
-    if (stopping_.load() || !options_.leads() || options_.clock->now() - now >= kSplitPatience) break;
+    if (stopping_.is_set() || !options_.leads() || options_.clock->now() - now >= kSplitPatience) break;
     deletion_tried_ = bucket;
     ctx.deadline = options_.clock->now() + kSplitPatience;
     const auto done = co_await finish_deletion(*options_.metadata, ctx, bucket);
@@ -138,7 +132,7 @@ std::vector<KeyRange> Splitter::untrimmed(const ClusterState& state) const {
   const std::lock_guard lock(mutex_);
   for (KeyRange& range : key_ranges(state)) {
     // What it is splitting off may still be needed, until most members of the new group have its state.
-    if (splitting(state, range.group)) continue;
+    if (is_splitting(state, range.group)) continue;
     const auto trimmed = trimmed_.find(range.group);
     if (trimmed == trimmed_.end() || trimmed->second != range) out.push_back(std::move(range));
   }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/stop_flag.h"
 #include "metadata/cluster/splits.h"
 
 namespace gabion::metadata::cluster {
@@ -52,7 +53,7 @@ class Splitter {
 
   const SplitterOptions options_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   std::set<std::string> logged_;  // run() alone uses it, and the next
   std::optional<TimePoint> deletions_looked_at_;  // nullopt: not since this node leads
   BucketId deletion_tried_ = 0;                   // the last one: the next look begins behind it

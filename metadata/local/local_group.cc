@@ -5,7 +5,9 @@
 #include "common/log.h"
 #include "metadata/loans.h"
 #include "metadata/state/directory_reads.h"
+#include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
+#include "metadata/state/transaction.h"
 #include "metadata/state/tree_reads.h"
 #include "metadata/state/version_log.h"
 #include "metadata/tree.pb.h"
@@ -56,27 +58,30 @@ Error not_open() { return {Errc::not_leader, "this node is not a member of the g
 
 }  // namespace
 
-// What is open of a state that cannot be used would be in the way of who makes it anew.
+// A state that cannot be used is closed on return, so that it is not in the way of the next attempt.
 task<Result<void>> LocalGroup::open(StateStorage& storage, MirroredLog& log, raft::RaftNode& node,
                                     std::vector<raft::Member> founders) {
-  auto opened = co_await try_to_open(storage, log, node, std::move(founders));
-  if (!opened) state_.reset();
-  co_return opened;
-}
-
-task<Result<void>> LocalGroup::try_to_open(StateStorage& storage, MirroredLog& log, raft::RaftNode& node,
-                                           std::vector<raft::Member> founders) {
   StateHost::Options options = options_.state;
   options.storage = &storage;
-  state_ = std::make_unique<StateHost>(std::move(options));
-  CO_CHECK(co_await state_->load());
-  CO_CHECK(co_await state_->open(log, node.entries(id())));
-  if (!founders.empty() && id() == kRootGroup && state_->applied() != 0) {
+  auto made = std::make_unique<Replica>();
+  made->state = std::make_unique<StateHost>(std::move(options));
+  StateHost& host = *made->state;
+  CO_CHECK(co_await host.load());
+  CO_CHECK(co_await host.open(log, node.entries(id())));
+  if (!founders.empty() && id() == kRootGroup && host.applied() != 0) {
     co_return Error(Errc::invalid, "the metadata state on the drives belongs to another log");
   }
-  CO_TRY(raft::RaftGroup* const group, co_await node.open_group(id(), *state_, std::move(founders)));
-  raft_.store(group, std::memory_order_release);
-  if (state_->copy_needed()) node.checkpoint_soon();
+  CO_TRY(made->raft, co_await node.open_group(id(), host, std::move(founders)));
+  replica_.store(replicas_.emplace_back(std::move(made)).get(), std::memory_order_release);
+  open_.store(true, std::memory_order_release);
+  if (host.copy_needed()) node.checkpoint_soon();
+  co_return Result<void>();
+}
+
+task<Result<void>> LocalGroup::drop(raft::RaftNode& node, raft::Removal removal) {
+  CO_CHECK(co_await node.drop_group(id(), removal));
+  open_.store(false, std::memory_order_release);
+  co_await state().close();
   co_return Result<void>();
 }
 
@@ -87,10 +92,10 @@ void LocalGroup::name_founders(SplitRange& split) const {
   }
 }
 
-task<void> LocalGroup::move_away(std::shared_ptr<const StateView> seen, std::string why) {
+task<void> LocalGroup::move_away(StateHost& host, std::shared_ptr<const StateView> seen, std::string why) {
   if (!gate_.enter()) co_return;
   options_.moves->add();
-  auto moved = co_await state_->move_away(std::move(seen), std::move(why));
+  auto moved = co_await host.move_away(std::move(seen), std::move(why));
   if (!moved) {
     LOG(error, "metadata", "the metadata state cannot be read on any drive", field("group", id()),
         field("error", moved.error().message));
@@ -98,9 +103,9 @@ task<void> LocalGroup::move_away(std::shared_ptr<const StateView> seen, std::str
   gate_.leave();
 }
 
-task<std::shared_ptr<const StateView>> LocalGroup::settled() {
+task<std::shared_ptr<const StateView>> LocalGroup::settled(StateHost& host) {
   if (!gate_.enter()) co_return nullptr;
-  auto view = co_await state_->settled();
+  auto view = co_await host.settled();
   gate_.leave();
   co_return view;
 }
@@ -113,6 +118,7 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   // A clock that is far ahead, at whoever sent it, must not end locks early, nor charge for years.
   if (command.time_us() == 0 || command.time_us() > now + kAheadMax) command.set_time_us(now);
   CO_CHECK(check_timely(command, now));
+  writes_.note(command);
   command.mutable_origin();  // see apply::Step
   auto proposed = co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command));
   if (!proposed && is_drive_full(proposed.error())) co_return co_await options_.name_full_drive(proposed.error());
@@ -127,22 +133,24 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
 template <class Value, class Read>
 task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
   if (!is_open()) co_return not_open();
-  CO_CHECK(co_await raft().read_barrier(ctx));
+  const Replica& own = replica();
+  StateHost& host = *own.state;
+  CO_CHECK(co_await own.raft->read_barrier(ctx));
   for (bool moved = false;;) {
-    auto view = state_->current();
-    if (view == nullptr) view = co_await run_on(options_.commit, settled());
+    auto view = host.current();
+    if (view == nullptr) view = co_await run_on(options_.commit, settled(host));
     if (view == nullptr) co_return being_replaced();
     const reads::State state{*view->store, *view->range};
     Result<Value> result = where == Where::cached_first ? read(state, ReadMode::cached_only) : Error(Errc::would_block, "");
     if (!result && result.error().code == Errc::would_block) {
-      result = co_await state_->run_for(view->drive, options_.state.readers, [view, read] {
+      result = co_await host.run_for(view->drive, options_.state.readers, [view, read] {
         return read(reads::State{*view->store, *view->range}, ReadMode::wait);
       });
     }
-    if (!state_->is_current(*view)) continue;
+    if (!host.is_current(*view)) continue;
     if (result || !store_failed(result.error()) || moved) co_return result;
     // The drive of the state cannot be read. The log and the copies have it all.
-    co_await run_on(options_.commit, move_away(view, result.error().message));
+    co_await run_on(options_.commit, move_away(host, view, result.error().message));
     moved = true;
   }
 }
@@ -258,7 +266,7 @@ task<Result<std::vector<ManifestId>>> LocalGroup::live_manifests(Context ctx, Gr
 task<Result<std::vector<BucketUsage>>> LocalGroup::usage(Context ctx, GroupId, UsagePosition after, std::size_t limit) {
   return read<std::vector<BucketUsage>>(ctx, Where::reader,
                                         [after = std::move(after), limit](const reads::State& state, ReadMode) {
-    return reads::usage(state.store, after, limit);
+    return reads::usage(state.store, after, limit, state.range);
   });
 }
 
@@ -294,9 +302,11 @@ task<Result<VersionLogPage>> LocalGroup::version_log(Context ctx, VersionLogRequ
 
 task<Result<std::shared_ptr<const RecentChanges>>> LocalGroup::recent_changes(Context ctx) {
   if (!is_open()) co_return not_open();
-  CO_CHECK(co_await raft().read_barrier(ctx));
-  auto view = state_->current();
-  if (view == nullptr) view = co_await run_on(options_.commit, settled());
+  const Replica& own = replica();
+  StateHost& host = *own.state;
+  CO_CHECK(co_await own.raft->read_barrier(ctx));
+  auto view = host.current();
+  if (view == nullptr) view = co_await run_on(options_.commit, settled(host));
   if (view == nullptr) co_return being_replaced();
   co_return view->changes;
 }
@@ -315,6 +325,26 @@ task<Result<DirectoryChanges>> LocalGroup::directory_changes(Context ctx, Change
     return reads::directory_changes(state, changed);
   };
   co_return co_await read<DirectoryChanges>(ctx, Where::reader, std::move(records));
+}
+
+task<Result<Revisions>> LocalGroup::revisions(Context ctx) {
+  // Runs after the read barrier. If the state is replaced meanwhile, it runs again.
+  return read<Revisions>(ctx, Where::cached_first, [this](const reads::State& state, ReadMode mode) -> Result<Revisions> {
+    const auto view = this->state().current();
+    if (view == nullptr) return Error(Errc::not_leader, "the metadata state of this node is being replaced");
+    return reads::revisions(state, view->changes->names_quiet_since(), mode);
+  });
+}
+
+std::optional<LocalGroup::Activity> LocalGroup::activity() const {
+  const auto view = state().current();
+  if (view == nullptr) return std::nullopt;
+  Activity activity{view->changes->buckets_quiet_since(), false};
+  if (const auto row = view->store->get(Table::other, keys::totals(), ReadMode::cached_only); row && *row) {
+    const auto totals = decode_totals(**row);
+    activity.no_repairs = totals && totals->repairs == 0;
+  }
+  return activity;
 }
 
 task<Result<CountPage>> LocalGroup::counts(Context ctx, CountRequest request) {

@@ -3,7 +3,10 @@
 // Made and opened by LocalMetadata. Thread-safe, but for what is said to run on the commit executor.
 #pragma once
 
+#include <optional>
+
 #include "common/metrics.h"
+#include "metadata/local/write_samples.h"
 #include "metadata/metadata.h"
 #include "metadata/raft/node.h"
 #include "metadata/store/state_host.h"
@@ -26,19 +29,29 @@ class LocalGroup final : public Metadata {
   // Brings the state up to what the log has, and takes part in the group; `founders` as in RaftNode::open_group(). May be tried
   // again when it fails.
   task<Result<void>> open(StateStorage& storage, MirroredLog& log, raft::RaftNode& node, std::vector<raft::Member> founders);
+  // RaftNode::drop_group(), and closes the state. The group can be opened again.
+  task<Result<void>> drop(raft::RaftNode& node, raft::Removal removal);
   // What still waits for the state ends. Before the node stops.
   task<void> close() { return gate_.close(); }
 
   GroupId id() const { return options_.state.group; }
-  bool is_open() const { return raft_.load(std::memory_order_acquire) != nullptr; }
+  bool is_open() const { return open_.load(std::memory_order_acquire); }
   // As far as this node knows; 0: it does not.
   NodeId leader() const { return is_open() ? raft().status().leader : NodeId{}; }
 
-  // --- Once it is open ---
-  StateHost& state() const { return *state_; }
-  raft::RaftGroup& raft() const { return *raft_.load(std::memory_order_acquire); }
+  WriteSamples& writes() { return writes_; }
+
+  // --- Once it has been open. Both stay valid when the group is dropped, and then refuse every call. ---
+  StateHost& state() const { return *replica().state; }
+  raft::RaftGroup& raft() const { return *replica().raft; }
+  // For hints (cluster/hints.h), from memory and without asking other members. nullopt: the state is being replaced.
+  struct Activity {
+    std::uint64_t quiet_since = 0;
+    bool no_repairs = false;
+  };
+  std::optional<Activity> activity() const;
   // The state as it is, for another member.
-  task<Result<PinnedState>> pin() { return run_on(options_.commit, state_->pin()); }
+  task<Result<PinnedState>> pin() { return run_on(options_.commit, state().pin()); }
 
   task<Result<CommandResult>> commit(Context ctx, Command command) override;
   task<Result<Bucket>> bucket(Context ctx, std::string name) override;
@@ -71,16 +84,21 @@ class LocalGroup final : public Metadata {
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
+  task<Result<Revisions>> revisions(Context ctx) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
  private:
-  task<Result<void>> try_to_open(StateStorage& storage, MirroredLog& log, raft::RaftNode& node,
-                                 std::vector<raft::Member> founders);
+  // From one opening until the group is dropped.
+  struct Replica {
+    std::unique_ptr<StateHost> state;
+    raft::RaftGroup* raft = nullptr;
+  };
+  const Replica& replica() const { return *replica_.load(std::memory_order_acquire); }
   // The child begins with those who vote here.
   void name_founders(SplitRange& split) const;
-  task<void> move_away(std::shared_ptr<const StateView> seen, std::string why);
-  task<std::shared_ptr<const StateView>> settled();
+  task<void> move_away(StateHost& host, std::shared_ptr<const StateView> seen, std::string why);
+  task<std::shared_ptr<const StateView>> settled(StateHost& host);
   // They include every command that was acknowledged before the call.
   task<Result<std::shared_ptr<const RecentChanges>>> recent_changes(Context ctx);
 
@@ -90,8 +108,10 @@ class LocalGroup final : public Metadata {
   task<Result<Value>> read(Context ctx, Where where, Read read);
 
   const Options options_;
-  std::unique_ptr<StateHost> state_;
-  std::atomic<raft::RaftGroup*> raft_{nullptr};
+  std::vector<std::unique_ptr<Replica>> replicas_;  // closed ones stay, as other threads may still call them
+  std::atomic<const Replica*> replica_{nullptr};    // the last of them
+  std::atomic<bool> open_{false};
+  WriteSamples writes_;
   Gate gate_;
 };
 

@@ -42,7 +42,6 @@ ClusterMetadata::ClusterMetadata(ClusterMetadataOptions options) : options_(std:
 ClusterMetadata::~ClusterMetadata() = default;
 
 void ClusterMetadata::set_members(std::vector<NodeId> members) {
-  std::sort(members.begin(), members.end());
   const std::lock_guard lock(mutex_);
   std::vector<std::shared_ptr<RemoteMetadata>> remotes;
   for (const NodeId node : members) {
@@ -56,6 +55,7 @@ void ClusterMetadata::set_members(std::vector<NodeId> members) {
     if (channel != nullptr) remotes.push_back(std::make_shared<RemoteMetadata>(*channel, node, options_.group));
   }
   remotes_ = std::move(remotes);
+  alone_.store(options_.local != nullptr && remotes_.empty());
   members_ = std::move(members);
 }
 
@@ -68,11 +68,6 @@ NodeId ClusterMetadata::leader() const {
 
 bool ClusterMetadata::is_led_here() const {
   return options_.local != nullptr && (alone() || options_.local_leader() == options_.self);
-}
-
-bool ClusterMetadata::alone() const {
-  const std::lock_guard lock(mutex_);
-  return options_.local != nullptr && remotes_.empty();
 }
 
 std::optional<ClusterMetadata::Target> ClusterMetadata::target(NodeId node) const {
@@ -134,7 +129,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
       Result<Value> result = co_await ask(*chosen->metadata, limited);
       if (result || !passing(result.error().code)) {
-        learn(*chosen, nullptr);
+        if (!alone()) learn(*chosen, nullptr);
         co_return result;
       }
       // Nobody else could do better than the only member; it may be about to lead.
@@ -323,6 +318,10 @@ task<Result<ChangedBuckets>> ClusterMetadata::changed_buckets(Context ctx, Group
 
 task<Result<DirectoryChanges>> ClusterMetadata::directory_changes(Context ctx, ChangePosition since) {
   return persist<DirectoryChanges>(ctx, Kind::read, [since](Metadata& to, Context c) { return to.directory_changes(c, since); });
+}
+
+task<Result<Revisions>> ClusterMetadata::revisions(Context ctx) {
+  return persist<Revisions>(ctx, Kind::read, [](Metadata& to, Context c) { return to.revisions(c); });
 }
 
 task<Result<CountPage>> ClusterMetadata::counts(Context ctx, CountRequest request) {

@@ -6,6 +6,7 @@
 // Thread-safe. Everything in the options outlives it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -40,7 +41,7 @@ class ClusterMetadata final : public Metadata {
   explicit ClusterMetadata(ClusterMetadataOptions options);
   ~ClusterMetadata() override;
 
-  // The nodes that are members of the metadata, this one among them or not.
+  // The nodes that may lead the group, in the order in which they are asked. This one is among them or not.
   void set_members(std::vector<NodeId> members);
   // Who leads, as far as this node knows. 0: unknown.
   NodeId leader() const;
@@ -80,6 +81,7 @@ class ClusterMetadata final : public Metadata {
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
+  task<Result<Revisions>> revisions(Context ctx) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
@@ -95,13 +97,14 @@ class ClusterMetadata final : public Metadata {
   // Whom to ask next. `avoided` has just failed.
   std::optional<Target> choose(unsigned attempt, NodeId avoided) const;
   void learn(const Target& asked, const Error* error);
-  bool alone() const;
+  bool alone() const { return alone_.load(); }
   template <class Value, class Ask>
   task<Result<Value>> persist(Context ctx, Kind kind, Ask ask);
 
   const ClusterMetadataOptions options_;
+  std::atomic<bool> alone_{options_.local != nullptr};  // there is a local member, and no remote one
   mutable std::mutex mutex_;
-  std::vector<std::shared_ptr<RemoteMetadata>> remotes_;  // ascending by node
+  std::vector<std::shared_ptr<RemoteMetadata>> remotes_;
   std::vector<NodeId> members_;
   NodeId leader_{};  // who answered last, or was named by who did not
 };

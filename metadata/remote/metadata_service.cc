@@ -86,6 +86,7 @@ task<Result<std::string>> MetadataService::read(Context ctx, Metadata& member, R
     }
     case ReadRequest::kManifest: co_return co_await encoded(member.manifest(ctx, request.group(), request.manifest()));
     case ReadRequest::kClusterState: co_return co_await encoded(member.cluster_state(ctx));
+    case ReadRequest::kRevisions: co_return co_await encoded(member.revisions(ctx));
     case ReadRequest::kStatistics: co_return co_await encoded(member.statistics(ctx));
     default: co_return co_await read_page(ctx, member, std::move(request));
   }

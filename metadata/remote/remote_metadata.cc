@@ -256,6 +256,12 @@ task<Result<DirectoryChanges>> RemoteMetadata::directory_changes(Context ctx, Ch
   return read<DirectoryChanges, DirectoryChangesAnswer>(ctx, std::move(request));
 }
 
+task<Result<Revisions>> RemoteMetadata::revisions(Context ctx) {
+  ReadRequest request;
+  request.set_revisions(true);
+  return read<Revisions, RevisionsAnswer>(ctx, std::move(request));
+}
+
 task<Result<CountPage>> RemoteMetadata::counts(Context ctx, CountRequest wanted) {
   ReadRequest request;
   request.mutable_counts()->mutable_buckets()->Add(wanted.buckets.begin(), wanted.buckets.end());

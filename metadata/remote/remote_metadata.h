@@ -51,6 +51,7 @@ class RemoteMetadata final : public Metadata {
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
+  task<Result<Revisions>> revisions(Context ctx) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 

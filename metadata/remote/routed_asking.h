@@ -14,7 +14,8 @@ template <class Value, class Ask>
 task<Result<Value>> RoutedMetadata::ask_by_key(Context ctx, BucketId bucket, std::string key, Ask ask) {
   Attempts attempts;
   for (;;) {
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     for (const GroupId owner : known.find(bucket, key).owners) {
       Result<Value> answer = co_await ask(group(owner), ctx, key);
       if (!has_moved(answer)) co_return answer;

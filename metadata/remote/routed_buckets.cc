@@ -24,14 +24,15 @@ task<Result<CommandResult>> RoutedMetadata::delete_bucket(Context ctx, Command c
   Attempts attempts;
   bool split_off = false;
   for (;;) {
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     auto result = co_await delete_bucket_by(ctx, known, command, split_off);
     const bool moved = has_moved(result);
     if (!moved && (!result || result->outcome() != STALE)) co_return result;
     split_off |= moved;
     if (moved) CO_CHECK(co_await look_again(ctx, known, attempts));
     else CO_CHECK(co_await pause(ctx, attempts));
-    if (&table() != &known) split_off = false;
+    if (table().get() != &known) split_off = false;
   }
 }
 

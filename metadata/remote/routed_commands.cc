@@ -52,18 +52,26 @@ task<Result<CommandResult>> RoutedMetadata::commit(Context ctx, Command command)
   if (key_of(command)) return shares(command) ? commit_copy(ctx, std::move(command)) : commit_by_key(ctx, std::move(command));
   switch (command.op_case()) {
     case Command::kDeleteObjects: return delete_objects(ctx, std::move(command));
-    case Command::kDeleteBucket: return delete_bucket(ctx, std::move(command));
+    case Command::kDeleteBucket:
     case Command::kCreateBucket:
     case Command::kForgetBuckets:
     case Command::kRaiseBucket:
     case Command::kChangeRecords:
     case Command::kSetDocument:
     case Command::kSetVersioning:
-    case Command::kSetClusterState: return group(kRootGroup).commit(ctx, std::move(command));
+    case Command::kSetClusterState: return commit_to_root(ctx, std::move(command));
     default: break;
   }
   ClusterMetadata& to = group(command.group());
   return to.commit(ctx, std::move(command));
+}
+
+task<Result<CommandResult>> RoutedMetadata::commit_to_root(Context ctx, Command command) {
+  auto committing =
+      command.has_delete_bucket() ? delete_bucket(ctx, std::move(command)) : group(kRootGroup).commit(ctx, std::move(command));
+  auto result = co_await std::move(committing);
+  hints_.note_commit();
+  co_return result;
 }
 
 task<Result<CommandResult>> RoutedMetadata::commit_to_owner(Context ctx, std::vector<GroupId> owners, Command& command,
@@ -80,7 +88,8 @@ task<Result<CommandResult>> RoutedMetadata::commit_by_key(Context ctx, Command c
   const KeyOfCommand key = *key_of(command);
   Attempts attempts;
   for (;;) {
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     GroupId asked = kRootGroup;
     // Two frames are spared where there is but one to ask.
     const auto& owners = known.find(key.bucket, *key.key).owners;
@@ -118,7 +127,7 @@ task<Result<bool>> RoutedMetadata::open_bucket(Context ctx, GroupId group_id, Bu
 
 task<Result<CommandResult>> RoutedMetadata::delete_objects(Context ctx, Command command) {
   const int count = command.delete_objects().objects_size();
-  if (table().single()) {
+  if (table()->single()) {
     auto result = co_await group(kRootGroup).commit_kept(ctx, command);
     if (!has_moved(result)) co_return result;
   }
@@ -130,7 +139,8 @@ task<Result<CommandResult>> RoutedMetadata::delete_objects(Context ctx, Command 
   }
   Attempts attempts;
   while (!left.empty()) {
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     std::map<const cluster::OwnedRange*, std::vector<int>> divided;
     for (const int i : left) {
       const DeleteObject& object = command.delete_objects().objects(i);

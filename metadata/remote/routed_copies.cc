@@ -45,10 +45,11 @@ bool has_alone(const std::vector<GroupId>& owners, const Slice& share) {
 
 task<Result<CommandResult>> RoutedMetadata::commit_copy(Context ctx, Command command) {
   for (;;) {
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     auto result = co_await commit_copy_by(ctx, known, command);
     // Another group has the destination than the one that was looked to, or took it over.
-    const bool again = result && result->outcome() == SOURCE_GONE && &table() != &known;
+    const bool again = result && result->outcome() == SOURCE_GONE && table().get() != &known;
     if (!again) co_return result;
   }
 }

@@ -27,7 +27,8 @@ task<Result<CountPage>> RoutedMetadata::counts(Context ctx, CountRequest request
   for (auto left = sums.begin(); left != sums.end();) {
     CountRequest part{{}, std::max(reached, cluster::boundary_at(left->first, {}))};
     for (auto sum = left; sum != sums.end(); ++sum) part.buckets.push_back(sum->first);
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     const std::vector<GroupId>& owners = known.find(part.range_from).owners;
     Result<CountPage> terms = Error(Errc::moved, "");
     for (std::size_t i = 0; i < owners.size() && has_moved(terms); ++i) terms = co_await group(owners[i]).counts(ctx, part);

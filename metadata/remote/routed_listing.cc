@@ -99,7 +99,8 @@ task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, Ask ask) {
   ListedRows left = listed_rows(request);
   Attempts attempts;
   while (left.from < left.to) {
-    const Table& known = table();
+    const auto held = table();
+    const Table& known = *held;
     const cluster::OwnedRange& range = left.next_range(known);
     request.range_from = std::max(range.start, left.from);
     request.range_to = range.end.empty() ? left.to : std::min(range.end, left.to);
@@ -125,7 +126,7 @@ task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, Ask ask) {
 }
 
 task<Result<ObjectPage>> RoutedMetadata::list_objects(Context ctx, ListRequest request) {
-  if (table().single()) {
+  if (table()->single()) {
     auto page = co_await group(kRootGroup).list_objects(ctx, request);
     if (!has_moved(page)) co_return page;
   }
@@ -134,7 +135,7 @@ task<Result<ObjectPage>> RoutedMetadata::list_objects(Context ctx, ListRequest r
 }
 
 task<Result<VersionPage>> RoutedMetadata::list_versions(Context ctx, ListVersionsRequest request) {
-  if (table().single()) {
+  if (table()->single()) {
     auto page = co_await group(kRootGroup).list_versions(ctx, request);
     if (!has_moved(page)) co_return page;
   }
@@ -143,7 +144,7 @@ task<Result<VersionPage>> RoutedMetadata::list_versions(Context ctx, ListVersion
 }
 
 task<Result<UploadPage>> RoutedMetadata::list_uploads(Context ctx, ListUploadsRequest request) {
-  if (table().single()) {
+  if (table()->single()) {
     auto page = co_await group(kRootGroup).list_uploads(ctx, request);
     if (!has_moved(page)) co_return page;
   }

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <vector>
 
+#include "metadata/cluster/hints.h"
 #include "metadata/cluster/ranges.h"
 #include "metadata/remote/cluster_metadata.h"
 #include "metadata/remote/directory_cache.h"
@@ -32,6 +33,8 @@ class RoutedMetadata final : public Metadata {
 
   // A state of the cluster that this node has heard of. Older ones than the newest are not looked at.
   void follow(const VersionedClusterState& current);
+  // For the agent to fill. Lagging reads (common/context.h) are answered from them.
+  cluster::Hints& hints() { return hints_; }
 
   task<Result<CommandResult>> commit(Context ctx, Command command) override;
   task<Result<Bucket>> bucket(Context ctx, std::string name) override;
@@ -48,6 +51,8 @@ class RoutedMetadata final : public Metadata {
   task<Result<PartPage>> list_parts(Context ctx, BucketId bucket, std::string key, std::string upload_id, std::uint32_t after,
                                     std::size_t limit) override;
   task<Result<std::vector<GroupId>>> groups(Context ctx) override;
+  task<Result<std::vector<GroupId>>> groups_of(Context ctx, std::vector<BucketId> buckets) override;
+  bool may_have_repairs() const override { return hints_.may_have_repairs(); }
   task<Result<JournalPage>> journal(Context ctx, GroupId group, BucketId bucket, std::uint64_t after, std::size_t limit) override;
   task<Result<std::vector<RepairIntent>>> repairs(Context ctx, GroupId group, std::string after_block,
                                                   std::size_t limit) override;
@@ -63,6 +68,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
+  task<Result<Revisions>> revisions(Context ctx) override;
   task<Result<CountPage>> counts(Context ctx, CountRequest request) override;
   task<Result<ExpiredPage>> expired(Context ctx, GroupId group, ExpiredRequest request) override;
 
@@ -86,8 +92,14 @@ class RoutedMetadata final : public Metadata {
   using Slices = google::protobuf::RepeatedPtrField<Slice>;
 
   ClusterMetadata& group(GroupId id) const { return options_.group(id); }
-  // Stays valid.
-  const Table& table() const { return *table_.load(std::memory_order_acquire); }
+  std::shared_ptr<const Table> table() const { return table_.load(); }
+  // The cluster's state and its table. They are read anew only when the version has changed.
+  struct Current {
+    VersionedClusterState versioned;
+    Result<Table> table;
+  };
+  task<Result<std::shared_ptr<const Current>>> current(Context ctx);
+  task<Result<CommandResult>> commit_to_root(Context ctx, Command command);
   task<Result<void>> pause(Context ctx, Attempts& attempts);
   // What is newer than a table by which a group was asked in vain; it may take a while until there is something newer.
   task<Result<void>> look_again(Context ctx, const Table& stale, Attempts& attempts);
@@ -129,10 +141,11 @@ class RoutedMetadata final : public Metadata {
 
   const RoutedMetadataOptions options_;
   DirectoryCache directory_;
-  std::atomic<const Table*> table_;
+  cluster::Hints hints_;
+  std::atomic<std::shared_ptr<const Table>> table_;
+  std::atomic<std::shared_ptr<const Current>> current_;  // nullptr: not read yet
   std::mutex mutex_;
-  std::uint64_t version_ = 0;                         // of the state that the table is from; guarded by mutex_
-  std::vector<std::unique_ptr<const Table>> tables_;  // all there ever were, as they are in use without a lock; few
+  std::uint64_t version_ = 0;  // of the state that the table is from; guarded by mutex_
 };
 
 }  // namespace gabion::metadata

@@ -35,6 +35,7 @@ ExpiredList encode(const ExpiredPage& value);
 BucketPageAnswer encode(const BucketPage& value);
 ChangedBucketsAnswer encode(const ChangedBuckets& value);
 DirectoryChangesAnswer encode(const DirectoryChanges& value);
+RevisionsAnswer encode(const Revisions& value);
 CommandResult encode(const CommandResult& value);
 
 Bucket decode(Bucket message);
@@ -60,6 +61,7 @@ ExpiredPage decode(ExpiredList message);
 BucketPage decode(BucketPageAnswer message);
 ChangedBuckets decode(const ChangedBucketsAnswer& message);
 DirectoryChanges decode(DirectoryChangesAnswer message);
+Revisions decode(const RevisionsAnswer& message);
 TreePage decode(TreePage message);
 VersionLogPage decode(VersionLogPage message);
 CommandResult decode(CommandResult message);

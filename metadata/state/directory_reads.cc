@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/bytes.h"
 #include "metadata/state/keys.h"
 
 namespace gabion::metadata::reads {
@@ -35,6 +36,17 @@ Result<DirectoryChanges> directory_changes(const State& state, const ChangedName
       return record.error();
   }
   return out;
+}
+
+Result<Revisions> revisions(const State& state, std::uint64_t directory, ReadMode mode) {
+  if (state.range.group != kRootGroup) return Error(Errc::moved, "only group 0 has revisions");
+  TRY(const Row cluster, state.store.get(Table::other, keys::cluster_state(), mode));
+  TRY(const Row records, state.store.get(Table::other, keys::record_feed(), mode));
+  RecordFeed feed;
+  if ((cluster && cluster->size() < sizeof(std::uint64_t)) || (records && !feed.ParseFromString(*records))) {
+    return Error(Errc::corrupt, "a revision of group 0 is damaged");
+  }
+  return Revisions{cluster ? load_le<std::uint64_t>(cluster->data()) : 0, feed.latest(), directory};
 }
 
 }  // namespace gabion::metadata::reads

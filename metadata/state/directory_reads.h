@@ -12,5 +12,7 @@ namespace gabion::metadata::reads {
 Result<BucketPage> bucket_page(const State& state, std::string_view after, std::size_t limit);
 // The records of the names that have changed, as the state has them now.
 Result<DirectoryChanges> directory_changes(const State& state, const ChangedNames& changed);
+// `directory` is RecentChanges::names_quiet_since().
+Result<Revisions> revisions(const State& state, std::uint64_t directory, ReadMode mode);
 
 }  // namespace gabion::metadata::reads

@@ -98,4 +98,14 @@ ChangedNames RecentChanges::names_since(ChangePosition since) const {
   return changed;
 }
 
+std::uint64_t RecentChanges::buckets_quiet_since() const {
+  const std::lock_guard lock(mutex_);
+  return buckets_.last();
+}
+
+std::uint64_t RecentChanges::names_quiet_since() const {
+  const std::lock_guard lock(mutex_);
+  return names_.last();
+}
+
 }  // namespace gabion::metadata

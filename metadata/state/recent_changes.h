@@ -37,6 +37,9 @@ class RecentChanges {
 
   ChangedBuckets buckets_since(ChangePosition since) const;
   ChangedNames names_since(ChangePosition since) const;
+  // The least positions from which those two report that nothing has changed.
+  std::uint64_t buckets_quiet_since() const;
+  std::uint64_t names_quiet_since() const;
 
  private:
   // Keys in the order of their last changes.
@@ -47,6 +50,7 @@ class RecentChanges {
     void start_at(std::uint64_t index);
     void note(const Key& key, std::uint64_t index);
     bool reaches(std::uint64_t since) const { return since >= forgotten_; }
+    std::uint64_t last() const { return entries_.empty() ? forgotten_ : entries_.back().second; }
     std::vector<Key> after(std::uint64_t since) const;
 
    private:

@@ -84,7 +84,11 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
     case ChangeKind::undrain_node: return cluster::undrain_node(state, change.node, facts);
     case ChangeKind::give_up_node: return give_up_node(state, change.node, known);
     case ChangeKind::remove_node: return without_node(state, change.node, known);
-    case ChangeKind::rebalance: return cluster::rebalance(state, facts);
+    case ChangeKind::rebalance: {
+      cluster::Facts wanted = facts;
+      wanted.partitions = change.partitions;
+      return cluster::rebalance(state, wanted);
+    }
     case ChangeKind::remove_class: return without_class(state, change.storage_class, known);
     case ChangeKind::set_class: {
       TRY(const erasure::Profile profile, erasure::parse_profile(change.profile));
@@ -112,9 +116,10 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
 }
 
 std::string plan_id(const Change& change, std::uint64_t version) {
-  const std::string text =
+  std::string text =
       fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", version, static_cast<int>(change.kind), to_string(change.node), change.drive,
                   change.path, change.storage_class, change.profile);
+  if (change.partitions != 0) text += fmt::format("\n{}", change.partitions);
   return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, 12);
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/storage_classes.h"
 #include "metadata/cluster/classes.h"
+#include "metadata/cluster/each_group.h"
 #include "metadata/level.h"
 
 namespace gabion::serve {
@@ -40,21 +41,24 @@ task<std::optional<CensusRecord>> best_census(const SurveySources& sources, Cont
   co_return census;
 }
 
+task<Result<void>> add_class_bytes(metadata::Metadata& metadata, Context ctx, metadata::GroupId group, ClassBytes& out) {
+  for (metadata::Metadata::UsagePosition after;;) {
+    CO_TRY(const auto rows, co_await metadata.usage(ctx, group, after, kSurveyPage));
+    for (const metadata::BucketUsage& row : rows) {
+      for (const metadata::ClassUsage& usage : row.classes()) {
+        if (usage.bytes() != 0) out[std::string(class_text(usage.storage_class()))] += usage.bytes();
+      }
+    }
+    if (rows.size() < kSurveyPage) co_return Result<void>();
+    after = {rows.back().bucket(), rows.back().writer()};
+  }
+}
+
 task<Result<ClassBytes>> bytes_by_class(metadata::Metadata& metadata, Context ctx) {
   ClassBytes out;
-  CO_TRY(const auto groups, co_await metadata.groups(ctx));
-  for (const metadata::GroupId group : groups) {
-    for (metadata::Metadata::UsagePosition after;;) {
-      CO_TRY(const auto rows, co_await metadata.usage(ctx, group, after, kSurveyPage));
-      for (const metadata::BucketUsage& row : rows) {
-        for (const metadata::ClassUsage& usage : row.classes()) {
-          if (usage.bytes() != 0) out[std::string(class_text(usage.storage_class()))] += usage.bytes();
-        }
-      }
-      if (rows.size() < kSurveyPage) break;
-      after = {rows.back().bucket(), rows.back().writer()};
-    }
-  }
+  CO_TRY(auto groups, co_await metadata.groups(ctx));
+  const metadata::cluster::GroupStep add = [&](metadata::GroupId group) { return add_class_bytes(metadata, ctx, group, out); };
+  CO_CHECK(co_await metadata::cluster::for_each_group(std::move(groups), add));
   co_return out;
 }
 
@@ -82,22 +86,26 @@ std::vector<CodingView> coding_views(const metadata::ClusterState& state, const 
 }
 
 // too_large: more are pending than a status request examines.
+task<Result<void>> add_repairs(metadata::Metadata& metadata, Context ctx, metadata::GroupId group,
+                               std::vector<PendingRepair>& out) {
+  for (std::string after;;) {
+    CO_TRY(const auto page, co_await metadata.repairs(ctx, group, after, kSurveyPage));
+    if (page.empty()) co_return Result<void>();
+    after = page.back().block();
+    for (const metadata::RepairIntent& intent : page) {
+      PendingRepair& repair = out.emplace_back();
+      repair.block = BlockId::from_raw(intent.block()).value_or(BlockId{});
+      for (const std::uint32_t shard : intent.shards()) repair.shards |= shard < 64 ? std::uint64_t{1} << shard : 0;
+    }
+    if (out.size() > kSurveyedRepairsMax) co_return Error(Errc::too_large, "too many repairs are pending");
+  }
+}
+
 task<Result<std::vector<PendingRepair>>> pending_repairs(metadata::Metadata& metadata, Context ctx) {
   std::vector<PendingRepair> out;
-  CO_TRY(const auto groups, co_await metadata.groups(ctx));
-  for (const metadata::GroupId group : groups) {
-    for (std::string after;;) {
-      CO_TRY(const auto page, co_await metadata.repairs(ctx, group, after, kSurveyPage));
-      if (page.empty()) break;
-      after = page.back().block();
-      for (const metadata::RepairIntent& intent : page) {
-        PendingRepair& repair = out.emplace_back();
-        repair.block = BlockId::from_raw(intent.block()).value_or(BlockId{});
-        for (const std::uint32_t shard : intent.shards()) repair.shards |= shard < 64 ? std::uint64_t{1} << shard : 0;
-      }
-      if (out.size() > kSurveyedRepairsMax) co_return Error(Errc::too_large, "too many repairs are pending");
-    }
-  }
+  CO_TRY(auto groups, co_await metadata.groups(ctx));
+  const metadata::cluster::GroupStep add = [&](metadata::GroupId group) { return add_repairs(metadata, ctx, group, out); };
+  CO_CHECK(co_await metadata::cluster::for_each_group(std::move(groups), add));
   co_return out;
 }
 

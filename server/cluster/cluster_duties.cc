@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/cluster/range_policy.h"
 #include "metadata/state/bound_rows.h"
 #include "server/cluster/joining.h"
 
@@ -15,14 +16,6 @@ constexpr Duration kTimePoll = std::chrono::milliseconds(5);
 using metadata::cluster::GroupReport;
 using metadata::cluster::Heartbeat;
 using metadata::cluster::Orders;
-
-GroupReport::Role role_in_report(metadata::raft::MemberRole role) {
-  switch (role) {
-    case metadata::raft::MemberRole::standby: return GroupReport::STANDBY;
-    case metadata::raft::MemberRole::spare: return GroupReport::SPARE;
-    default: return GroupReport::VOTER;
-  }
-}
 
 }  // namespace
 
@@ -46,6 +39,13 @@ ClusterDuties::ClusterDuties(Options options)
   splitter.leads = [controller = controller_.get()] { return controller->leads(); };
   splitter.clock = &options_.clock;
   splitter_ = std::make_unique<metadata::cluster::Splitter>(std::move(splitter));
+  metadata::cluster::BalancerOptions balancer;
+  balancer.metadata = &options_.metadata.metadata();
+  balancer.leads = [controller = controller_.get()] { return controller->leads(); };
+  balancer.nodes = [controller = controller_.get()] { return controller->nodes(); };
+  balancer.clock = &options_.clock;
+  balancer_ = std::make_unique<metadata::cluster::Balancer>(std::move(balancer));
+  gauge_ = std::make_unique<metadata::RangeGauge>(*options_.metadata.member(), options_.metadata.readers(), options_.clock);
   LeaderSpreadOptions spread;
   spread.self = options_.self;
   spread.groups = [this] { return groups(); };
@@ -64,6 +64,7 @@ void ClusterDuties::start(const Executor& executor, Workers workers, Keep keep) 
   agent.leader = [metadata = &options_.metadata] { return metadata->leader(); };
   agent.peers = &options_.port;
   agent.controller = controller_.get();
+  agent.hints = &options_.metadata.hints();
   agent.clock = &options_.clock;
   agent.report = [this] { return report(); };
   agent.state_changed = [this](metadata::Metadata::VersionedClusterState current) { return follow(std::move(current)); };
@@ -76,6 +77,8 @@ void ClusterDuties::start(const Executor& executor, Workers workers, Keep keep) 
   if (!controller_) return;
   controller_->start(executor);
   splitter_->start(executor);
+  balancer_->start(executor);
+  gauge_->start(executor);
   spread_->start(executor);
   members_->start(executor);
 }
@@ -91,6 +94,8 @@ task<void> ClusterDuties::stop() {
   Gate stopping;
   if (members_) spawn(executor, stopping, "stop", members_->stop());
   if (spread_) spawn(executor, stopping, "stop", spread_->stop());
+  if (balancer_) spawn(executor, stopping, "stop", balancer_->stop());
+  if (gauge_) spawn(executor, stopping, "stop", gauge_->stop());
   if (splitter_) spawn(executor, stopping, "stop", splitter_->stop());
   co_await stopping.close();
   if (controller_) co_await controller_->stop();
@@ -115,6 +120,7 @@ task<Heartbeat> ClusterDuties::report() {
   report_full_drives(heartbeat);
   report_jobs(heartbeat);
   report_groups(heartbeat);
+  report_activity(heartbeat);
   if (const auto* const member = options_.metadata.member()) {
     const auto copies = member->status().log;
     heartbeat.set_metadata_copies(std::count_if(copies.begin(), copies.end(), [](const auto& copy) { return copy.healthy; }));
@@ -200,17 +206,22 @@ void ClusterDuties::report_groups(Heartbeat& heartbeat) const {
   for (const auto& status : groups()) {
     if (!status.leads) continue;
     GroupReport& report = *heartbeat.add_groups();
-    report.set_group(status.group);
-    report.set_term(status.term);
-    report.set_last_index(status.last_index);
-    report.set_committed(status.committed);
-    report.set_applied(status.applied);
-    for (std::size_t i = 0; i < status.members.size(); ++i) {
-      auto& member = *report.add_members();
-      member.set_node(static_cast<std::uint32_t>(status.members[i].node));
-      member.set_role(role_in_report(status.members[i].role));
-      if (i < status.matched.size()) member.set_matched(status.matched[i]);
-    }
+    report = metadata::cluster::report_of(status);
+    metadata::RangeMeasure measure = gauge_->measure(status.group);
+    report.set_bytes(measure.bytes);
+    report.set_writes_per_second(measure.writes_per_second);
+    report.set_size_split(std::move(measure.size_split));
+    report.set_load_split(std::move(measure.load_split));
+  }
+}
+
+void ClusterDuties::report_activity(Heartbeat& heartbeat) const {
+  for (GroupReport& report : *heartbeat.mutable_groups()) {
+    const metadata::LocalGroup* const group = options_.metadata.member()->find(report.group());
+    const auto activity = group == nullptr ? std::nullopt : group->activity();
+    if (!activity) continue;
+    report.set_quiet_since(activity->quiet_since);
+    report.set_no_repairs(activity->no_repairs);
   }
 }
 
@@ -226,6 +237,8 @@ task<void> ClusterDuties::follow(metadata::Metadata::VersionedClusterState curre
   workers_->core.work_limit.set(rate != 0 ? rate : options_.config.repair_bytes_per_second);
   if (members_) members_->follow(current.state);
   if (spread_) spread_->follow(current.state);
+  if (gauge_) gauge_->set_policy(metadata::cluster::policy_in_force(current.state));
+  if (balancer_) balancer_->wake();
   const auto epoch = options_.layout.placement().view()->epoch();
   if (epoch != before) LOG(info, "cluster", "switched to a new ring", field("epoch", epoch), field("before", before));
   hand_drives_over();

@@ -16,8 +16,10 @@
 #include "maintenance/rewrap.h"
 #include "maintenance/scrub.h"
 #include "metadata/cluster/agent.h"
+#include "metadata/cluster/balancer.h"
 #include "metadata/cluster/controller.h"
 #include "metadata/cluster/splitter.h"
+#include "metadata/local/range_gauge.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/leader_spread.h"
 #include "server/cluster/local_drives.h"
@@ -75,6 +77,7 @@ class ClusterDuties {
   void report_full_drives(metadata::cluster::Heartbeat& heartbeat) const;
   void report_jobs(metadata::cluster::Heartbeat& heartbeat) const;
   void report_groups(metadata::cluster::Heartbeat& heartbeat) const;
+  void report_activity(metadata::cluster::Heartbeat& heartbeat) const;  // of the groups that it has
   task<void> follow(metadata::Metadata::VersionedClusterState current);
   void order(const metadata::cluster::Orders& orders);
   std::vector<metadata::raft::GroupStatus> groups() const;
@@ -88,6 +91,8 @@ class ClusterDuties {
   Keep keep_;
   std::unique_ptr<metadata::cluster::Controller> controller_;
   std::unique_ptr<metadata::cluster::Splitter> splitter_;
+  std::unique_ptr<metadata::cluster::Balancer> balancer_;
+  std::unique_ptr<metadata::RangeGauge> gauge_;
   std::unique_ptr<MetadataMembers> members_;
   std::unique_ptr<LeaderSpread> spread_;
   std::unique_ptr<metadata::cluster::Agent> agent_;

@@ -13,18 +13,22 @@ task<Result<rpc::Reply>> probe_node(ClusterPort& port, NodeId node, TimePoint de
   co_return co_await channel->call(ctx, rpc::Method::metadata_read, {}, {});
 }
 
-// The first rounds come before two fenced nodes can have elected a leader.
+// The first rounds come before two fenced nodes can have elected a leader. Later ones ask only a few members, in turn.
 task<void> FenceWatch::run() {
   constexpr Duration kStep = std::chrono::milliseconds(100);
   constexpr Duration kProbeTime = std::chrono::milliseconds(500);
   constexpr Duration kLongestPause = std::chrono::seconds(5);
+  constexpr std::size_t kProbesPerRound = 4;
+  std::size_t next = 0;
   for (Duration pause = kStep; !stopping_; pause = std::min(2 * pause, kLongestPause)) {
-    for (const NodeId node : options_.members()) {
-      if (stopping_) co_return;
+    const std::vector<NodeId> members = options_.members();
+    const std::size_t probes = pause < kLongestPause ? members.size() : std::min(members.size(), kProbesPerRound);
+    for (std::size_t i = 0; i < probes && !stopping_; ++i) {
+      const NodeId node = members[next++ % members.size()];
       const auto reply = co_await probe_node(options_.port, node, options_.clock.now() + kProbeTime);
       if (!reply && reply.error().message.ends_with(kFencedOff)) options_.fenced(node);
     }
-    for (Duration slept{}; slept < pause && !stopping_; slept += kStep) co_await options_.clock.sleep(kStep);
+    co_await stopping_.sleep(options_.clock, pause);
   }
 }
 

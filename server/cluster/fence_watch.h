@@ -2,12 +2,12 @@
 // otherwise form a quorum of their own and serve an outdated cluster. What it is given outlives it; stop() before destruction.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <utility>
 #include <vector>
 
 #include "common/async.h"
+#include "common/stop_flag.h"
 #include "server/cluster/cluster_port.h"
 
 namespace gabion::serve {
@@ -28,7 +28,7 @@ class FenceWatch {
     spawn(executor, gate_, "watch for a fence", run());
   }
   task<void> stop() {
-    stopping_ = true;
+    stopping_.set();
     return gate_.close();
   }
 
@@ -37,7 +37,7 @@ class FenceWatch {
 
   const Options options_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
 };
 
 }  // namespace gabion::serve

@@ -54,16 +54,20 @@ class NodeMetadata {
   task<void> stop();
 
   metadata::Metadata& metadata() { return *routed_; }
+  metadata::cluster::Hints& hints() { return routed_->hints(); }
   metadata::ClusterMetadata& group(metadata::GroupId id);      // the way to it. Thread-safe
   metadata::LocalMetadata* member() { return member_.get(); }  // nullptr: this node has none
   std::vector<metadata::raft::RaftGroup*> groups() const;      // that this node is a member of
   std::vector<NodeId> members() const;  // nodes that may hold metadata, as the newest state says that this one has heard of
+  const Executor& readers() const { return options_.readers; }
   NodeId leader() const { return root_->leader(); }            // of group 0
 
  private:
   task<Result<metadata::PinnedState>> pin(metadata::GroupId group);
   std::unique_ptr<metadata::ClusterMetadata> make_way(metadata::GroupId id);
   void answer_others();
+  metadata::RangeInfo range_of(metadata::GroupId id) const;
+  std::vector<NodeId> nodes_to_ask(metadata::GroupId id) const;  // with the mutex
 
   const Options options_;
   IoThread commit_{"commit"};
@@ -81,7 +85,7 @@ class NodeMetadata {
   // Guarded by mutex_.
   mutable std::shared_mutex mutex_;
   std::vector<NodeId> members_;
-  std::map<metadata::GroupId, std::string> exist_{{metadata::kRootGroup, {}}};  // with the starts of their ranges
+  std::map<metadata::GroupId, metadata::RangeInfo> exist_{{metadata::kRootGroup, {}}};  // with those that are being split off
   std::map<metadata::GroupId, std::unique_ptr<metadata::ClusterMetadata>> ways_;  // to the other groups
 };
 

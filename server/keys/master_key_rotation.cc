@@ -19,7 +19,6 @@ constexpr std::string_view kRecord = "cluster/master-key";
 constexpr Duration kRotationInterval = std::chrono::milliseconds(500);
 constexpr Duration kRotationStepTime = std::chrono::seconds(30);  // what it does not suffice for goes on with the next try
 constexpr Duration kCustodyTime = std::chrono::seconds(3);  // short, as stop() waits for it too
-constexpr Duration kPauseMax = std::chrono::milliseconds(100);  // that stop() waits for
 // What a node has wrapped just before it took the step may still be on its way to be committed.
 constexpr Duration kOnTheWay = std::chrono::seconds(10);
 
@@ -49,7 +48,7 @@ Result<VaultTransit*> vault_of(const MasterKeyPlace& place) {
 void MasterKeyRotation::start(const Executor& executor) { spawn(executor, gate_, "follow the master key", follow()); }
 
 task<void> MasterKeyRotation::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
 }
 
@@ -71,7 +70,7 @@ MasterKeyRotation::Heard MasterKeyRotation::heard() const {
 }
 
 task<void> MasterKeyRotation::follow() {
-  for (std::string said; !stopping_; co_await pause(kRotationInterval)) {
+  for (std::string said; !stopping_; co_await stopping_.sleep(*options_.clock, kRotationInterval)) {
     const auto done = co_await go_on(soon());
     const std::string problem = done ? "" : done.error().message;
     if (std::exchange(said, problem) == problem || problem.empty()) continue;
@@ -116,11 +115,6 @@ MasterKeyChange MasterKeyRotation::with_custody(MasterKeyChange change) const {
   return change;
 }
 
-task<void> MasterKeyRotation::pause(Duration duration) {
-  const TimePoint end = options_.clock->now() + duration;
-  while (!stopping_ && options_.clock->now() < end) co_await options_.clock->sleep(std::min(duration, kPauseMax));
-}
-
 Context MasterKeyRotation::soon() const {
   Context ctx;
   ctx.deadline = options_.clock->now() + kRotationStepTime;
@@ -129,7 +123,7 @@ Context MasterKeyRotation::soon() const {
 
 task<Result<void>> MasterKeyRotation::wrap_everything_anew() {
   for (const auto& wrap_anew : options_.wrap_anew) CO_CHECK(co_await wrap_anew(soon()));
-  co_await pause(kOnTheWay);
+  co_await stopping_.sleep(*options_.clock, kOnTheWay);
   if (stopping_) co_return Error(Errc::cancelled, "the node is stopping");
   for (const auto& wrap_anew : options_.wrap_anew) CO_CHECK(co_await wrap_anew(soon()));
   co_return Result<void>();

@@ -18,6 +18,7 @@
 #include "common/async.h"
 #include "common/clock.h"
 #include "common/crypto/master_keys.h"
+#include "common/stop_flag.h"
 #include "metadata/metadata.h"
 #include "server/admin/admin_api.h"
 #include "server/keys/master_key_history.h"
@@ -74,7 +75,6 @@ class MasterKeyRotation {
   task<Result<std::vector<std::uint32_t>>> nodes(Context ctx);
   // Has them from now on, and after the next start.
   task<Result<void>> take(std::vector<SecretKey> keys, bool given);
-  task<void> pause(Duration duration);
   // Whether nobody else was faster.
   task<Result<bool>> commit(Context ctx, MasterKeyChange change, std::uint64_t revision);
   task<Result<boost::json::object>> begin(Context ctx, boost::json::object question);
@@ -84,7 +84,7 @@ class MasterKeyRotation {
   const Options options_;
   mutable std::mutex mutex_;
   Heard heard_;  // guarded by mutex_
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   std::atomic<bool> beginning_{false};  // one at a time: a second would drop the key that the first has made
   Gate gate_;
 };

@@ -50,7 +50,7 @@ Result<void> Certificates::open_renewal(std::vector<net::CertificateFiles>& file
     wish.binding_key = *key;
   }
   TRY(renewal_, acme::Renewal::open(std::move(wish), config_.acme_state, clock_, rng_));
-  TRY(transport_, acme::HttpsTransport::make(config_.acme_ca_file, clock_, [this] { return stopping_.load(); }));
+  TRY(transport_, acme::HttpsTransport::make(config_.acme_ca_file, clock_, [this] { return stopping_.is_set(); }));
   files.push_back({renewal_->file(), renewal_->file()});
   if (renewal_->next_attempt() > clock_.wall()) {
     LOG(warn, "serve", "the last attempt to obtain a certificate failed",
@@ -66,7 +66,7 @@ void Certificates::start() {
 }
 
 void Certificates::stop() {
-  stopping_ = true;
+  stopping_.set();
   if (thread_) block_on(thread_->executor(), gate_.close());
 }
 
@@ -79,7 +79,7 @@ void Certificates::reload() {
 task<void> Certificates::watch() {
   while (!stopping_) {
     look();
-    for (Duration slept{}; slept < kFilesInterval && !stopping_; slept += kSlice) co_await clock_.sleep(kSlice);
+    co_await stopping_.sleep(clock_, kFilesInterval);
   }
 }
 

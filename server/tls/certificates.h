@@ -2,13 +2,13 @@
 // hold others, and whether one is due; whoever replaces a file need not tell. Composed by the node: open(), start(), stop().
 #pragma once
 
-#include <atomic>
 #include <memory>
 
 #include "common/async.h"
 #include "common/metrics.h"
 #include "common/net/tls_context.h"
 #include "common/rng.h"
+#include "common/stop_flag.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
 #include "server/tls/acme/renewal.h"
@@ -44,7 +44,7 @@ class Certificates {
   acme::Challenges challenges_;
   std::unique_ptr<acme::Renewal> renewal_;
   std::unique_ptr<acme::Transport> transport_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   Gate gate_;
   std::unique_ptr<IoThread> thread_;  // for what blocks: files, and waiting for the authority
 };

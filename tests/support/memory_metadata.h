@@ -110,7 +110,7 @@ class MemoryMetadata : public metadata::Metadata {
   }
   task<Result<std::vector<metadata::BucketUsage>>> usage(Context, metadata::GroupId, UsagePosition after,
                                                          std::size_t limit) override {
-    co_return metadata::reads::usage(kv_, after, limit);
+    co_return metadata::reads::usage(kv_, after, limit, state().range);
   }
   task<Result<metadata::Manifest>> manifest(Context, metadata::GroupId, metadata::ManifestId id) override {
     co_return metadata::reads::manifest(kv_, id, ReadMode::wait);
@@ -176,6 +176,10 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<metadata::DirectoryChanges>> directory_changes(Context, metadata::ChangePosition since) override {
     co_return metadata::reads::directory_changes(state(), machine_->recent_changes()->names_since(since));
   }
+  task<Result<metadata::Revisions>> revisions(Context) override {
+    co_return metadata::reads::revisions(state(), machine_->recent_changes()->names_quiet_since(), ReadMode::wait);
+  }
+  std::uint64_t quiet_since() const { return machine_->recent_changes()->buckets_quiet_since(); }
   task<Result<metadata::CountPage>> counts(Context, metadata::CountRequest request) override {
     co_return metadata::reads::counts(state(), request, ReadMode::wait);
   }

@@ -21,6 +21,15 @@ task<void> SimClock::sleep(Duration duration) {
   co_await done.wait();
 }
 
+task<void> SimClock::wait(std::shared_ptr<Event> event, Duration duration) {
+  const auto waiting = std::make_shared<Event*>(event.get());
+  const auto ring = [weak = std::weak_ptr(waiting)] {
+    if (const auto still = weak.lock()) (*still)->set();
+  };
+  world_.at(world_.now_ns() + static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0)), ring);
+  co_await event->wait();
+}
+
 SimWorld::SimWorld(std::uint64_t seed) : rng_(seed) {}
 
 SimWorld::~SimWorld() {

@@ -51,6 +51,7 @@ class SimClock final : public Clock {
   TimePoint now() const override;
   WallMicros wall() const override;
   task<void> sleep(Duration duration) override;
+  task<void> wait(std::shared_ptr<Event> event, Duration duration) override;
   // Moves wall time only, as an operator or a bad time server does.
   void jump_wall(std::int64_t micros) { wall_offset_ += micros; }
 

@@ -40,10 +40,15 @@ int ring_show(Session& session) {
   });
 }
 
-int ring_rebalance(Session& session) {
+int ring_rebalance(Session& session, std::uint32_t partitions) {
   boost::json::object change;
   change["kind"] = "rebalance";
-  return make_change(session, std::move(change), "gabion admin ring rebalance");
+  std::string command = "gabion admin ring rebalance";
+  if (partitions != 0) {
+    change["partitions"] = partitions;
+    command += fmt::format(" --partitions {}", partitions);
+  }
+  return make_change(session, std::move(change), command);
 }
 
 }  // namespace gabion::admin

@@ -7,7 +7,6 @@
 #include "common/crypto/aead.h"
 #include "common/crypto/digest.h"
 #include "common/log.h"
-#include "common/sleep_unless.h"
 #include "metadata/wrapped_keys.h"
 
 namespace gabion::gateway::data {
@@ -44,16 +43,15 @@ KeyStore::KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock
 void KeyStore::start(const Executor& executor) { spawn(executor, gate_, "follow the keys", follow()); }
 
 task<void> KeyStore::stop() {
-  stopping_ = true;
+  stopping_.set();
   co_await gate_.close();
 }
 
 task<void> KeyStore::follow() {
-  const auto is_stopping = [this]() -> bool { return stopping_; };
-  for (std::string said; !stopping_; co_await sleep_unless(clock_, kRefreshInterval, is_stopping)) {
+  for (std::string said; !stopping_; co_await stopping_.sleep(clock_, kRefreshInterval)) {
     Context ctx;
     ctx.deadline = clock_.now() + kReadingMax;
-    const auto followed = co_await catch_up(ctx);
+    const auto followed = co_await catch_up(lagging(ctx));
     const std::string problem = followed ? "" : followed.error().message;
     if (std::exchange(said, problem) == problem || problem.empty()) continue;
     LOG(warn, "keys", "cannot refresh the encryption keys", field("error", problem));
@@ -65,7 +63,7 @@ bool KeyStore::is_stale() const {
 }
 
 task<Result<void>> KeyStore::catch_up(Context ctx) {
-  const TimePoint::rep asked = clock_.now().time_since_epoch().count();
+  const TimePoint::rep asked = (clock_.now() - (ctx.may_lag ? kLagMax : Duration::zero())).time_since_epoch().count();
   for (bool more = true; more;) {
     metadata::RecordPosition since;
     {

@@ -24,6 +24,7 @@
 #include "common/clock.h"
 #include "common/context.h"
 #include "common/crypto/master_keys.h"
+#include "common/stop_flag.h"
 #include "gateway/data/keys/known_keys.h"
 
 namespace gabion::gateway::data {
@@ -151,7 +152,7 @@ class KeyStore {
   bool changed_ = false;
 
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
 };
 
 }  // namespace gabion::gateway::data

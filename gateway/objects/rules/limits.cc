@@ -49,10 +49,8 @@ task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t 
   limits::Growth growth;
   growth.amount = {bytes, objects};
   const metadata::Bucket& bucket = call.bucket.record;
-  if (objects != 0 && bucket.versioning() == metadata::VERSIONING_NEVER) {
-    growth.bucket = bucket.id();
-    growth.key = key;
-  }
+  growth.bucket = bucket.id();
+  if (objects != 0 && bucket.versioning() == metadata::VERSIONING_NEVER) growth.key = key;
   co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth)));
 }
 

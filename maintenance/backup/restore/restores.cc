@@ -15,7 +15,7 @@
 namespace gabion::backup::restore {
 namespace {
 
-constexpr Duration kCycleInterval = std::chrono::milliseconds(200);
+constexpr Duration kLookGap = std::chrono::milliseconds(200);
 constexpr Duration kIdleLookInterval = std::chrono::seconds(3);
 constexpr Duration kLookTime = std::chrono::seconds(5);
 constexpr WallMicros kScheduleIntervalMax = 60'000'000;
@@ -45,7 +45,7 @@ WallMicros drill_due(const Backup& backup, const std::vector<Job>& known, WallMi
 }  // namespace
 
 Restores::Restores(Services services, WallMicros day)
-    : services_(std::move(services)), day_(day), jobs_(services_), background_(services_.clock, kCycleInterval) {}
+    : services_(std::move(services)), day_(day), jobs_(services_), background_(services_.clock, kIdleLookInterval, kLookGap) {}
 
 Restores::~Restores() = default;
 
@@ -61,10 +61,7 @@ task<void> Restores::stop() {
 
 // --- Operators ---
 
-void Restores::wake() {
-  woken_ = true;
-  background_.wake();
-}
+void Restores::wake() { background_.wake(); }
 
 task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
   const auto runs = [](const Job& each) { return each.state() == STATE_RUNNING; };
@@ -157,8 +154,6 @@ task<Result<void>> Restores::reseal(Context ctx) {
 // --- The worker ---
 
 task<void> Restores::cycle() {
-  if (!woken_.exchange(false) && services_.clock.now() < look_at_) co_return;
-  look_at_ = services_.clock.now() + kIdleLookInterval;
   const auto looked = co_await look();
   const std::string problem = looked || background_.stopping() ? "" : looked.error().message;
   if (std::exchange(logged_, problem) == problem || problem.empty()) co_return;
@@ -168,7 +163,7 @@ task<void> Restores::cycle() {
 task<Result<void>> Restores::look() {
   Context ctx;
   ctx.deadline = services_.clock.now() + kLookTime;
-  CO_TRY(const std::vector<Job> known, co_await jobs_.list(ctx));
+  CO_TRY(const std::vector<Job> known, co_await jobs_.list(lagging(ctx)));
   for (const Job& job : known) {
     if (job.state() != STATE_RUNNING) sightings_.erase(job.id());
     if (const auto own = running_.find(job.id()); own != running_.end()) {

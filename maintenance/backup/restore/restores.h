@@ -56,11 +56,10 @@ class Restores {
   const WallMicros day_;
   Jobs jobs_;
   gateway::data::Background background_;
-  std::atomic<bool> woken_{false};
   // On the executor.
   std::map<std::uint64_t, std::shared_ptr<Tracker>> running_;
   std::map<std::uint64_t, Sighting> sightings_;  // of jobs that other nodes run
-  TimePoint look_at_, schedule_at_;
+  TimePoint schedule_at_;
   std::string logged_;
   Gate gate_;
 };

@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/bytes.h"
+#include "metadata/level.h"
 #include "tests/unit/cluster/states.h"
 
 namespace gabion::metadata::cluster::test {
@@ -25,6 +26,24 @@ void check_refused(const Result<Change>& change, Errc code, const std::string& p
 }
 
 }  // namespace
+
+TEST_CASE("the ring gets more partitions with its drives from level 1 on, and keeps the ring that finds the old blocks") {
+  ClusterState state = cluster_of(6, 16, erasure::Profile{4, 2});
+  finish_jobs(state);
+  CHECK(ring_of(add_node(state, node_info(), drive_infos(1000, 16), {})->state).partitions() == 1024);
+  Facts more;
+  more.partitions = 4096;
+  check_refused(rebalance(state, more), Errc::denied, "upgrade finish");
+  state.set_level(kLevelRingGrowth);
+  CHECK(ring_of(rebalance(state, {})->state).partitions() == 1024);
+  CHECK(ring_of(rebalance(state, more)->state).partitions() == 4096);
+  const Change grown = add_node(state, node_info(), drive_infos(1000, 16), {}).value();
+  CHECK(ring_of(grown.state).partitions() == 2048);
+  CHECK(grown.state.previous_rings(0) == state.ring());
+  CHECK(grown.plan.movement.moved < grown.plan.places / 6);  // the new node's seventh
+  more.partitions = 1024;
+  check_refused(rebalance(grown.state, more), Errc::invalid, "from 2048");
+}
 
 TEST_CASE("a cluster is founded by its first node, with the class that its drives allow") {
   ClusterState empty;

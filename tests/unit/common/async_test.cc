@@ -6,6 +6,7 @@
 
 #include "common/async.h"
 #include "common/disk/drive_calls.h"
+#include "common/stop_flag.h"
 #include "tests/support/run.h"
 #include "tests/support/sim.h"
 
@@ -21,6 +22,22 @@ task<std::vector<int>> gather_some(Clock& clock) {
   std::vector<task<int>> tasks;
   for (int i = 0; i < 5; ++i) tasks.push_back(delayed(clock, i));
   co_return co_await gather(std::move(tasks));
+}
+
+TEST_CASE("a pause of a StopFlag ends at its time, or at once when the flag is woken or set") {
+  sim::SimWorld world(1);
+  StopFlag flag;
+  const auto slept = [&] {
+    const TimePoint began = world.clock().now();
+    world.run(flag.sleep(world.clock(), std::chrono::seconds(10)));
+    return world.clock().now() - began;
+  };
+  flag.wake();
+  CHECK(slept() == Duration::zero());
+  CHECK(slept() == std::chrono::seconds(10));
+  world.at(world.now_ns() + 7, [&] { flag.set(); });
+  CHECK(slept() == Duration(7));
+  CHECK(slept() == Duration::zero());
 }
 
 TEST_CASE("gather returns the values in the order given, whatever order they finish in") {

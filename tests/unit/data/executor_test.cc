@@ -1,6 +1,7 @@
 // The same over a real io_context, which runs a started task at once.
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/alarms.h"
 #include "tests/support/data_rig.h"
 #include "tests/support/data_tasks.h"
 

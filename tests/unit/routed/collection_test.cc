@@ -57,11 +57,38 @@ TEST_CASE("collection waits for the readers' reports once a round, not once a ba
   CHECK(w.metric("gabion_gc_lag_seconds") == 0);
   w.world.run_for(std::chrono::minutes(70));
   CHECK(w.run() == 1200);
-  CHECK(w.reports == 2);  // one round in each group
+  CHECK(w.reports == 1);  // one round for both groups
   CHECK(w.metric("gabion_gc_backlog_entries") == 0);
   CHECK(w.metric("gabion_gc_lag_seconds") >= 600);
   CHECK(w.run() == 0);
   CHECK(w.metric("gabion_gc_lag_seconds") == 0);
+}
+
+TEST_CASE("the messages of a pass grow with the number of groups, not with its square") {
+  QueueWorld w({});
+  constexpr int kMore = 28;
+  for (int i = 0; i < kMore; ++i) {
+    w.groups.split(w.bucket, fmt::format("n{:02}", i));
+    w.put_bytes(fmt::format("n{:02}", i), w.text_of(20'000));
+    w.erase(fmt::format("n{:02}", i));
+  }
+  w.world.run_for(std::chrono::minutes(70));
+  w.groups.answered = 0;
+  CHECK(w.run() == kMore);
+  CHECK(w.reports == 1);
+  CHECK(w.groups.answered < 16 * (kMore + 2));
+  CHECK(w.shards() == 0);
+}
+
+TEST_CASE("an entry that two groups have is erased by one of them in the same pass") {
+  QueueWorld w({});
+  w.put_bytes("a", w.text_of(20'000));
+  REQUIRE(w.commit(w.copy_of("a", "z")).outcome() == APPLIED);
+  w.erase("a");
+  w.erase("z");
+  w.world.run_for(std::chrono::minutes(70));
+  CHECK(w.run() == 1);
+  CHECK(w.shards() == 0);
 }
 
 TEST_CASE("collection in overlapping rounds keeps what is shared, read or in its grace period") {

@@ -36,7 +36,7 @@ class FollowerWorld final : public RoutedWorld, Follower::Sink {
     Claims claims(gateway.metadata(), world.clock(), "test/");
     Follower follower(gateway.metadata(), claims);
     REQUIRE(world.run(claims.catch_up(Context())).has_value());
-    const auto known = world.run(follower.read_groups(Context())).value();
+    const auto known = world.run(follower.read_groups(Context(), bucket)).value();
     const auto told = world.run(follower.cursor(Context(), bucket, 0, known)).value();
     CHECK(world.run(follower.follow(Context(), bucket, told, known, *this)).has_value() != refuses);
     return std::exchange(heard_, {});
