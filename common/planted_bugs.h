@@ -34,6 +34,8 @@ enum class Bug {
   read_before_own_entry,      // a new leader serves reads before it knows the commit index
   cut_log_early,              // the Raft log is truncated before the state is durable
   apply_again,                // entries that the state already has are applied again
+  vote_after_drop,            // a node that dropped its replica votes as if it had never had one
+  drop_while_member,          // a replica is dropped as soon as its node is no longer among the wanted members
   // State machine
   forget_commands,         // a retried command is applied twice
   order_by_clock,          // of two writes of a key, the one with the later time wins

@@ -29,7 +29,8 @@ NodeMaintenance::NodeMaintenance(Needs needs) : needs_(std::move(needs)) {
     return applied == 0 || applied >= revision;  // 0: it has nothing of the metadata
   };
   const auto rewrite = [this](std::vector<metadata::ManifestId> gone) { return forget_erased(std::move(gone)); };
-  traces_ = std::make_unique<TraceEraser>(needs_.self, needs_.keys, needs_.clock, has_reached, rewrite);
+  const auto received = [member = needs_.node_metadata.member()] { return member == nullptr ? 0 : member->replicas_joined(); };
+  traces_ = std::make_unique<TraceEraser>(needs_.self, needs_.keys, needs_.clock, has_reached, rewrite, received);
 }
 
 task<Result<void>> NodeMaintenance::forget_erased(std::vector<metadata::ManifestId> gone) {

@@ -17,7 +17,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
   integration.import_minio integration.replication_minio compat.keystone web.files_more)
 set(central_cluster_scripts fault.cluster_faults fault.cluster_linear fault.cluster_elasticity fault.cluster_rolling_restart
-  integration.cluster_ranges integration.cluster_from_one fault.disk_model)
+  integration.cluster_ranges integration.cluster_from_one fault.disk_model fault.cluster_spread)
 
 # Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
 set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim

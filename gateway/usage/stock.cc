@@ -33,6 +33,7 @@ task<Result<void>> add_group(metadata::Metadata& metadata, Context ctx, metadata
   for (;;) {
     CO_TRY(const auto rows, co_await metadata.usage(ctx, group, after, kRowsAtOnce));
     for (const BucketUsage& row : rows) {
+      if (row.dividing()) co_return Error(Errc::conflict, "a split has cut a bucket, and its halves are not counted apart yet");
       Bucket& bucket = buckets[row.bucket()];
       bucket.tenant = row.owner();
       for (const ClassUsage& usage : row.classes()) add(bucket.classes[usage.storage_class()], usage, row.since_us(), at);
@@ -49,7 +50,7 @@ task<Result<std::string>> division(metadata::Metadata& metadata, Context ctx) {
   if (!current) co_return current.error();
   if (current->state.splits_size() != 0) co_return Error(Errc::conflict, "a range of keys is being split");
   std::string out;
-  for (const metadata::RangeInfo& range : current->state.ranges()) out += range.SerializeAsString() + "\n";
+  for (const metadata::RangeInfo& range : current->state.ranges()) out += std::to_string(range.group()) + "\n";
   co_return out;
 }
 

@@ -34,6 +34,49 @@ std::vector<KeyRange> key_ranges(const ClusterState& state) {
   return out;
 }
 
+const RangeInfo* find_range(const ClusterState& state, GroupId group) {
+  const auto found = std::ranges::find(state.ranges(), group, &RangeInfo::group);
+  return found == state.ranges().end() ? nullptr : &*found;
+}
+
+bool is_splitting(const ClusterState& state, GroupId group) {
+  return std::ranges::count(state.splits(), group, &PendingSplit::parent) != 0;
+}
+
+int replicas_on(const ClusterState& state, NodeId node) {
+  const auto may_hold = [node](const RangeInfo* range) {
+    return range == nullptr || range->members().empty() ||
+           std::ranges::count(range->members(), static_cast<std::uint32_t>(node)) != 0;
+  };
+  int count = state.ranges().empty() ? 1 : 0;
+  for (const RangeInfo& range : state.ranges()) count += may_hold(&range) ? 1 : 0;
+  for (const PendingSplit& split : state.splits()) count += may_hold(find_range(state, split.parent())) ? 1 : 0;
+  return count;
+}
+
+namespace {
+
+// The child begins on the nodes of its parent.
+Result<void> check_room_for_child(const ClusterState& state, GroupId parent) {
+  const RangeInfo* const range = find_range(state, parent);
+  std::vector<std::uint32_t> hosts;
+  if (range != nullptr) hosts.assign(range->members().begin(), range->members().end());
+  if (hosts.empty()) {
+    hosts.push_back(0);  // no node: it counts only the groups that may be anywhere
+    for (const NodeInfo& node : state.nodes()) {
+      if (node.metadata() && !node.out()) hosts.push_back(node.id());
+    }
+  }
+  for (const std::uint32_t host : hosts) {
+    if (replicas_on(state, NodeId{host}) < kReplicasMax) continue;
+    return Error(Errc::denied, fmt::format("a node of group {} already holds the maximum of {} groups; add metadata nodes, and "
+                                           "move replicas to them", parent, kReplicasMax));
+  }
+  return {};
+}
+
+}  // namespace
+
 Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
   if (at.size() > sizeof(BucketId) && is_disk(boundary_of(at).bucket)) {
     return Error(Errc::invalid, "a disk cannot be split, because one group must hold all of its folders; give no key to split "
@@ -58,6 +101,7 @@ Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
   if (static_cast<int>(ranges.size()) + state.splits_size() >= kGroupsMax) {
     return Error(Errc::denied, fmt::format("the cluster already has the maximum of {} groups", kGroupsMax));
   }
+  TRY_OK(check_room_for_child(state, range.group));
   state.set_last_group(state.last_group() + 1);
   PendingSplit& split = *state.add_splits();
   split.set_parent(range.group);
@@ -75,6 +119,7 @@ bool finish_split(ClusterState& state, GroupId child) {
   range.set_start(split->at());
   range.set_group(child);
   if (state.level() >= kLevelDisks) range.set_parent(split->parent());
+  if (const RangeInfo* const parent = find_range(state, split->parent())) *range.mutable_members() = parent->members();
   std::sort(state.mutable_ranges()->begin(), state.mutable_ranges()->end(),
             [](const RangeInfo& a, const RangeInfo& b) { return a.start() < b.start(); });
   splits.erase(split);

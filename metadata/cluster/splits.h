@@ -11,8 +11,8 @@
 
 namespace gabion::metadata::cluster {
 
-// Each costs every member a state and its part of the log.
-inline constexpr int kGroupsMax = 64;
+inline constexpr int kGroupsMax = 1024;
+inline constexpr int kReplicasMax = 64;  // on one node. Each has a RocksDB and its open files
 inline constexpr int kSplitsMax = 4;  // that are being carried out
 
 // Where the range of a key begins, when one begins there. An empty key: the beginning of the bucket.
@@ -32,11 +32,18 @@ struct KeyRange {
 };
 std::vector<KeyRange> key_ranges(const ClusterState& state);
 
+const RangeInfo* find_range(const ClusterState& state, GroupId group);  // nullptr: the table does not have the group
+bool is_splitting(const ClusterState& state, GroupId group);
+// It has been given members, and has not reported that it has exactly those.
+inline bool is_moving(const RangeInfo& range) { return !range.members().empty() && range.settled_index() == 0; }
+// With those that pending splits add. A group without wanted members may be on any node, and counts for each.
+int replicas_on(const ClusterState& state, NodeId node);
+
 // Decides that a new group takes over what is at `at` and after it, up to the end of its range. denied: a range begins there
-// already, or there are groups enough; conflict: too much is being split now; invalid: `at` is inside a disk. All say what to do.
+// already, or a limit is reached; conflict: too much is being split now; invalid: `at` is inside a disk. All say what to do.
 Result<PendingSplit> begin_split(ClusterState& state, std::string at);
 
-// The child has its keys: from now on the table says so. False when it does already.
+// The child has its keys and its parent's members: from now on the table says so. False when it does already.
 bool finish_split(ClusterState& state, GroupId child);
 
 }  // namespace gabion::metadata::cluster

@@ -5,16 +5,17 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/local/local_metadata.h"
-#include "metadata/store/rocks_state.h"
 
 namespace gabion::metadata {
 namespace {
 
-constexpr std::uint64_t kFullBelowBytes = RocksDrives::kBallastBytes;  // the state rejects new objects below this
-// Enough to take all reserves again and not be full then.
-constexpr std::uint64_t kRoomyBytes = 3 * kFullBelowBytes;
 constexpr std::size_t kCopiesLeftMin = 2;
 constexpr Duration kResumeInterval = std::chrono::minutes(1);  // between attempts; each costs a checkpoint
+
+// The state rejects new objects below this.
+std::uint64_t full_below(const LocalMetadataOptions& options) { return options.rocks.ballast_bytes(); }
+// Enough to take all reserves again and not be full then.
+std::uint64_t roomy_from(const LocalMetadataOptions& options) { return 3 * full_below(options); }
 
 }  // namespace
 
@@ -42,7 +43,7 @@ task<LocalMetadata::FreeBytes> LocalMetadata::free_bytes() {
 task<Error> LocalMetadata::name_full_drive(Error error) {
   const FreeBytes free = co_await free_bytes();
   for (std::size_t i = 0; i < free.size(); ++i) {
-    if (free[i] && *free[i] < kFullBelowBytes && log_->healthy(i)) co_return drive_full("metadata drive " + drive_name(i));
+    if (free[i] && *free[i] < full_below(options_) && log_->healthy(i)) co_return drive_full("metadata drive " + drive_name(i));
   }
   co_return error;
 }
@@ -60,9 +61,9 @@ task<void> LocalMetadata::check_space_now() {
   std::vector<FullMetadataDrive> full;
   for (std::size_t i = 0; i < free.size(); ++i) {
     if (!free[i]) continue;
-    const bool is_full = *free[i] < kFullBelowBytes;
+    const bool is_full = *free[i] < full_below(options_);
     if (is_full && log_->healthy(i) && can_continue_without(i, free)) co_await suspend_drive(i);
-    if (*free[i] >= kRoomyBytes && log_->suspended(i)) co_await resume_drive(i, *free[i]);
+    if (*free[i] >= roomy_from(options_) && log_->suspended(i)) co_await resume_drive(i, *free[i]);
     if (log_->suspended(i) || (is_full && log_->healthy(i))) full.push_back({drive_name(i), log_->suspended(i)});
   }
   {
@@ -74,10 +75,11 @@ task<void> LocalMetadata::check_space_now() {
 
 bool LocalMetadata::can_continue_without(std::size_t drive, const FreeBytes& free) const {
   const std::vector<LocalGroup*> open = groups();
-  if (open.size() < node_->known().size()) return false;  // the copies of a group that is not open cannot be judged
+  // The copies of a group that is not open cannot be judged.
+  if (std::ranges::any_of(node_->known(), [this](GroupId id) { return find(id) == nullptr; })) return false;
   std::size_t copies = 0;
   for (std::size_t i = 0; i < free.size(); ++i) {
-    if (i == drive || !log_->healthy(i) || free[i].value_or(0) < kRoomyBytes) continue;
+    if (i == drive || !log_->healthy(i) || free[i].value_or(0) < roomy_from(options_)) continue;
     const auto has_state = [i](const LocalGroup* group) { return group->state().can_continue_on(i); };
     copies += std::all_of(open.begin(), open.end(), has_state) ? 1 : 0;
   }
@@ -97,7 +99,9 @@ task<void> LocalMetadata::resume_drive(std::size_t drive, std::uint64_t free) {
   // Appends wait while the log is copied, so it is cut first.
   Result<void> resumed = co_await node_->checkpoint();
   next_resume_ = options_.clock->now() + kResumeInterval;
-  if (resumed && free < kRoomyBytes + log_->bytes()) resumed = Error(Errc::exhausted, "the drive has no room for the log");
+  if (resumed && free < roomy_from(options_) + log_->bytes()) {
+    resumed = Error(Errc::exhausted, "the drive has no room for the log");
+  }
   if (resumed) resumed = co_await node_->resume_log_drive(drive);
   const std::string& path = options_.drives[drive].path;
   if (!resumed) {

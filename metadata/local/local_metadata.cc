@@ -35,6 +35,7 @@ void LocalMetadataMetrics::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_metadata_rounds_total", "Batches of commands committed.", "", group.rounds);
   registry.add("gabion_metadata_round_seconds", "Time from starting a batch to its completion.", "", group.round_seconds);
   registry.add("gabion_metadata_checkpoints_total", "Checkpoints of the state.", "", group.checkpoints);
+  registry.add("gabion_metadata_entry_bytes", "Memory of recent log entries, of all groups.", "", group.entry_bytes);
   registry.add("gabion_metadata_moves_total", "Moves of the state away from a failed drive.", "", moves);
 }
 
@@ -77,6 +78,8 @@ task<Result<void>> LocalMetadata::start() {
   auto opened = co_await open_known();
   if (!opened) co_await node_->stop();
   started_ = opened.has_value();
+  for (const GroupId id : node_->dropped()) uncleared_.insert(id);
+  if (started_ && !uncleared_.empty()) follow_placement();
   co_return opened;
 }
 
@@ -101,6 +104,12 @@ task<Result<void>> LocalMetadata::open_group(GroupId id, std::vector<raft::Membe
   auto opened = co_await member(id).open(states_->of(id), *log_, *node_, std::move(founders));
   opening_.erase(id);
   unknown_.erase(id);
+  if (!opened || id == kRootGroup) co_return opened;
+  if (member(id).state().applied() < raft::kBaseIndex) {
+    ++joined_;
+    spawn(options_.commit, gate_, "the first copies of a replica", copy_first_state(id));
+  }
+  if (placed(id) == Placed::elsewhere) follow_placement();
   co_return opened;
 }
 
@@ -130,29 +139,37 @@ task<void> LocalMetadata::open_later(GroupId id, bool campaign, std::vector<raft
 // counts where the others know this node as one as well. See NodeGroup::has_base().
 void LocalMetadata::on_unknown(GroupId id, NodeId from) {
   if (!started_ || coming_.contains(id) || preparing_.contains(id) || !options_.exists || !options_.exists(id)) return;
+  const Placed where = placed(id);
+  if (dropping_.contains(id) || uncleared_.contains(id) || where == Placed::elsewhere) return;
   const TimePoint now = options_.clock->now();
-  if (comes_by_split(id)) {
+  if (!node_->is_dropped(id) && comes_by_split(id)) {
     unknown_.erase(id);
     return;
   }
-  if (now - unknown_.emplace(id, now).first->second < kUnknownPatience) return;
+  const bool is_moving_here = where == Placed::here && parent_of(id) == nullptr;
+  if (!is_moving_here && now - unknown_.emplace(id, now).first->second < kUnknownPatience) return;
   LOG(info, "metadata", "this node joined another metadata group", field("group", id));
   open_soon(id, false, {{options_.self, raft::MemberRole::voter}, {from, raft::MemberRole::voter}});
+}
+
+// The replica here that still owns the group's keys, because it has not applied the split.
+const LocalGroup* LocalMetadata::parent_of(GroupId id) const {
+  if (!options_.start_of) return nullptr;
+  const std::string start = options_.start_of(id);
+  for (const LocalGroup* group : groups()) {
+    const auto view = group->state().current();
+    if (view != nullptr && view->range->group == group->id() && view->range->owns(start)) return group;
+  }
+  return nullptr;
 }
 
 // A member here has not got to the split yet, and makes the state then: the more members do that the better. One that does not
 // hear of a leader may have been removed, and never get there.
 bool LocalMetadata::comes_by_split(GroupId id) const {
-  if (!options_.start_of) return false;
-  const std::string start = options_.start_of(id);
-  const auto all = groups();
-  return std::any_of(all.begin(), all.end(), [this, &start](const LocalGroup* group) {
-    const auto view = group->state().current();
-    if (view == nullptr || view->range->group != group->id() || !view->range->owns(start)) return false;
-    const raft::GroupStatus status = group->raft().status();
-    const auto here = [this](const raft::Member& member) { return member.node == options_.self; };
-    return status.leader != NodeId{} && std::any_of(status.members.begin(), status.members.end(), here);
-  });
+  const LocalGroup* const parent = parent_of(id);
+  if (parent == nullptr || placed(parent->id()) == Placed::elsewhere) return false;
+  const raft::GroupStatus status = parent->raft().status();
+  return status.leader != NodeId{} && std::ranges::count(status.members, options_.self, &raft::Member::node) != 0;
 }
 
 task<Result<void>> LocalMetadata::prepare(SplitRange split, StateStorage& storage, std::size_t drive) {
@@ -160,6 +177,8 @@ task<Result<void>> LocalMetadata::prepare(SplitRange split, StateStorage& storag
   if (std::find(voters.begin(), voters.end(), static_cast<std::uint32_t>(options_.self)) == voters.end()) {
     co_return Result<void>();
   }
+  // The split is applied again after a restart, and the child has moved away since.
+  if (dropping_.contains(split.child()) || node_->is_dropped(split.child())) co_return Result<void>();
   preparing_.insert(split.child());
   auto made = co_await make_child(split, storage, drive);
   preparing_.erase(split.child());
@@ -185,7 +204,7 @@ task<Result<void>> LocalMetadata::make_child(SplitRange split, StateStorage& sto
 // Who leads the parent knows first, and is the first who can be elected.
 void LocalMetadata::divided(GroupId parent, GroupId child) {
   LocalGroup* const from = find(parent);
-  if (!started_ || from == nullptr || !node_->knows(child)) return;
+  if (!started_ || from == nullptr || !node_->knows(child) || node_->is_dropped(child)) return;
   if (find(child) == nullptr) open_soon(child, from->raft().status().leads, {});
 }
 
@@ -233,7 +252,8 @@ task<Result<void>> LocalMetadata::forget_erased(std::vector<ManifestId> manifest
 
 task<Result<void>> LocalMetadata::forget_now(std::vector<ManifestId> manifests) {
   if (!gate_.enter()) co_return Error(Errc::cancelled, "the metadata service is stopping");
-  auto done = co_await offload(options_.readers, [this, &manifests] { return purge(manifests); });
+  Result<void> done = check_nothing_moves();
+  if (done) done = co_await offload(options_.readers, [this, &manifests] { return purge(manifests); });
   if (done) done = co_await node_->forget();
   for (const MetadataDrive& drive : options_.drives) {
     const auto space = drive.disk == nullptr ? Result<DiskSpace>(Error()) : drive.disk->space();
@@ -258,6 +278,12 @@ Result<void> LocalMetadata::purge(const std::vector<ManifestId>& manifests) {
   for (LocalGroup* group : groups()) {
     const auto view = group->state().current();
     if (view == nullptr) return Error(Errc::unavailable, "a state is being replaced");
+    if (group->id() != kRootGroup) {
+      const auto records = view->store->iterate(Table::other, keys::successor(keys::all_records()));
+      records->seek(keys::all_records());
+      TRY_OK(records->status());
+      if (records->valid()) return Error(Errc::unavailable, "a group that was split off group 0 still has a copy of its records");
+    }
     for (const std::string& row : rows) {
       TRY(const Row there, view->store->get(Table::manifests, row, ReadMode::wait));
       if (there) return Error(Errc::unavailable, "a group has not applied the deletion yet");

@@ -1,7 +1,7 @@
 // LocalMetadata is this node's part in the metadata: a member of each of its groups. Their log is one, mirrored on the metadata
 // drives; the state of each group is on the first of them that works, with copies on the others. A single node is the only
 // member. Groups are opened as the log knows them, as they are split off, and when the cluster has one and another member has
-// messages of it for this node.
+// messages of it for this node. A replica is dropped when the cluster's state says that its group has moved away.
 // Thread-safe. Everything in the options must outlive it. Open it, and stop() it before destruction.
 #pragma once
 
@@ -58,11 +58,13 @@ struct LocalMetadataOptions {
   std::function<bool(GroupId)> exists;
   // Where the keys of such a group begin. Thread-safe.
   std::function<std::string(GroupId)> start_of;
+  // Its entry in the table of ranges, for the members that it should have; empty where there is none. Thread-safe.
+  std::function<RangeInfo(GroupId)> placement_of;
   std::size_t required_log_replicas = 1;  // fewer refuse every change
   // Start with nothing when all drives are empty. Leave it off when other drives show that there was metadata before.
   bool allow_new = false;
   std::uint64_t checkpoint_log_bytes = 64 * MiB;
-  std::uint64_t entry_memory_bytes = 32 * MiB;  // as in RaftNodeOptions
+  std::uint64_t entry_memory_bytes = 128 * MiB;  // as in RaftNodeOptions
   std::size_t log_segment_bytes = 8 * MiB;
   RocksOptions rocks;
   std::unique_ptr<StateStorages> states;  // empty: RocksDB below each drive's path
@@ -86,6 +88,11 @@ class LocalMetadata final : private SplitHost {
   // start has nothing to replay.
   task<void> stop();
 
+  // What `placement_of` says has changed: drops the replicas that have moved away, as soon as that is safe.
+  void follow_placement();
+  // How often a replica has been opened that gets its state from another node.
+  std::uint64_t replicas_joined() const { return joined_.load(); }
+
   // The owner noticed that a drive is gone or was wiped: go on without it.
   task<Result<void>> fail_drive(DriveId drive, std::string why);
   // Suspends the copy on a full drive if two others have room, and resumes it when the drive has room again. The owner calls this
@@ -95,7 +102,7 @@ class LocalMetadata final : private SplitHost {
   // Copies the states to all drives and cuts the log, now.
   task<void> checkpoint();
   // Nothing is left on the drives of this node of records that were erased or replaced before the call, nor of `manifests`, which
-  // no group has any more. unavailable while a group here has not heard of that.
+  // no group has any more. unavailable while a group here has not heard of that, or is moving to or from this node.
   task<Result<void>> forget_erased(std::vector<ManifestId> manifests = {});
   MetadataStatus status() const;
 
@@ -118,7 +125,16 @@ class LocalMetadata final : private SplitHost {
   void open_soon(GroupId id, bool campaign, std::vector<raft::Member> founders);
   task<void> open_later(GroupId id, bool campaign, std::vector<raft::Member> founders);
   void on_unknown(GroupId id, NodeId from);
+  const LocalGroup* parent_of(GroupId id) const;
   bool comes_by_split(GroupId id) const;
+  // Moves of replicas (moving_replicas.cc)
+  enum class Placed { anywhere, here, leaving, elsewhere };  // leaving: the group may still count on this node
+  Placed placed(GroupId id) const;
+  task<void> copy_first_state(GroupId id);
+  task<void> drop_moved();
+  task<void> drop_replica(GroupId id);
+  task<bool> clear_state(GroupId id);
+  Result<void> check_nothing_moves() const;
   task<Result<void>> prepare(SplitRange split, StateStorage& storage, std::size_t drive) override;
   task<Result<void>> make_child(SplitRange split, StateStorage& storage, std::size_t drive);
   void divided(GroupId parent, GroupId child) override;
@@ -148,6 +164,7 @@ class LocalMetadata final : private SplitHost {
   std::unique_ptr<MirroredLog> log_;
   std::unique_ptr<raft::RaftNode> node_;
   Gate gate_;
+  std::atomic<std::uint64_t> joined_{0};
   // On the commit executor.
   bool started_ = false;
   bool stopped_ = false;
@@ -155,6 +172,9 @@ class LocalMetadata final : private SplitHost {
   std::set<GroupId> opening_;    // right now
   std::set<GroupId> coming_;     // as soon as they can be opened
   std::set<GroupId> preparing_;  // their states are being made by who is divided
+  std::set<GroupId> dropping_;   // right now
+  std::set<GroupId> uncleared_;  // dropped, and a drive may still have the state
+  bool looks_for_moved_ = false;
   std::map<GroupId, TimePoint> unknown_;  // since when there are messages
 };
 

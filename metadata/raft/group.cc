@@ -9,6 +9,7 @@
 namespace gabion::metadata::raft {
 namespace {
 
+constexpr std::uint64_t kGroupMemoryMax = 32 * MiB;
 constexpr std::uint64_t kAloneMemoryMax = 2 * MiB;
 constexpr std::uint64_t kEntryOverhead = 128;  // what the library and we need for one, beside its bytes
 constexpr std::size_t kCommittedBytesMax = 64 * MiB;
@@ -25,14 +26,17 @@ NodeGroup::NodeGroup(GroupId id, ReplicatedState& state, const RaftNodeOptions& 
       transport_(options.transport),
       metrics_(*options.metrics),
       timing_(options.timing),
-      memory_max_(options.entry_memory_bytes),
+      memory_max_(std::min(options.entry_memory_bytes, kGroupMemoryMax)),
       state_(state),
       journal_(journal),
       library_(*this, options.self, options.timing) {}
 
 NodeGroup::~NodeGroup() = default;
 
-Result<void> NodeGroup::start(Recovered recovered) {
+Result<void> NodeGroup::start(Recovered recovered, std::uint64_t dropped_at) {
+  dropped_at_ = dropped_at;
+  if (recovered.snapshot) newest_term_ = recovered.snapshot->term;
+  if (!recovered.entries.empty()) newest_term_ = std::max(newest_term_, recovered.entries.back().term);
   first_in_memory_ = recovered.first;
   for (const Entry& entry : recovered.entries) {
     sizes_.push_back(entry.data.size() + kEntryOverhead);
@@ -81,6 +85,7 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
     return;
   }
   heard_[from] = clock_.now();
+  if (ignores_since_drop(*message)) return;
   switch (message->kind) {
     case Message::Kind::ping: return on_ping(from, *message);
     case Message::Kind::ping_result: return on_ping_result(from, *message);
@@ -92,6 +97,25 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
   }
   library_.receive(from, *message);
   follow();
+}
+
+// A dropped replica has forgotten entries that it acknowledged. A state from after its removal contains all of them.
+bool NodeGroup::ignores_since_drop(const Message& message) const {
+  if (dropped_at_ == 0 || library_.snapshot()) return false;
+  switch (message.kind) {
+    case Message::Kind::vote:
+    case Message::Kind::timeout_now: return true;
+    case Message::Kind::install_snapshot: return message.last_index < dropped_at_;
+    case Message::Kind::append_entries: return message.previous_index == 0 && !message.entries.empty();
+    default: return false;
+  }
+}
+
+// A node gets a vote again only after it has stored the entry that adds it. Entries of older terms beyond the removal are not in
+// the log of the leader that reported it, so they were not committed.
+bool NodeGroup::is_removed(const Removal& removal) const {
+  const auto [committed, uncommitted] = library_.members_version();
+  return !leads_ && (std::max(committed, uncommitted) <= removal.index || newest_term_ < removal.term);
 }
 
 // The node has left the group until it is opened again: it neither votes nor answers.
@@ -126,6 +150,7 @@ void NodeGroup::write_truncate(std::uint64_t from) {
 void NodeGroup::write_entries(std::uint64_t first, const std::vector<EntryView>& entries) {
   if (sizes_.empty()) first_in_memory_ = first;
   for (std::size_t i = 0; i < entries.size(); ++i) {
+    newest_term_ = std::max(newest_term_, entries[i].term);
     sizes_.push_back(entries[i].data.size() + kEntryOverhead);
     memory_ += sizes_.back();
     std::function<void()> done;
@@ -177,7 +202,7 @@ NodeGroup::Outgoing NodeGroup::pop_outgoing() {
 }
 
 std::uint64_t NodeGroup::entries_to_keep(std::uint64_t index) {
-  const std::uint64_t room = only_voter_ ? kAloneMemoryMax / 8 : memory_max_ / 2;
+  const std::uint64_t room = only_voter_ ? std::min(kAloneMemoryMax / 8, memory_max_ / 2) : memory_max_ / 2;
   std::uint64_t bytes = memory_;
   std::uint64_t first = first_in_memory_;
   for (const std::uint64_t size : sizes_) {
@@ -189,8 +214,10 @@ std::uint64_t NodeGroup::entries_to_keep(std::uint64_t index) {
   return index - first + 1;
 }
 
+void NodeGroup::limit_entry_memory(std::uint64_t bytes) { memory_max_ = std::min(bytes, kGroupMemoryMax); }
+
 void NodeGroup::trim_memory() {
-  if (memory_ <= (only_voter_ ? kAloneMemoryMax : memory_max_)) return;
+  if (memory_ <= (only_voter_ ? std::min(kAloneMemoryMax, memory_max_) : memory_max_)) return;
   if (!library_.cut()) return;
   follow();
 }
@@ -268,6 +295,8 @@ void NodeGroup::publish() {
   status_.committed = library_.committed();
   status_.applied = applied_;
   if (status_.members != members_) status_.members = members_;
+  status_.members_index = library_.members_settled() ? library_.members_version().first : 0;
+  if (status_.members_index > status_.committed) status_.members_index = 0;  // after a start the library only assumes it
   status_.matched.clear();
   if (!leads_) return;
   for (const Member& member : members_) {
@@ -302,8 +331,14 @@ task<Result<std::optional<Journal::Cut>>> NodeGroup::make_durable(Keep keep) {
   co_return std::optional<Journal::Cut>(std::move(cut));
 }
 
-task<void> NodeGroup::close() {
-  closing_ = true;
+void NodeGroup::leave() {
+  if (std::exchange(closing_, true)) return;
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+    status_.leads = false;
+    status_.leader = NodeId{};
+  }
   if (started_) library_.close();
   if (!failure_) failure_.emplace(Errc::cancelled, "the metadata service is stopping");
   tell_in_flight(Error(Errc::unknown_outcome, "the metadata service is stopping"));
@@ -311,7 +346,14 @@ task<void> NodeGroup::close() {
   fail_readers(Error(Errc::cancelled, "the metadata service is stopping"));
   for (auto& [index, event] : std::exchange(applied_waits_, {})) event->set();
   apply_work_.set();
+}
+
+task<void> NodeGroup::close() {
+  leave();
   co_await gate_.close();
+  outgoing_ = {};
+  sizes_ = {};
+  committed_ = {};
 }
 
 }  // namespace gabion::metadata::raft

@@ -20,10 +20,19 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   ~NodeGroup() override;
 
   // --- RaftNode's ---
-  Result<void> start(Recovered recovered);
+  // `dropped_at`: the index of the removal after which the replica was dropped; 0: it was not.
+  Result<void> start(Recovered recovered, std::uint64_t dropped_at);
+  std::uint64_t dropped_at() const { return dropped_at_; }
+  // Nothing that this replica has acknowledged since the removal can have counted for a commit.
+  bool is_removed(const Removal& removal) const;
+  // The first half of close(): from now on the group writes and sends nothing.
+  void leave();
   // Returns when a group that this node leads alone has applied its log.
   task<void> catch_up_alone();
   void tick();
+  std::uint64_t entry_memory() const { return memory_; }
+  // From the next tick on. A group without new entries since its last cut cannot drop any, and does so with its next one.
+  void limit_entry_memory(std::uint64_t bytes);
   void receive(NodeId from, const std::string& message);
   void on_durable();
   void on_full();
@@ -101,6 +110,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void install(NodeId from, const Snapshot& snapshot) override;
   void send(NodeId to, const Message& message) override;
   bool has_base() const;
+  bool ignores_since_drop(const Message& message) const;
   void apply(std::uint64_t index, std::string_view data) override;
   void proposed(std::uint64_t index, bool committed) override;
   std::uint64_t entries_to_keep(std::uint64_t index) override;
@@ -169,7 +179,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   Transport* const transport_;
   GroupMetrics& metrics_;
   const Timing timing_;
-  const std::uint64_t memory_max_;
+  std::uint64_t memory_max_;
   ReplicatedState& state_;
   Journal& journal_;
   Library library_;
@@ -178,6 +188,8 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   // On the executor.
   bool started_ = false;
   bool closing_ = false;
+  std::uint64_t dropped_at_ = 0;
+  std::uint64_t newest_term_ = 0;  // of all entries that this replica has held since it was opened
   std::optional<Error> failure_;
   std::deque<Outgoing> outgoing_;
   std::size_t outgoing_bytes_ = 0;

@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "common/planted_bugs.h"
 #include "metadata/raft/group.h"
+#include "/tmp/s7/SMALL/x.h"
 
 namespace gabion::metadata::raft {
 namespace {
@@ -33,6 +34,7 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
         auto shared = std::make_shared<decltype(handler)>(std::move(handler));
         proposal.resume = [shared] { std::move (*shared)(); };
         bool wake = false;
+        const Executor home = proposal.executor;
         std::optional<Error> refusal;
         {
           const std::lock_guard lock(mutex_);
@@ -49,7 +51,12 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
           proposal.result = *std::move(refusal);
           asio::post(proposal.executor, proposal.resume);
         }
-        if (wake) post_submit();
+        if (wake && (gabx() & 32) && gate_.enter()) {
+          asio::post(home, [this] {
+            post_submit();
+            gate_.leave();
+          });
+        } else if (wake) post_submit();
       },
       asio::use_awaitable);
   co_return std::move(proposal.result);
@@ -58,6 +65,7 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
 void NodeGroup::post_submit() {
   if (!gate_.enter()) return;
   asio::post(executor_, [this] {
+    if (gabx() & 64) ::usleep(500);
     submit_waiting();
     gate_.leave();
   });
@@ -327,6 +335,7 @@ task<void> NodeGroup::wait_applied(std::uint64_t index) {
 }
 
 void NodeGroup::install(NodeId from, const Snapshot& snapshot) {
+  newest_term_ = std::max(newest_term_, snapshot.term);
   // All that waits to be applied is in the snapshot too.
   committed_.clear();
   committed_bytes_ = 0;

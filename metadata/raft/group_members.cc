@@ -85,7 +85,11 @@ task<Result<void>> NodeGroup::promote_now(Context ctx, NodeId node) {
     if (!role) co_return Error(Errc::not_found, to_string(node) + " is not a member of the group");
     if (*role == MemberRole::voter) co_return Result<void>();
     if (clock_.now() >= ctx.deadline) co_return Error(Errc::deadline, to_string(node) + " is not up to date yet");
-    if (library_.matched(node) + kNearlyUpToDate < library_.last_index()) {
+    // A node that has dropped this group before takes no state from before its removal.
+    const bool is_empty = *role == MemberRole::standby && library_.matched(node) == 0;
+    const auto& snapshot = library_.snapshot();
+    if (is_empty && id_ != 0 && snapshot && snapshot->index < library_.members_version().first && library_.cut()) follow();
+    if (is_empty || library_.matched(node) + kNearlyUpToDate < library_.last_index()) {
       co_await clock_.sleep(kCatchUpPoll);
       continue;
     }

@@ -43,11 +43,15 @@ class Journal {
   task<void> close();
 
   bool knows(GroupId group) const { return images_.contains(group); }
-  // What the log had of the group, or what it was founded with; to be taken once.
+  // What the log had of the group, or what it was founded with; to be taken once. Of a dropped group: its hard state and mark.
   Recovered take(GroupId group);
   // The group begins as if it had been cut behind `base`. Durable after the next flush().
   void found(GroupId group, const HardState& hard, const Snapshot& base);
-  std::vector<GroupId> groups() const;  // that are known, ascending
+  // Forgets the group's entries and keeps its term and vote. `mark` takes the place of its snapshot.
+  void drop(GroupId group, const Snapshot& mark, std::function<void()> done) { write_snapshot(group, mark, std::move(done)); }
+  bool is_dropped(GroupId group) const;
+  std::vector<GroupId> groups() const;   // that are known and not dropped, ascending
+  std::vector<GroupId> dropped() const;  // ascending
   EntryReader& entries(GroupId group);
 
   // Queues a record. `done` is called when it is durable, before the listener hears of it.

@@ -12,9 +12,9 @@ class JournalReader final : public EntryReader {
 
   std::uint64_t first() const override {
     const auto it = journal_.images_.find(group_);
-    return it == journal_.images_.end() ? 1 : it->second.first;
+    return it == journal_.images_.end() || journal_.is_dropped(group_) ? 1 : it->second.first;
   }
-  std::uint64_t committed_at_open() const override { return committed_; }
+  std::uint64_t committed_at_open() const override { return journal_.is_dropped(group_) ? 0 : committed_; }
 
   task<Result<std::vector<LoggedEntry>>> read(std::uint64_t from) override {
     co_await journal_.flush();
@@ -180,11 +180,32 @@ void Journal::Image::rebase(const GroupBase& base) {
 
 std::vector<GroupId> Journal::groups() const {
   std::vector<GroupId> known;
-  for (const auto& [group, image] : images_) known.push_back(group);
+  for (const auto& [group, image] : images_) {
+    if (!is_dropped(group)) known.push_back(group);
+  }
   return known;
 }
 
+bool Journal::is_dropped(GroupId group) const {
+  const auto image = images_.find(group);
+  return image != images_.end() && image->second.snapshot && image->second.snapshot->is_drop_mark();
+}
+
+std::vector<GroupId> Journal::dropped() const {
+  std::vector<GroupId> gone;
+  for (const auto& [group, image] : images_) {
+    if (is_dropped(group)) gone.push_back(group);
+  }
+  return gone;
+}
+
 Recovered Journal::take(GroupId group) {
+  if (is_dropped(group)) {
+    Recovered kept;
+    kept.hard = images_[group].hard;
+    kept.snapshot = images_[group].snapshot;
+    return kept;
+  }
   const auto it = recovered_.find(group);
   if (it == recovered_.end()) return {};
   Recovered found = std::move(it->second);

@@ -56,10 +56,11 @@ task<Result<std::vector<LoggedGroup>>> survey_groups(MirroredLog& log, Executor 
   co_return groups;
 }
 
-task<Result<void>> become_only_member(MirroredLog& log, Executor executor, Clock& clock, NodeId self) {
+task<Result<void>> become_only_member(MirroredLog& log, Executor executor, Clock& clock, NodeId self,
+                                      std::vector<GroupId> groups) {
   CO_TRY(const auto journal, co_await open_stopped_journal(log, std::move(executor), clock));
   const std::string members = encode_members_entry({{self, MemberRole::voter}});
-  for (const GroupId group : journal->groups()) {
+  for (const GroupId group : groups) {
     const Recovered had = journal->take(group);
     if (!has_state(group, had)) continue;
     const HardState hard{had.hard.term + 1, NodeId{}};

@@ -21,7 +21,8 @@ struct LoggedGroup {
 // The groups of which this node has a state, ascending.
 task<Result<std::vector<LoggedGroup>>> survey_groups(MirroredLog& log, Executor executor, Clock& clock);
 
-// Appends to each of them an entry that makes `self` its only member. Durable, and harmless when repeated.
-task<Result<void>> become_only_member(MirroredLog& log, Executor executor, Clock& clock, NodeId self);
+// Appends to each of `groups` an entry that makes `self` its only member. Durable, and harmless when repeated.
+task<Result<void>> become_only_member(MirroredLog& log, Executor executor, Clock& clock, NodeId self,
+                                      std::vector<GroupId> groups);
 
 }  // namespace gabion::metadata::raft

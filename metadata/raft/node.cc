@@ -1,7 +1,10 @@
 #include "metadata/raft/node.h"
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "common/log.h"
+#include "common/planted_bugs.h"
 #include "metadata/raft/group.h"
 
 namespace gabion::metadata::raft {
@@ -43,11 +46,22 @@ bool RaftNode::knows(GroupId group) const { return journal_->knows(group); }
 
 std::vector<GroupId> RaftNode::known() const { return journal_->groups(); }
 
+bool RaftNode::is_dropped(GroupId group) const { return journal_->is_dropped(group) && !dropping_.contains(group); }
+
+std::vector<GroupId> RaftNode::dropped() const { return journal_->dropped(); }
+
 task<Result<RaftGroup*>> RaftNode::open_group(GroupId id, ReplicatedState& state, std::vector<Member> founders) {
   GABION_CHECK(!groups_.contains(id), "a group is opened twice");
   if (unusable_.contains(id)) co_return Error(Errc::unavailable, "the group cannot be used before the next start");
   Recovered recovered = journal_->take(id);
-  if (recovered.empty() && !founders.empty()) {
+  std::uint64_t dropped_at = 0;
+  if (journal_->is_dropped(id)) {
+    dropped_at = std::exchange(recovered.snapshot, std::nullopt)->index;
+    if (planted(Bug::vote_after_drop)) {
+      dropped_at = 0;
+      recovered.entries.emplace_back(1, EntryType::members, encode_members_entry(founders));
+    }
+  } else if (recovered.empty() && !founders.empty()) {
     // The first entry says who the members are; it is the same on each of them, and so is its term.
     recovered.hard.term = 1;
     recovered.entries.emplace_back(1, EntryType::members, encode_members_entry(founders));
@@ -58,7 +72,7 @@ task<Result<RaftGroup*>> RaftNode::open_group(GroupId id, ReplicatedState& state
     if (journal_->failure()) co_return *journal_->failure();
   }
   auto made = std::make_unique<NodeGroup>(id, state, options_, *journal_);
-  if (auto started = made->start(std::move(recovered)); !started) {
+  if (auto started = made->start(std::move(recovered), dropped_at); !started) {
     unusable_.insert(id);
     co_await made->close();
     co_return started.error();
@@ -84,6 +98,26 @@ task<Result<void>> RaftNode::found(GroupId id, std::vector<Member> founders) {
   co_return Result<void>();
 }
 
+task<Result<void>> RaftNode::drop_group(GroupId id, Removal removal) {
+  NodeGroup* leaving = nullptr;
+  {
+    const auto turn = co_await checkpoint_turn_.take();
+    const auto group = groups_.find(id);
+    GABION_CHECK(id != 0 && group != groups_.end(), "only an open group other than 0 is dropped");
+    if (!group->second->is_removed(removal)) co_return Error(Errc::conflict, "the node may be a member of the group again");
+    Snapshot mark;
+    mark.index = mark.members_index = std::max(removal.index, group->second->dropped_at());
+    mark.term = removal.term;
+    leaving = closed_.emplace_back(std::move(group->second)).get();
+    groups_.erase(group);
+    leaving->leave();
+    dropping_.insert(id);
+    journal_->drop(id, mark, [this, id] { dropping_.erase(id); });
+  }
+  co_await leaving->close();  // it may be fetching a state, for which checkpoints must not wait
+  co_return Result<void>();
+}
+
 void RaftNode::campaign(GroupId id) {
   if (const auto group = groups_.find(id); group != groups_.end()) group->second->campaign();
 }
@@ -102,8 +136,21 @@ task<void> RaftNode::tick() {
   while (!stopping_) {
     co_await options_.clock->sleep(options_.timing.tick);
     if (stopping_) co_return;
+    share_entry_memory();
     for (auto& [id, group] : groups_) group->tick();
   }
+}
+
+// Each group may use what the others leave of the budget, and an equal share at least.
+void RaftNode::share_entry_memory() {
+  const std::uint64_t budget = options_.entry_memory_bytes;
+  std::uint64_t used = 0;
+  for (const auto& [id, group] : groups_) used += group->entry_memory();
+  for (const auto& [id, group] : groups_) {
+    const std::uint64_t of_others = std::min(used - group->entry_memory(), budget);
+    group->limit_entry_memory(std::max<std::uint64_t>(budget - of_others, budget / groups_.size()));
+  }
+  options_.metrics->entry_bytes.set(static_cast<std::int64_t>(used));
 }
 
 void RaftNode::on_durable() {
@@ -150,7 +197,7 @@ task<Result<void>> RaftNode::checkpoint(Keep keep) {
   bool held = false;
   for (auto id = known.rbegin(); id != known.rend(); ++id) {
     const auto group = groups_.find(*id);
-    held = held || group == groups_.end();  // it is about to be opened
+    held = held || (group == groups_.end() && !dropping_.contains(*id));  // it is about to be opened
     if (group == groups_.end()) continue;
     auto durable = co_await group->second->make_durable(keep);
     held = held || group->second->is_first_copy_due();
@@ -158,7 +205,8 @@ task<Result<void>> RaftNode::checkpoint(Keep keep) {
     else if (*durable && !held) cuts.emplace(*id, std::move(**durable));
   }
   if (journal_->groups() != known) cuts.clear();  // one was split off meanwhile
-  if (!cuts.empty() && !journal_->failure()) {
+  // A node may have dropped all its groups, and their entries must still leave the log.
+  if ((!cuts.empty() || !journal_->dropped().empty()) && !journal_->failure()) {
     if (auto cut = co_await journal_->cut(std::move(cuts)); !cut) result = cut;
   }
   checkpoint_at_ = journal_->bytes() + options_.checkpoint_log_bytes;

@@ -41,9 +41,9 @@ struct RaftNodeOptions {
   std::function<void(GroupId, NodeId from)> unknown_group;
   // The states are made durable and the log is cut each time it has grown by this much.
   std::uint64_t checkpoint_log_bytes = 64 * MiB;
-  // Entries that a group keeps in memory for members that are behind; others get a copy of the state. A group of one member
-  // needs none and keeps next to none.
-  std::uint64_t entry_memory_bytes = 32 * MiB;
+  // Entries that all groups together keep in memory for members that are behind; others get a copy of the state. A group may use
+  // what the others leave, up to 32 MiB. A group of one member needs none and keeps next to none.
+  std::uint64_t entry_memory_bytes = 128 * MiB;
 };
 
 class Journal;
@@ -64,7 +64,9 @@ class RaftNode {
   EntryReader& entries(GroupId group);
   // Whether the log has anything of the group; all of which it has.
   bool knows(GroupId group) const;
-  std::vector<GroupId> known() const;
+  std::vector<GroupId> known() const;  // without those that are dropped
+  bool is_dropped(GroupId group) const;  // durably
+  std::vector<GroupId> dropped() const;
 
   // Starts the group. One that the log does not know is founded with `founders`, which must be the same on each of them;
   // with none it waits for a leader that adds this node. Other groups than 0 begin with a state, see found(): whoever opens one
@@ -77,6 +79,11 @@ class RaftNode {
   // Founds a group that has a state before it has a log: the state holds everything up to entry kBaseIndex, the same on each of
   // the founders. Who has no such state gets one from who leads the group. Durable; open_group() follows.
   task<Result<void>> found(GroupId group, std::vector<Member> founders);
+  // Closes an open group for good and frees its part of the log. The caller clears its state once is_dropped().
+  // A dropped group can be opened again with an empty state. It then takes no part in elections until a leader has sent it a
+  // state from after the removal: a member that missed the removal must not be elected with the vote of an empty log.
+  // conflict, and nothing is changed: the node may have been added again since the removal.
+  task<Result<void>> drop_group(GroupId group, Removal removal);
   // Tries at once, and for a while again and again, to be the first leader of an open group.
   void campaign(GroupId group);
 
@@ -106,6 +113,7 @@ class RaftNode {
  private:
   explicit RaftNode(RaftNodeOptions options);
   task<void> tick();
+  void share_entry_memory();
   task<void> make_checkpoints();
   void on_durable();
   void fail(const Error& error);
@@ -113,6 +121,8 @@ class RaftNode {
   RaftNodeOptions options_;
   std::unique_ptr<Journal> journal_;
   std::map<GroupId, std::unique_ptr<NodeGroup>> groups_;
+  std::vector<std::unique_ptr<NodeGroup>> closed_;  // dropped ones, without their entries: other threads may still call them
+  std::set<GroupId> dropping_;  // closed, and the log does not have the mark yet
   std::set<GroupId> unusable_;
   Gate gate_;
   Turn checkpoint_turn_;

@@ -37,8 +37,16 @@ struct GroupStatus {
   std::uint64_t term = 0;
   std::uint64_t last_index = 0, committed = 0, applied = 0;
   std::vector<Member> members;
+  std::uint64_t members_index = 0;  // the committed entry that made them the members; 0: a change is under way
   // Of the leader alone: how far each member is, in the order of `members`.
   std::vector<std::uint64_t> matched;
+};
+
+// What the leader of `term` has reported: the members that the committed entry `index` names do not include this node, and no
+// later entry changes them.
+struct Removal {
+  std::uint64_t term = 0;
+  std::uint64_t index = 0;
 };
 
 // Carries messages to other members. May lose, delay, double and reorder them. Called on the node's executor; never waits.

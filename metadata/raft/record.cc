@@ -39,7 +39,7 @@ bool read_snapshot(FieldReader& in, Snapshot& snapshot) {
   snapshot.index = in.read<std::uint64_t>();
   snapshot.term = in.read<std::uint64_t>();
   snapshot.members_index = in.read<std::uint64_t>();
-  if (!read_members(in, snapshot.members)) return false;
+  if (!read_members(in, snapshot.members, true)) return false;
   return snapshot.index != 0 && snapshot.term != 0 && snapshot.members_index != 0 &&
          snapshot.members_index <= snapshot.index;
 }
@@ -84,9 +84,9 @@ void append_members(std::string& out, const std::vector<Member>& members) {
   }
 }
 
-bool read_members(FieldReader& in, std::vector<Member>& members) {
+bool read_members(FieldReader& in, std::vector<Member>& members, bool may_be_empty) {
   const auto count = in.read<std::uint32_t>();
-  if (!in.good() || count == 0 || count > kMembersMax) return false;
+  if (!in.good() || (count == 0 && !may_be_empty) || count > kMembersMax) return false;
   for (std::uint32_t i = 0; i < count; ++i) {
     Member member;
     member.node = NodeId{in.read<std::uint32_t>()};

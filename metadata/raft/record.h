@@ -4,6 +4,7 @@
 //   truncate    (from)                      entries from there on are gone
 //   hard_state  (term, vote)
 //   snapshot    (index, term, members)      the state was replaced by one with all up to index; the log begins anew behind it
+//               without members (level 1): the replica was dropped, and only a state with all up to index may follow
 //   base        for each group its hard state, its snapshot and its entries' first and last: what is before the oldest of them
 //               is not needed any more
 #pragma once
@@ -29,6 +30,7 @@ struct Snapshot {
   std::uint64_t term = 0;
   std::uint64_t members_index = 0;  // of the entry that made them members
   std::vector<Member> members;
+  bool is_drop_mark() const { return members.empty(); }
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 
@@ -99,6 +101,6 @@ Result<std::vector<Member>> decode_members_entry(std::string_view bytes);
 
 // Members within a record or a message.
 void append_members(std::string& out, const std::vector<Member>& members);
-bool read_members(class FieldReader& in, std::vector<Member>& members);
+bool read_members(class FieldReader& in, std::vector<Member>& members, bool may_be_empty = false);
 
 }  // namespace gabion::metadata::raft

@@ -36,7 +36,8 @@ Result<std::vector<RepairIntent>> repairs(const KvStore& store, std::string_view
 Result<std::vector<Doomed>> doomed(const KvStore& store, ManifestId after, std::size_t limit);
 Result<std::vector<Metadata::ListedManifest>> manifests(const KvStore& store, ManifestId after, std::size_t limit);
 Result<std::vector<ManifestId>> live_manifests(const KvStore& store, std::vector<ManifestId> ids);
-Result<std::vector<BucketUsage>> usage(const KvStore& store, const Metadata::UsagePosition& after, std::size_t limit);
+Result<std::vector<BucketUsage>> usage(const KvStore& live, const Metadata::UsagePosition& after, std::size_t limit,
+                                       const GroupRange& range = {});
 Result<Metadata::VersionedClusterState> cluster_state(const State& state, ReadMode mode);
 Result<RecordPage> records(const State& state, RecordPosition since, std::size_t limit, ReadMode mode);
 Result<Statistics> statistics(const KvStore& store, ReadMode mode);

@@ -32,7 +32,8 @@ Error missing_drive() { return {Errc::unavailable, "the drive is missing"}; }
 RocksDrives::RocksDrives(std::vector<Place> places, const RocksOptions& options, Rng& rng)
     : places_(std::move(places)), rng_(rng), memory_(options), open_(places_.size()) {
   for (const Place& place : places_) {
-    ballast_.push_back(place.disk == nullptr ? nullptr : std::make_shared<Ballast>(*place.disk, kBallast, kBallastBytes));
+    const std::uint64_t bytes = options.ballast_bytes();
+    ballast_.push_back(place.disk == nullptr ? nullptr : std::make_shared<Ballast>(*place.disk, kBallast, bytes));
   }
 }
 
@@ -210,7 +211,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
   // The primary may have moved here since; its state is not overwritten.
   if (!slots_[to].store.expired()) return Error(Errc::conflict, "the state of this drive is open");
   TRY_OK(make_root(to));
-  shared_.ballast(to)->give(RocksDrives::kBallastBytes);
+  shared_.ballast(to)->give(shared_.memory().options().ballast_bytes());
   auto old = load(to);
   if (!old && old.error().code != Errc::corrupt) return old.error();
   const bool related = old && *old && (*old)->lineage == source.lineage;
@@ -303,7 +304,8 @@ void RocksStateStorage::remove_others(std::size_t drive, const std::string& keep
 
 Room RocksStateStorage::room(std::size_t drive) {
   const auto space = places_[drive].disk->space();
-  if (!space || space->available_bytes >= RocksDrives::kBallastBytes) return Room::ample;  // an error shows itself elsewhere
+  const std::uint64_t ballast = shared_.memory().options().ballast_bytes();
+  if (!space || space->available_bytes >= ballast) return Room::ample;  // an error shows itself elsewhere
   const std::uint64_t need = shared_.unflushed_bytes(drive) + RocksKv::kFlushExtra;
   return space->available_bytes + shared_.ballast(drive)->held() >= need ? Room::reserve : Room::none;
 }
@@ -311,10 +313,16 @@ Room RocksStateStorage::room(std::size_t drive) {
 Result<void> RocksStateStorage::clear(std::size_t drive) {
   if (places_[drive].disk == nullptr) return missing_drive();
   const std::lock_guard lock(slots_[drive].mutex);
-  if (auto removed = places_[drive].disk->remove(current_); !removed && removed.error().code != Errc::not_found) {
-    return removed;
-  }
-  return places_[drive].disk->sync_dir(root_);
+  Disk& disk = *places_[drive].disk;
+  if (!slots_[drive].store.expired()) return Error(Errc::conflict, "the state of this drive is open");
+  std::error_code failure;
+  if (!std::filesystem::exists(full_path(drive, root_), failure) && !failure) return {};
+  if (auto removed = disk.remove(current_); !removed && removed.error().code != Errc::not_found) return removed;
+  TRY_OK(disk.sync_dir(root_));
+  if (root_ == kRootState) return {};  // it also holds the ballast of all groups
+  remove_tree(full_path(drive, root_), failure);
+  if (failure) return Error(Errc::unavailable, "cannot remove " + full_path(drive, root_) + ": " + failure.message());
+  return disk.sync_dir(kGroups);
 }
 
 }  // namespace gabion::metadata

@@ -113,6 +113,13 @@ task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
   co_return co_await replace(drive, *import, holds);
 }
 
+task<void> StateHost::close() {
+  const auto turn = co_await turn_.take();
+  const std::weak_ptr<KvStore> closing = close_state();
+  const auto hangs = [this] { return is_watched(primary_) && options_.watched[primary_].calls->given_up(); };
+  while (!closing.expired() && !hangs()) co_await options_.clock->sleep(kClosePoll);
+}
+
 // With the turn. The store must be closed by all who read from it before it can be replaced.
 task<Result<void>> StateHost::replace(std::size_t drive, StateImport& import, std::uint64_t index) {
   if (drive != primary_ || !copies_[drive].healthy) co_return Error(Errc::unavailable, "the drive failed meanwhile");

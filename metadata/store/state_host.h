@@ -72,6 +72,8 @@ class StateHost final : public raft::ReplicatedState {
   // Finds the drive with the newest state and opens it. open() then applies what the log is known to have committed beyond it.
   task<Result<void>> load();
   task<Result<void>> open(MirroredLog& log, raft::EntryReader& entries);
+  // For good, once its Raft group is closed. Returns when no reader uses the store any more.
+  task<void> close();
   // A drive has no copy from which it could go on, so it should get one soon.
   bool copy_needed() const;
 

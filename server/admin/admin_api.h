@@ -54,6 +54,9 @@ class ClusterControl {
   virtual task<Result<SplitPlan>> plan_split(Context ctx, SplitWish wish) = 0;
   // Decides it: it is carried out from then on.
   virtual task<Result<SplitView>> begin_split(Context ctx, SplitWish wish, std::string plan_id) = 0;
+  virtual task<Result<RangePolicyView>> set_range_policy(Context ctx, RangePolicyView wish) = 0;
+  virtual task<Result<MoveView>> begin_move(Context ctx, std::uint32_t group, NodeId from, NodeId to) = 0;
+  virtual task<Result<MoveView>> move(Context ctx, std::uint32_t group) = 0;
 
   // What this node can tell while nobody leads.
   virtual task<std::string> why_no_leader(Context ctx) = 0;

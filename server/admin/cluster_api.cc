@@ -300,12 +300,37 @@ task<Result<object>> ranges(ClusterControl& control, Context ctx, Call) {
   co_return ranges_json(view);
 }
 
+Result<std::uint32_t> group_number(std::string_view text) {
+  const auto group = parse_u64(text);
+  if (!group || *group > UINT32_MAX) return Error(Errc::invalid, fmt::format("'{}' is not a group number", text));
+  return static_cast<std::uint32_t>(*group);
+}
+
+task<Result<object>> set_range_policy(ClusterControl& control, Context ctx, Call call) {
+  CO_TRY(const RangePolicyView wish, range_policy_wish_of(call.body));
+  CO_TRY(const RangePolicyView policy, co_await control.set_range_policy(ctx, wish));
+  co_return range_policy_json(policy);
+}
+
+task<Result<object>> begin_move(ClusterControl& control, Context ctx, Call call) {
+  if (!call.body.contains("group")) co_return Error(Errc::invalid, "\"group\" must be the number of a group");
+  CO_TRY(const Handover target, handover_in(call.body));
+  const auto* from = call.body.if_contains("from");
+  if (from == nullptr || !from->is_string()) co_return Error(Errc::invalid, "\"from\" must be a node name such as n3");
+  CO_TRY(const NodeId source, node_of(from->get_string()));
+  CO_TRY(const MoveView view, co_await control.begin_move(ctx, target.group, source, target.to));
+  co_return move_json(view);
+}
+
+task<Result<object>> tell_move(ClusterControl& control, Context ctx, Call call) {
+  CO_TRY(const std::uint32_t group, group_number(call.argument));
+  CO_TRY(const MoveView view, co_await control.move(ctx, group));
+  co_return move_json(view);
+}
+
 task<Result<object>> tell_split(ClusterControl& control, Context ctx, Call call) {
-  const auto group = parse_u64(call.argument);
-  if (!group || *group > UINT32_MAX) {
-    co_return Error(Errc::invalid, fmt::format("'{}' is not a group number", call.argument));
-  }
-  CO_TRY(const SplitView view, co_await control.split(ctx, static_cast<std::uint32_t>(*group)));
+  CO_TRY(const std::uint32_t group, group_number(call.argument));
+  CO_TRY(const SplitView view, co_await control.split(ctx, group));
   co_return split_json(view);
 }
 
@@ -430,6 +455,11 @@ constexpr std::array kRoutes = {
           "Show what splitting a range would do."), plan_split},
     Route{http_post<doc::Split, doc::SplitRequest>("ranges/splits", "StartSplit", "Split a range as planned."), begin_split},
     Route{http_get<doc::Split>("ranges/splits/{group}", "GetSplit", "The split that creates this group."), tell_split},
+    Route{http_post<doc::RangePolicy, doc::RangePolicyChange>("ranges/policy", "SetRangePolicy",
+          "Turn automatic splits and moves on or off, and set their limits."), set_range_policy},
+    Route{http_post<doc::ReplicaMove, doc::MoveRequest>("ranges/moves", "StartMove",
+          "Move a replica of a group to another node."), begin_move},
+    Route{http_get<doc::ReplicaMove>("ranges/moves/{group}", "GetMove", "Whether a group has its wanted members."), tell_move},
     Route{http_get<doc::AuditLogList>("audit", "ListAuditLogs", "The state of each node's audit log."), tell_audit},
     Route{http_post<doc::AuditRecords, doc::AuditQuery>("audit/records", "ReadAuditLog",
           "One page of a node's audit log, oldest first."), audit_records},

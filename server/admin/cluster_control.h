@@ -27,6 +27,7 @@ struct ClusterControlOptions {
   std::function<std::vector<metadata::raft::RaftGroup*>()> groups;  // that this node is a member of
   // Groups of the state that may have rows which are not their own, as far as this node knows that leads.
   std::function<std::vector<metadata::GroupId>(const metadata::ClusterState&)> removing;
+  std::function<metadata::cluster::PlacementFacts()> placement = [] { return metadata::cluster::PlacementFacts(); };
   // Of one group alone, wherever it is led.
   std::function<task<Result<metadata::Statistics>>(Context, metadata::GroupId)> statistics;
   std::function<task<Result<void>>(Context, std::string)> init;
@@ -68,6 +69,9 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<SplitView>> split(Context ctx, std::uint32_t child) override;
   task<Result<SplitPlan>> plan_split(Context ctx, SplitWish wish) override;
   task<Result<SplitView>> begin_split(Context ctx, SplitWish wish, std::string plan_id) override;
+  task<Result<RangePolicyView>> set_range_policy(Context ctx, RangePolicyView wish) override;
+  task<Result<MoveView>> begin_move(Context ctx, std::uint32_t group, NodeId from, NodeId to) override;
+  task<Result<MoveView>> move(Context ctx, std::uint32_t group) override;
   task<Result<void>> hand_over(Context ctx, std::uint32_t group, NodeId to) override;
   task<Result<LocalDriveView>> local_drive(Context ctx, std::string path, Drive what) override;
   task<Result<std::vector<ClassView>>> classes(Context ctx) override;

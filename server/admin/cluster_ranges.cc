@@ -7,6 +7,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "gateway/objects/names.h"
+#include "metadata/cluster/range_policy.h"
 #include "metadata/cluster/splits.h"
 
 namespace gabion::serve {
@@ -39,6 +40,10 @@ RangeView range_view(const cluster::KeyRange& range, const RangeFacts& facts) {
   out.group = range.group;
   out.removing = is_removing(facts, range.group);
   if (const auto counted = facts.objects.find(range.group); counted != facts.objects.end()) out.objects = counted->second;
+  if (const auto report = facts.reports.find(range.group); report != facts.reports.end() && report->second.bytes() != 0) {
+    out.bytes = report->second.bytes();
+    out.writes_per_second = report->second.writes_per_second();
+  }
   const auto group =
       std::find_if(facts.groups.begin(), facts.groups.end(), [&](const RaftGroupView& g) { return g.group == range.group; });
   if (group == facts.groups.end()) return out;
@@ -64,7 +69,15 @@ std::string plan_id(const metadata::PendingSplit& split) {
 RangesView ranges_view(const ClusterState& state, const RangeFacts& facts) {
   RangesView out;
   out.groups_max = cluster::kGroupsMax;
+  out.replicas_max = cluster::kReplicasMax;
+  out.policy = range_policy_view(state);
   for (const cluster::KeyRange& range : cluster::key_ranges(state)) out.ranges.push_back(range_view(range, facts));
+  for (int i = 0; i < state.ranges_size(); ++i) {
+    RangeView& view = out.ranges[static_cast<std::size_t>(i)];
+    const std::vector<NodeId> wanted = cluster::wanted_members(state.ranges(i));
+    if (cluster::is_moving(state.ranges(i))) view.moving_to = wanted;
+    else if (view.members.empty()) view.members = wanted;  // it has no leader, and the operator must know which nodes to start
+  }
   for (const metadata::PendingSplit& split : state.splits()) out.splits.push_back(pending_view(split, facts));
   return out;
 }
@@ -82,6 +95,30 @@ Result<SplitView> split_view(const ClusterState& state, GroupId child, const Ran
                      removing ? SplitState::removing : SplitState::done};
   }
   return Error(Errc::not_found, fmt::format("no split is creating group {}; see: gabion admin range ls", child));
+}
+
+RangePolicyView range_policy_view(const ClusterState& state) {
+  const metadata::RangePolicy policy = cluster::range_policy(state);
+  return {policy.automatic(), policy.split_bytes(), policy.split_writes_per_second(), policy.split_after_seconds()};
+}
+
+Result<void> change_range_policy(ClusterState& state, const RangePolicyView& wish) {
+  if (state.level() < metadata::kLevelPlacement) {
+    return Error(Errc::denied, "automatic ranges need every node to be upgraded; then run: gabion admin upgrade finish");
+  }
+  metadata::RangePolicy& policy = *state.mutable_range_policy();
+  policy.set_automatic(wish.automatic);
+  if (wish.split_bytes != 0) policy.set_split_bytes(wish.split_bytes);
+  if (wish.split_writes_per_second != 0) policy.set_split_writes_per_second(wish.split_writes_per_second);
+  if (wish.split_after_seconds != 0) policy.set_split_after_seconds(wish.split_after_seconds);
+  return {};
+}
+
+Result<MoveView> move_view(const ClusterState& state, GroupId group) {
+  const metadata::RangeInfo* const range = cluster::find_range(state, group);
+  if (range == nullptr && group == metadata::kRootGroup) return MoveView();
+  if (range == nullptr) return Error(Errc::not_found, fmt::format("there is no group {}; see: gabion admin range ls", group));
+  return MoveView{group, cluster::wanted_members(*range), cluster::is_moving(*range) ? MoveState::moving : MoveState::done};
 }
 
 Result<PlannedSplit> plan_split(const ClusterState& state, const SplitWish& wish, const RangeFacts& facts) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "metadata/cluster/placement.h"
 #include "metadata/metadata.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/range_view.h"
@@ -16,12 +17,19 @@ struct RangeFacts {
   std::vector<RaftGroupView> groups;
   std::vector<metadata::GroupId> removing;
   std::map<metadata::GroupId, std::uint64_t> objects;
+  std::map<metadata::GroupId, metadata::cluster::GroupReport> reports;
 };
 
 RangesView ranges_view(const metadata::ClusterState& state, const RangeFacts& facts);
 
 // How far the split is that made this group. not_found.
 Result<SplitView> split_view(const metadata::ClusterState& state, metadata::GroupId child, const RangeFacts& facts);
+
+RangePolicyView range_policy_view(const metadata::ClusterState& state);
+// denied: the feature level does not allow it.
+Result<void> change_range_policy(metadata::ClusterState& state, const RangePolicyView& wish);
+
+Result<MoveView> move_view(const metadata::ClusterState& state, metadata::GroupId group);  // not_found
 
 struct PlannedSplit {
   SplitPlan plan;

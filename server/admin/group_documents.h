@@ -14,6 +14,7 @@ namespace gabion::serve {
 
 BOOST_DESCRIBE_ENUM(RaftRole, voter, standby, spare)
 BOOST_DESCRIBE_ENUM(SplitState, pending, removing, done)
+BOOST_DESCRIBE_ENUM(MoveState, moving, done)
 
 }  // namespace gabion::serve
 
@@ -71,8 +72,35 @@ struct Range : Bounds {
   std::vector<std::string> members;
   std::optional<std::uint64_t> objects;
   bool removing = false;
+  std::optional<std::uint64_t> bytes, writes_per_second;  // estimates, made while ranges are automatic
+  std::optional<std::vector<std::string>> moving_to;
 };
-BOOST_DESCRIBE_STRUCT(Range, (Bounds), (group, leader, members, objects, removing))
+BOOST_DESCRIBE_STRUCT(Range, (Bounds), (group, leader, members, objects, removing, bytes, writes_per_second, moving_to))
+
+struct RangePolicy {
+  bool automatic = false;
+  std::uint64_t split_bytes = 0, split_writes_per_second = 0, split_after_seconds = 0;
+};
+BOOST_DESCRIBE_STRUCT(RangePolicy, (), (automatic, split_bytes, split_writes_per_second, split_after_seconds))
+
+struct RangePolicyChange {
+  bool automatic = false;
+  std::optional<std::uint64_t> split_bytes, split_writes_per_second, split_after_seconds;
+};
+BOOST_DESCRIBE_STRUCT(RangePolicyChange, (), (automatic, split_bytes, split_writes_per_second, split_after_seconds))
+
+struct MoveRequest {
+  std::uint64_t group = 0;
+  std::string from, to;
+};
+BOOST_DESCRIBE_STRUCT(MoveRequest, (), (group, from, to))
+
+struct ReplicaMove {
+  std::uint64_t group = 0;
+  std::vector<std::string> members;  // that the group should have; empty: any three metadata nodes
+  MoveState state{};
+};
+BOOST_DESCRIBE_STRUCT(ReplicaMove, (), (group, members, state))
 
 struct SplitPoint {
   std::uint64_t group = 0, from = 0;
@@ -88,9 +116,10 @@ BOOST_DESCRIBE_STRUCT(Split, (SplitPoint), (state))
 struct RangeList {
   std::vector<Range> items;
   std::vector<Split> splits;
-  int groups_max = 0;
+  int groups_max = 0, replicas_max = 0;
+  RangePolicy policy;
 };
-BOOST_DESCRIBE_STRUCT(RangeList, (), (items, splits, groups_max))
+BOOST_DESCRIBE_STRUCT(RangeList, (), (items, splits, groups_max, replicas_max, policy))
 
 struct SplitRange : Bounds {
   std::optional<std::uint64_t> objects;

@@ -25,6 +25,20 @@ struct RangeView {
   std::vector<NodeId> members;             // that vote
   std::optional<std::uint64_t> objects;    // an estimate; none: the group does not answer
   bool removing = false;                   // it may still have rows that are not its own
+  std::optional<std::uint64_t> bytes, writes_per_second;  // none: not measured
+  std::vector<NodeId> moving_to;                          // the members that it will have; empty: it has them
+};
+
+struct RangePolicyView {
+  bool automatic = false;
+  std::uint64_t split_bytes = 0, split_writes_per_second = 0, split_after_seconds = 0;  // in a wish, 0: as it is
+};
+
+enum class MoveState { moving, done };
+struct MoveView {
+  std::uint32_t group = 0;
+  std::vector<NodeId> members;  // that it should have; empty: any
+  MoveState state = MoveState::done;
 };
 
 enum class SplitState { pending, removing, done };
@@ -37,7 +51,8 @@ struct SplitView {
 struct RangesView {
   std::vector<RangeView> ranges;  // in order of their keys
   std::vector<SplitView> splits;  // that are pending
-  int groups_max = 0;
+  int groups_max = 0, replicas_max = 0;
+  RangePolicyView policy;
 };
 
 // What is asked for.

@@ -4,12 +4,13 @@
 #include <cstddef>
 #include <vector>
 
+#include "metadata/cluster/members.h"
 #include "metadata/records.pb.h"
 #include "server/admin/cluster_view.h"
 
 namespace gabion::serve {
 
-inline constexpr std::size_t kVotersWanted = 3;
+using metadata::cluster::kVotersWanted;
 
 struct VoterCount {
   std::size_t all = 0, up = 0;

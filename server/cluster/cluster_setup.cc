@@ -50,6 +50,7 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
     state.set_level(metadata::kNewestLevel);
     if (state.nodes_size() != 0) return {};  // an interrupted start came this far
     state.set_cluster_id(std::string(id.raw()));
+    state.mutable_range_policy()->set_automatic(true);
     state.set_automatic_class(config.standard_class.empty());
     state.set_data_shards(profile.data);
     state.set_parity_shards(profile.parity);

@@ -8,7 +8,6 @@
 namespace gabion::serve {
 namespace {
 
-constexpr Duration kTick = std::chrono::milliseconds(100);
 constexpr Duration kFullInterval = std::chrono::seconds(1);
 constexpr Duration kHandoverTime = std::chrono::seconds(10);
 
@@ -56,9 +55,7 @@ void LeaderSpread::hear(std::map<NodeId, unsigned> leading) {
 task<void> LeaderSpread::run() {
   while (!stopping_) {
     co_await look();
-    for (Duration slept{}; slept < (full_ ? kFullInterval : options_.interval) && !stopping_; slept += kTick) {
-      co_await options_.clock->sleep(kTick);
-    }
+    co_await stopping_.sleep(*options_.clock, full_ ? kFullInterval : options_.interval);
   }
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/stop_flag.h"
 #include "metadata/raft/raft.h"
 #include "metadata/records.pb.h"
 
@@ -43,10 +44,12 @@ class LeaderSpread {
 
   void follow(const metadata::ClusterState& state);
   void hear(std::map<NodeId, unsigned> leading);
-  void set_full(bool full) { full_ = full; }
+  void set_full(bool full) {
+    if (!full_.exchange(full) && full) stopping_.wake();
+  }
   void start(const Executor& executor) { spawn(executor, gate_, "leader spread", run()); }
   task<void> stop() {
-    stopping_ = true;
+    stopping_.set();
     return gate_.close();
   }
 
@@ -56,7 +59,7 @@ class LeaderSpread {
 
   const LeaderSpreadOptions options_;
   Gate gate_;
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   std::atomic<bool> full_{false};
   std::optional<TimePoint> since_;  // it has been uneven. run() alone uses it
   std::mutex mutex_;

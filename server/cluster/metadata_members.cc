@@ -8,71 +8,13 @@ namespace gabion::serve {
 namespace {
 
 constexpr Duration kMembersInterval = std::chrono::seconds(1);
-constexpr Duration kMembersStepTime = std::chrono::seconds(30);
-constexpr Duration kHeardFor = std::chrono::seconds(3);  // heartbeats come twice a second
+constexpr Duration kMembersStepTime = std::chrono::seconds(5);  // other groups wait, and so does stop()
+constexpr Duration kHeardFor = std::chrono::seconds(3);         // heartbeats come twice a second
 
-using metadata::raft::Member;
-using metadata::raft::MemberRole;
-
-const MemberCandidate* find(const std::vector<MemberCandidate>& candidates, NodeId node) {
-  const auto it = std::find_if(candidates.begin(), candidates.end(), [&](const MemberCandidate& c) { return c.node == node; });
-  return it == candidates.end() ? nullptr : &*it;
-}
-
-bool leaving(const std::vector<MemberCandidate>& candidates, NodeId node) {
-  const MemberCandidate* const known = find(candidates, node);
-  return known == nullptr || known->leaving;
-}
-
-bool up(const std::vector<MemberCandidate>& candidates, NodeId node) {
-  const MemberCandidate* const known = find(candidates, node);
-  return known != nullptr && known->up;
-}
-
-// The members that would be left could still decide.
-bool can_go(NodeId node, const std::vector<Member>& members, const std::vector<MemberCandidate>& candidates) {
-  std::size_t voters = 0, working = 0;
-  for (const Member& member : members) {
-    if (member.role != MemberRole::voter || member.node == node) continue;
-    ++voters;
-    working += up(candidates, member.node);
-  }
-  return voters != 0 && working > voters / 2;
-}
+using metadata::cluster::MemberCandidate;
+using metadata::cluster::MemberStep;
 
 }  // namespace
-
-MemberStep next_member_step(NodeId self, const std::vector<Member>& members, const std::vector<MemberCandidate>& candidates) {
-  std::size_t staying = 0;  // voters
-  for (const Member& member : members) staying += member.role == MemberRole::voter && !leaving(candidates, member.node);
-  // Two voters are worse than one: either alone stops them. So there are three as soon as there can be, and until then one.
-  std::size_t possible = 0;
-  for (const MemberCandidate& candidate : candidates) {
-    const bool member = std::any_of(members.begin(), members.end(), [&](const Member& m) { return m.node == candidate.node; });
-    possible += !candidate.leaving && (candidate.up || member);
-  }
-  const std::size_t wanted = possible >= kVotersWanted ? kVotersWanted : 1;
-  for (const Member& member : members) {
-    if (member.role == MemberRole::voter || leaving(candidates, member.node)) continue;
-    if (staying < wanted && up(candidates, member.node)) return {MemberStep::Kind::promote, member.node};
-  }
-  if (staying < wanted) {
-    for (const MemberCandidate& candidate : candidates) {
-      const bool member = std::any_of(members.begin(), members.end(), [&](const Member& m) { return m.node == candidate.node; });
-      if (!member && candidate.up && !candidate.leaving) return {MemberStep::Kind::add, candidate.node};
-    }
-  }
-  for (const Member& member : members) {
-    if (!leaving(candidates, member.node) || !can_go(member.node, members, candidates)) continue;
-    if (member.node != self) return {MemberStep::Kind::remove, member.node};
-    for (const Member& heir : members) {
-      if (heir.role == MemberRole::voter && heir.node != self && !leaving(candidates, heir.node) && up(candidates, heir.node)) {
-        return {MemberStep::Kind::transfer, heir.node};
-      }
-    }
-  }
-  return {};
-}
 
 void MetadataMembers::follow(const metadata::ClusterState& state) {
   std::vector<MemberCandidate> nodes;
@@ -81,6 +23,9 @@ void MetadataMembers::follow(const metadata::ClusterState& state) {
   }
   const std::lock_guard lock(mutex_);
   nodes_ = std::move(nodes);
+  for (const metadata::RangeInfo& range : state.ranges()) wanted_[range.group()] = metadata::cluster::wanted_members(range);
+  for (const metadata::PendingSplit& split : state.splits()) wanted_[split.child()] = wanted_[split.parent()];
+  stopping_.wake();
 }
 
 void MetadataMembers::hear(std::vector<NodeId> up) {
@@ -89,38 +34,36 @@ void MetadataMembers::hear(std::vector<NodeId> up) {
   heard_ = clock_.now();
 }
 
-std::vector<MemberCandidate> MetadataMembers::candidates() const {
+MemberStep MetadataMembers::next_step(const metadata::raft::GroupStatus& status) const {
   const std::lock_guard lock(mutex_);
-  if (!heard_ || clock_.now() - *heard_ > kHeardFor) return {};
+  if (!status.leads || nodes_.empty() || !heard_ || clock_.now() - *heard_ > kHeardFor) return {};
   std::vector<MemberCandidate> nodes = nodes_;
-  for (MemberCandidate& node : nodes) {
-    node.up = node.node == self_ || std::find(up_.begin(), up_.end(), node.node) != up_.end();
-  }
-  return nodes;
+  for (MemberCandidate& node : nodes) node.up = node.node == self_ || std::ranges::count(up_, node.node) != 0;
+  const auto wanted = wanted_.find(status.group);
+  return metadata::cluster::next_member_step(self_, status.members, nodes,
+                                             wanted == wanted_.end() ? std::vector<NodeId>() : wanted->second);
 }
 
 task<void> MetadataMembers::run() {
   while (!stopping_) {
-    for (metadata::raft::RaftGroup* const group : groups_()) {
-      if (!stopping_) co_await take_step(*group);
+    bool changed = false;
+    const auto groups = groups_();
+    for (metadata::raft::RaftGroup* const group : groups) {
+      if (!stopping_ && co_await take_step(*group)) changed = true;
     }
-    for (Duration slept{}; slept < kMembersInterval && !stopping_; slept += std::chrono::milliseconds(100)) {
-      co_await clock_.sleep(std::chrono::milliseconds(100));
-    }
+    if (!changed) co_await stopping_.sleep(clock_, kMembersInterval);
   }
 }
 
-task<void> MetadataMembers::take_step(metadata::raft::RaftGroup& group) {
-  const auto known = candidates();
+task<bool> MetadataMembers::take_step(metadata::raft::RaftGroup& group) {
   const auto status = group.status();
-  if (known.empty() || !status.leads) co_return;
-  const MemberStep step = next_member_step(self_, status.members, known);
+  const MemberStep step = next_step(status);
   Context ctx;
   ctx.deadline = clock_.now() + kMembersStepTime;
   Result<void> done;
   const char* what = "";
   switch (step.kind) {
-    case MemberStep::Kind::none: co_return;
+    case MemberStep::Kind::none: co_return false;
     case MemberStep::Kind::add: what = "added"; done = co_await group.add(ctx, step.node); break;
     case MemberStep::Kind::promote: what = "has a vote"; done = co_await group.promote(ctx, step.node); break;
     case MemberStep::Kind::remove: what = "removed"; done = co_await group.remove(ctx, step.node); break;
@@ -129,10 +72,11 @@ task<void> MetadataMembers::take_step(metadata::raft::RaftGroup& group) {
   if (done) {
     LOG(info, "cluster", "metadata membership changed", field("group", status.group),
         field("node", to_string(step.node)), field("change", what));
-  } else {
+  } else if (done.error().code != Errc::deadline) {  // a large state takes many steps to arrive
     LOG(warn, "cluster", "cannot change metadata membership, will retry", field("group", status.group),
         field("node", to_string(step.node)), field("change", what), field("error", done.error().message));
   }
+  co_return done.has_value();
 }
 
 }  // namespace gabion::serve

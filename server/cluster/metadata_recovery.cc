@@ -11,8 +11,11 @@
 
 #include "common/async.h"
 #include "common/text.h"
+#include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/members.h"
 #include "metadata/cluster/ranges.h"
+#include "metadata/cluster/splits.h"
 #include "metadata/level.h"
 #include "metadata/raft/last_member.h"
 #include "server/cluster/enrolment.h"
@@ -32,12 +35,18 @@ std::string names_of(const std::set<NodeId>& nodes) {
   return fmt::format("{}", fmt::join(names, ","));
 }
 
-Result<NodeId> find_lost_node(const Membership& membership, std::string_view name) {
+Result<NodeId> find_lost_node(const Membership& membership, const std::vector<LoggedGroup>& groups, std::string_view name) {
+  const auto has_voted = [&groups](NodeId node) {
+    return std::ranges::any_of(groups, [node](const LoggedGroup& group) {
+      return std::ranges::count(group.members, node, &metadata::raft::Member::node) != 0;
+    });
+  };
   for (const metadata::NodeInfo& node : membership.state().nodes()) {
     const NodeId id{node.id()};
     if (!equals_ignoring_case(name, to_string(id)) && name != std::to_string(node.id())) continue;
     if (id == node_of(membership)) return Error(Errc::invalid, fmt::format("{} is this node, and cannot be lost", name));
-    if (node.fenced() && !membership.recovering()) {
+    // Where groups are spread, another survivor may have fenced it.
+    if (node.fenced() && !membership.recovering() && !has_voted(id)) {
       return Error(Errc::invalid, fmt::format("the metadata has already been recovered without {}", name));
     }
     return id;
@@ -45,19 +54,37 @@ Result<NodeId> find_lost_node(const Membership& membership, std::string_view nam
   return Error(Errc::invalid, fmt::format("the cluster has no node '{}'", name));
 }
 
-// The nodes must be named exactly, so that the operator has thought of each of them.
+// Groups have members of their own, so that a node may hold only some of them.
+bool is_spread(const ClusterState& state) {
+  return std::ranges::any_of(state.ranges(), [](const metadata::RangeInfo& range) { return !range.members().empty(); });
+}
+
+std::set<NodeId> wanted_of(const ClusterState& state, metadata::GroupId group) {
+  const metadata::RangeInfo* const range = metadata::cluster::find_range(state, group);
+  if (range == nullptr) return {};
+  const std::vector<NodeId> wanted = metadata::cluster::wanted_members(*range);
+  return {wanted.begin(), wanted.end()};
+}
+
+std::set<NodeId> voters_of_log(const LoggedGroup& group) {
+  std::set<NodeId> voters;
+  for (const metadata::raft::Member& member : group.members) {
+    if (member.role == metadata::raft::MemberRole::voter) voters.insert(member.node);
+  }
+  return voters;
+}
+
+// Where every metadata node has every group, the nodes must be named exactly, so that the operator has thought of each of them.
 Result<void> check_lost_voters(const Membership& membership, const std::vector<LoggedGroup>& groups,
                                const std::set<NodeId>& lost) {
   std::set<NodeId> others;
   for (const LoggedGroup& group : groups) {
-    const auto is_self = [&](const metadata::raft::Member& member) { return member.node == node_of(membership); };
-    if (std::ranges::none_of(group.members, is_self)) {
+    if (std::ranges::count(group.members, node_of(membership), &metadata::raft::Member::node) == 0) {
       return Error(Errc::invalid, fmt::format("this node is not a member of metadata group {}", group.group));
     }
-    for (const metadata::raft::Member& member : group.members) {
-      if (!is_self(member) && member.role == metadata::raft::MemberRole::voter) others.insert(member.node);
-    }
+    others.merge(voters_of_log(group));
   }
+  others.erase(node_of(membership));
   // An interrupted recovery has changed the members of some groups already.
   if (membership.recovering() ? std::ranges::includes(lost, others) && !lost.empty() : others == lost && !lost.empty()) return {};
   if (others.empty() && !membership.recovering()) {
@@ -68,16 +95,54 @@ Result<void> check_lost_voters(const Membership& membership, const std::vector<L
                                           names_of(others)));
 }
 
-Result<void> check_has_groups(const ClusterState& state, const std::vector<LoggedGroup>& groups) {
+// The groups that have lost their quorum, and of which this node is the only survivor. A node that a group was moving to counts
+// as a member, or the group could be recovered twice.
+Result<std::vector<LoggedGroup>> groups_without_quorum(const Membership& membership, const std::vector<LoggedGroup>& groups,
+                                                       const std::set<NodeId>& lost) {
+  const NodeId self = node_of(membership);
+  std::vector<LoggedGroup> out;
+  for (const LoggedGroup& group : groups) {
+    const std::set<NodeId> voters = voters_of_log(group);
+    std::set<NodeId> others = wanted_of(membership.state(), group.group);
+    const metadata::RangeInfo* const range = metadata::cluster::find_range(membership.state(), group.group);
+    const bool has_moved_away = range != nullptr && range->settled_index() != 0 && !others.contains(self);
+    if (has_moved_away || !voters.contains(self)) continue;
+    const auto left = static_cast<std::size_t>(std::ranges::count_if(voters, [&](NodeId node) { return !lost.contains(node); }));
+    const bool was_begun = membership.recovering() && voters.size() == 1;
+    if (left > voters.size() / 2 && !was_begun) continue;
+    others.insert(voters.begin(), voters.end());
+    std::erase_if(others, [&](NodeId node) { return node == self || lost.contains(node); });
+    if (!others.empty()) {
+      return Error(Errc::invalid, fmt::format("metadata group {0} was moving, and {1} may be a member of it too. Only one member "
+                                              "can continue it: stop {1} for good, and add it to --lost",
+                                              group.group, names_of(others)));
+    }
+    out.push_back(group);
+  }
+  if (!out.empty()) return out;
+  return Error(Errc::invalid, "every group of this node has a quorum without the nodes named in --lost, so there is nothing to "
+                              "recover here; see: gabion admin raft status");
+}
+
+// Returns what the operator must know of groups that other nodes have to recover.
+Result<std::string> check_has_groups(const Membership& membership, const std::vector<LoggedGroup>& groups,
+                                     const std::set<NodeId>& lost) {
+  const ClusterState& state = membership.state();
   TRY(const auto table, metadata::cluster::RangeTable::of(state));
   std::set<metadata::GroupId> unknown;
   for (const LoggedGroup& group : groups) unknown.insert(group.group);
+  std::string elsewhere;
   for (const metadata::GroupId id : table.groups()) {
     const bool is_pending = std::ranges::count(state.splits(), id, &metadata::PendingSplit::child) != 0;
-    if (unknown.erase(id) != 0 || is_pending) continue;
-    return Error(Errc::invalid, fmt::format("this node has no copy of metadata group {}: restore a backup instead", id));
+    if (unknown.erase(id) != 0 || is_pending || (id == metadata::kRootGroup && is_spread(state))) continue;
+    std::set<NodeId> left = wanted_of(state, id);
+    std::erase_if(left, [&](NodeId node) { return node == node_of(membership) || lost.contains(node); });
+    if (left.empty()) {
+      return Error(Errc::invalid, fmt::format("this node has no copy of metadata group {}: restore a backup instead", id));
+    }
+    if (left.size() == 1) elsewhere += fmt::format("Group {}: run this command on {} as well.\n", id, names_of(left));
   }
-  if (unknown.empty()) return {};
+  if (unknown.empty()) return elsewhere;
   return Error(Errc::invalid, fmt::format("this node does not know which keys metadata group {} has: restore a backup instead",
                                           *unknown.begin()));
 }
@@ -117,16 +182,22 @@ class MetadataRecovery {
   // Changes nothing, and describes the losses.
   Result<std::string> check(const std::vector<std::string>& names) {
     TRY_OK(open());
-    for (const std::string& name : names) {
-      TRY(const NodeId node, find_lost_node(membership_, trim(name)));
-      lost_.insert(node);
-    }
     TRY(const auto log, open_log());
     TRY(const auto groups, wait(metadata::raft::survey_groups(*log, worker_.executor(), clock_)));
-    TRY_OK(check_lost_voters(membership_, groups, lost_));
-    TRY_OK(check_has_groups(membership_.state(), groups));
+    for (const std::string& name : names) {
+      TRY(const NodeId node, find_lost_node(membership_, groups, trim(name)));
+      lost_.insert(node);
+    }
+    std::vector<LoggedGroup> recovered = groups;
+    if (is_spread(membership_.state())) {
+      TRY(recovered, groups_without_quorum(membership_, groups, lost_));
+    } else {
+      TRY_OK(check_lost_voters(membership_, groups, lost_));
+    }
+    for (const LoggedGroup& group : recovered) groups_.push_back(group.group);
+    TRY(const std::string elsewhere, check_has_groups(membership_, groups, lost_));
     TRY_OK(wait(check_unreachable()));
-    return describe_losses(membership_, groups, lost_);
+    return describe_losses(membership_, recovered, lost_) + elsewhere;
   }
 
   // The node does not serve until this has ended, so an interrupted recovery is run again.
@@ -177,7 +248,7 @@ class MetadataRecovery {
 
   Result<void> force_members() {
     TRY(const auto log, open_log());
-    return wait(metadata::raft::become_only_member(*log, worker_.executor(), clock_, node_of(membership_)));
+    return wait(metadata::raft::become_only_member(*log, worker_.executor(), clock_, node_of(membership_), groups_));
   }
 
   task<Result<void>> check_unreachable() {
@@ -206,9 +277,16 @@ class MetadataRecovery {
     metadata::Command raise, skip, set;
     raise.mutable_raise_level()->set_level(metadata::kNewestLevel);
     skip.mutable_skip_lost_numbers();
-    for (metadata::LocalGroup* const group : member.groups()) {
+    for (const metadata::GroupId id : groups_) {
+      metadata::LocalGroup* const group = member.find(id);
+      if (group == nullptr) co_return Error(Errc::unavailable, fmt::format("metadata group {} cannot be opened", id));
       CO_CHECK(co_await commit_in(*group, raise));
       CO_CHECK(co_await commit_in(*group, skip));
+    }
+    if (groups_.front() != metadata::kRootGroup) {
+      for (const NodeId node : lost_) membership_.add_lost_nodes(static_cast<std::uint32_t>(node));
+      membership_.set_recovered_us(clock_.wall());
+      co_return Result<void>();
     }
     CO_TRY(auto current, co_await member.root().cluster_state(Context()));
     // The node may have heard of a change from the leader that its own log lacks.
@@ -237,9 +315,24 @@ class MetadataRecovery {
   ClusterId cluster_;
   Membership membership_;
   std::set<NodeId> lost_;
+  std::vector<metadata::GroupId> groups_;  // that are recovered, ascending
 };
 
 }  // namespace
+
+task<Result<void>> announce_recovery(metadata::Metadata& metadata, ClusterState known, Membership membership) {
+  std::set<NodeId> lost;
+  for (const std::uint32_t node : membership.lost_nodes()) lost.insert(NodeId{node});
+  const auto is_unfenced = [&lost](const metadata::NodeInfo& node) { return lost.contains(NodeId{node.id()}) && !node.fenced(); };
+  if (std::ranges::none_of(known.nodes(), is_unfenced)) co_return Result<void>();
+  const auto fence = [&lost, &membership](ClusterState& state) -> Result<void> {
+    fence_nodes(state, lost);
+    state.set_recovered_us(std::max(state.recovered_us(), membership.recovered_us()));
+    return {};
+  };
+  CO_CHECK(co_await metadata::cluster::edit_state(metadata, Context(), fence));
+  co_return Result<void>();
+}
 
 Result<std::string> recover_metadata(const Config& config, const std::vector<std::string>& lost, bool confirmed) {
   MetadataRecovery recovery(config);

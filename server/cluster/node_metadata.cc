@@ -1,10 +1,14 @@
 #include "server/cluster/node_metadata.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "metadata/state/bound_rows.h"
 #include "server/config/descriptors.h"
 
 #include "common/async.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/members.h"
 
 namespace gabion::serve {
 namespace {
@@ -58,13 +62,12 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
     const std::shared_lock lock(mutex_);
     return exist_.contains(group);
   };
-  options.start_of = [this](metadata::GroupId group) {
-    const std::shared_lock lock(mutex_);
-    const auto found = exist_.find(group);
-    return found != exist_.end() ? found->second : std::string();
-  };
+  options.start_of = [this](metadata::GroupId group) { return std::string(range_of(group).start()); };
+  options.placement_of = [this](metadata::GroupId group) { return range_of(group); };
   options.allow_new = start != Start::restart;
   options.rocks.block_cache_bytes = options_.config.metadata_cache_bytes;
+  options.rocks.write_buffer_bytes = options_.config.metadata_write_buffer_bytes;
+  options.entry_memory_bytes = options_.config.raft_entry_bytes;
   options.rocks.table_bytes = options_.config.metadata_table_bytes;
   options.rocks.open_files = static_cast<int>(
       std::min<std::uint64_t>(options_.config.metadata_open_files, descriptor_budget(options_.config).metadata_files));
@@ -124,7 +127,7 @@ metadata::ClusterMetadata& NodeMetadata::group(metadata::GroupId id) {
   auto& way = ways_[id];
   if (!way) {
     way = make_way(id);
-    way->set_members(members_);
+    way->set_members(nodes_to_ask(id));
   }
   return *way;
 }
@@ -136,11 +139,35 @@ void NodeMetadata::follow(const metadata::Metadata::VersionedClusterState& curre
   }
   routed_->follow(current);
   root_->set_members(members);
-  const std::unique_lock lock(mutex_);
-  for (const metadata::RangeInfo& range : current.state.ranges()) exist_[range.group()] = range.start();
-  for (const metadata::PendingSplit& split : current.state.splits()) exist_[split.child()] = split.at();
-  for (const auto& [id, way] : ways_) way->set_members(members);
-  members_ = std::move(members);
+  {
+    const std::unique_lock lock(mutex_);
+    for (const metadata::RangeInfo& range : current.state.ranges()) exist_[range.group()] = range;
+    for (const metadata::PendingSplit& split : current.state.splits()) {
+      metadata::RangeInfo& child = exist_[split.child()];
+      child.set_start(split.at());
+      *child.mutable_members() = exist_[split.parent()].members();
+    }
+    members_ = std::move(members);
+    for (const auto& [id, way] : ways_) way->set_members(nodes_to_ask(id));
+  }
+  if (member_) member_->follow_placement();
+}
+
+metadata::RangeInfo NodeMetadata::range_of(metadata::GroupId id) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = exist_.find(id);
+  return found != exist_.end() ? found->second : metadata::RangeInfo();
+}
+
+// Until a group has settled on its wanted members, any other node may still lead it.
+std::vector<NodeId> NodeMetadata::nodes_to_ask(metadata::GroupId id) const {
+  const auto range = exist_.find(id);
+  if (range == exist_.end()) return members_;
+  const std::vector<NodeId> wanted = metadata::cluster::wanted_members(range->second);
+  std::vector<NodeId> nodes = wanted;
+  if (range->second.settled_index() != 0) return nodes;
+  std::ranges::copy_if(members_, std::back_inserter(nodes), [&](NodeId node) { return std::ranges::count(wanted, node) == 0; });
+  return nodes;
 }
 
 std::vector<NodeId> NodeMetadata::members() const {

@@ -35,8 +35,8 @@ PortBudget port_budget(std::size_t descriptors, std::size_t connections) {
 DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::size_t threads, std::size_t connections,
                                     bool has_web_port) {
   DescriptorBudget budget;
-  // Groups split while the node runs, so the share must cover the maximum number of them.
-  const std::size_t groups = metadata::cluster::kGroupsMax;
+  // Groups split while the node runs, so the share must cover the maximum number of replicas.
+  const std::size_t groups = metadata::cluster::kReplicasMax;
   const std::size_t for_metadata = std::min(limit / 4, groups * kMetadataFilesMax);
   budget.metadata_files = std::max(for_metadata / groups, kRocksFilesMin);
 

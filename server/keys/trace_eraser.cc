@@ -9,11 +9,13 @@ constexpr Duration kTracesInterval = std::chrono::seconds(1);
 
 }  // namespace
 
-TraceEraser::TraceEraser(NodeId self, gateway::data::KeyStore& keys, Clock& clock, HasReached has_reached, Rewrite rewrite)
+TraceEraser::TraceEraser(NodeId self, gateway::data::KeyStore& keys, Clock& clock, HasReached has_reached, Rewrite rewrite,
+                         Received received)
     : self_(self),
       keys_(keys),
       has_reached_(std::move(has_reached)),
       rewrite_(std::move(rewrite)),
+      received_(std::move(received)),
       background_(clock, kTracesInterval) {}
 
 void TraceEraser::start(const Executor& executor) {
@@ -23,7 +25,12 @@ void TraceEraser::start(const Executor& executor) {
 task<void> TraceEraser::cycle() {
   const auto known = keys_.known();
   const auto noted = known->clean.find(self_);
-  const std::uint64_t clean = noted == known->clean.end() ? 0 : noted->second;
+  std::uint64_t clean = noted == known->clean.end() ? 0 : noted->second;
+  if (const std::uint64_t received = received_(); received != noted_received_) {
+    if (known->erased != 0 && !co_await keys_.write(Context{}, gateway::data::clean_record(self_), "0")) co_return;
+    noted_received_ = received;
+    clean = 0;
+  }
   if (known->erased <= clean) co_return;
   if (!has_reached_(known->erased)) co_return;
   const auto erased = co_await erase(clean, known->erased);

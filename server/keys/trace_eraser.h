@@ -18,7 +18,11 @@ class TraceEraser {
   using HasReached = std::function<bool(std::uint64_t revision)>;
   // Leaves nothing in this node's part of the metadata of records that were erased there before the call, and of these manifests.
   using Rewrite = std::function<task<Result<void>>(std::vector<metadata::ManifestId>)>;
-  TraceEraser(NodeId self, gateway::data::KeyStore& keys, Clock& clock, HasReached has_reached, Rewrite rewrite);
+  // How many replicas this node has got from other nodes since it started. Their files may hold what was destroyed earlier, so
+  // the node then withdraws its note and erases everything again.
+  using Received = std::function<std::uint64_t()>;
+  TraceEraser(NodeId self, gateway::data::KeyStore& keys, Clock& clock, HasReached has_reached, Rewrite rewrite,
+              Received received);
 
   void start(const Executor& executor);
   task<void> stop() { return background_.stop(); }
@@ -32,6 +36,8 @@ class TraceEraser {
   gateway::data::KeyStore& keys_;
   const HasReached has_reached_;
   const Rewrite rewrite_;
+  const Received received_;
+  std::uint64_t noted_received_ = 0;
   gateway::data::Background background_;
 };
 

@@ -61,6 +61,8 @@ gabion_fault(cluster_changes_linear)
 gabion_fault(cluster_mixed)
 gabion_fault(cluster_ranges)
 gabion_fault(cluster_ranges_linear)
+gabion_fault(cluster_spread)
+gabion_fault(cluster_spread_faults)
 gabion_fault(disk_model)
 
 # What earlier releases wrote and offered.

@@ -3,11 +3,14 @@
 import json
 import urllib.parse
 import xml.etree.ElementTree as ET
+from pathlib import Path
 
 from cluster import ClusterLoad
 from load import Load
 from outcome import check, check_equal, wait_until
 from s3 import NAMESPACE, xml_text
+
+ALL_ROLES = 'cluster.roles=["gateway", "metadata", "chunkserver"]'
 
 
 def ranges(cluster):
@@ -48,6 +51,29 @@ def wait_settled(cluster, count, seconds=120):
         check_equal(before["end"], after["start"], "the end of a range")
     check_equal(len({item["group"] for item in items}), count, "groups")
     return items
+
+
+def replicas_on_drives(cluster, name):
+    """The groups other than 0 of which the node has a state."""
+    return {int(path.name) for drive in cluster.nodes[name]["drives"] for path in Path(drive).glob("metadata/groups/*")}
+
+
+def wait_placed(cluster, wanted, what, seconds=180):
+    """Until nothing splits or moves, `wanted(items)` holds, and only the members of a group have it on their drives."""
+    numbers = {name: cluster.number_of(name) for name in cluster.nodes}
+
+    def placed():
+        items = settled(cluster)
+        if not items or any("movingTo" in item or len(item["members"]) != 3 for item in items) or not wanted(items):
+            return None
+        held = {name: {item["group"] for item in items if number in item["members"]} - {0} for name, number in numbers.items()}
+        return items if all(replicas_on_drives(cluster, name) == groups for name, groups in held.items()) else None
+    return wait_until(placed, seconds, what, step=0.5)
+
+
+def is_even(items, nodes):
+    counts = [sum(node in item["members"] for item in items) for node in nodes]
+    return min(counts) > 0 and max(counts) - min(counts) <= 2
 
 
 def list_delimited(client, bucket, prefix="", delimiter="/", page=3):

@@ -2,6 +2,7 @@
 acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing."""
 
 import json
+import urllib.request
 from pathlib import Path
 from unittest import mock
 
@@ -80,9 +81,21 @@ class Upgrade:
         self.check_finish_refused("n4")
         self.replace("n4", binary())
 
+    def bypassed_bytes(self):
+        lines = []
+        for node in self.cluster.nodes.values():
+            with urllib.request.urlopen(node["admin_endpoint"] + "/metrics", timeout=30) as answer:
+                lines += answer.read().decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith("gabion_rpc_sent_shard_bypass_bytes_total"))
+
     def finish(self):
         wait_until(lambda: self.status()["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+        check_equal(self.bypassed_bytes(), 0, "bytes of shards that bypassed TLS at level 0")
+        for early in (("auto", "on"), ("move", "1", "--from", "n1", "--to", "n4")):
+            check("upgrade finish" in self.cluster.admin("range", *early, code=REFUSED).stderr, f"range {early[0]} at level 0")
         self.cluster.admin("upgrade", "finish", "--yes")
+        check(not self.cluster.admin_json("range", "ls")["policy"]["automatic"], "an upgraded cluster splits by itself")
+        wait_until(self.bypassed_bytes, SECONDS, "shards bypass TLS", step=0.2)
         status = self.status()
         check(status["level"] == status["newestLevel"] > 0, f"the level after upgrade finish: {status}")
         self.progress()

@@ -1,5 +1,8 @@
 #include <fmt/format.h>
 
+#include "common/span_text.h"
+#include "common/text.h"
+#include "common/typed.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -36,17 +39,28 @@ std::string state_text(const boost::json::object& body, const boost::json::objec
     const auto& split = item.get_object();
     return fmt::format("splitting at {} for group {}", boundary_text(object_of(split, "at")), number_of(split, "group"));
   }
-  return flag_of(range, "removing") ? "removing what moved" : "ok";
+  if (flag_of(range, "removing")) return "removing what moved";
+  return range.contains("movingTo") ? "moving to " + joined(list_of(range, "movingTo"), ",") : "ok";
 }
 
-Table range_table(const boost::json::object& body) {
-  Table table({"START", "END", "GROUP", "LEADER", "MEMBERS", "OBJECTS", "STATE"});
+std::string policy_text(const Session& session, const boost::json::object& policy) {
+  if (!flag_of(policy, "automatic")) return "automatic splits and moves are off\n";
+  return fmt::format("automatic splits and moves are on: a range splits above {}, or after {} above {} writes per second\n",
+                     session.size(number_of(policy, "splitBytes")), span_text(number_of(policy, "splitAfterSeconds")),
+                     number_of(policy, "splitWritesPerSecond"));
+}
+
+Table range_table(const Session& session, const boost::json::object& body) {
+  Table table({"START", "END", "GROUP", "LEADER", "MEMBERS", "OBJECTS", "STATE", "SIZE", "WRITES/S"});
   for (const auto& item : list_of(body, "items")) {
     if (!item.is_object()) continue;
     const auto& range = item.get_object();
     const std::string leader = text_of(range, "leader"), members = joined(list_of(range, "members"), ",");
+    const bool measured = range.contains("bytes");
     table.add({bound(range, "start"), bound(range, "end"), std::to_string(number_of(range, "group")),
-               leader.empty() ? "-" : leader, members.empty() ? "-" : members, about(range), state_text(body, range)});
+               leader.empty() ? "-" : leader, members.empty() ? "-" : members, about(range), state_text(body, range),
+               measured ? session.size(number_of(range, "bytes")) : "-",
+               measured ? std::to_string(number_of(range, "writesPerSecond")) : "-"});
   }
   return table;
 }
@@ -96,9 +110,73 @@ int begun(Session& session, const Answer& answer) {
   return static_cast<int>(Exit::ok);
 }
 
+std::string move_line(const boost::json::object& move) {
+  return fmt::format("group {} is {} {}", number_of(move, "group"), text_of(move, "state") == "done" ? "on" : "moving to",
+                     joined(list_of(move, "members"), ","));
+}
+
+// A move is given up when its target goes down, and then ends with other members than were asked for.
+int follow_move(Session& session, const boost::json::object& begun_move) {
+  Followed followed;
+  followed.path = fmt::format("ranges/moves/{}", number_of(begun_move, "group"));
+  followed.what = fmt::format("the move of group {}", number_of(begun_move, "group"));
+  followed.command = "gabion admin range ls";
+  followed.line = move_line;
+  followed.end = [&session, &begun_move](const boost::json::object& move) -> std::optional<int> {
+    if (list_of(move, "members") != list_of(begun_move, "members")) {
+      return session.fail(Exit::job_failed, "the cluster has chosen other members for the group; see: gabion admin range ls");
+    }
+    if (text_of(move, "state") != "done") return std::nullopt;
+    if (session.options.json) session.terminal.out(boost::json::serialize(move) + "\n");
+    session.note(move_line(move) + "\n");
+    return static_cast<int>(Exit::ok);
+  };
+  return follow(session, followed);
+}
+
 }  // namespace
 
-int range_list(Session& session) { return session.show_table(session.client.get("ranges"), range_table); }
+int range_list(Session& session) {
+  const Answer answer = session.client.get("ranges");
+  const int code = session.show_table(answer, [&session](const auto& body) { return range_table(session, body); });
+  if (session.options.json || !answer.body.contains("policy")) return code;
+  session.note(policy_text(session, object_of(answer.body, "policy")));
+  return code;
+}
+
+int range_auto(Session& session, const std::string& setting, const SplitLimits& limits) {
+  const bool on = equals_ignoring_case(trim(setting), "on");
+  if (!on && !equals_ignoring_case(trim(setting), "off")) {
+    return session.fail(Exit::usage, fmt::format("'{}' is neither on nor off", setting));
+  }
+  boost::json::object request;
+  request["automatic"] = on;
+  const auto add = [&request](const char* name, const std::string& typed, std::optional<std::uint64_t> value) {
+    if (value) request[name] = *value;
+    return typed.empty() || value.has_value();
+  };
+  if (!add("splitBytes", limits.size, parse_size(limits.size))) {
+    return session.fail(Exit::usage, fmt::format("--split-size: '{}' is not a size such as 8GiB", limits.size));
+  }
+  if (!add("splitWritesPerSecond", limits.rate, parse_u64(trim(limits.rate)))) {
+    return session.fail(Exit::usage, fmt::format("--split-rate: '{}' is not a number of writes per second", limits.rate));
+  }
+  if (!add("splitAfterSeconds", limits.after, parse_seconds(limits.after))) {
+    return session.fail(Exit::usage, fmt::format("--split-after: '{}' is not a time such as 90s or 5m", limits.after));
+  }
+  return session.show(session.client.post("ranges/policy", request),
+                      [&session](const boost::json::object& policy) { return policy_text(session, policy); });
+}
+
+int range_move(Session& session, std::uint64_t group, const std::string& from, const std::string& to) {
+  boost::json::object request;
+  request["group"] = group;
+  request["from"] = from;
+  request["to"] = to;
+  const Answer answer = session.client.post("ranges/moves", request);
+  if (answer.exit == Exit::ok && session.options.wait) return follow_move(session, answer.body);
+  return session.show(answer, [](const boost::json::object& move) { return move_line(move) + "\n"; });
+}
 
 int range_split(Session& session, const std::string& bucket, const std::string& key) {
   Planned planned;

@@ -1,6 +1,7 @@
 #include "tests/sim/raft/split_cluster.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -34,10 +35,12 @@ SplitCluster::SplitCluster(std::uint64_t seed, SplitTroubles troubles)
   options.start_of = [this](GroupId group) { return starts_[group]; };
   options.checkpoint_log_bytes = (4 + choices_.below(40)) * KiB;
   options.entry_memory_bytes = (2 + choices_.below(20)) * KiB;
-  for (std::uint32_t n = 1; n <= kFounders + (troubles_.members ? 1 : 0); ++n) {
+  for (std::uint32_t n = 1; n <= kFounders + (troubles_.placed ? 3 : troubles_.members ? 1 : 0); ++n) {
     if (n > kFounders) options.founders.clear();
+    if (troubles_.placed) options.placement_of = [this, n](GroupId group) { return placement_at(NodeId{n}, group); };
     machines_.push_back(std::make_unique<SplitMachine>(NodeId{n}, world_, network_, choices_, options));
   }
+  if (troubles_.placed) found_placement();
 }
 
 SplitCluster::~SplitCluster() = default;
@@ -48,6 +51,10 @@ void SplitCluster::broken(std::string what) {
 
 std::string SplitCluster::describe() {
   std::string out;
+  for (const RangeInfo& range : state_.ranges()) {
+    out += fmt::format("; group {} wanted on {} settled at {}", range.group(), fmt::join(range.members(), ","),
+                       range.settled_index());
+  }
   for (auto& machine : machines_) {
     out += fmt::format("; {}{}", to_string(machine->id()), machine->off() ? " is off" : machine->life() ? "" : " is not up");
     const auto life = machine->life();
@@ -153,6 +160,8 @@ task<void> SplitCluster::change(std::shared_ptr<SplitMachine::Life> leader, Grou
 }
 
 void SplitCluster::strike_members(NodeId victim) {
+  if (troubles_.placed && troubles_.members && choices_.below(4) != 0) return strike_placement(victim);
+  const bool changes = troubles_.members && !troubles_.placed;
   const auto group = static_cast<GroupId>(choices_.below(last_group_ + 1));
   for (auto& machine : machines_) {
     const auto life = machine->life();
@@ -164,9 +173,9 @@ void SplitCluster::strike_members(NodeId victim) {
     const auto found = std::find_if(members.begin(), members.end(), [=](const raft::Member& m) { return m.node == victim; });
     const bool votes = found != members.end() && found->role == raft::MemberRole::voter;
     Change what = Change::transfer;
-    if (troubles_.members && found == members.end()) what = Change::add;
-    else if (troubles_.members && !votes) what = choices_.below(3) == 0 ? Change::remove : Change::promote;
-    else if (troubles_.members && voters > kFounders && choices_.below(2) == 0) what = Change::remove;
+    if (changes && found == members.end()) what = Change::add;
+    else if (changes && !votes) what = choices_.below(3) == 0 ? Change::remove : Change::promote;
+    else if (changes && voters > kFounders && choices_.below(2) == 0) what = Change::remove;
     else if (!troubles_.transfers) return;
     return spawn_task(change(life, group, what, victim));
   }
@@ -237,6 +246,7 @@ task<SplitCluster::Decided<Value>> SplitCluster::ask_until(std::vector<GroupId> 
     const std::vector<GroupId> candidates = groups.empty() ? all_groups() : groups;
     LocalGroup* const group = life ? life->metadata->find(candidates[which % candidates.size()]) : nullptr;
     if (group == nullptr || !life->work.enter()) {
+      if (troubles_.placed && (i + 1) % machines_.size() != 0) continue;  // half of the machines do not have the group
       co_await world_.clock().sleep(std::chrono::milliseconds(1 + choices_.below(20)));
       continue;
     }
@@ -330,6 +340,7 @@ task<void> SplitCluster::divide_all(std::vector<std::string> places) {
 // As the cluster's leader does it: again and again, until the child answers. One of the groups has the place.
 task<bool> SplitCluster::divide(std::string place, GroupId child) {
   for (GroupId parent = 0; parent < child; ++parent) {
+    if (troubles_.placed && parent != state_.splits(0).parent()) continue;
     Command command;
     command.mutable_split_range()->set_at(place);
     command.mutable_split_range()->set_child(child);
@@ -431,13 +442,14 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
   spawn_task(found(*this));
   if (!run_until([this] { return bucket_ != 0; }, kSplitConvergence)) broken("nothing is decided at the beginning" + describe());
   for (clients_ = 0; clients_ < kClients; ++clients_) spawn_task(client(clients_));
-  spawn_task(divide_all(std::move(places)));
+  spawn_task(troubles_.placed ? run_placement() : divide_all(std::move(places)));
   const std::uint64_t end = world_.now_ns() + static_cast<std::uint64_t>(lasts.count());
   while (world_.now_ns() < end && failure_.empty()) {
     run_until([] { return false; }, std::chrono::milliseconds(20 + choices_.below(400)));
     strike();
   }
   heal();
+  state_.mutable_range_policy()->set_automatic(false);
   // A group that lost its state to failed drives is opened again by a start.
   for (auto& machine : machines_) {
     if (troubles_.failed_syncs) stop_machine(*machine);
@@ -453,6 +465,9 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
   if (!run_until(calm, kSplitConvergence)) broken("the keys are not divided" + describe());
   writing_ = false;
   if (!run_until([&] { return calm() && clients_ == 0; }, kSplitConvergence)) broken("a client waits for ever" + describe());
+  if (troubles_.placed && !run_until([&] { return calm() && has_come_to_rest(); }, kSplitConvergence)) {
+    broken("the groups do not end up on their wanted members alone" + describe());
+  }
   if (!run_until([&] { return calm() && settled(); }, kSplitConvergence)) broken("the members do not become equal" + describe());
   if (failure_.empty() && equal()) {
     spawn_task(check_all());

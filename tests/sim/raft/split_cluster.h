@@ -3,12 +3,16 @@
 //   once          a command that was acknowledged happened once, also when it was sent again, to whichever group
 //   there         what was acknowledged is read from then on, and is in exactly one group at the end
 //   equal         in the end all members of a group have the same state
+// With `placed`, the real planner splits the ranges and moves their replicas among six machines (split_placement.cc), and also:
+//   kept          no machine drops a replica while it is a voter of the group
+//   dropped       in the end no other machine than a group's members has anything of it
 // The first broken promise is kept as a text. The same seed gives the same run.
 #pragma once
 
 #include <map>
 #include <set>
 
+#include "metadata/cluster/placement.h"
 #include "tests/sim/raft/split_machine.h"
 
 namespace gabion::metadata::test {
@@ -24,6 +28,7 @@ struct SplitTroubles {
   bool failed_syncs = true;
   bool transfers = true;
   bool members = true;       // there is a fourth machine, and each group has three or four of them
+  bool placed = false;       // then `members` means that an operator moves replicas and drains machines
 };
 
 class SplitCluster {
@@ -40,6 +45,8 @@ class SplitCluster {
   std::size_t reads() const { return reads_; }
   std::size_t splits() const { return splits_; }
   std::size_t crashes() const { return crashes_; }
+  std::size_t drops() const { return drops_; }
+  std::size_t returns() const { return returns_; }  // of a group to a machine that had dropped it
 
  private:
   struct Owner {  // of the keys from `start` on
@@ -89,6 +96,24 @@ class SplitCluster {
   task<bool> divide(std::string place, GroupId child);
   task<void> trim(GroupId group);
 
+  // --- With `placed` ---
+  struct Known {  // by one machine
+    ClusterState state;
+    ClusterState stored;  // which it begins with after a restart
+    std::vector<cluster::GroupReport> reported;
+    std::set<GroupId> open, dropped;
+    const SplitMachine::Life* life = nullptr;
+  };
+  void found_placement();
+  RangeInfo placement_at(NodeId node, GroupId group);
+  task<void> run_placement();
+  void hear(SplitMachine& machine);
+  void note_drops(SplitMachine& machine);
+  task<void> carry_out_splits();
+  task<void> change_members(SplitMachine& machine);
+  void strike_placement(NodeId victim);
+  bool has_come_to_rest();
+
   // Who has the group, as its leader knows; nobody while there is none.
   std::vector<SplitMachine*> members(GroupId group, std::uint64_t& last);
   bool settled();
@@ -112,6 +137,11 @@ class SplitCluster {
   bool writing_ = true, dividing_ = false, over_ = false, checked_ = false;
   int clients_ = 0;
   std::uint64_t keys_ = 0;
+  ClusterState state_;
+  cluster::PlacementFacts facts_;
+  std::map<NodeId, Known> known_;
+  std::map<GroupId, raft::GroupStatus> newest_members_;  // that any leader has committed
+  std::size_t drops_ = 0, returns_ = 0;
   std::string failure_;
   Gate gate_, closing_;
 };

@@ -46,6 +46,7 @@ LocalMetadataOptions SplitMachine::metadata_options(Life& life) {
   options.metrics = &metrics_;
   options.exists = options_.exists;
   options.start_of = options_.start_of;
+  options.placement_of = options_.placement_of;
   options.allow_new = new_;
   options.checkpoint_log_bytes = options_.checkpoint_log_bytes;
   options.entry_memory_bytes = options_.entry_memory_bytes;
@@ -104,6 +105,10 @@ task<Result<void>> SplitMachine::start() {
     if (!life->dead) {
       open_source(*life);
       life->up = true;
+      if (options_.placement_of) {
+        life->gauge = std::make_unique<RangeGauge>(*life->metadata, processor_.executor(), world_.clock());
+        life->gauge->start(processor_.executor());
+      }
     }
   } else if (!life->dead) {
     life->dead = true;
@@ -119,6 +124,7 @@ task<void> SplitMachine::stop() {
   life->up = false;
   life->stopping = true;
   co_await life->work.close();
+  if (life->gauge) co_await life->gauge->stop();
   co_await life->metadata->hand_over(1s);
   co_await life->metadata->stop();
   network_.disconnect(id_);
@@ -153,6 +159,7 @@ task<void> SplitMachine::bury(sim::Crash how) {
   const auto life = life_;
   GABION_CHECK(life && life->dead, "only the dead are buried");
   co_await life->work.close();
+  if (life->gauge) co_await life->gauge->stop();
   if (life->metadata) co_await life->metadata->stop();
   if (life->source) co_await life->source->stop();
   co_await network_.drained(id_);

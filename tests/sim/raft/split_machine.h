@@ -3,6 +3,7 @@
 #pragma once
 
 #include "metadata/local/local_metadata.h"
+#include "metadata/local/range_gauge.h"
 #include "metadata/store/state_transfer.h"
 #include "tests/support/memory_kv.h"
 #include "tests/support/sim_network.h"
@@ -19,12 +20,14 @@ class SplitMachine {
     std::vector<raft::Member> founders;
     std::function<bool(GroupId)> exists;
     std::function<std::string(GroupId)> start_of;
+    std::function<RangeInfo(GroupId)> placement_of;
   };
   // One run of the process. What uses the metadata enters `work`, which is closed before the metadata stops.
   struct Life {
     std::unique_ptr<StateFetcher> fetcher;
     std::unique_ptr<LocalMetadata> metadata;
     std::unique_ptr<StateSource> source;
+    std::unique_ptr<RangeGauge> gauge;  // where there is a placement
     bool up = false;
     bool stopping = false;
     bool dead = false;  // what it says now reaches nobody

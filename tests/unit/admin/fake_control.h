@@ -243,6 +243,13 @@ class FakeControl final : public serve::ClusterControl {
     view.splits.push_back({serve::BoundaryView{9, "", ""}, 1, 2, serve::SplitState::pending});
     co_return view;
   }
+  task<Result<serve::RangePolicyView>> set_range_policy(Context, serve::RangePolicyView wish) override { co_return wish; }
+  task<Result<serve::MoveView>> begin_move(Context, std::uint32_t group, NodeId, NodeId to) override {
+    co_return serve::MoveView{group, {NodeId{2}, NodeId{3}, to}, serve::MoveState::moving};
+  }
+  task<Result<serve::MoveView>> move(Context, std::uint32_t group) override {
+    co_return serve::MoveView{group, {NodeId{2}, NodeId{3}, NodeId{4}}, serve::MoveState::done};
+  }
   task<Result<serve::SplitView>> split(Context, std::uint32_t child) override {
     if (child != 3) co_return Error(Errc::not_found, "no split makes such a group");
     const std::lock_guard lock(mutex);

@@ -310,15 +310,23 @@ TEST_CASE("ranges as a table and as lines") {
   ScreensRig rig;
   CHECK(rig.admin(admin::range_list) == Exit::ok);
   CHECK(rig.out ==
-        "START          END            GROUP  LEADER  MEMBERS   OBJECTS  STATE\n"
-        "-              photos/2026/m  0      n2      n1,n2,n3  1000     removing what moved\n"
-        "photos/2026/m  -              1      -       -         -        splitting at deleted-bucket-9/ for group 2\n");
+        "START          END            GROUP  LEADER  MEMBERS   OBJECTS  STATE                                       "
+        "SIZE  WRITES/S\n"
+        "-              photos/2026/m  0      n2      n1,n2,n3  1000     removing what moved                         -     -\n"
+        "photos/2026/m  -              1      -       -         -        splitting at deleted-bucket-9/ for group 2  -     -\n");
   rig.terminal.out_is_terminal = false;
   CHECK(rig.admin(admin::range_list) == Exit::ok);
-  CHECK(rig.out.starts_with("-\tphotos/2026/m\t0\tn2\tn1,n2,n3\t1000\tremoving what moved\n"));
+  CHECK(rig.out.starts_with("-\tphotos/2026/m\t0\tn2\tn1,n2,n3\t1000\tremoving what moved\t-\t-\n"));
   rig.options.json = true;
   CHECK(rig.admin(admin::range_list) == Exit::ok);
   CHECK(boost::json::parse(rig.out).at("kind") == "RangeList");
+}
+
+TEST_CASE("a move that ends with other members than were asked for has failed") {
+  ScreensRig rig;
+  rig.options.wait = true;
+  CHECK(rig.admin(admin::range_move, std::uint64_t{1}, "n1", "n4") == Exit::ok);
+  CHECK(rig.admin(admin::range_move, std::uint64_t{1}, "n1", "n5") == Exit::job_failed);
 }
 
 TEST_CASE("a split is shown, decided and followed") {

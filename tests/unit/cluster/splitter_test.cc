@@ -117,9 +117,9 @@ TEST_CASE("a range names its parent from feature level 1 on") {
   CHECK(state.ranges(2).parent() == 1);
 }
 
-TEST_CASE("a cluster has a limited number of groups, pending ones among them") {
+TEST_CASE("nodes that hold every group have a limited number of them, pending ones included") {
   ClusterState state;
-  for (BucketId bucket = 1; bucket < kGroupsMax - 1; ++bucket) state = split_at(std::move(state), bucket, "");
+  for (BucketId bucket = 1; bucket < kReplicasMax - 1; ++bucket) state = split_at(std::move(state), bucket, "");
   REQUIRE(begin_split(state, boundary_at(1000, "")).has_value());
   CHECK(begin_split(state, boundary_at(1, "m")).error().code == Errc::denied);
 }

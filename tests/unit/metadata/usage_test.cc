@@ -202,6 +202,32 @@ TEST_CASE("usage is what a model adds up, also over groups that are split and tr
   }
 }
 
+TEST_CASE("during a trim, usage is exact for buckets that the boundary does not cut") {
+  GroupMachine lower;
+  lower.apply(raise_level(kLevelPlacement));
+  std::vector<BucketId> buckets;
+  for (const char* name : {"a", "b", "c"}) buckets.push_back(lower.apply(create_bucket(name)).bucket().id());
+  for (const BucketId bucket : buckets) {
+    for (const char* key : {"k", "x"}) lower.apply(put(bucket, key, "12345"));
+  }
+  GroupMachine upper = lower.split(1, keys::rows_from(buckets[1], "m"));
+  const auto shown = [](GroupMachine& group) {
+    std::string text;
+    const auto rows = reads::usage(group.store(), {}, 10, *group.machine().range());
+    for (const BucketUsage& row : rows.value()) text += row.dividing() ? "? " : std::to_string(row.classes(0).bytes()) + " ";
+    return text;
+  };
+  CHECK(shown(lower) == "10 ? ");
+  CHECK(shown(upper) == "? 10 ");
+  Command trim;
+  trim.mutable_trim_range()->set_limit(100);
+  for (GroupMachine* group : {&lower, &upper}) {
+    while (group->apply(trim).more()) continue;
+  }
+  CHECK(shown(lower) == "10 5 ");
+  CHECK(shown(upper) == "5 10 ");
+}
+
 TEST_CASE("usage is told by bucket and writer, a page at a time") {
   GroupMachine group;
   group.apply(create_bucket("b"));

@@ -1,11 +1,13 @@
 // Which step the metadata's group takes next as nodes come and go.
 #include <catch2/catch_test_macros.hpp>
 
-#include "server/cluster/metadata_members.h"
+#include "metadata/cluster/members.h"
 
 namespace gabion::serve {
 namespace {
 
+using metadata::cluster::MemberCandidate;
+using metadata::cluster::MemberStep;
 using Kind = MemberStep::Kind;
 using metadata::raft::Member;
 using metadata::raft::MemberRole;
@@ -18,7 +20,7 @@ constexpr Member voter(std::uint32_t node) { return {NodeId{node}, MemberRole::v
 constexpr Member standby(std::uint32_t node) { return {NodeId{node}, MemberRole::standby}; }
 
 MemberStep step(const std::vector<Member>& members, const std::vector<MemberCandidate>& candidates) {
-  return next_member_step(NodeId{1}, members, candidates);
+  return metadata::cluster::next_member_step(NodeId{1}, members, candidates);
 }
 
 TEST_CASE("one voter stays alone until there can be three, as either of two would stop the other") {

@@ -71,7 +71,7 @@ TEST_CASE("resources: all descriptors that settings bound fit into the open file
       const std::size_t clients =
           budget.s3.connections + budget.s3.closing + 2 * (budget.auxiliary.connections + budget.auxiliary.closing);
       const std::size_t files =
-          metadata::cluster::kGroupsMax * budget.metadata_files + drives * (budget.index_files + 2 * budget.open_segments);
+          metadata::cluster::kReplicasMax * budget.metadata_files + drives * (budget.index_files + 2 * budget.open_segments);
       CHECK(clients + files <= limit - limit / 8);
       CHECK(budget.s3.connections >= limit / 8);
     }

@@ -1,0 +1,125 @@
+#include "metadata/cluster/members.h"
+
+#include <algorithm>
+
+namespace gabion::metadata::cluster {
+namespace {
+
+using raft::Member;
+using raft::MemberRole;
+
+class MemberPlan {
+ public:
+  MemberPlan(NodeId self, const std::vector<Member>& members, const std::vector<MemberCandidate>& candidates,
+             const std::vector<NodeId>& wanted)
+      : self_(self), members_(members), candidates_(candidates), wanted_(wanted) {}
+
+  MemberStep next() const {
+    // The planner is about to name another node.
+    if (std::ranges::any_of(wanted_, [this](NodeId node) { return is_leaving(node); })) return {};
+    const MemberStep step = grow();
+    return step.kind != MemberStep::Kind::none ? step : shrink();
+  }
+
+ private:
+  const MemberCandidate* find(NodeId node) const {
+    const auto found = std::ranges::find(candidates_, node, &MemberCandidate::node);
+    return found == candidates_.end() ? nullptr : &*found;
+  }
+  bool is_leaving(NodeId node) const { return find(node) == nullptr || find(node)->leaving; }
+  bool is_up(NodeId node) const { return find(node) != nullptr && find(node)->up; }
+  bool is_member(NodeId node) const { return std::ranges::count(members_, node, &Member::node) != 0; }
+  bool stays(NodeId node) const { return !is_leaving(node) && (wanted_.empty() || std::ranges::count(wanted_, node) != 0); }
+  bool is_sound_voter(const Member& member) const {
+    return member.role == MemberRole::voter && stays(member.node) && is_up(member.node);
+  }
+
+  MemberStep grow() const {
+    std::size_t staying = 0, possible = 0;
+    for (const Member& member : members_) staying += member.role == MemberRole::voter && stays(member.node) ? 1 : 0;
+    for (const MemberCandidate& node : candidates_) possible += stays(node.node) && (node.up || is_member(node.node)) ? 1 : 0;
+    // Two voters are worse than one: either alone stops them. So there are three as soon as there can be, and until then one.
+    if (staying >= (possible >= kVotersWanted ? kVotersWanted : 1)) return {};
+    for (const Member& member : members_) {
+      if (member.role == MemberRole::voter || !stays(member.node)) continue;
+      // A spare is left by an addition that was interrupted, and gets no entries.
+      const bool is_spare = member.role == MemberRole::spare;
+      if (is_up(member.node)) return {is_spare ? MemberStep::Kind::add : MemberStep::Kind::promote, member.node};
+    }
+    for (const MemberCandidate& node : candidates_) {
+      if (node.up && stays(node.node) && !is_member(node.node)) return {MemberStep::Kind::add, node.node};
+    }
+    return {};
+  }
+
+  bool may_go(const Member& going) const {
+    if (going.role == MemberRole::voter && !is_leaving(going.node)) {
+      const auto sound = std::ranges::count_if(members_, [this](const Member& member) { return is_sound_voter(member); });
+      if (static_cast<std::size_t>(sound) < kVotersWanted) return false;
+    }
+    std::size_t voters = 0, working = 0;
+    for (const Member& member : members_) {
+      if (member.role != MemberRole::voter || member.node == going.node) continue;
+      ++voters;
+      working += is_up(member.node) ? 1 : 0;
+    }
+    return voters != 0 && working > voters / 2;
+  }
+
+  MemberStep shrink() const {
+    for (const Member& member : members_) {
+      if (stays(member.node) || !may_go(member)) continue;
+      if (member.node != self_) return {MemberStep::Kind::remove, member.node};
+      for (const Member& heir : members_) {
+        if (is_sound_voter(heir)) return {MemberStep::Kind::transfer, heir.node};
+      }
+    }
+    return {};
+  }
+
+  const NodeId self_;
+  const std::vector<Member>& members_;
+  const std::vector<MemberCandidate>& candidates_;
+  const std::vector<NodeId>& wanted_;
+};
+
+GroupReport::Role role_in_report(MemberRole role) {
+  switch (role) {
+    case MemberRole::standby: return GroupReport::STANDBY;
+    case MemberRole::spare: return GroupReport::SPARE;
+    default: return GroupReport::VOTER;
+  }
+}
+
+}  // namespace
+
+MemberStep next_member_step(NodeId self, const std::vector<Member>& members, const std::vector<MemberCandidate>& candidates,
+                            const std::vector<NodeId>& wanted) {
+  return MemberPlan(self, members, candidates, wanted).next();
+}
+
+std::vector<NodeId> wanted_members(const RangeInfo& range) {
+  std::vector<NodeId> out;
+  out.reserve(static_cast<std::size_t>(range.members_size()));
+  for (const std::uint32_t node : range.members()) out.push_back(NodeId{node});
+  return out;
+}
+
+GroupReport report_of(const raft::GroupStatus& status) {
+  GroupReport report;
+  report.set_group(status.group);
+  report.set_term(status.term);
+  report.set_last_index(status.last_index);
+  report.set_committed(status.committed);
+  report.set_applied(status.applied);
+  report.set_members_index(status.members_index);
+  for (std::size_t i = 0; i < status.members.size(); ++i) {
+    auto& member = *report.add_members();
+    member.set_node(static_cast<std::uint32_t>(status.members[i].node));
+    member.set_role(role_in_report(status.members[i].role));
+    if (i < status.matched.size()) member.set_matched(status.matched[i]);
+  }
+  return report;
+}
+
+}  // namespace gabion::metadata::cluster

@@ -1,0 +1,39 @@
+// The members of one Raft group: the steps by which its leader reaches those that it should have, and what it reports. Pure.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "metadata/cluster/heartbeat.pb.h"
+#include "metadata/raft/raft.h"
+#include "metadata/records.pb.h"
+
+namespace gabion::metadata::cluster {
+
+inline constexpr std::size_t kVotersWanted = 3;
+
+struct MemberStep {
+  enum class Kind { none, add, promote, remove, transfer };
+  Kind kind = Kind::none;
+  NodeId node{};
+  friend bool operator==(const MemberStep&, const MemberStep&) = default;
+};
+
+// A node with the metadata role, as the cluster's state and the leader of group 0 know it.
+struct MemberCandidate {
+  NodeId node{};
+  bool up = false;
+  bool leaving = false;  // draining or out
+};
+
+// `members` as the group has them; `self` leads it. Nodes that are not among the candidates have left the cluster. `wanted` is
+// RangeInfo.members: a voter that it does not name is removed only when those that it names all vote and are up.
+MemberStep next_member_step(NodeId self, const std::vector<raft::Member>& members, const std::vector<MemberCandidate>& candidates,
+                            const std::vector<NodeId>& wanted = {});
+
+std::vector<NodeId> wanted_members(const RangeInfo& range);
+
+// Of a group that this node leads, without its size and load.
+GroupReport report_of(const raft::GroupStatus& status);
+
+}  // namespace gabion::metadata::cluster
