@@ -130,7 +130,7 @@ class MemoryGroups final : public rpc::Handler {
 // A gateway's way to them: it hears of new ranges only when it asks.
 class GroupsGateway {
  public:
-  GroupsGateway(sim::SimWorld& world, MemoryGroups& groups) : world_(world) {
+  GroupsGateway(sim::SimWorld& world, rpc::Handler& groups) : world_(world) {
     peers_.add(MemoryGroups::kNode, groups);
     metadata::RoutedMetadataOptions options;
     options.group = [this](metadata::GroupId group) -> metadata::ClusterMetadata& { return way(group); };
