@@ -120,7 +120,8 @@ def lose_two(cluster, ledger):
 
 
 def body(directory):
-    with Cluster(directory / "cluster", nodes=6, drives_per_node=2, settings=[ALL_ROLES]) as cluster:
+    settings = [ALL_ROLES, 'n7:cluster.roles=["gateway", "metadata"]']  # n7 is lost with n6, which the data must survive
+    with Cluster(directory / "cluster", nodes=6, drives_per_node=2, settings=settings) as cluster:
         ledger = filled(cluster, directory, BUCKET, SIZES, count=4)
         load = split_by_load(cluster, ledger)
         move_from_absent_node(cluster)
