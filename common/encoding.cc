@@ -12,6 +12,7 @@ namespace {
 
 constexpr char kHexLower[] = "0123456789abcdef";
 constexpr char kHexUpper[] = "0123456789ABCDEF";
+constexpr char kBase64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 int hex_value(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -69,19 +70,19 @@ std::optional<std::string> base64_decode(std::string_view text) {
   if (text.size() % 4 != 0) return std::nullopt;
   std::string out;
   out.reserve(text.size() / 4 * 3);
-  static constexpr auto value_of = [](char c) -> int {
-    if (c >= 'A' && c <= 'Z') return c - 'A';
-    if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-    if (c >= '0' && c <= '9') return c - '0' + 52;
-    if (c == '+') return 62;
-    return c == '/' ? 63 : -1;
-  };
+  // A table, as branches on random digits are mispredicted.
+  static constexpr auto kValues = [] {
+    std::array<std::int8_t, 256> values{};
+    values.fill(-1);
+    for (std::int8_t value = 0; value < 64; ++value) values[static_cast<unsigned char>(kBase64[value])] = value;
+    return values;
+  }();
   for (std::size_t i = 0; i < text.size(); i += 4) {
     const bool last = i + 4 == text.size();
     const int pad = last ? (text[i + 3] == '=') + (text[i + 3] == '=' && text[i + 2] == '=') : 0;
     std::uint32_t bits = 0;
     for (int j = 0; j < 4; ++j) {
-      const int v = j >= 4 - pad ? 0 : value_of(text[i + static_cast<std::size_t>(j)]);
+      const int v = j >= 4 - pad ? 0 : kValues[static_cast<unsigned char>(text[i + static_cast<std::size_t>(j)])];
       if (v < 0) return std::nullopt;
       bits = bits << 6 | static_cast<std::uint32_t>(v);
     }
