@@ -10,6 +10,8 @@
 #include <thread>
 
 #include "common/async.h"
+#include "common/crypto/aead.h"
+#include "common/crypto/hash_relay.h"
 #include "common/crypto/md5_lanes.h"
 #include "common/log.h"
 #include "common/text.h"
@@ -100,6 +102,8 @@ class Front {
   gateway::s3::Options s3_options_;
   gateway::http::HttpMetrics http_metrics_, admin_metrics_, web_metrics_, redirect_metrics_;
   gateway::s3::S3Metrics s3_metrics_;
+  std::optional<asio::thread_pool> hashing_;
+  std::optional<gateway::s3::HashThreads> hash_threads_;
   std::vector<std::unique_ptr<gateway::s3::Md5Lanes>> lanes_;
   IoThreads& threads_;
   gateway::iam::api::Sessions sessions_;
@@ -159,8 +163,11 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.signature_v2 = config.signature_v2 == "yes";
   for (const std::string& domain : config.domains) s3_options_.domains.push_back(to_lower(domain));
   s3_options_.website_domains = gateway::s3::parse_website_domains(config.website_domains);
+  // An upload that is hashed elsewhere keeps two cores busy.
+  const std::size_t hashing = std::min<std::size_t>(usable_processors() / 2, threads.all().size());
+  hash_threads_.emplace(hashing != 0 ? Executor(hashing_.emplace(hashing).get_executor()) : Executor(), hashing);
   for (const auto& thread : threads.all()) {
-    lanes_.push_back(std::make_unique<gateway::s3::Md5Lanes>(thread->executor()));
+    lanes_.push_back(std::make_unique<gateway::s3::Md5Lanes>(thread->executor(), *hash_threads_));
     asio::post(thread->context(), [lanes = lanes_.back().get()] { t_md5_lanes = lanes; });
   }
   reports_ = std::make_unique<NodeReports>(
@@ -404,7 +411,7 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
   LOG(info, "serve", "serving", field("endpoint", fmt::format("{}://{}", scheme, config.listen)), field("port", front.port()),
       field("admin_port", front.admin_port()), field("web_port", front.web_port()),
       field("class", erasure::to_string(storage.profile())), field("drives", storage.drives_total()),
-      field("version", GABION_VERSION));
+      field("version", GABION_VERSION), field("aes_gcm", engine_name(best_aead_engine())));
 }
 
 // Until the node serves, which may take as long as its cluster does not answer, it may end at any moment: what was acknowledged

@@ -1,27 +1,11 @@
 #include "common/crypto/aead.h"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 
 #include "common/check.h"
+#include "common/crypto/gcm.h"
 
 namespace gabion {
-namespace {
-
-const EVP_CIPHER* aes_256_gcm() {
-  static EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
-  return cipher;
-}
-
-const unsigned char* in(ByteView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
-unsigned char* out_ptr(std::byte* p) { return reinterpret_cast<unsigned char*>(p); }
-
-struct ContextFree {
-  void operator()(EVP_CIPHER_CTX* ctx) const { EVP_CIPHER_CTX_free(ctx); }
-};
-using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, ContextFree>;
-
-}  // namespace
 
 SecretKey SecretKey::random(Rng& rng) {
   SecretKey key;
@@ -38,56 +22,25 @@ Result<SecretKey> SecretKey::from_raw(std::string_view raw) {
 
 SecretKey::~SecretKey() { OPENSSL_cleanse(bytes_.data(), bytes_.size()); }
 
-struct Aead::Contexts {
-  explicit Contexts(const SecretKey& secret) : key(secret) {}
-  // Each direction expands the key on its first use.
-  EVP_CIPHER_CTX* sealing() {
-    if (!seal) {
-      seal.reset(EVP_CIPHER_CTX_new());
-      const int ok = EVP_EncryptInit_ex2(seal.get(), aes_256_gcm(), in(key.view()), nullptr, nullptr);
-      GABION_CHECK(ok == 1, "AES-256-GCM must initialise");
-    }
-    return seal.get();
-  }
-  EVP_CIPHER_CTX* opening() {
-    if (!open) {
-      open.reset(EVP_CIPHER_CTX_new());
-      const int ok = EVP_DecryptInit_ex2(open.get(), aes_256_gcm(), in(key.view()), nullptr, nullptr);
-      GABION_CHECK(ok == 1, "AES-256-GCM must initialise");
-    }
-    return open.get();
-  }
-  SecretKey key;
-  CipherContext seal;
-  CipherContext open;
-};
+std::string_view engine_name(AeadEngine engine) { return engine == AeadEngine::ipsec_mb ? "libipsec-mb" : "OpenSSL"; }
 
-Aead::Aead(const SecretKey& key) : contexts_(std::make_unique<Contexts>(key)) {}
+bool is_available(AeadEngine engine) { return engine == AeadEngine::openssl || has_ipsec_mb(); }
+
+AeadEngine best_aead_engine() { return has_ipsec_mb() ? AeadEngine::ipsec_mb : AeadEngine::openssl; }
+
+Aead::Aead(const SecretKey& key, AeadEngine engine)
+    : gcm_(engine == AeadEngine::ipsec_mb ? make_ipsec_mb_gcm(key) : make_openssl_gcm(key)) {}
 Aead::~Aead() = default;
 Aead::Aead(Aead&&) noexcept = default;
 Aead& Aead::operator=(Aead&&) noexcept = default;
 
-void Aead::begin_seal(const Nonce& nonce, ByteView aad) {
-  EVP_CIPHER_CTX* ctx = contexts_->sealing();
-  int n = 0;
-  int ok = EVP_EncryptInit_ex2(ctx, nullptr, nullptr, in(nonce), nullptr);
-  if (!aad.empty()) ok &= EVP_EncryptUpdate(ctx, nullptr, &n, in(aad), static_cast<int>(aad.size()));
-  GABION_CHECK(ok == 1, "encryption must start");
-}
+void Aead::begin_seal(const Nonce& nonce, ByteView aad) { gcm_->begin_seal(nonce, aad); }
 
-void Aead::update(ByteView plain, std::byte* out) {
-  int n = 0;
-  const int ok = EVP_EncryptUpdate(contexts_->sealing(), out_ptr(out), &n, in(plain), static_cast<int>(plain.size()));
-  GABION_CHECK(ok == 1 && n == static_cast<int>(plain.size()), "encryption must not fail");
-}
+void Aead::update(ByteView plain, std::byte* out) { gcm_->update(plain, out); }
 
 void Aead::finish_seal(MutableBytes tag) {
-  EVP_CIPHER_CTX* ctx = contexts_->sealing();
-  int n = 0;
-  unsigned char none[16];
-  int ok = EVP_EncryptFinal_ex(ctx, none, &n);
-  ok &= EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_GCM_GET_TAG, static_cast<int>(kTagBytes), tag.data());
-  GABION_CHECK(ok == 1, "encryption must not fail");
+  GABION_CHECK(tag.size() >= kTagBytes, "there is room for the tag");
+  gcm_->finish_seal(tag.data());
 }
 
 void Aead::seal(const Nonce& nonce, ByteView aad, ByteView plain, MutableBytes out) {
@@ -101,17 +54,18 @@ Result<void> Aead::open(const Nonce& nonce, ByteView aad, ByteView sealed, Mutab
   if (sealed.size() < kTagBytes || out.size() != sealed.size() - kTagBytes) {
     return Error(Errc::corrupt, "encrypted data is shorter than its tag");
   }
-  EVP_CIPHER_CTX* ctx = contexts_->opening();
-  const ByteView body = sealed.first(out.size());
-  std::array<std::byte, kTagBytes> tag{};
+  AeadTag tag{};
   std::memcpy(tag.data(), sealed.data() + out.size(), kTagBytes);
-  int n = 0;
-  int ok = EVP_DecryptInit_ex2(ctx, nullptr, nullptr, in(nonce), nullptr);
-  if (!aad.empty()) ok &= EVP_DecryptUpdate(ctx, nullptr, &n, in(aad), static_cast<int>(aad.size()));
-  if (!body.empty()) ok &= EVP_DecryptUpdate(ctx, out_ptr(out.data()), &n, in(body), static_cast<int>(body.size()));
-  ok &= EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_GCM_SET_TAG, static_cast<int>(kTagBytes), tag.data());
-  unsigned char none[16];
-  if (ok != 1 || EVP_DecryptFinal_ex(ctx, none, &n) != 1) {
+  const ByteView ciphertext = sealed.first(out.size());
+  return open(nonce, aad, {&ciphertext, 1}, tag, out);
+}
+
+Result<void> Aead::open(const Nonce& nonce, ByteView aad, std::span<const ByteView> ciphertext, const AeadTag& tag,
+                        MutableBytes out) {
+  std::size_t size = 0;
+  for (const ByteView piece : ciphertext) size += piece.size();
+  GABION_CHECK(size == out.size(), "the plaintext has the size of the ciphertext");
+  if (!gcm_->open(nonce, aad, ciphertext, tag, out.data())) {
     OPENSSL_cleanse(out.data(), out.size());
     return Error(Errc::corrupt, "encrypted data does not match its authentication tag");
   }

@@ -36,10 +36,20 @@ class SecretKey {
 };
 
 using Nonce = std::array<std::byte, kNonceBytes>;
+using AeadTag = std::array<std::byte, kTagBytes>;
+
+// The libraries that can do the work. Their output is identical.
+enum class AeadEngine { openssl, ipsec_mb };
+std::string_view engine_name(AeadEngine engine);
+bool is_available(AeadEngine engine);
+// The fastest that is available on this machine.
+AeadEngine best_aead_engine();
+
+class Gcm;
 
 class Aead {
  public:
-  explicit Aead(const SecretKey& key);
+  explicit Aead(const SecretKey& key, AeadEngine engine = best_aead_engine());
   ~Aead();
   Aead(Aead&&) noexcept;
   Aead& operator=(Aead&&) noexcept;
@@ -49,15 +59,16 @@ class Aead {
   // The reverse; `sealed` is ciphertext and tag, `out` holds sealed.size() - kTagBytes. corrupt when it does not verify;
   // `out` then holds nothing to be used. `out` may be where `sealed` is.
   Result<void> open(const Nonce& nonce, ByteView aad, ByteView sealed, MutableBytes out);
+  // The same for ciphertext in pieces, which together have the size of `out`.
+  Result<void> open(const Nonce& nonce, ByteView aad, std::span<const ByteView> ciphertext, const AeadTag& tag, MutableBytes out);
 
-  // The same in pieces: begin_seal, then update for each piece (in place or not), then finish_seal gives the tag.
+  // Sealing in pieces: begin_seal, then update for each piece (in place or not), then finish_seal gives the tag.
   void begin_seal(const Nonce& nonce, ByteView aad);
   void update(ByteView plain, std::byte* out);
   void finish_seal(MutableBytes tag);
 
  private:
-  struct Contexts;
-  std::unique_ptr<Contexts> contexts_;
+  std::unique_ptr<Gcm> gcm_;
 };
 
 // A short secret encrypted by a key: nonce, ciphertext, tag. `purpose` binds it to its use.

@@ -99,6 +99,7 @@ struct Fold {
 };
 
 #define GABION_FOLD __attribute__((target("pclmul,sse4.1")))
+#define GABION_FOLD_DOUBLE __attribute__((target("avx2,vpclmulqdq,pclmul")))
 #define GABION_FOLD_WIDE __attribute__((target("avx512f,vpclmulqdq,pclmul")))
 
 template <std::uint64_t kBits>
@@ -125,6 +126,22 @@ GABION_FOLD std::uint64_t crc64_by_folding(std::uint64_t crc, const std::byte* p
   return crc64_by_tables(0, last, sizeof last);
 }
 
+// The same for processors that multiply two blocks with one instruction; `size` is a multiple of 128, and not 0.
+GABION_FOLD_DOUBLE std::uint64_t crc64_by_double_folding(std::uint64_t crc, const std::byte* p, std::size_t size) {
+  const __m256i by = _mm256_set_epi64x(Fold<1024>::kHigh, Fold<1024>::kLow, Fold<1024>::kHigh, Fold<1024>::kLow);
+  const auto* from = reinterpret_cast<const __m256i*>(p);
+  __m256i lanes[4];
+  for (__m256i& lane : lanes) lane = _mm256_loadu_si256(from++);
+  lanes[0] = _mm256_xor_si256(lanes[0], _mm256_set_epi64x(0, 0, 0, static_cast<long long>(crc)));
+  for (size -= sizeof lanes; size != 0; size -= sizeof lanes) {
+    for (__m256i& lane : lanes) {
+      const __m256i folded = _mm256_xor_si256(_mm256_clmulepi64_epi128(lane, by, 0x00), _mm256_clmulepi64_epi128(lane, by, 0x11));
+      lane = _mm256_xor_si256(folded, _mm256_loadu_si256(from++));
+    }
+  }
+  return crc64_by_folding(0, reinterpret_cast<const std::byte*>(lanes), sizeof lanes);
+}
+
 // The same for processors that multiply four blocks with one instruction; `size` is a multiple of 256, and not 0.
 GABION_FOLD_WIDE std::uint64_t crc64_by_wide_folding(std::uint64_t crc, const std::byte* p, std::size_t size) {
   const __m512i low_by = _mm512_set1_epi64(Fold<2048>::kLow);
@@ -148,13 +165,15 @@ GABION_FOLD_WIDE std::uint64_t crc64_by_wide_folding(std::uint64_t crc, const st
 // Consumes from the front of `bytes` what can be folded.
 std::uint64_t crc64_fold(std::uint64_t crc, ByteView& bytes) {
   static const bool can_fold = __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1");
-  static const bool can_fold_wide = can_fold && __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("vpclmulqdq");
+  static const bool can_fold_double = can_fold && __builtin_cpu_supports("avx2") && __builtin_cpu_supports("vpclmulqdq");
+  static const bool can_fold_wide = can_fold_double && __builtin_cpu_supports("avx512f");
   const auto run = [&](auto function, std::size_t unit) {
     const std::size_t size = bytes.size() / unit * unit;
     crc = function(crc, bytes.data(), size);
     bytes = bytes.subspan(size);
   };
   if (can_fold_wide && bytes.size() >= 1024) run(crc64_by_wide_folding, 256);
+  if (can_fold_double && bytes.size() >= 512) run(crc64_by_double_folding, 128);
   if (can_fold && bytes.size() >= 128) run(crc64_by_folding, 64);
   return crc;
 }

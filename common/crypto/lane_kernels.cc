@@ -4,6 +4,7 @@
 #include <openssl/sha.h>
 
 #include <algorithm>
+#include <bit>
 
 #include "common/check.h"
 
@@ -18,7 +19,7 @@ std::vector<Md5LaneKernel> find_kernels() {
   std::vector<Md5LaneKernel> found;
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("avx512f")) found.push_back({"AVX-512", 16, 3, detail::md5_lanes_avx512});
-  if (__builtin_cpu_supports("avx2")) found.push_back({"AVX2", 8, 4, detail::md5_lanes_avx2});
+  if (__builtin_cpu_supports("avx2")) found.push_back({"AVX2", 8, 3, detail::md5_lanes_avx2});
 #endif
   return found;
 }
@@ -106,6 +107,51 @@ GABION_SHA void sha256_pair_ni(Sha256State& a, Sha256State& b, const std::byte* 
   store_state(lane_b, b);
 }
 
+// Keeps the compiler from regrouping a sum, which would put more additions on the chain that limits MD5.
+inline std::uint32_t summed(std::uint32_t value) {
+  __asm__("" : "+r"(value));
+  return value;
+}
+
+// Step `i` of MD5 (RFC 1321). Whatever does not depend on the step before, which made `b`, is added first.
+__attribute__((always_inline)) inline void md5_step(Md5State& v, const std::byte* block, std::size_t i) {
+  constexpr int kShifts[4][4] = {{7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
+  constexpr std::size_t kFirstWord[4] = {0, 1, 5, 0};
+  constexpr std::size_t kWordStride[4] = {1, 5, 3, 7};
+  const std::size_t round = i / 16;
+  const auto [a, b, c, d] = v;
+  const auto word = load_le<std::uint32_t>(block + 4 * ((kFirstWord[round] + kWordStride[round] * i) % 16));
+  std::uint32_t sum = summed(a + word + detail::kMd5Constants[i]);
+  if (round == 0) sum += d ^ (b & summed(c ^ d));
+  if (round == 1) sum = summed(sum + (c & ~d)) + (b & d);
+  if (round == 2) sum += b ^ summed(c ^ d);
+  if (round == 3) sum += c ^ (b | summed(~d));
+  v = {d, summed(b + std::rotl(sum, kShifts[round][i % 4])), b, c};
+}
+
+// SHA-256 runs in the vector units while MD5 waits for its chain, so both take the time of MD5 alone.
+GABION_SHA void md5_sha256_ni(Md5State& md5, Sha256State& sha256, const std::byte* md5_data, const std::byte* sha256_data,
+                              std::size_t blocks) {
+  ShaLane lane;
+  load_state(lane, sha256);
+  Md5State sum = md5;
+  for (std::size_t block = 0; block < blocks; ++block) {
+    const ShaLane start = lane;
+    Md5State v = sum;
+    load_block(lane, sha256_data + block * kHashBlock);
+#pragma GCC unroll 64
+    for (std::size_t i = 0; i < 64; ++i) {
+      md5_step(v, md5_data + block * kHashBlock, i);
+      if (i % 4 == 0) four_rounds(lane, i / 4);
+    }
+    sum = {summed(sum[0] + v[0]), summed(sum[1] + v[1]), summed(sum[2] + v[2]), summed(sum[3] + v[3])};
+    lane.abef = _mm_add_epi32(lane.abef, start.abef);
+    lane.cdgh = _mm_add_epi32(lane.cdgh, start.cdgh);
+  }
+  md5 = sum;
+  store_state(lane, sha256);
+}
+
 // CPUID leaf 7, EBX bit 29; compilers differ in whether __builtin_cpu_supports knows the name.
 bool has_sha_instructions() {
   unsigned eax = 7, ebx = 0, ecx = 0, edx = 0;
@@ -117,6 +163,7 @@ bool has_sha_instructions() {
 
 bool has_sha_instructions() { return false; }
 void sha256_pair_ni(Sha256State&, Sha256State&, const std::byte*, const std::byte*, std::size_t) {}
+void md5_sha256_ni(Md5State&, Sha256State&, const std::byte*, const std::byte*, std::size_t) {}
 
 #endif
 
@@ -137,6 +184,8 @@ void sha256_pair_blocks(Sha256State& a, Sha256State& b, const std::byte* data_a,
 
 void md5_sha256_blocks(Md5State& md5, Sha256State& sha256, const std::byte* md5_data, const std::byte* sha256_data,
                        std::size_t blocks) {
+  static const bool is_native = has_sha_instructions();
+  if (is_native) return md5_sha256_ni(md5, sha256, md5_data, sha256_data, blocks);
   MD5_CTX m{};
   SHA256_CTX s{};
   m.A = md5[0];

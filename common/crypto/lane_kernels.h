@@ -28,7 +28,7 @@ const std::vector<Md5LaneKernel>& md5_lane_kernels();
 void sha256_pair_blocks(Sha256State& a, Sha256State& b, const std::byte* data_a, const std::byte* data_b,
                         std::size_t blocks);
 
-// One MD5 and one SHA-256 over the same data, block by block: the two chains overlap in the processor.
+// One MD5 and one SHA-256 over the same data, interleaved: the two chains overlap in the processor.
 void md5_sha256_blocks(Md5State& md5, Sha256State& sha256, const std::byte* md5_data, const std::byte* sha256_data,
                        std::size_t blocks);
 

@@ -62,11 +62,8 @@ Md5Lanes::Md5Lanes(Executor executor, const Md5LaneKernel* kernel)
 Md5Lanes::~Md5Lanes() = default;
 
 task<void> Md5Lanes::update(Md5Stream& md5, Sha256Stream* sha256, ByteView bytes) {
+  if (!state_->kernel || bytes.size() < kPieceMin) co_return update_alone(md5, sha256, bytes);
   Job job(md5, sha256, bytes);
-  if (!state_->kernel || bytes.size() < kPieceMin) {
-    hash_at_once(job);
-    co_return;
-  }
   state_->waiting.push_back(&job);
   if (state_->waiting.size() >= state_->kernel->lanes) {
     run(*state_);
@@ -85,25 +82,25 @@ void Md5Lanes::turn(const std::shared_ptr<State>& state, int turns_left) {
   });
 }
 
-void Md5Lanes::hash_at_once(Job& job) {
-  const auto hash_md5 = [&](const std::byte* data) { md5_blocks(job.md5.state_, data, 1); };
-  const Blocks md5 = take_blocks(job.md5.tail_, job.bytes, hash_md5);
+void Md5Lanes::update_alone(Md5Stream& md5, Sha256Stream* sha256, ByteView bytes) {
+  const auto hash_md5 = [&](const std::byte* data) { md5_blocks(md5.state_, data, 1); };
+  const Blocks of_md5 = take_blocks(md5.tail_, bytes, hash_md5);
   std::size_t together = 0;
-  if (job.sha256) {
-    const auto hash_sha256 = [&](const std::byte* data) { sha256_blocks(job.sha256->state_, data, 1); };
-    const Blocks sha256 = take_blocks(job.sha256->tail_, job.bytes, hash_sha256);
-    together = std::min(md5.left, sha256.left);
-    md5_sha256_blocks(job.md5.state_, job.sha256->state_, md5.data, sha256.data, together);
-    sha256_blocks(job.sha256->state_, sha256.data + together * kHashBlock, sha256.left - together);
+  if (sha256) {
+    const auto hash_sha256 = [&](const std::byte* data) { sha256_blocks(sha256->state_, data, 1); };
+    const Blocks of_sha256 = take_blocks(sha256->tail_, bytes, hash_sha256);
+    together = std::min(of_md5.left, of_sha256.left);
+    md5_sha256_blocks(md5.state_, sha256->state_, of_md5.data, of_sha256.data, together);
+    sha256_blocks(sha256->state_, of_sha256.data + together * kHashBlock, of_sha256.left - together);
   }
-  md5_blocks(job.md5.state_, md5.data + together * kHashBlock, md5.left - together);
+  md5_blocks(md5.state_, of_md5.data + together * kHashBlock, of_md5.left - together);
 }
 
 void Md5Lanes::run(State& state) {
   std::vector<Job*> jobs;
   jobs.swap(state.waiting);
   if (jobs.size() < state.kernel->worth_from) {
-    for (Job* job : jobs) hash_at_once(*job);
+    for (Job* job : jobs) update_alone(job->md5, job->sha256, job->bytes);
   } else {
     run_md5(*state.kernel, jobs);
     run_sha256(jobs);

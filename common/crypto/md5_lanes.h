@@ -16,9 +16,13 @@
 
 namespace gabion::gateway::s3 {
 
+class HashThreads;  // hash_relay.h
+
 class Md5Lanes {
  public:
   explicit Md5Lanes(Executor executor);
+  // `threads` outlives this.
+  Md5Lanes(Executor executor, HashThreads& threads) : Md5Lanes(std::move(executor)) { threads_ = &threads; }
   // With this kernel only, or none (nullptr), whatever the processor could do. For tests and measurements.
   Md5Lanes(Executor executor, const Md5LaneKernel* kernel);
   ~Md5Lanes();
@@ -27,6 +31,10 @@ class Md5Lanes {
 
   // Adds `bytes` to `md5`, and to `sha256` unless it is nullptr. All three must stay valid until it returns.
   task<void> update(Md5Stream& md5, Sha256Stream* sha256, ByteView bytes);
+  // The same without other bodies, on the calling thread.
+  static void update_alone(Md5Stream& md5, Sha256Stream* sha256, ByteView bytes);
+  // Where a large body can be hashed while there are too few to fill lanes. May be nullptr.
+  HashThreads* threads() const { return threads_; }
 
   // Pieces below this are hashed at once by whoever has them: waiting would cost more than it saves.
   static constexpr std::size_t kPieceMin = 16 * KiB;
@@ -34,7 +42,6 @@ class Md5Lanes {
  private:
   struct Job;
   struct State;
-  static void hash_at_once(Job& job);
   static void run(State& state);
   static void turn(const std::shared_ptr<State>& state, int turns_left);
   static void run_md5(const Md5LaneKernel& kernel, const std::vector<Job*>& jobs);
@@ -42,6 +49,7 @@ class Md5Lanes {
 
   // Shared with turns that are posted and not run yet.
   std::shared_ptr<State> state_;
+  HashThreads* threads_ = nullptr;
 };
 
 }  // namespace gabion::gateway::s3

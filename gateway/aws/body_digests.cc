@@ -1,9 +1,15 @@
 #include "gateway/aws/body_digests.h"
 
+#include "common/check.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 
 namespace gabion::gateway::s3 {
+namespace {
+
+constexpr std::uint64_t kRelayFrom = 1 * MiB;  // the bytes of a body before another thread may hash it
+
+}  // namespace
 
 BodyDigests::BodyDigests(const BodyPromise& promise, const Authentication& authentication,
                          const PayloadOptions& options)
@@ -21,7 +27,16 @@ BodyDigests::BodyDigests(const BodyPromise& promise, const Authentication& authe
 task<void> BodyDigests::update(ByteView piece) {
   if (checksum_) checksum_->update(piece);
   Sha256Stream* const sha256 = with_sha256_ ? &sha256_ : nullptr;
+  size_ += piece.size();
   if (with_md5_ && lanes_) {
+    // The hash of a chunk is needed at once, so only that of the whole payload goes along with the MD5.
+    const bool by_chunk = with_sha256_ && payload_hash_.empty();
+    if (!relay_ && size_ > kRelayFrom && lanes_->threads()) relay_.emplace(*lanes_->threads(), md5_, by_chunk ? nullptr : sha256);
+    if (relay_ && relay_->has_thread()) {
+      if (by_chunk) sha256_.update(piece);
+      co_return co_await relay_->add(piece);
+    }
+    if (relay_) co_await relay_->settle();
     co_await lanes_->update(md5_, sha256, piece);
     co_return;
   }
@@ -29,7 +44,13 @@ task<void> BodyDigests::update(ByteView piece) {
   if (with_md5_) md5_.update(piece);
 }
 
+task<void> BodyDigests::settle() {
+  if (relay_) co_await relay_->settle();
+  relay_.reset();
+}
+
 S3Result<void> BodyDigests::finish(const BodyPromise& promise, const std::optional<std::string>& trailer_checksum) {
+  GABION_CHECK(settled(), "settle() comes before finish()");
   TRY_OK(check_payload_hash());
   if (with_md5_) md5_value_ = md5_.finish();
   TRY_OK(check_content_md5(promise));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "common/crypto/hash_relay.h"
 #include "common/crypto/md5_lanes.h"
 #include "common/crypto/streams.h"
 #include "gateway/aws/body_promise.h"
@@ -16,6 +17,9 @@ class BodyDigests {
   BodyDigests(const BodyPromise& promise, const Authentication& authentication, const PayloadOptions& options);
 
   task<void> update(ByteView piece);
+  // After the last update() and before finish(): waits for what another thread still hashes.
+  task<void> settle();
+  bool settled() const { return !relay_; }
   // SHA-256 in hex over what came since the last call: of a chunk.
   std::string take_chunk_hash() { return sha256_.finish_hex(); }
   // At the end of the body: whether it is what was promised. `trailer_checksum` is the raw value that came in the
@@ -36,6 +40,8 @@ class BodyDigests {
   bool with_md5_ = false;
   Sha256Stream sha256_;
   Md5Stream md5_;
+  std::uint64_t size_ = 0;
+  std::optional<HashRelay> relay_;  // of a large body
   std::optional<ChecksumStream> checksum_;
   std::string md5_value_;
   metadata::Checksum checksum_value_;

@@ -71,6 +71,7 @@ class VerifiedPayload final : public Payload {
         if (!read) co_return read_error(read.error());
         input_ = *read;
         if (input_.empty()) {
+          if (!digests_.settled()) co_await digests_.settle();
           CO_CHECK(finish());
           ended_ = true;
           co_return ByteView{};

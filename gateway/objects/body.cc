@@ -40,6 +40,7 @@ class PlainBody final : public Body {
     if (input_.empty() && !end_) {
       CO_TRY(input_, co_await source_());
       size_ += input_.size();
+      if (input_.empty() && !digests_.settled()) co_await digests_.settle();
       const bool is_wrong = promise_.length && (input_.empty() ? size_ != *promise_.length : size_ > *promise_.length);
       if (is_wrong)
         end_.emplace(Failure(s3::kIncompleteBody));

@@ -51,6 +51,53 @@ TEST_CASE("a sealed message opens only unchanged, under its key, nonce and assoc
   CHECK_FALSE(aead.open(nonce, {}, as_bytes("short"), {}));
 }
 
+TEST_CASE("libipsec-mb gives the bytes of OpenSSL, and each opens what the other sealed") {
+#if defined(__x86_64__)
+  if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("aes")) REQUIRE(is_available(AeadEngine::ipsec_mb));
+#endif
+  const AeadEngine engine = is_available(AeadEngine::ipsec_mb) ? AeadEngine::ipsec_mb : AeadEngine::openssl;
+  SeededRng rng(3);
+  std::vector<std::byte> pool(140000);
+  rng.fill(pool);
+  const auto cut = [&rng](ByteView bytes) {
+    std::vector<ByteView> pieces;
+    while (!bytes.empty()) {
+      pieces.push_back(bytes.first(rng.below(bytes.size() + 1)));
+      bytes = bytes.subspan(pieces.back().size());
+    }
+    return pieces;
+  };
+  // Every length around the widths of the vector loops, then any up to two segments, at any address.
+  for (std::size_t round = 0; round < 2000; ++round) {
+    const ByteView plain = ByteView(pool).subspan(rng.below(64), round < 1700 ? round : rng.below(131072));
+    const ByteView aad = ByteView(pool).subspan(rng.below(64), rng.below(round % 20 == 0 ? 131072 : 40));
+    const SecretKey key = SecretKey::random(rng);
+    Nonce nonce{};
+    rng.fill(nonce);
+    Aead reference(key, AeadEngine::openssl);
+    Aead other(key, engine);
+    std::vector<std::byte> expected(plain.size() + kTagBytes);
+    reference.seal(nonce, aad, plain, expected);
+
+    std::vector<std::byte> sealed(expected.size());
+    other.begin_seal(nonce, aad);
+    for (const ByteView piece : cut(plain)) other.update(piece, sealed.data() + (piece.data() - plain.data()));
+    AeadTag tag{};
+    other.finish_seal(tag);
+    std::memcpy(sealed.data() + plain.size(), tag.data(), kTagBytes);
+    REQUIRE((as_text(sealed) == as_text(expected)));
+
+    for (Aead* aead : {&reference, &other}) {
+      std::vector<std::byte> opened(plain.size());
+      REQUIRE(aead->open(nonce, aad, cut(ByteView(sealed).first(plain.size())), tag, opened));
+      REQUIRE((as_text(opened) == as_text(plain)));
+      std::vector<std::byte> changed = sealed;
+      changed[rng.below(changed.size())] ^= std::byte{4};
+      REQUIRE_FALSE(aead->open(nonce, aad, changed, opened));
+    }
+  }
+}
+
 TEST_CASE("sealing in pieces equals sealing at once") {
   SeededRng rng(2);
   const SecretKey key = SecretKey::random(rng);

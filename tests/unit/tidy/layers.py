@@ -8,7 +8,8 @@ BASE = ["common", "common/crypto", "common/disk"]
 NET = BASE + ["common/net", "common/pki"]
 CURL = NET + ["common/curl"]
 RPC = NET + ["common/rpc"]
-METADATA = ["metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h"]
+METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h",
+            "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
