@@ -50,6 +50,12 @@ class ByteStream {
   // Completes the handshake of mutual TLS, before the first read or write, and tells who the peer is. denied: its certificate
   // is not good. Streams of other kinds know nobody.
   virtual task<Result<PeerName>> identify() { co_return PeerName(); }
+
+  // Mutual TLS can carry bytes between its records, which it neither encrypts nor authenticates. The reader must know where they
+  // come and how many they are: exactly at the end of a write_all(), as told by the bytes before them.
+  virtual bool has_bypass() const { return false; }
+  virtual task<Result<std::size_t>> read_bypassing(MutableBytes into) { return read_some(into); }
+  virtual task<Result<void>> write_bypassing(std::span<const ByteView> pieces) { return write_all(pieces); }
 };
 
 }  // namespace gabion::net

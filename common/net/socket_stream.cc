@@ -3,7 +3,10 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
@@ -27,6 +30,37 @@ tcp::socket adopt(const Executor& executor, SocketHandle& handle) {
   socket.assign(tcp::v4(), handle.release(), failed);
   GABION_CHECK(!failed, "the event loop refuses a fresh socket");
   return socket;
+}
+
+// Where a gathered write stands: pieces before `index` are sent, and `offset` bytes of that one.
+struct Gather {
+  std::span<const ByteView> pieces;
+  std::size_t index = 0;
+  std::size_t offset = 0;
+
+  void advance(std::size_t sent) {
+    while (index < pieces.size() && sent >= pieces[index].size() - offset) {
+      sent -= pieces[index].size() - offset;
+      offset = 0;
+      ++index;
+    }
+    offset += sent;
+  }
+};
+
+ssize_t send_gathered(int descriptor, const Gather& gather) {
+  constexpr std::size_t kPieces = 16;
+  std::array<iovec, kPieces> vectors;
+  const std::size_t count = std::min(kPieces, gather.pieces.size() - gather.index);
+  for (std::size_t i = 0; i < count; ++i) {
+    const ByteView piece = gather.pieces[gather.index + i];
+    const std::size_t skip = i == 0 ? gather.offset : 0;
+    vectors[i] = {const_cast<std::byte*>(piece.data()) + skip, piece.size() - skip};
+  }
+  msghdr message{};
+  message.msg_iov = vectors.data();
+  message.msg_iovlen = count;
+  return ::sendmsg(descriptor, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 }  // namespace
@@ -66,6 +100,24 @@ task<boost::system::error_code> SocketStream::wait_writable() {
   boost::system::error_code error;
   co_await socket_.async_wait(tcp::socket::wait_write, asio::redirect_error(asio::use_awaitable, error));
   co_return error;
+}
+
+task<Result<void>> SocketStream::send_all(std::span<const ByteView> pieces) {
+  Gather gather{pieces};
+  gather.advance(0);
+  while (gather.index < pieces.size()) {
+    CO_CHECK(usable());
+    const ssize_t n = send_gathered(socket_.native_handle(), gather);
+    if (n >= 0) {
+      gather.advance(static_cast<std::size_t>(n));
+      continue;
+    }
+    if (errno == EINTR) continue;
+    if (errno != EAGAIN) co_return io_error(errno, "send");
+    const auto error = co_await wait_writable();
+    if (error) co_return io_error(error.value(), "send");
+  }
+  co_return Result<void>();
 }
 
 Error SocketStream::io_error(int error_number, std::string_view what) const {

@@ -30,6 +30,8 @@ class SocketStream : public ByteStream, protected DeadlineTarget {
   // socket makes the kernel reset the connection, and the peer would lose the response it has not read yet.
   task<void> close_socket();
 
+  // Straight to the socket, as one gathered write where possible.
+  task<Result<void>> send_all(std::span<const ByteView> pieces);
   task<boost::system::error_code> wait_readable();
   task<boost::system::error_code> wait_writable();
   // The Error of a failed socket operation: a passed deadline and an abort() are told apart from the peer's

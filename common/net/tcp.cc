@@ -1,49 +1,12 @@
 #include "common/net/tcp.h"
 
-#include <sys/socket.h>
-#include <sys/uio.h>
-
-#include <algorithm>
-#include <array>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <cerrno>
 
 #include "common/net/socket_stream.h"
 
 namespace gabion::net {
 namespace {
-
-// Where a gathered write stands: pieces before `index` are sent, and `offset` bytes of that one.
-struct Gather {
-  std::span<const ByteView> pieces;
-  std::size_t index = 0;
-  std::size_t offset = 0;
-
-  void advance(std::size_t sent) {
-    while (index < pieces.size() && sent >= pieces[index].size() - offset) {
-      sent -= pieces[index].size() - offset;
-      offset = 0;
-      ++index;
-    }
-    offset += sent;
-  }
-};
-
-ssize_t send_gathered(int descriptor, const Gather& gather) {
-  constexpr std::size_t kPieces = 16;
-  std::array<iovec, kPieces> vectors;
-  const std::size_t count = std::min(kPieces, gather.pieces.size() - gather.index);
-  for (std::size_t i = 0; i < count; ++i) {
-    const ByteView piece = gather.pieces[gather.index + i];
-    const std::size_t skip = i == 0 ? gather.offset : 0;
-    vectors[i] = {const_cast<std::byte*>(piece.data()) + skip, piece.size() - skip};
-  }
-  msghdr message{};
-  message.msg_iov = vectors.data();
-  message.msg_iovlen = count;
-  return ::sendmsg(descriptor, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-}
 
 class TcpStream final : public SocketStream {
  public:
@@ -64,23 +27,7 @@ class TcpStream final : public SocketStream {
     co_return io_error(error.value(), "recv");
   }
 
-  task<Result<void>> write_all(std::span<const ByteView> pieces) override {
-    Gather gather{pieces};
-    gather.advance(0);
-    while (gather.index < pieces.size()) {
-      CO_CHECK(usable());
-      const ssize_t n = send_gathered(socket_.native_handle(), gather);
-      if (n >= 0) {
-        gather.advance(static_cast<std::size_t>(n));
-        continue;
-      }
-      if (errno == EINTR) continue;
-      if (errno != EAGAIN) co_return io_error(errno, "send");
-      const auto error = co_await wait_writable();
-      if (error) co_return io_error(error.value(), "send");
-    }
-    co_return Result<void>();
-  }
+  task<Result<void>> write_all(std::span<const ByteView> pieces) override { return send_all(pieces); }
 
   task<void> close() override { co_await close_socket(); }
   bool is_encrypted() const override { return false; }

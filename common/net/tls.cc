@@ -20,6 +20,7 @@ namespace {
 
 // Pieces that together fit one TLS record are copied into one: one record and one send for a small response.
 constexpr std::size_t kRecordBytes = 16 * KiB;
+constexpr long kReadAheadBytes = 17 * KiB;  // a full record with its header and tag
 constexpr std::size_t kPemFileMax = 16 * MiB;
 
 enum class Side { server, client };
@@ -62,6 +63,18 @@ class TlsStream final : public SocketStream {
     };
   }
 
+  // Before the handshake. Moves the reading ahead out of OpenSSL's record layer into a buffer before it, which then still has
+  // the bytes that follow a record.
+  void enable_bypass() {
+    BIO* const buffer = BIO_new(BIO_f_buffer());
+    BIO* const socket = BIO_new_socket(socket_.native_handle(), BIO_NOCLOSE);
+    const bool made = buffer != nullptr && socket != nullptr && BIO_set_read_buffer_size(buffer, kReadAheadBytes) == 1;
+    GABION_CHECK(made, "out of memory for a TLS connection");
+    SSL_set0_rbio(ssl_.get(), BIO_push(buffer, socket));
+    SSL_set_read_ahead(ssl_.get(), 0);
+    SSL_set_default_read_buffer_len(ssl_.get(), 0);
+  }
+
   // For a client, before the handshake: which server it wants.
   void expect(const std::string& host) {
     // An address is not sent as a name, and is looked for elsewhere in the certificate.
@@ -82,17 +95,7 @@ class TlsStream final : public SocketStream {
     }
   }
 
-  task<Result<std::size_t>> read_preamble(MutableBytes into) override {
-    for (;;) {
-      CO_CHECK(usable());
-      const ssize_t n = ::recv(socket_.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
-      if (n > 0) co_return static_cast<std::size_t>(n);
-      peer_closed_ = n == 0;
-      if (peer_closed_) co_return Error(Errc::end_of_stream, "the peer closed the connection");
-      if (errno != EAGAIN && errno != EINTR) co_return io_error(errno, "recv");
-      if (const auto error = co_await wait_readable()) co_return io_error(error.value(), "recv");
-    }
-  }
+  task<Result<std::size_t>> read_preamble(MutableBytes into) override { return receive_plain(into); }
 
   task<Result<void>> write_all(std::span<const ByteView> pieces) override {
     std::size_t total = 0;
@@ -106,6 +109,20 @@ class TlsStream final : public SocketStream {
     for (const ByteView piece : pieces) record += as_text(piece);
     co_return co_await write_piece(as_bytes(record));
   }
+
+  bool has_bypass() const override { return BIO_method_type(SSL_get_rbio(ssl_.get())) == BIO_TYPE_BUFFER; }
+
+  task<Result<std::size_t>> read_bypassing(MutableBytes into) override {
+    if (SSL_has_pending(ssl_.get()) == 1) co_return Error(Errc::invalid, "bytes that bypass TLS must follow the end of a record");
+    BIO* const buffer = SSL_get_rbio(ssl_.get());
+    // What was read ahead comes first; the rest goes from the socket to its place without a copy.
+    const std::size_t ahead = std::min(BIO_ctrl_pending(buffer), into.size());
+    std::size_t taken = 0;
+    if (ahead != 0 && BIO_read_ex(buffer, into.data(), ahead, &taken) == 1) co_return taken;
+    co_return co_await receive_plain(into);
+  }
+
+  task<Result<void>> write_bypassing(std::span<const ByteView> pieces) override { return send_all(pieces); }
 
   task<void> close() override {
     // Without a finished handshake there is nobody to say goodbye to.
@@ -167,6 +184,18 @@ class TlsStream final : public SocketStream {
   }
 
  private:
+  task<Result<std::size_t>> receive_plain(MutableBytes into) {
+    for (;;) {
+      CO_CHECK(usable());
+      const ssize_t n = ::recv(socket_.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
+      if (n > 0) co_return static_cast<std::size_t>(n);
+      peer_closed_ = n == 0;
+      if (peer_closed_) co_return Error(Errc::end_of_stream, "the peer closed the connection");
+      if (errno != EAGAIN && errno != EINTR) co_return io_error(errno, "recv");
+      if (const auto error = co_await wait_readable()) co_return io_error(error.value(), "recv");
+    }
+  }
+
   task<Result<void>> write_piece(ByteView piece) {
     while (!piece.empty()) {
       CO_CHECK(usable());
@@ -240,12 +269,16 @@ std::unique_ptr<ByteStream> make_tls_stream(Executor executor, DeadlineSweeper& 
 
 std::unique_ptr<ByteStream> make_mutual_tls_server(Executor executor, DeadlineSweeper& sweeper, ThreadMutualTls& tls,
                                                    SocketHandle socket) {
-  return std::make_unique<TlsStream>(std::move(executor), sweeper, tls.server(), std::move(socket), Side::server);
+  auto stream = std::make_unique<TlsStream>(std::move(executor), sweeper, tls.server(), std::move(socket), Side::server);
+  stream->enable_bypass();
+  return stream;
 }
 
 std::unique_ptr<ByteStream> make_mutual_tls_client(Executor executor, DeadlineSweeper& sweeper, ThreadMutualTls& tls,
                                                    SocketHandle socket) {
-  return std::make_unique<TlsStream>(std::move(executor), sweeper, tls.client(), std::move(socket), Side::client);
+  auto stream = std::make_unique<TlsStream>(std::move(executor), sweeper, tls.client(), std::move(socket), Side::client);
+  stream->enable_bypass();
+  return stream;
 }
 
 Result<std::shared_ptr<SSL_CTX>> make_web_context(const std::string& ca_file, const std::string& ca_text) {

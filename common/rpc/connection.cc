@@ -13,7 +13,16 @@ constexpr FrameLimits kStrangerLimits{.meta = 64 * KiB, .payload = 0};
 
 std::size_t size_of(const Question& question) { return question.header.size() + question.payload.size(); }
 
-FrameLimits frame_limits(Peer peer) { return peer.node == NodeId{} ? kStrangerLimits : FrameLimits{}; }
+FrameLimits frame_limits(Peer peer, const net::ByteStream& stream) {
+  return peer.node == NodeId{} ? kStrangerLimits : FrameLimits{.bypass = stream.has_bypass()};
+}
+
+// At the same moment for all connections, so that a thread wakes once for all of its pings.
+TimePoint next_ping(const ConnectionHost& host) {
+  const Duration interval = host.limits.ping_interval;
+  const TimePoint rough = host.clock.now() + interval + interval / 2;
+  return rough - rough.time_since_epoch() % interval;
+}
 
 }  // namespace
 
@@ -42,13 +51,14 @@ Connection::Connection(ConnectionHost& host, std::unique_ptr<net::ByteStream> st
       peer_(peer),
       name_(std::move(name)),
       handler_(handler),
-      writer_(*stream_, host.clock, [this](std::uint64_t id) { return mark_sent(id); }, host.metrics.bytes_out) {}
+      writer_(*stream_, host.clock, [this](std::uint64_t id) { return mark_sent(id); }, host.oldest_version,
+              host.metrics.bytes_out, host.metrics.bytes_bypassing) {}
 
 Connection::~Connection() { GABION_CHECK(pending_.empty() && serving_ == 0, "a connection is destroyed with calls under way"); }
 
 task<void> Connection::run() {
   host_.metrics.connections.add(1);
-  start_deadline(host_.clock.now() + host_.limits.ping_interval);
+  start_deadline(next_ping(host_));
   spawn(host_.executor, gate_, "rpc writer", write_loop());
   co_await read_loop();
   co_await gate_.close();
@@ -57,9 +67,10 @@ task<void> Connection::run() {
 }
 
 task<void> Connection::read_loop() {
-  FrameDecoder decoder(frame_limits(peer_));
+  FrameDecoder decoder(frame_limits(peer_, *stream_));
   while (!ended_) {
-    const auto n = co_await stream_->read_some(decoder.room());
+    auto reading = decoder.bypassing() ? stream_->read_bypassing(decoder.room()) : stream_->read_some(decoder.room());
+    const auto n = co_await std::move(reading);
     if (!n) co_return end(n.error());
     heard_ = true;
     host_.metrics.bytes_in.add(*n);
@@ -246,7 +257,7 @@ void Connection::expire() {
     return;
   }
   writer_.ping();
-  start_deadline(host_.clock.now() + host_.limits.ping_interval);
+  start_deadline(next_ping(host_));
 }
 
 // --- Metrics ---
@@ -263,6 +274,8 @@ void RpcMetrics::register_with(MetricsRegistry& registry, const std::string& lab
   registry.add("gabion_rpc_broken_total", "Connections that broke.", labels, broken);
   registry.add("gabion_rpc_received_bytes_total", "Bytes received from nodes, without TLS.", labels, bytes_in);
   registry.add("gabion_rpc_sent_bytes_total", "Bytes sent to nodes, without TLS.", labels, bytes_out);
+  registry.add("gabion_rpc_sent_shard_bypass_bytes_total", "Bytes of shards sent to nodes without a second encryption by TLS.",
+               labels, bytes_bypassing);
 }
 
 }  // namespace gabion::rpc

@@ -13,6 +13,7 @@
 // returned before it is destroyed, and nothing else is called afterwards but open() and call(), which then fail.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,6 +49,7 @@ struct RpcMetrics {
   Counter broken;     // connections that ended otherwise than orderly
   Counter bytes_in;
   Counter bytes_out;
+  Counter bytes_bypassing;  // the part of bytes_out that was not encrypted again
   // Under gabion_rpc_*.
   void register_with(MetricsRegistry& registry, const std::string& labels) const;
 };
@@ -59,6 +61,7 @@ struct ConnectionHost {
   net::DeadlineSweeper& sweeper;  // its interval is the precision of deadlines
   const ConnectionLimits limits;
   RpcMetrics& metrics;
+  const std::atomic<std::uint16_t>* oldest_version = nullptr;  // as in Identity
 };
 
 class Connection final : private net::DeadlineTarget {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/crypto/aead.h"
 #include "common/crypto/crc.h"
 
 namespace gabion::rpc {
@@ -10,6 +11,11 @@ namespace {
 
 // What the sender's word is taken for before any of its bytes are there.
 constexpr std::size_t kMetaStep = 16 * KiB;
+
+constexpr std::uint8_t kBypassesFlag = 1;
+constexpr std::uint8_t kCallerVerifiesFlag = 2;
+constexpr std::size_t kProofBytes = kKeyBytes + kTagBytes;
+constexpr std::size_t kPageBytes = 4096;
 
 // The head as it lies on the wire.
 struct Wire {
@@ -24,7 +30,8 @@ struct Wire {
   std::uint32_t meta_crc;
   std::uint32_t payload_crc;
   std::uint8_t priority;
-  std::uint8_t reserved[3];
+  std::uint8_t flags;
+  std::uint16_t page_offset;
 };
 static_assert(sizeof(Wire) == kFrameHeadBytes);
 static_assert(offsetof(Wire, id) == 8 && offsetof(Wire, meta_length) == 16 && offsetof(Wire, deadline_ms) == 24);
@@ -41,7 +48,40 @@ bool is_known(std::uint8_t kind) {
   return kind >= static_cast<std::uint8_t>(FrameKind::hello) && kind <= static_cast<std::uint8_t>(FrameKind::goodbye);
 }
 
+bool has_proof(const FrameHead& head) { return head.bypasses && !(head.kind == FrameKind::answer && head.caller_verifies); }
+
+// Removes the proof from the end of `meta`.
+Result<void> check_proof(std::string& meta, ByteView payload) {
+  if (meta.size() < kProofBytes) return Error(Errc::invalid, "a payload that bypasses TLS has no proof");
+  const std::string_view proof = std::string_view(meta).substr(meta.size() - kProofBytes);
+  TRY(const SecretKey key, SecretKey::from_raw(proof.substr(0, kKeyBytes)));
+  if (!Aead(key).open(Nonce{}, payload, as_bytes(proof.substr(kKeyBytes)), {})) {
+    return Error(Errc::corrupt, "a payload that bypassed TLS was changed on the way");
+  }
+  meta.resize(meta.size() - kProofBytes);
+  return {};
+}
+
+std::size_t page_offset_of(const std::byte* memory) { return reinterpret_cast<std::uintptr_t>(memory) % kPageBytes; }
+
+// The sender of a shard places it so that a drive can write it without a copy (chunkserver/shard_store.h).
+Buffer buffer_at(std::size_t page_offset, std::size_t size) {
+  const Buffer whole(size + kPageBytes);
+  const std::size_t skip = (page_offset + kPageBytes - page_offset_of(whole.data())) % kPageBytes;
+  return {std::shared_ptr<std::byte>(whole.memory(), whole.data() + skip), size};
+}
+
 }  // namespace
+
+void make_bypassing(FrameHead& head, std::string& meta, ByteView payload, Rng& rng) {
+  head.bypasses = true;
+  if (!has_proof(head)) return;
+  const SecretKey key = SecretKey::random(rng);
+  AeadTag tag{};
+  Aead(key).seal(Nonce{}, payload, {}, tag);
+  meta += as_text(key.view());
+  meta += as_text(tag);
+}
 
 std::size_t total_size(std::span<const Bytes> payload) {
   std::size_t total = 0;
@@ -59,7 +99,13 @@ std::string encode_frame(FrameHead head, std::string_view meta, std::span<const 
   wire.meta_length = static_cast<std::uint32_t>(meta.size());
   wire.payload_length = static_cast<std::uint32_t>(total_size(payload));
   wire.deadline_ms = head.deadline_ms;
-  for (const Bytes& piece : payload) wire.payload_crc = crc32c(wire.payload_crc, piece.view());
+  if (head.caller_verifies) wire.flags |= kCallerVerifiesFlag;
+  if (head.bypasses) {
+    wire.flags |= kBypassesFlag;
+    wire.page_offset = static_cast<std::uint16_t>(page_offset_of(payload.front().data()));
+  } else {
+    for (const Bytes& piece : payload) wire.payload_crc = crc32c(wire.payload_crc, piece.view());
+  }
   wire.priority = static_cast<std::uint8_t>(head.priority);
   wire.meta_crc = meta_crc(wire, meta);
   std::string out;
@@ -127,17 +173,21 @@ Result<void> FrameDecoder::parse_head() {
   head_.deadline_ms = wire.deadline_ms;
   head_.meta_length = wire.meta_length;
   head_.payload_length = wire.payload_length;
+  head_.bypasses = limits_.bypass && (wire.flags & kBypassesFlag) != 0;
+  head_.caller_verifies = (wire.flags & kCallerVerifiesFlag) != 0;
   return {};
 }
 
 Result<void> FrameDecoder::finish_meta() {
   const auto wire = load_le<Wire>(bytes_.data());
   if (meta_crc(wire, meta_) != wire.meta_crc) return Error(Errc::corrupt, "a frame's head does not match its checksum");
-  payload_ = head_.payload_length == 0 ? Buffer() : Buffer(head_.payload_length);
+  if (head_.payload_length == 0) return {};
+  payload_ = head_.bypasses ? buffer_at(wire.page_offset, head_.payload_length) : Buffer(head_.payload_length);
   return {};
 }
 
 Result<void> FrameDecoder::finish_payload() {
+  if (head_.bypasses) return has_proof(head_) ? check_proof(meta_, payload_.span()) : Result<void>();
   const auto wire = load_le<Wire>(bytes_.data());
   if (crc32c(0, payload_.span()) != wire.payload_crc) return Error(Errc::corrupt, "a payload does not match its checksum");
   return {};

@@ -11,10 +11,16 @@
 //          28  meta_crc u32      CRC32C of the head, with this field as zero, and of meta
 //          32  payload_crc u32   CRC32C of the payload
 //          36  priority u8
-//          37  reserved          zero when sent, ignored when received
+//          37  flags u8          1: the payload bypasses TLS; 2: the caller verifies the answer's payload
+//          38  page_offset u16   of a payload that bypasses TLS in the sender's memory; the receiver places it likewise
 //
 // meta of a call or post is the message's header followed by the caller's trace id (u64); of an answer its header; of an
 // error and a refusal a code (u16, see status.h) and a text.
+//
+// Shards are ciphertext already, so from protocol version 4 on a large one bypasses TLS (ByteStream::has_bypass()). It has no
+// payload_crc. Its meta, which stays inside TLS, ends in a proof instead: a key that is used once, and the GMAC of the payload
+// under it. The proof is left out only in the answer to a caller that verifies the bytes by their own AES-GCM tags. Version 3
+// sends zeros for the last three bytes of the head, and ignores them.
 //
 // FrameDecoder is sans-IO: it says where the next bytes go, and checks what it gets before it believes it. Plain values, one
 // thread.
@@ -29,6 +35,7 @@
 #include "common/bytes.h"
 #include "common/context.h"
 #include "common/result.h"
+#include "common/rng.h"
 #include "common/rpc/rpc.h"
 
 namespace gabion::rpc {
@@ -58,6 +65,8 @@ struct FrameHead {
   std::uint32_t deadline_ms = kNoDeadline;
   std::uint32_t meta_length = 0;
   std::uint32_t payload_length = 0;
+  bool bypasses = false;
+  bool caller_verifies = false;
 };
 
 struct Frame {
@@ -69,11 +78,15 @@ struct Frame {
 // Head and meta of a frame whose payload the caller sends after them. The lengths of `head` are set here.
 std::string encode_frame(FrameHead head, std::string_view meta, std::span<const Bytes> payload);
 
+// Makes a frame's payload, which is one piece, bypass TLS.
+void make_bypassing(FrameHead& head, std::string& meta, ByteView payload, Rng& rng);
+
 std::size_t total_size(std::span<const Bytes> payload);
 
 struct FrameLimits {
   std::size_t meta = kHeaderMax + kTraceBytes;
   std::size_t payload = kPayloadMax;
+  bool bypass = false;  // payloads may bypass TLS
 };
 
 class FrameDecoder {
@@ -83,8 +96,10 @@ class FrameDecoder {
   // Where the next bytes of the stream go. Never empty, and never past the end of the frame. Memory for meta grows with what
   // has arrived; memory for the payload is taken when the head has proved to be intact.
   MutableBytes room();
+  // Whether those bytes bypass TLS.
+  bool bypassing() const { return stage_ == Stage::payload && head_.bypasses; }
   // The first n bytes of room() are filled. True when that completes a frame, to be taken before the next room(). After an
-  // error the stream is of no more use. invalid: not a frame; too_large: over a limit; corrupt: a checksum does not match.
+  // error the stream is of no more use. invalid: not a frame; too_large: over a limit; corrupt: a checksum or proof fails.
   Result<bool> commit(std::size_t n);
   Frame take();
 
@@ -100,7 +115,7 @@ class FrameDecoder {
   std::array<std::byte, kFrameHeadBytes> bytes_{};
   FrameHead head_;
   std::string meta_;
-  Buffer payload_;
+  Buffer payload_;  // empty, or exactly the payload
 };
 
 }  // namespace gabion::rpc

@@ -7,6 +7,9 @@ namespace {
 
 // Small frames that wait together share one write and one TLS record.
 constexpr std::size_t kBatchBytes = 16 * KiB;
+// Below this, the second write and the key of the proof cost what encryption would. Such a frame is a batch by itself.
+constexpr std::size_t kBypassFrom = 2 * kBatchBytes;
+constexpr std::uint16_t kBypassVersion = 4;
 
 enum Class : std::size_t { urgent, interactive, background };
 
@@ -82,24 +85,42 @@ std::vector<OutgoingFrame> FrameWriter::take_batch() {
   return batch;
 }
 
+// Only shards, as they are encrypted already, and only once the cluster has no node that would not understand.
+bool FrameWriter::may_bypass(const OutgoingFrame& frame) const {
+  const auto method = static_cast<Method>(frame.head.method);
+  if (method != Method::shard_put && method != Method::shard_read) return false;
+  if (frame.payload.size() != 1 || frame.payload.front().size() < kBypassFrom) return false;
+  return oldest_version_ != nullptr && *oldest_version_ >= kBypassVersion && stream_.has_bypass();
+}
+
 task<Result<void>> FrameWriter::write(std::vector<OutgoingFrame> batch) {
   std::vector<std::string> heads;
   heads.reserve(batch.size());
   std::vector<ByteView> pieces;
   std::size_t bytes = 0;
   std::size_t posts = 0;
+  ByteView bypassing;
   const TimePoint now = clock_.now();
   for (OutgoingFrame& frame : batch) {
     frame.head.deadline_ms = remaining_ms(frame.deadline, now);
+    bytes += frame.size();  // as it was queued, without a proof
+    if (frame.head.kind == FrameKind::post) posts += frame.size();
+    if (may_bypass(frame)) {
+      bypassing = frame.payload.front().view();
+      make_bypassing(frame.head, frame.meta, bypassing, rng_);
+    }
     heads.push_back(encode_frame(frame.head, frame.meta, frame.payload));
     pieces.push_back(as_bytes(heads.back()));
     for (const Bytes& piece : frame.payload) {
-      if (!piece.empty()) pieces.push_back(piece.view());
+      if (!piece.empty() && !frame.head.bypasses) pieces.push_back(piece.view());
     }
-    bytes += frame.size();
-    if (frame.head.kind == FrameKind::post) posts += frame.size();
   }
-  const auto written = co_await stream_.write_all(pieces);
+  auto written = co_await stream_.write_all(pieces);
+  if (written && !bypassing.empty()) {
+    const std::span<const ByteView> payload(&bypassing, 1);
+    written = co_await stream_.write_bypassing(payload);
+    if (written) bytes_bypassing_.add(bypassing.size());
+  }
   queued_bytes_ -= bytes;
   queued_posts_ -= posts;
   if (written) bytes_out_.add(bytes);

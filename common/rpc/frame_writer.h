@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <string>
@@ -23,8 +24,11 @@ class FrameWriter {
   // Asked when a call is about to be sent: false when its caller has given up. From true on it may reach the peer.
   using StillWanted = std::function<bool(std::uint64_t id)>;
 
-  FrameWriter(net::ByteStream& stream, Clock& clock, StillWanted still_wanted, Counter& bytes_out)
-      : stream_(stream), clock_(clock), still_wanted_(std::move(still_wanted)), bytes_out_(bytes_out) {}
+  // `oldest_version` is that of Identity.
+  FrameWriter(net::ByteStream& stream, Clock& clock, StillWanted still_wanted, const std::atomic<std::uint16_t>* oldest_version,
+              Counter& bytes_out, Counter& bytes_bypassing)
+      : stream_(stream), clock_(clock), still_wanted_(std::move(still_wanted)), oldest_version_(oldest_version),
+        bytes_out_(bytes_out), bytes_bypassing_(bytes_bypassing) {}
 
   void push(OutgoingFrame frame);
   // So that the peer hears from us; nothing when frames wait to be sent anyway.
@@ -48,12 +52,16 @@ class FrameWriter {
   Queue* next_queue();
   OutgoingFrame take_from(Queue& queue);
   std::vector<OutgoingFrame> take_batch();
+  bool may_bypass(const OutgoingFrame& frame) const;
   task<Result<void>> write(std::vector<OutgoingFrame> batch);
 
   net::ByteStream& stream_;
   Clock& clock_;
   const StillWanted still_wanted_;
+  const std::atomic<std::uint16_t>* const oldest_version_;
   Counter& bytes_out_;
+  Counter& bytes_bypassing_;
+  SystemRng rng_;  // as for the keys of TLS itself
   std::array<Queue, 3> queues_{Queue{{}, 64}, Queue{{}, 8}, Queue{{}, SIZE_MAX}};  // urgent, interactive, background
   std::size_t queued_bytes_ = 0;  // also those being written
   std::size_t queued_posts_ = 0;

@@ -15,6 +15,7 @@ Result<OutgoingFrame> make_question(FrameKind kind, Context ctx, Method method, 
   frame.head.kind = kind;
   frame.head.priority = ctx.priority;
   frame.head.method = static_cast<std::uint16_t>(method);
+  frame.head.caller_verifies = ctx.caller_verifies;
   frame.deadline = ctx.deadline;
   frame.meta = std::move(header);
   frame.meta.resize(frame.meta.size() + kTraceBytes);
@@ -31,6 +32,7 @@ OutgoingFrame make_answer(const FrameHead& question, Result<Reply> reply) {
   frame.head.priority = question.priority;
   frame.head.method = question.method;
   frame.head.id = question.id;
+  frame.head.caller_verifies = question.caller_verifies;
   if (reply) {
     frame.head.kind = FrameKind::answer;
     frame.meta = std::move(reply->header);

@@ -1,5 +1,5 @@
 // A TCP proxy on loopback that can stop passing bytes on while it keeps every connection open, as a network that swallows
-// packets, a partition or a stopped process does. One thread of its own.
+// packets, a partition or a stopped process does. It can also change one byte. One thread of its own.
 #pragma once
 
 #include <arpa/inet.h>
@@ -39,6 +39,7 @@ class SilentProxy {
 
   std::uint16_t port() const { return port_; }
   void silence(bool on) { silent_ = on; }
+  void change_byte_after(std::int64_t bytes) { until_change_ = bytes; }  // of all directions together
   void target(std::uint16_t port) { target_ = port; }  // of new connections
   void reset_all() {
     reset_ = true;
@@ -72,11 +73,12 @@ class SilentProxy {
     }
   }
   // False when either end is closed.
-  static bool pass(int from, int to) {
+  bool pass(int from, int to) {
     char bytes[65536];
     const ssize_t n = ::recv(from, bytes, sizeof bytes, MSG_DONTWAIT);
     if (n == 0) return false;
     if (n < 0) return errno == EAGAIN;
+    if (const std::int64_t at = until_change_.fetch_sub(n); at >= 0 && at < n) bytes[at] = static_cast<char>(~bytes[at]);
     for (ssize_t sent = 0; sent < n;) {
       const ssize_t m = ::send(to, bytes + sent, static_cast<std::size_t>(n - sent), MSG_NOSIGNAL);
       if (m < 0) return false;
@@ -98,7 +100,7 @@ class SilentProxy {
       ::poll(polled.data(), polled.size(), 5);
       if (polled[0].revents != 0) accept_one();
       if (silent_) continue;
-      std::erase_if(pairs_, [](auto pair) {
+      std::erase_if(pairs_, [this](auto pair) {
         const bool open = pass(pair.first, pair.second) && pass(pair.second, pair.first);
         if (!open) {
           ::close(pair.first);
@@ -113,6 +115,7 @@ class SilentProxy {
   const int listener_;
   std::uint16_t port_ = 0;
   std::atomic<bool> silent_{false}, stop_{false}, reset_{false};
+  std::atomic<std::int64_t> until_change_{-1};
   std::vector<std::pair<int, int>> pairs_;
   std::thread thread_;
 };

@@ -39,6 +39,10 @@ void seal(std::string& stream) {
 }
 
 void read(const Frame& frame, std::string_view wire) {
+  if (frame.head.bypasses) {  // its meta has lost the proof
+    GABION_CHECK(wire.ends_with(frame.payload.text()), "a payload changes on the way");
+    return;
+  }
   const std::string again = encode_frame(frame.head, frame.meta, {&frame.payload, 1});
   GABION_CHECK(wire.substr(8, 20) == std::string_view(again).substr(8, 20), "a frame's head changes on the way");
   GABION_CHECK(wire.substr(kFrameHeadBytes, frame.meta.size()) == frame.meta, "a frame's meta changes on the way");
@@ -56,7 +60,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string stream(reinterpret_cast<const char*>(data + 1), size - 1);
   if ((data[0] & 1) != 0) seal(stream);
   const std::size_t step = 1 + data[0] / 2u;
-  FrameDecoder decoder(FrameLimits{.meta = 64 * KiB, .payload = 64 * KiB});
+  FrameDecoder decoder(FrameLimits{.meta = 64 * KiB, .payload = 64 * KiB, .bypass = true});
   std::size_t begin = 0;
   for (std::size_t at = 0; at < stream.size();) {
     const MutableBytes room = decoder.room();

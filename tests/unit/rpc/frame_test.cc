@@ -149,10 +149,45 @@ TEST_CASE("other protocols, versions and kinds are told by name") {
     wire[5] = kind;
     CHECK(decode(resealed(wire, 0)).error().code == Errc::invalid);
   }
-  // A later version may use the reserved bytes.
+  // A later version may use more flags.
   wire = wire_of(sample_head(), "", "");
-  wire[37] = 1;
+  wire[37] = 4;
   CHECK(decode(resealed(wire, 0))->has_value());
+}
+
+TEST_CASE("a payload that bypasses TLS is accepted only unchanged, unless its caller verifies it") {
+  SeededRng rng(1);
+  const Bytes payload = Bytes::copy_of(std::string(200, 'p')).slice(100, 100);
+  const auto bypassing = [&](FrameKind kind, bool caller_verifies) {
+    FrameHead head;
+    head.kind = kind;
+    head.caller_verifies = caller_verifies;
+    std::string meta = "meta";
+    make_bypassing(head, meta, payload.view(), rng);
+    return encode_frame(head, meta, {&payload, 1}) + std::string(payload.text());
+  };
+  const FrameLimits allowed{.bypass = true};
+  const auto page_offset = [](const Bytes& bytes) { return reinterpret_cast<std::uintptr_t>(bytes.data()) % 4096; };
+  for (const FrameKind kind : {FrameKind::call, FrameKind::answer}) {
+    for (const bool caller_verifies : {false, true}) {
+      const std::string wire = bypassing(kind, caller_verifies);
+      const auto frame = decode(wire, 7, allowed);
+      REQUIRE(frame.has_value());
+      CHECK((*frame)->meta == "meta");
+      CHECK((*frame)->payload == payload);
+      CHECK(page_offset((*frame)->payload) == page_offset(payload));
+      CHECK(!decode(wire).has_value());
+      for (std::size_t at = wire.size() - payload.size(); at < wire.size(); ++at) {
+        std::string changed = wire;
+        changed[at] = 'q';
+        CHECK(decode(changed, SIZE_MAX, allowed).has_value() == (kind == FrameKind::answer && caller_verifies));
+      }
+    }
+  }
+  CHECK(bypassing(FrameKind::call, false) != bypassing(FrameKind::call, false));  // no key is used twice
+  std::string without_proof = wire_of(sample_head(), "meta", "payload");
+  without_proof[37] = 1;
+  CHECK(decode(resealed(without_proof, 4), SIZE_MAX, allowed).error().code == Errc::invalid);
 }
 
 TEST_CASE("errors keep code and text; a code of a newer version is internal") {

@@ -40,6 +40,44 @@ TEST_CASE("nodes call each other over TLS, from any thread") {
   CHECK(a.peers().find(n3) == nullptr);
 }
 
+TEST_CASE("large shards bypass TLS once the cluster has no older node, and are still authenticated") {
+  TestCluster cluster;
+  std::atomic<std::uint16_t> oldest{kOldestProtocolVersion};
+  TestNode a({cluster.id, n1, &oldest}, cluster.tls(n1)), b({cluster.id, n2, &oldest}, cluster.tls(n2));
+  SilentProxy proxy(b.port);
+  a.knows({{n2, "127.0.0.1", proxy.port()}});
+  std::string payload(1'000'000, '\0');
+  cluster.rng.fill(std::as_writable_bytes(std::span(payload)));
+  const auto echo = [&](Method method, std::size_t size, const Executor& executor) {
+    const std::vector<Bytes> pieces(1, Bytes::copy_of(payload.substr(0, size)));
+    const auto reply = block_on(executor, a.channel(n2).call(a.within(30s), method, "echo", pieces));
+    return reply && reply->payload == pieces.front();
+  };
+  const Executor thread = a.executors()[0];
+  CHECK(echo(Method::shard_put, payload.size(), thread));
+  oldest = kProtocolVersion;
+  CHECK(echo(Method::metadata_commit, payload.size(), thread));
+  CHECK(echo(Method::shard_put, 1000, thread));
+  CHECK(a.metrics.bytes_bypassing.value() + b.metrics.bytes_bypassing.value() == 0);
+
+  // On the connection that is open already, between frames inside TLS, and on one that moves to another thread.
+  for (const Executor& executor : {thread, a.background()}) {
+    for (const std::size_t size : {32 * KiB, 100 * KiB + 1, payload.size(), std::size_t{10}}) {
+      CHECK(echo(Method::shard_put, size, executor));
+    }
+  }
+  CHECK(a.metrics.bytes_bypassing.value() == 2 * (132 * KiB + 1 + payload.size()));
+  CHECK(b.metrics.bytes_bypassing.value() == a.metrics.bytes_bypassing.value());
+
+  for (const std::int64_t at : {500'000, 1'500'000}) {  // in the call, and in its answer
+    REQUIRE(a.reaches(n2));
+    proxy.change_byte_after(at);
+    const auto reply = a.call(n2, "echo", 30s, payload);
+    REQUIRE(!reply);
+    CHECK(reply.error().code == Errc::unknown_outcome);
+  }
+}
+
 TEST_CASE("what is not urgent has connections of its own, served by a thread of its own") {
   TestCluster cluster;
   TestNode a(cluster, n1), b(cluster, n2);
