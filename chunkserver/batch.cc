@@ -5,7 +5,7 @@
 namespace gabion::chunkserver {
 namespace {
 
-constexpr std::byte kZeros[kRecordAlignment] = {};
+constexpr std::byte kZeros[kAppendAlignment] = {};
 
 }  // namespace
 
@@ -35,6 +35,11 @@ void Batch::append_padding(const RecordHead& head) {
 }
 
 Result<void> Batch::put(const NewShard& shard) {
+  if (shard.length >= kPageAlignedFrom && !empty()) {
+    const std::size_t zeros = rounded_up(offset_, alignment_) - offset_;
+    if (zeros != 0) pieces_.emplace_back(kZeros, zeros);
+    offset_ += zeros;
+  }
   const RecordHead head{.key = shard.key, .length = shard.length, .sequence = next_sequence_++};
   const std::uint64_t offset = append_head(head, as_bytes(shard.table));
   for (const Bytes& piece : shard.pieces) {

@@ -1,5 +1,7 @@
 // Batch turns one group commit into the bytes to append and the changes to the index. Built by the writer for one place in
 // the log; the pieces refer to the memory of the shards, which the caller keeps alive. One thread.
+//
+// The record of a large shard starts at a page, so that its bytes are at page_offset_on_drive().
 #pragma once
 
 #include <vector>

@@ -28,7 +28,7 @@ struct DriveOptions {
   std::size_t batch_operations = 1024;
   // While tenants share the drive they carry less (slice_size.h), but never less than this.
   std::size_t slice_bytes = 256 * KiB;
-  // Appends of at least so much go past the page cache, and so do reads of as much that are not in it.
+  // Appends of at least so much go past the page cache, and so do reads of as much that were not made lately.
   std::size_t direct_bytes = 128 * KiB;
   // Operations that may wait for the writer; more are turned away with `exhausted`.
   std::size_t queue_operations = 16384;

@@ -14,6 +14,7 @@ constexpr std::uint64_t kSegmentsPerDrive = 128;
 constexpr std::uint64_t kOffsetsEnd = 2 * GiB;  // the index keeps offsets in 32 bits
 constexpr Duration kPauseStep = std::chrono::milliseconds(100);
 constexpr std::size_t kChecksumStep = 4 * kCellBytes;
+constexpr std::size_t kAtOnceMax = 8 * kCellBytes;
 constexpr int kReadAttempts = 8;
 
 std::uint64_t segment_bytes_for(const DriveOptions& options, const DiskSpace& space) {
@@ -144,9 +145,10 @@ Result<std::shared_ptr<File>> DriveStore::segment_file(SegmentNumber number, Rea
   return files_.open(number);
 }
 
-// Exactly these bytes of a segment. Much that must come from the device is read past the page cache.
-Result<Bytes> DriveStore::read_bytes(File& file, const ShardKey& key, std::uint64_t offset, std::size_t length, ReadMode mode) {
-  const bool direct = mode == ReadMode::wait && length >= options_.direct_bytes;
+// Exactly these bytes of a segment. Much that must come from the device is read past the page cache, the first time.
+Result<Bytes> DriveStore::read_bytes(File& file, const ShardKey& key, std::uint64_t offset, std::size_t length, ReadMode mode,
+                                     bool read_again) {
+  const bool direct = mode == ReadMode::wait && !read_again && length >= options_.direct_bytes;
   const std::uint64_t from = direct ? offset / kDirectAlignment * kDirectAlignment : offset;
   const std::size_t skip = offset - from;
   const std::size_t size = direct ? rounded_up(skip + length, kDirectAlignment) : length;
@@ -168,10 +170,10 @@ Result<Bytes> DriveStore::read_cells(File& file, const ShardKey& key, const Inde
   const std::size_t from = first * kCellBytes;
   const std::size_t to = std::min<std::size_t>(entry.length, cells_of(range.offset + range.length) * kCellBytes);
   const std::size_t together = first == 0 ? to : 0;
-  TRY(const Bytes start, read_bytes(file, key, entry.offset, head_size + together, mode));
+  TRY(const Bytes start, read_bytes(file, key, entry.offset, head_size + together, mode, range.read_again));
   Bytes cells = start.slice(head_size, together);
   if (first != 0) {
-    TRY(cells, read_bytes(file, key, entry.offset + head_size + from, to - from, mode));
+    TRY(cells, read_bytes(file, key, entry.offset + head_size + from, to - from, mode, range.read_again));
   }
   const ByteView head_view = start.view().first(head_size);
   const auto head = decode_head({identity_.drive, entry.segment}, entry.offset, head_view);
@@ -231,9 +233,28 @@ task<Result<Bytes>> DriveStore::read_range(Context ctx, ShardKey key, Range rang
 task<Result<Bytes>> DriveStore::read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) {
   CO_CHECK(usable(ctx));
   metrics_.reads.add();
-  auto bytes = co_await read_range(ctx, key, Range{offset, length}, ReadMode::cached_only);
+  Range range{offset, length};
+  ReadMode mode = ReadMode::cached_only;
+  if (length >= options_.direct_bytes) {
+    // Large shards are written past the page cache. Looking for one there is not only in vain: the kernel starts to read it.
+    range.read_again = recent_.refresh(key, offset);
+    if (!range.read_again) mode = ReadMode::wait;
+    if (!range.read_again && ctx.priority == Priority::interactive) recent_.add(key, offset);
+  }
+  auto bytes = co_await read_range(ctx, key, range, mode);
   if (bytes) metrics_.read_bytes.add(bytes->size());
   co_return bytes;
+}
+
+std::optional<Bytes> DriveStore::read_at_once(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) {
+  // Large reads are not tried twice.
+  if (length == 0 || length > kAtOnceMax || !usable(ctx)) return std::nullopt;
+  if (length >= options_.direct_bytes && !recent_.refresh(key, offset)) return std::nullopt;
+  auto bytes = read_now(key, Range{offset, length}, ReadMode::cached_only);
+  if (!bytes) return std::nullopt;
+  metrics_.reads.add();
+  metrics_.read_bytes.add(bytes->size());
+  return std::move(*bytes);
 }
 
 task<Result<void>> DriveStore::verify(Context ctx, ShardKey key) {

@@ -18,6 +18,7 @@
 #include "chunkserver/drive_options.h"
 #include "chunkserver/drive_writer.h"
 #include "chunkserver/identity.h"
+#include "chunkserver/recent_reads.h"
 #include "chunkserver/segments.h"
 #include "chunkserver/shard_index.h"
 #include "chunkserver/shard_store.h"
@@ -42,6 +43,7 @@ class DriveStore final : public ShardStore {
 
   task<Result<void>> put(Context ctx, ShardKey key, std::vector<Bytes> pieces) override;
   task<Result<Bytes>> read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) override;
+  std::optional<Bytes> read_at_once(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) override;
   task<Result<ShardInfo>> stat(Context ctx, ShardKey key) override;
   task<Result<void>> remove(Context ctx, std::vector<ShardKey> keys) override;
   task<Result<ShardPage>> list(Context ctx, ShardKey from, std::size_t limit) override;
@@ -70,6 +72,7 @@ class DriveStore final : public ShardStore {
   struct Range {
     std::uint32_t offset = 0;
     std::uint32_t length = 0;  // 0: to the end
+    bool read_again = false;   // so it goes through the page cache, however large it is
   };
   Result<void> usable(const Context& ctx) const;
   Result<std::optional<IndexEntry>> find(const ShardKey& key, ReadMode mode);
@@ -82,7 +85,8 @@ class DriveStore final : public ShardStore {
   task<Result<std::optional<IndexEntry>>> find_waiting(ShardKey key);
   Result<Bytes> read_now(const ShardKey& key, Range range, ReadMode mode);
   Result<Bytes> read_at(const ShardKey& key, const IndexEntry& entry, Range range, ReadMode mode);
-  Result<Bytes> read_bytes(File& file, const ShardKey& key, std::uint64_t offset, std::size_t length, ReadMode mode);
+  Result<Bytes> read_bytes(File& file, const ShardKey& key, std::uint64_t offset, std::size_t length, ReadMode mode,
+                           bool read_again);
   Result<Bytes> read_cells(File& file, const ShardKey& key, const IndexEntry& entry, Range range, ReadMode mode);
   Result<std::shared_ptr<File>> segment_file(SegmentNumber number, ReadMode mode);
   DriveStatus status_now();
@@ -104,6 +108,7 @@ class DriveStore final : public ShardStore {
   DriveCondition condition_;
   SegmentTable table_;
   SegmentFiles files_;
+  RecentReads recent_;
   DriveWriter writer_;
   Gate gate_;
   std::atomic<bool> paused_{false};

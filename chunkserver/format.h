@@ -29,8 +29,8 @@
 //                                      80  4  CRC32C of cell 0, and so on
 //
 // The payload follows the cell table at once, and zeros up to the next multiple of 8. Large appends start and end at a
-// multiple of 4096, with zeros before and after, so that they can go to the device past the page cache. All integers are
-// little-endian.
+// multiple of 4096, with zeros before and after, so that they can go to the device past the page cache. The record of a large
+// shard starts so within an append too. All integers are little-endian.
 // A head names its drive, segment and offset, so that neither stale bytes, nor a misdirected write, nor a payload that
 // contains a copy of a segment can pass for a record: a reader that meets damage looks for the next valid head.
 //
@@ -89,6 +89,7 @@ struct RecordHead {
 
 constexpr std::size_t cells_of(std::uint32_t length) { return (length + kCellBytes - 1) / kCellBytes; }
 constexpr std::size_t head_bytes(std::uint32_t length) { return kRecordHeadBytes + 4 * cells_of(length); }
+static_assert(kPageBytes == kAppendAlignment && page_offset_on_drive(kPageAlignedFrom) == head_bytes(kPageAlignedFrom));
 constexpr std::uint64_t rounded_up(std::uint64_t value, std::size_t to) { return (value + to - 1) / to * to; }
 constexpr std::size_t aligned(std::size_t bytes) { return rounded_up(bytes, kRecordAlignment); }
 // All bytes of a record with a payload of this length, padding included.

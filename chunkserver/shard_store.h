@@ -25,6 +25,11 @@ inline constexpr std::size_t kShardBytesMax = 16 * MiB;
 // range read of a full block verifies just the cells it returns.
 inline constexpr std::size_t kCellBytes = 64 * KiB + 16;
 
+// A drive writes a shard of at least kPageAlignedFrom bytes without a copy if it is one piece at this offset in a page of memory.
+inline constexpr std::size_t kPageBytes = 4 * KiB;
+inline constexpr std::size_t kPageAlignedFrom = 256 * KiB;
+constexpr std::size_t page_offset_on_drive(std::size_t length) { return 80 + 4 * ((length + kCellBytes - 1) / kCellBytes); }
+
 // The order of keys is the order of ring partitions, as a partition is the leading bits of a block id.
 struct ShardKey {
   BlockId block;
@@ -85,6 +90,11 @@ class ShardStore {
   // `length` bytes from `offset`, every cell they touch verified. not_found; corrupt: a checksum did not match, nothing
   // is returned; unavailable: the drive failed; invalid: outside the shard. length 0 means to the end.
   virtual task<Result<Bytes>> read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) = 0;
+
+  // As read(), if it needs no waiting, which saves the cost of a task. nullopt: read() must be asked, and gives any error.
+  virtual std::optional<Bytes> read_at_once(Context, ShardKey, std::uint32_t /*offset*/, std::uint32_t /*length*/) {
+    return std::nullopt;
+  }
 
   // The sum of what read() gives of the whole shard, with the same errors: whoever knows the bytes learns that they are there,
   // and they do not travel.

@@ -23,20 +23,64 @@ namespace gabion {
 namespace {
 
 constexpr std::size_t kIovecMax = 64;
-constexpr std::size_t kDirectBytes = 1 * MiB;  // of one direct write
+constexpr std::size_t kDirectBytes = 1 * MiB;  // copied for one direct write
+constexpr std::size_t kUncopiedFrom = 64 * KiB;  // the smallest piece that a direct write takes from where it is
 static_assert(kDirectBytes % kDirectAlignment == 0);
 
 struct FreeMemory {
   void operator()(void* memory) const { std::free(memory); }
 };
 
-// Direct writes need aligned memory. Each thread that makes them copies through one such piece: it stays in the
-// processor's cache, so the copy costs little.
+// Direct writes need aligned memory. Each thread that makes them copies what is not aligned through one such piece.
 std::byte* direct_buffer() {
   thread_local const std::unique_ptr<std::byte, FreeMemory> buffer(
       static_cast<std::byte*>(std::aligned_alloc(kDirectAlignment, kDirectBytes)));
   return buffer.get();
 }
+
+// The memory of one direct write, in parts of whole pages: those of a piece itself where they coincide with the pages of the
+// file, and otherwise copies in the thread's buffer.
+class DirectParts {
+ public:
+  // Returns how many bytes from the front of the piece it took. Not when it is full.
+  std::size_t add(ByteView piece) {
+    const std::size_t in_page = filled_ % kDirectAlignment;
+    const bool coincides = reinterpret_cast<std::uintptr_t>(piece.data()) % kDirectAlignment == in_page;
+    const bool uncopied = coincides && piece.size() >= kUncopiedFrom;
+    if (uncopied && in_page == 0) {
+      end_copies();
+      parts_.push_back({const_cast<std::byte*>(piece.data()), piece.size() / kDirectAlignment * kDirectAlignment});
+      return parts_.back().iov_len;
+    }
+    const std::size_t n = std::min(piece.size(), uncopied ? kDirectAlignment - in_page : kDirectBytes - filled_);
+    std::memcpy(buffer_ + filled_, piece.data(), n);
+    filled_ += n;
+    return n;
+  }
+
+  bool full() const { return filled_ == kDirectBytes || parts_.size() + 1 >= kIovecMax; }
+
+  // With zeros up to the end of a page. Valid until the next add().
+  std::vector<iovec> take() {
+    const std::size_t zeros = (kDirectAlignment - filled_ % kDirectAlignment) % kDirectAlignment;
+    std::memset(buffer_ + filled_, 0, zeros);
+    filled_ += zeros;
+    end_copies();
+    filled_ = listed_ = 0;
+    return std::exchange(parts_, {});
+  }
+
+ private:
+  void end_copies() {
+    if (filled_ != listed_) parts_.push_back({buffer_ + listed_, filled_ - listed_});
+    listed_ = filled_;
+  }
+
+  std::byte* const buffer_ = direct_buffer();
+  std::size_t filled_ = 0;  // of the buffer
+  std::size_t listed_ = 0;  // of that, in parts_
+  std::vector<iovec> parts_;
+};
 
 std::size_t padding_of(std::span<const ByteView> pieces) {
   std::size_t total = 0;
@@ -124,23 +168,14 @@ class PosixFile final : public File {
   Result<void> write_direct(std::uint64_t offset, std::span<const ByteView> pieces) override {
     GABION_CHECK(offset % kDirectAlignment == 0, "a direct write is not aligned");
     if (direct_fd() < 0) return File::write_direct(offset, pieces);
-    std::byte* const buffer = direct_buffer();
-    std::size_t filled = 0;
+    DirectParts parts;
     for (ByteView piece : pieces) {
       while (!piece.empty()) {
-        const std::size_t n = std::min(piece.size(), kDirectBytes - filled);
-        std::memcpy(buffer + filled, piece.data(), n);
-        filled += n;
-        piece = piece.subspan(n);
-        if (filled < kDirectBytes) continue;
-        TRY_OK(write_aligned(offset, buffer, filled));
-        offset += filled;
-        filled = 0;
+        piece = piece.subspan(parts.add(piece));
+        if (parts.full()) TRY_OK(write_aligned(offset, parts.take()));
       }
     }
-    const std::size_t padded = (filled + kDirectAlignment - 1) / kDirectAlignment * kDirectAlignment;
-    std::memset(buffer + filled, 0, padded - filled);
-    return write_aligned(offset, buffer, padded);
+    return write_aligned(offset, parts.take());
   }
 
   std::unique_ptr<DeviceLine::Place> wait_for_device() override {
@@ -183,15 +218,18 @@ class PosixFile final : public File {
     });
     return direct_fd_;
   }
-  Result<void> write_aligned(std::uint64_t offset, const std::byte* from, std::size_t bytes) const {
-    for (std::size_t done = 0; done < bytes;) {
-      const ssize_t n =
-          retry_syscall([&] { return ::pwrite(direct_fd_, from + done, bytes - done, static_cast<off_t>(offset + done)); });
+  // Moves `offset` on.
+  Result<void> write_aligned(std::uint64_t& offset, std::vector<iovec> parts) const {
+    for (std::span<iovec> rest = parts; !rest.empty();) {
+      const int count = static_cast<int>(rest.size());
+      const ssize_t n = retry_syscall([&] { return ::pwritev(direct_fd_, rest.data(), count, static_cast<off_t>(offset)); });
       if (n < 0) return errno_error(errno, "direct write", path_);
       // A short write may end within a block, which is then written again from its start.
-      const std::size_t whole = static_cast<std::size_t>(n) / kDirectAlignment * kDirectAlignment;
+      std::size_t whole = static_cast<std::size_t>(n) / kDirectAlignment * kDirectAlignment;
       if (whole == 0) return errno_error(EIO, "short direct write", path_);
-      done += whole;
+      offset += whole;
+      for (; !rest.empty() && whole >= rest.front().iov_len; rest = rest.subspan(1)) whole -= rest.front().iov_len;
+      if (whole != 0) rest.front() = {static_cast<std::byte*>(rest.front().iov_base) + whole, rest.front().iov_len - whole};
     }
     return {};
   }

@@ -42,6 +42,7 @@ class File {
   virtual Result<void> write(std::uint64_t offset, std::span<const ByteView> pieces) = 0;
   // As write(), but past the page cache where the file system can, which takes a fraction of the time and leaves the cache
   // to what is read. `offset` must be a multiple of kDirectAlignment; zeros follow the pieces up to the next multiple.
+  // A large piece is not copied if its address and its offset in the file are the same modulo kDirectAlignment.
   virtual Result<void> write_direct(std::uint64_t offset, std::span<const ByteView> pieces);
   virtual Result<void> sync() = 0;  // fdatasync
   virtual Result<std::uint64_t> size() = 0;

@@ -5,6 +5,9 @@
 namespace gabion::gateway::data {
 namespace {
 
+// Two blocks, as each may have shards on other nodes beside those in the page cache.
+constexpr unsigned kAheadAfterWait = 16;
+
 Result<void> check_read_range(const metadata::Manifest& manifest, std::uint64_t offset, std::uint64_t length) {
   TRY_OK(check_manifest(manifest));
   if (offset <= manifest.size() && length <= manifest.size() - offset) return {};
@@ -94,6 +97,15 @@ task<void> BlockReader::read_piece(std::shared_ptr<Session> session, std::shared
   piece->done.set();
 }
 
+void BlockReader::begin(const Executor& executor, const std::shared_ptr<Piece>& piece) {
+  if (!spawn(executor, session_->core.gate, "read piece", read_piece(session_, piece))) {
+    piece->result = Error(Errc::cancelled, "the data store is closing");
+    piece->done.set();
+  }
+  if (!piece->result) ahead_for_ = kAheadAfterWait;
+  else if (ahead_for_ != 0) --ahead_for_;
+}
+
 // Begins the fetches of the next pieces, as far as there is memory that nobody waits for. An error here is found again,
 // and returned, when its turn comes.
 task<void> BlockReader::start_ahead() {
@@ -109,10 +121,7 @@ task<void> BlockReader::start_ahead() {
       auto lease = session_->core.deps.memory.try_acquire(session_->ctx, memory_for_segments(planned_->block, planned_->range));
       if (!lease) co_return;
       planned_->lease = std::move(*lease);
-      if (!spawn(executor, session_->core.gate, "read ahead", read_piece(session_, planned_))) {
-        planned_->result = Error(Errc::cancelled, "the data store is closing");
-        planned_->done.set();
-      }
+      begin(executor, planned_);
     } else {
       planned_->done.set();
     }
@@ -137,8 +146,10 @@ task<Result<Bytes>> BlockReader::next() {
   if (!begun && !piece->result) {
     const std::size_t bytes = memory_for_segments(piece->block, piece->range);
     CO_TRY(piece->lease, co_await session_->core.deps.memory.acquire(session_->ctx, bytes));
+    begun = left_ != 0 || !sources_.empty();  // the last piece needs no task of its own
+    if (begun) begin(co_await asio::this_coro::executor, piece);
   }
-  if (!failed_) co_await start_ahead();
+  if (!failed_ && ahead_for_ != 0) co_await start_ahead();
   if (begun) co_await piece->done.wait();
   else if (!piece->result) co_await read_piece(session_, piece);
   co_return std::move(*piece->result);

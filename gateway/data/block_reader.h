@@ -1,6 +1,7 @@
 // BlockReader is the Reader of one range of a manifest: it fetches, verifies and decrypts a piece at a time, a few pieces
-// ahead of the one being sent, as memory allows. Belongs to one task. What it reads stays pinned until it, and the last
-// fetch it began, have ended.
+// ahead of the one being sent, as memory allows. Pieces that come without waiting, from the page cache, are not read ahead, so
+// that they are still in the processor's cache when they are sent. Belongs to one task. What it reads stays pinned until it,
+// and the last fetch it began, have ended.
 #pragma once
 
 #include <deque>
@@ -53,6 +54,7 @@ class BlockReader final : public Reader {
   task<Result<std::shared_ptr<Piece>>> plan();
   Result<void> open_source(ReadSource source);
   std::shared_ptr<Piece> cut_piece();
+  void begin(const Executor& executor, const std::shared_ptr<Piece>& piece);
   task<void> start_ahead();
   static task<void> read_piece(std::shared_ptr<Session> session, std::shared_ptr<Piece> piece);
 
@@ -65,6 +67,7 @@ class BlockReader final : public Reader {
   std::uint64_t block_offset_ = 0;   // of the next piece in the block
   std::shared_ptr<Piece> planned_;   // and not begun, for want of memory
   std::deque<std::shared_ptr<Piece>> ahead_;
+  unsigned ahead_for_ = 0;  // so many more pieces are read ahead, because one had to be waited for
   std::optional<Error> failed_;
 };
 

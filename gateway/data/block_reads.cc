@@ -38,6 +38,9 @@ struct SegmentRead {
   SegmentRange range;
   std::shared_ptr<AvoidedDrives> avoided;
   bool funded = false;  // the memory that any attempt takes is held already
+  // Until a tag fails, the tags alone authenticate what comes from other nodes. From then on the transport does too, so that no
+  // drive is blamed for a change on the way.
+  bool by_tags_alone = true;
 };
 
 struct Fetched {
@@ -55,6 +58,7 @@ task<Result<Fetched>> fetch_and_open(std::shared_ptr<SegmentRead> read, std::set
   request.avoided = read->avoided;
   request.distrusted = std::move(distrusted);
   request.funded = read->funded;
+  request.caller_verifies = read->by_tags_alone;
   Fetched fetched;
   CO_TRY(fetched.sealed, co_await ShardFetch::fetch(read->core, read->ctx, std::move(request), std::move(lease)));
   const auto& [first, end] = read->range;
@@ -111,6 +115,10 @@ task<Result<std::vector<Bytes>>> read_without_suspects(std::shared_ptr<SegmentRe
 task<Result<std::vector<Bytes>>> read_verified(std::shared_ptr<SegmentRead> read, MutableBytes out,
                                                MemoryBudget::Lease lease) {
   auto fetched = co_await fetch_and_open(read, {}, out, std::move(lease));
+  if (fetched && !fetched->verified && std::exchange(read->by_tags_alone, false)) {
+    fetched->sealed.clear();
+    fetched = co_await fetch_and_open(read, {}, out, {});
+  }
   if (fetched && fetched->verified) co_return std::move(fetched->sealed);
   if (fetched) co_return co_await read_without_suspects(read, out);
   const bool single = read->range.end - read->range.first == 1;

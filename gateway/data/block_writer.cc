@@ -109,11 +109,13 @@ task<Result<void>> BlockWriter::begin_block() {
   // Parity's memory comes with the data's: a writer that waited for it later could wait for another one that does the
   // same. A block that ends early needs less.
   const bool copies = filling.capacity <= kCopiesMax;
-  const std::size_t bytes = BlockLayout(filling.block.profile, filling.capacity, copies).buffer_bytes();
+  const BlockLayout layout(filling.block.profile, filling.capacity, copies);
+  const std::size_t bytes = MemoryBudget::footprint(layout.buffer_bytes());  // the gaps between shards fit into the rounding
   CO_TRY(auto lease, co_await take_memory(bytes));
   filling.buffer = core_.deps.memory.allocate(std::move(lease), bytes);
+  filling.places = ShardPlaces::for_drives(layout, filling.buffer.span());
   filling_.emplace(std::move(filling));
-  filling_->sealer.emplace(aead_, filling_->block.id, filling_->block.ordinal, filling_->buffer.span());
+  filling_->sealer.emplace(aead_, filling_->block.id, filling_->block.ordinal, filling_->buffer.span(), filling_->places);
   co_return Result<void>();
 }
 
@@ -123,7 +125,7 @@ task<Result<void>> BlockWriter::end_block() {
   block.copies = block.length <= kCopiesMax;
   const std::size_t sealed = filling_->sealer->finish();
   GABION_CHECK(sealed == BlockLayout(block).sealed(), "a block is sealed to the size of its layout");
-  auto shards = encode_block(core_, block, filling_->buffer);
+  auto shards = encode_block(core_, block, filling_->buffer, filling_->places);
   filling_.reset();  // the shards hold the buffer now
   const Executor executor = co_await asio::this_coro::executor;
   in_flight_.push_back({BlockWrite::start(core_, ctx_, executor, block, std::move(shards)), block});

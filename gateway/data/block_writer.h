@@ -29,6 +29,7 @@ class BlockWriter final : public Writer {
     BlockRef block;
     std::size_t capacity = 0;  // plaintext
     Buffer buffer;
+    ShardPlaces places;
     std::optional<BlockSealer> sealer;
   };
   struct InFlight {

@@ -6,21 +6,24 @@
 
 namespace gabion::gateway::data {
 
-std::vector<Bytes> encode_block(Core& core, const BlockRef& block, const Buffer& buffer) {
+std::vector<Bytes> encode_block(Core& core, const BlockRef& block, const Buffer& buffer, ShardPlaces places) {
   const BlockLayout layout(block);
   GABION_CHECK(buffer.size() >= layout.buffer_bytes(), "a block is coded in a buffer with room for its parity");
+  if (places.shard_bytes != layout.shard_bytes()) places.move_into_a_row(buffer.span(), layout.sealed());
   const Bytes bytes(buffer);
   if (layout.copies()) return std::vector<Bytes>(layout.shards(), bytes.slice(0, layout.sealed()));
   const unsigned k = block.profile.data;
   const std::size_t length = layout.shard_bytes();
-  std::memset(buffer.data() + layout.sealed(), 0, k * length - layout.sealed());
+  // Shards that have gaps between them are large, so all padding is in the last.
+  std::memset(buffer.data() + places.of_sealed_byte(layout.sealed()), 0, k * length - layout.sealed());
   std::vector<Bytes> shards;
   std::vector<ByteView> data;
   std::vector<MutableBytes> parity;
   for (unsigned i = 0; i < block.profile.total(); ++i) {
-    shards.push_back(bytes.slice(i * length, length));
+    const std::size_t at = places.of_sealed_byte(i * length);
+    shards.push_back(bytes.slice(at, length));
     if (i < k) data.push_back(shards.back().view());
-    else parity.push_back(buffer.span().subspan(i * length, length));
+    else parity.push_back(buffer.span().subspan(at, length));
   }
   if (!parity.empty()) core.codec(block.profile).encode(data, parity);
   return shards;

@@ -6,23 +6,34 @@
 
 namespace gabion::gateway::data {
 
+MutableBytes BlockSealer::take_room(std::size_t most) {
+  const std::size_t at = places_.of_sealed_byte(written_);
+  const std::size_t n = std::min(most, places_.shard_bytes - written_ % places_.shard_bytes);
+  GABION_CHECK(at + n <= into_.size(), "a block buffer has room for what is sealed into it");
+  written_ += n;
+  return into_.subspan(at, n);
+}
+
 void BlockSealer::append(ByteView plain) {
   while (!plain.empty()) {
     if (in_segment_ == 0) aead_.begin_seal(segment_nonce(ordinal_, segment_), as_bytes(block_.raw()));
-    const std::size_t n = std::min(plain.size(), kSegmentBytes - in_segment_);
-    GABION_CHECK(written_ + n + kTagBytes <= into_.size(), "a block buffer has room for what is sealed into it");
-    aead_.update(plain.first(n), into_.data() + written_);
-    written_ += n;
-    plain_ += n;
-    in_segment_ += n;
-    plain = plain.subspan(n);
+    const MutableBytes room = take_room(std::min(plain.size(), kSegmentBytes - in_segment_));
+    aead_.update(plain.first(room.size()), room.data());
+    plain_ += room.size();
+    in_segment_ += room.size();
+    plain = plain.subspan(room.size());
     if (in_segment_ == kSegmentBytes) end_segment();
   }
 }
 
 void BlockSealer::end_segment() {
-  aead_.finish_seal(into_.subspan(written_, kTagBytes));
-  written_ += kTagBytes;
+  AeadTag tag{};
+  aead_.finish_seal(tag);
+  for (ByteView rest = tag; !rest.empty();) {
+    const MutableBytes room = take_room(rest.size());
+    std::memcpy(room.data(), rest.data(), room.size());
+    rest = rest.subspan(room.size());
+  }
   in_segment_ = 0;
   ++segment_;
 }
@@ -34,40 +45,43 @@ std::size_t BlockSealer::finish() {
 
 namespace {
 
-// Walks pieces of bytes and hands out contiguous runs, copying only where a run spans two pieces.
+// Walks pieces of bytes that may end anywhere.
 class PieceCursor {
  public:
   explicit PieceCursor(std::span<const Bytes> pieces) : pieces_(pieces) {}
 
-  ByteView take(std::size_t length) {
-    while (at_ < pieces_.size() && offset_ == pieces_[at_].size()) next_piece();
-    GABION_CHECK(at_ < pieces_.size(), "the pieces hold every segment asked for");
-    if (pieces_[at_].size() - offset_ >= length) {
-      const ByteView run = pieces_[at_].view().subspan(offset_, length);
-      offset_ += length;
-      return run;
+  // The next `length` bytes, where they are. Valid until the next call.
+  std::span<const ByteView> take(std::size_t length) {
+    runs_.clear();
+    for (; length != 0; length -= runs_.back().size()) runs_.push_back(next_run(length));
+    return runs_;
+  }
+
+  AeadTag take_tag() {
+    AeadTag tag{};
+    for (std::size_t filled = 0; filled < tag.size();) {
+      const ByteView run = next_run(tag.size() - filled);
+      std::memcpy(tag.data() + filled, run.data(), run.size());
+      filled += run.size();
     }
-    scratch_.clear();
-    while (scratch_.size() < length) {
-      GABION_CHECK(at_ < pieces_.size(), "the pieces hold every segment asked for");
-      const std::size_t n = std::min(length - scratch_.size(), pieces_[at_].size() - offset_);
-      const ByteView part = pieces_[at_].view().subspan(offset_, n);
-      scratch_.insert(scratch_.end(), part.begin(), part.end());
-      offset_ += n;
-      if (offset_ == pieces_[at_].size()) next_piece();
-    }
-    return scratch_;
+    return tag;
   }
 
  private:
-  void next_piece() {
-    ++at_;
-    offset_ = 0;
+  ByteView next_run(std::size_t most) {
+    while (rest_.empty()) {
+      GABION_CHECK(!pieces_.empty(), "the pieces hold every segment asked for");
+      rest_ = pieces_.front().view();
+      pieces_ = pieces_.subspan(1);
+    }
+    const ByteView run = rest_.first(std::min(most, rest_.size()));
+    rest_ = rest_.subspan(run.size());
+    return run;
   }
-  std::span<const Bytes> pieces_;
-  std::size_t at_ = 0;
-  std::size_t offset_ = 0;
-  std::vector<std::byte> scratch_;
+
+  std::span<const Bytes> pieces_;  // not begun yet
+  ByteView rest_;                  // of the one before them
+  std::vector<ByteView> runs_;
 };
 
 // `place` gives where the plaintext of the next segment goes, of so many bytes.
@@ -79,9 +93,10 @@ Result<void> open_each(Aead& aead, const BlockRef& block, std::size_t first, std
   PieceCursor cursor(sealed);
   for (std::size_t i = first; i < end; ++i) {
     const std::size_t plain = layout.segment_plain(i);
-    const ByteView segment = cursor.take(plain + kTagBytes);
+    const std::span<const ByteView> ciphertext = cursor.take(plain);
+    const AeadTag tag = cursor.take_tag();
     const Nonce nonce = segment_nonce(block.ordinal, static_cast<std::uint32_t>(i));
-    TRY_OK(aead.open(nonce, as_bytes(id.raw()), segment, place(plain)));
+    TRY_OK(aead.open(nonce, as_bytes(id.raw()), ciphertext, tag, place(plain)));
   }
   return {};
 }

@@ -5,14 +5,15 @@
 #include <span>
 
 #include "gateway/data/layout.h"
+#include "gateway/data/shard_places.h"
 
 namespace gabion::gateway::data {
 
 class BlockSealer {
  public:
   // `into` has room for the sealed form of the plaintext to come; `aead` has the manifest's data key. Both outlive it.
-  BlockSealer(Aead& aead, BlockId block, std::uint64_t ordinal, MutableBytes into)
-      : aead_(aead), block_(block), ordinal_(ordinal), into_(into) {}
+  BlockSealer(Aead& aead, BlockId block, std::uint64_t ordinal, MutableBytes into, ShardPlaces places = {})
+      : aead_(aead), block_(block), ordinal_(ordinal), into_(into), places_(places) {}
 
   void append(ByteView plain);
   // Ends the last segment. Returns the sealed bytes.
@@ -20,12 +21,15 @@ class BlockSealer {
   std::size_t plain() const { return plain_; }
 
  private:
+  // The place of the next sealed bytes: so many, or up to the end of a shard.
+  MutableBytes take_room(std::size_t most);
   void end_segment();
 
   Aead& aead_;
   const BlockId block_;
   const std::uint64_t ordinal_;
   const MutableBytes into_;
+  const ShardPlaces places_;
   std::size_t plain_ = 0;
   std::size_t written_ = 0;  // sealed bytes so far
   std::size_t in_segment_ = 0;  // plaintext of the open segment

@@ -63,7 +63,10 @@ void ShardFetch::start(const Source& source, const ShardRange& range) {
   reads_.push_back(std::move(read));
   ++pending_;
   ++events_;
-  if (!spawn(executor_, core_.gate, "read shard", read_shard(shared_from_this(), reads_.size() - 1))) {
+  const chunkserver::ShardKey key{request_.block.id, static_cast<std::uint8_t>(source.shard)};
+  if (auto bytes = view_->drives[source.drive].store->read_at_once(ctx_, key, range.begin, range.end - range.begin)) {
+    end_read(*reads_.back(), std::move(*bytes));
+  } else if (!spawn(executor_, core_.gate, "read shard", read_shard(shared_from_this(), reads_.size() - 1))) {
     --pending_;
     reads_.back()->state = Read::State::failed;
     unanswered_ = true;
@@ -74,26 +77,33 @@ task<void> ShardFetch::read_shard(std::shared_ptr<ShardFetch> self, std::size_t 
   Read& read = *self->reads_[index];
   const chunkserver::ShardKey key{self->request_.block.id, static_cast<std::uint8_t>(read.shard)};
   auto* store = self->view_->drives[read.drive].store;
-  auto bytes = co_await store->read(self->ctx_, key, read.begin, read.end - read.begin);
-  --self->pending_;
-  ++self->events_;
-  if (bytes && bytes->size() != read.end - read.begin) bytes = Error(Errc::corrupt,
-                                                                     "a drive returned fewer bytes than requested");
+  Context ctx = self->ctx_;
+  ctx.caller_verifies = self->request_.caller_verifies;
+  auto bytes = co_await store->read(ctx, key, read.begin, read.end - read.begin);
+  self->end_read(read, std::move(bytes));
+}
+
+void ShardFetch::end_read(Read& read, Result<Bytes> bytes) {
+  --pending_;
+  ++events_;
+  if (bytes && bytes->size() != read.end - read.begin) {
+    bytes = Error(Errc::corrupt, "a drive returned fewer bytes than requested");
+  }
   if (bytes) {
     read.bytes = std::move(*bytes);
     read.state = Read::State::done;
-    const Duration latency = self->core_.deps.clock.now() - read.started;
-    self->core_.metrics.shard_read_latency.observe(latency);
+    const Duration latency = core_.deps.clock.now() - read.started;
+    core_.metrics.shard_read_latency.observe(latency);
     // What is read in the background gives way to clients, and says nothing of how long they wait.
-    if (self->ctx_.priority == Priority::interactive) {
-      self->core_.hedge.learn(latency);
-      self->core_.pace.client_read(Pace::Where::gateway, latency);
+    if (ctx_.priority == Priority::interactive) {
+      core_.hedge.learn(latency);
+      core_.pace.client_read(Pace::Where::gateway, latency);
     }
   } else {
     read.state = Read::State::failed;
-    self->read_failed(read, bytes.error());
+    read_failed(read, bytes.error());
   }
-  self->changed_->set();
+  changed_->set();
 }
 
 void ShardFetch::read_failed(const Read& read, const Error& error) {

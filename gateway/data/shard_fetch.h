@@ -26,6 +26,8 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
     std::set<unsigned> distrusted;
     // The caller holds the memory that reconstruction may take.
     bool funded = false;
+    // As in Context: the bytes may have been changed between the nodes.
+    bool caller_verifies = false;
   };
 
   // Sealed bytes [begin, end) in order, in pieces. corrupt: every drive answered and too few shards are good;
@@ -64,6 +66,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   bool tried(const Source& source, const ShardRange& range) const;
   void start(const Source& source, const ShardRange& range);
   static task<void> read_shard(std::shared_ptr<ShardFetch> self, std::size_t read);
+  void end_read(Read& read, Result<Bytes> bytes);
   void read_failed(const Read& read, const Error& error);
   static task<void> search_drive(std::shared_ptr<ShardFetch> self, std::size_t drive);
   void search();

@@ -31,6 +31,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
     Duration delay_min{0}, delay_max{0};  // of every call
     unsigned put_failure_percent = 0;     // put is unavailable; it may have happened
     unsigned read_failure_percent = 0;    // read is unavailable
+    bool changed_on_the_way = false;      // read gives a wrong byte to a caller that verifies the bytes itself
     bool alias = false;                   // keep the caller's memory instead of a copy (benchmarks)
     bool discard = false;                 // put stores nothing (benchmarks)
   };
@@ -87,7 +88,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
     co_return Result<void>();
   }
 
-  task<Result<Bytes>> read(Context, ShardKey key, std::uint32_t offset, std::uint32_t length) override {
+  task<Result<Bytes>> read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) override {
     ++calls.reads;
     const std::uint64_t generation = generation_;
     const bool lucky = !chance(faults.read_failure_percent);
@@ -99,6 +100,11 @@ class FakeShardStore final : public chunkserver::ShardStore {
     const std::size_t count = length == 0 ? it->second.size() - offset : length;
     if (is_corrupt(key, offset, count)) co_return Error(Errc::corrupt, "a cell's checksum does not match");
     calls.bytes_read += count;
+    if (faults.changed_on_the_way && ctx.caller_verifies) {
+      std::string changed(it->second.slice(offset, count).text());
+      changed.front() = static_cast<char>(~changed.front());
+      co_return Bytes::copy_of(changed);
+    }
     co_return it->second.slice(offset, count);
   }
 

@@ -1,5 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "chunkserver/recent_reads.h"
 #include "tests/support/posix_drive.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
@@ -57,6 +58,24 @@ TEST_CASE("direct writes pad with zeros to their alignment, and plain and direct
     REQUIRE(reader.has_value());
     CHECK(read_direct(**reader, kDirectAlignment, padded) == expected);
   }
+}
+
+TEST_CASE("ranges that are read again stay known while a long scan passes, and few of the scan are taken for known") {
+  using chunkserver::RecentReads;
+  SeededRng rng(1);
+  RecentReads recent;
+  const chunkserver::ShardKey hot{BlockId::random(rng), 2};
+  recent.add(hot, MiB);
+  CHECK(!recent.refresh(hot, 0));
+  CHECK(!recent.refresh({hot.block, 3}, MiB));
+  std::size_t mistaken = 0;
+  for (std::size_t i = 1; i <= 10 * RecentReads::kRemembered; ++i) {
+    const chunkserver::ShardKey scanned{BlockId::random(rng), 0};
+    if (recent.refresh(scanned, 0)) ++mistaken;
+    else recent.add(scanned, 0);
+    if (i % (RecentReads::kRemembered - 1) == 0) REQUIRE(recent.refresh(hot, MiB));
+  }
+  CHECK(mistaken < 10 * RecentReads::kRemembered / 8);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "common/disk/disk.h"
+#include "common/rng.h"
 #include "tests/support/temp_dir.h"
 
 namespace gabion {
@@ -33,6 +34,31 @@ TEST_CASE("files on the real disk are written, read, listed, renamed and removed
   REQUIRE((*disk)->remove("a"));
   CHECK((*disk)->list("")->empty());
   CHECK((*disk)->space()->total_bytes > 0);
+}
+
+TEST_CASE("a direct write stores its pieces in order, whether or not their pages coincide with those of the file") {
+  const test::TempDir dir;
+  auto disk = PosixDisk::open_root(dir.path());
+  auto file = (*disk)->open("x", OpenMode::create);
+  REQUIRE(file);
+  SeededRng rng(1);
+  const Buffer pool(3 * MiB);
+  rng.fill(pool.span());
+  // The last round has more parts than one system call takes.
+  for (const std::size_t count : {1, 2, 3, 5, 8, 13, 150}) {
+    std::vector<ByteView> pieces;
+    std::string expected;
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::size_t coinciding = (expected.size() - reinterpret_cast<std::uintptr_t>(pool.data())) % kDirectAlignment;
+      const std::size_t at = rng.below(4) == 0 ? rng.below(kDirectAlignment) : coinciding;
+      pieces.emplace_back(pool.data() + at, rng.below(i % 3 == 1 ? 300 : count < 20 ? 2 * MiB : 300 * KiB));
+      expected += as_text(pieces.back());
+    }
+    expected.resize((expected.size() + kDirectAlignment - 1) / kDirectAlignment * kDirectAlignment);
+    REQUIRE((*file)->truncate(0));
+    REQUIRE((*file)->write_direct(kDirectAlignment, pieces));
+    CHECK((*read_file(**disk, "x", 64 * MiB) == std::string(kDirectAlignment, '\0') + expected));
+  }
 }
 
 TEST_CASE("a planted symbolic link is not followed") {

@@ -1,5 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "gateway/data/encode.h"
 #include "tests/support/data_world.h"
 
 namespace gabion::test {
@@ -9,8 +10,8 @@ using namespace gateway::data;  // NOLINT: the subject of every line here
 
 const std::vector<std::size_t> kSizes = {
     0, 1, 1000, kInlineMax - 1, kInlineMax, kInlineMax + 1, kSegmentBytes - 1, kSegmentBytes, kSegmentBytes + 1,
-    kCopiesMax - 1, kCopiesMax, kCopiesMax + 1, 3 * kSegmentBytes, 1 * MiB + 5, kBlockBytes - 1, kBlockBytes,
-    kBlockBytes + 1, kBlockBytes + kCopiesMax + 1, 2 * kBlockBytes + 12345};
+    2 * kSegmentBytes, 2 * kSegmentBytes + 1, kBlockBytes + kCopiesMax, 3 * kSegmentBytes, 1 * MiB + 5, kBlockBytes - 1,
+    kBlockBytes, kBlockBytes + 1, kBlockBytes + kCopiesMax + 1, 2 * kBlockBytes + 12345};
 
 DataWorldOptions with(erasure::Profile profile) {
   DataWorldOptions options;
@@ -56,10 +57,44 @@ TEST_CASE("a wrong size hint costs nothing but a block boundary") {
   }
 }
 
+TEST_CASE("bytes that were changed between nodes are read again, and no drive is blamed") {
+  DataWorld w(with({4, 2}));
+  const std::string content = random_text(w.world.rng(), 3 * MiB);
+  const auto id = w.put("key", content);
+  const auto& metrics = w.store.core().metrics;
+  CHECK((w.read(id).value() == content));
+  const auto fetches = metrics.fetches.value();
+  for (auto& drive : w.drives) drive->faults.changed_on_the_way = true;
+  CHECK((w.read(id).value() == content));
+  CHECK(metrics.fetches.value() == 3 * fetches);
+  CHECK(metrics.tag_failures.value() == 0);
+}
+
+TEST_CASE("large shards are where a drive writes them without a copy, and have the bytes of shards in a row") {
+  for (const erasure::Profile profile : {erasure::Profile{4, 2}, {3, 2}}) {
+    DataWorld w(with(profile));
+    for (auto& drive : w.drives) drive->faults.alias = true;
+    // With 3+2 the shards end inside segments.
+    for (const std::size_t size : {MiB, 5 * MiB + 77, kBlockBytes}) {
+      const BlockRef block = w.block(w.put("key", random_text(w.world.rng(), size)));
+      const BlockLayout layout(block);
+      const auto shard = [&](unsigned i) { return w.home_drive(block.id, i).shards().at(DataWorld::key(block.id, i)); };
+      const Buffer row(layout.buffer_bytes());
+      for (unsigned i = 0; i < profile.data; ++i) std::memcpy(row.data() + i * shard(i).size(), shard(i).data(), shard(i).size());
+      const std::vector<Bytes> expected = encode_block(w.store.core(), block, row);
+      for (unsigned i = 0; i < profile.total(); ++i) {
+        CHECK((shard(i) == expected[i]));
+        CHECK(reinterpret_cast<std::uintptr_t>(shard(i).data()) % chunkserver::kPageBytes ==
+              chunkserver::page_offset_on_drive(shard(i).size()));
+      }
+    }
+  }
+}
+
 TEST_CASE("any range gives exactly its bytes") {
   for (const erasure::Profile profile : {erasure::Profile{4, 2}, {2, 1}, {8, 3}}) {
     for (const std::size_t size :
-         {std::size_t{5000}, kCopiesMax, std::size_t{2 * MiB + 77}, kBlockBytes + 3 * kSegmentBytes + 9}) {
+         {std::size_t{5000}, kInlineMax + 1, std::size_t{2 * MiB + 77}, kBlockBytes + 3 * kSegmentBytes + 9}) {
       DataWorld w(with(profile));
       const std::string content = random_text(w.world.rng(), size);
       const auto id = w.put("key", content);
