@@ -32,7 +32,7 @@ void DriveWriter::open_at(const Recovered& recovered) {
 
 // --- Callers ---
 
-task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work) {
+task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work, bool gather) {
   if (!calls_.enter(work)) co_return calls_.error();
   bool start = false, full = false;
   {
@@ -45,6 +45,7 @@ task<Result<void>> DriveWriter::submit(std::shared_ptr<Work> work) {
     calls_.end(*work);
     co_return Error(Errc::exhausted, "too many operations are queued for the drive");
   }
+  if (start && gather) co_await let_others_run();
   if (start) asio::post(executor_, [this] { drain(); });
   co_await work->done.wait();
   if (!work->answered) co_return calls_.error();
@@ -62,8 +63,10 @@ task<Result<void>> DriveWriter::put(Context ctx, NewShard shard) {
   work->kind = Kind::put;
   work->tenant = ctx.tenant;
   work->add_record(shard.length);
+  // A batch costs far more than a small shard in it. Only the threads of clients are sure to get back to this soon.
+  const bool gather = shard.length < options_.direct_bytes && ctx.tenant != 0 && !ctx.shared;
   work->shard = std::move(shard);
-  co_return co_await submit(std::move(work));
+  return submit(std::move(work), gather);
 }
 
 task<Result<void>> DriveWriter::remove(std::vector<ShardKey> keys) {

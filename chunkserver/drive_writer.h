@@ -64,7 +64,8 @@ class DriveWriter {
     Batch batch;
   };
 
-  task<Result<void>> submit(std::shared_ptr<Work> work);
+  // `gather`: an idle writer is woken only after the other tasks that are ready on this thread have had their turn.
+  task<Result<void>> submit(std::shared_ptr<Work> work, bool gather = false);
   void drain();
   Works take_batch();
   void process(const Works& works);

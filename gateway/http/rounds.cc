@@ -10,6 +10,14 @@ constexpr Duration kPausesEvenOut = std::chrono::milliseconds(50);  // over so l
 
 }  // namespace
 
+void Rounds::refused_unknown(TimePoint now) {
+  if (now >= strays_until_) {
+    strays_until_ = now + std::chrono::seconds(1);
+    strays_ = 0;
+  }
+  if (++strays_ >= kStrayMax) served(kUnknown, now);
+}
+
 Duration Rounds::next_pause(const Visit& visit) {
   if (preferred_.empty()) return {};
   const TimePoint now = clock_.now();

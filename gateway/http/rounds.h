@@ -25,12 +25,15 @@ class Rounds {
   static constexpr Party kUnknown = 0;
   static constexpr std::size_t kFew = 4;    // requests at once
   static constexpr std::size_t kLarge = 4;  // pieces of its work, from which on a request is large
+  static constexpr std::size_t kStrayMax = 8;
   // A request that takes longer waits for a drive or its client, and gains nothing by an idle processor.
   static constexpr Duration kRightOfWay = std::chrono::milliseconds(20);
 
   explicit Rounds(Clock& clock) : clock_(clock) {}
 
   void served(Party party, TimePoint now) { sharing_.notice(party, now); }
+  // Those who are not known count as a tenant from kStrayMax requests in a second on. Fewer are probes or scanners.
+  void refused_unknown(TimePoint now);
   // Otherwise nobody needs to wait.
   bool is_shared(TimePoint now) const { return sharing_.is_shared(now); }
 
@@ -70,6 +73,8 @@ class Rounds {
   TimePoint paused_until_;
   TimePoint made_up_at_;  // when the pauses so far will have been half of the time
   Sharing sharing_;
+  TimePoint strays_until_ = TimePoint::min();
+  std::size_t strays_ = 0;
 };
 
 }  // namespace gabion::gateway::http

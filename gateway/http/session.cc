@@ -141,11 +141,14 @@ task<bool> Session::serve_request() {
   if (rounds.is_shared(now)) {
     exchange_.join_rounds(party_in_rounds(share_));
     co_await exchange_.wait_for_round();
+  } else if (exchange_.join_stages()) {
+    co_await let_others_run();
   }
   co_await host_.handler().handle(exchange_);
   // Who is refused may be flooding as well; a health check is no reason to take turns.
   const Rounds::Party party = party_in_rounds(share_);
-  if (party != Rounds::kUnknown || exchange_.status() >= 400) rounds.served(party, now);
+  if (party != Rounds::kUnknown) rounds.served(party, now);
+  else if (exchange_.status() >= 400) rounds.refused_unknown(now);
   const bool another = co_await exchange_.finish();
   serving_ = false;
   co_return another;

@@ -119,7 +119,7 @@ Error SessionExchange::fail_body(Errc code, std::string text) {
 std::size_t SessionExchange::read_capacity() {
   const std::uint64_t left = head_.chunked ? UINT64_MAX : parser_.body_left();
   if (left <= InputBuffer::kIdleBytes) return InputBuffer::kIdleBytes;
-  if (left > InputBuffer::kSmallBytes && bytes_in_ >= InputBuffer::kSmallBytes && input_.was_filled()) {
+  if (left > InputBuffer::kSmallBytes && input_.was_filled()) {
     // Hashing and sealing a large one keeps the thread from other tenants for a millisecond.
     return visit_ ? 2 * InputBuffer::kSmallBytes : InputBuffer::kLargeBytes;
   }
@@ -157,6 +157,9 @@ task<Result<void>> SessionExchange::receive() {
 }
 
 task<Result<ByteView>> SessionExchange::next_piece() {
+  // More has probably arrived than fitted behind the head. A body in one piece is cheaper to hash and to encrypt.
+  const bool cut_off = bytes_in_ == 0 && !head_.chunked && input_.was_filled() && input_.size() < parser_.body_left();
+  if (cut_off) CO_CHECK(co_await receive());
   for (;;) {
     const BodyStep step = parser_.next_body(input_.view());
     input_.consume(step.consumed);
@@ -267,6 +270,7 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
 }
 
 task<Result<void>> SessionExchange::send(std::span<const ByteView> pieces) {
+  if (responded() && std::exchange(staged_, false) && host_.stages().answer()) co_await let_others_run();
   std::size_t total = 0;
   for (const ByteView piece : pieces) total += piece.size();
   wait_for_client();
@@ -360,6 +364,7 @@ task<void> SessionExchange::refuse(int status, std::string_view code, std::strin
 
 task<bool> SessionExchange::finish() {
   visit_.reset();
+  if (std::exchange(staged_, false)) host_.stages().answer();
   if (!responded())
     co_await refuse(500, "InternalError", "We encountered an internal error. Please try again.");
   if (sends_body() && (open_ended_ || bytes_out_ != body_length_)) co_return false;

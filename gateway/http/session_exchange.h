@@ -39,6 +39,11 @@ class SessionExchange final : public Exchange {
   void set_share(Shares::Share* share) { share_ = share; }
   // From here to finish() the request takes part in the rounds of its thread.
   void join_rounds(Rounds::Party party) { visit_.emplace(host_.rounds(), party); }
+  // Or, in place of that, in its stages until it is answered. Whether it should let others run before it is handled.
+  bool join_stages() {
+    staged_ = true;
+    return host_.stages().begin(this);
+  }
   // Answers what never reached a handler, and closes.
   task<void> refuse(int status, std::string_view code, std::string_view message);
   // After the handler: throws away what it left of the body. Whether the connection can take another request.
@@ -123,6 +128,7 @@ class SessionExchange final : public Exchange {
   bool close_ = false;     // said so, or must
   bool draining_ = false;  // the server is stopping
   bool gives_way_ = false;
+  bool staged_ = false;
   bool open_ended_ = false;  // between begin_chunked() and end_chunked()
 };
 

@@ -16,6 +16,7 @@
 #include "gateway/http/parser_types.h"
 #include "gateway/http/proxies.h"
 #include "gateway/http/rounds.h"
+#include "gateway/http/stages.h"
 
 namespace gabion::gateway::http {
 
@@ -76,6 +77,7 @@ class SessionHost {
   Proxies* proxies() { return proxies_; }
   const ReserveMemory& reserve_memory() const { return reserve_memory_; }
   Rounds& rounds() { return rounds_; }
+  Stages& stages() { return stages_; }
   void tell_refusal(std::string_view peer, const Refusal& refusal) const {
     if (on_refusal_) on_refusal_(peer, refusal);
   }
@@ -94,6 +96,7 @@ class SessionHost {
   const ReserveMemory reserve_memory_;
   LargeBufferQuota large_buffers_;
   Rounds rounds_;
+  Stages stages_;
   std::string host_id_;
   std::array<std::uint64_t, 32> traces_{};  // drawn at once, as the system is asked for them
   std::size_t traces_left_ = 0;

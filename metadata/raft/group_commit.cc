@@ -7,7 +7,6 @@
 #include "common/log.h"
 #include "common/planted_bugs.h"
 #include "metadata/raft/group.h"
-#include "/tmp/s7/SMALL/x.h"
 
 namespace gabion::metadata::raft {
 namespace {
@@ -34,7 +33,9 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
         auto shared = std::make_shared<decltype(handler)>(std::move(handler));
         proposal.resume = [shared] { std::move (*shared)(); };
         bool wake = false;
-        const Executor home = proposal.executor;
+        // The other requests that are ready on a client's thread come first, so that their commands share the entry.
+        std::optional<Executor> gather;
+        if (proposal.ctx.tenant != 0 && !proposal.ctx.shared) gather = proposal.executor;
         std::optional<Error> refusal;
         {
           const std::lock_guard lock(mutex_);
@@ -51,12 +52,12 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
           proposal.result = *std::move(refusal);
           asio::post(proposal.executor, proposal.resume);
         }
-        if (wake && (gabx() & 32) && gate_.enter()) {
-          asio::post(home, [this] {
-            post_submit();
-            gate_.leave();
-          });
-        } else if (wake) post_submit();
+        if (!wake) return;
+        if (!gather || !gate_.enter()) return post_submit();
+        asio::post(*gather, [this] {
+          post_submit();
+          gate_.leave();
+        });
       },
       asio::use_awaitable);
   co_return std::move(proposal.result);
@@ -65,7 +66,6 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
 void NodeGroup::post_submit() {
   if (!gate_.enter()) return;
   asio::post(executor_, [this] {
-    if (gabx() & 64) ::usleep(500);
     submit_waiting();
     gate_.leave();
   });

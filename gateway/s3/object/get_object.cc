@@ -91,42 +91,33 @@ void set_head(Request& request, const metadata::Version& version, const Selectio
   }
 }
 
-task<S3Result<std::string>> read_all(objects::Reader& reader, std::size_t expected) {
-  std::string out;
-  out.reserve(expected);
+task<S3Result<Bytes>> read_rest(objects::Reader& reader, Bytes first) {
+  std::string all(first.text());
+  first = Bytes();  // the reader may need its memory
   while (true) {
     CO_TRY(const Bytes piece, co_await reader.next());
-    if (piece.empty()) co_return out;
-    out.append(piece.text());
+    if (piece.empty()) co_return Bytes::copy_of(all);
+    all.append(piece.text());
   }
 }
 
 // Sends the bytes as they come. The first piece is read before the head is sent, so that an object that cannot be read is
 // an error and not a broken body; a failure after that can only end the connection.
-task<S3Result<>> send_stream(Request& request, objects::Reader& reader, const metadata::Version& version,
-                             const Selection& selection) {
-  auto piece = co_await reader.next();
-  if (!piece) co_return piece.error();
-  set_head(request, version, selection);
-  auto sent = co_await request.exchange.begin(selection.status, selection.range.length);
-  while (sent && piece && !piece->empty()) {
-    sent = co_await request.exchange.write(*piece);
-    if (sent) piece = co_await reader.next();
-  }
-  co_return S3Result<>();
-}
-
-// `reader`: nullptr when no bytes are selected.
-task<S3Result<>> send_body(Request& request, objects::Reader* reader, const metadata::Version& version,
+task<S3Result<>> send_body(Request& request, objects::Reader& reader, const metadata::Version& version,
                            const Selection& selection) {
-  const std::uint64_t length = selection.range.length;
-  if (length > kBufferedMax) co_return co_await send_stream(request, *reader, version, selection);
-  std::string body;
-  if (length > 0) {
-    CO_TRY(body, co_await read_all(*reader, length));
+  std::uint64_t left = selection.range.length;
+  CO_TRY(Bytes piece, co_await reader.next());
+  if (piece.size() < left && left <= kBufferedMax) {
+    CO_TRY(piece, co_await read_rest(reader, std::move(piece)));
   }
   set_head(request, version, selection);
-  co_await request.exchange.respond(selection.status, std::move(body));
+  auto sent = co_await request.exchange.begin(selection.status, left);
+  while (sent && !piece.empty()) {
+    left -= piece.size();
+    sent = co_await request.exchange.write(std::exchange(piece, Bytes()));
+    if (!sent || left == 0) break;
+    if (auto next = co_await reader.next()) piece = *std::move(next);
+  }
   co_return S3Result<>();
 }
 
@@ -154,7 +145,7 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   set_tagging_count(service, request, named);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, named);
   if (concerns_replication(request, named)) co_await tell_replication(service, request, named);
-  if (with_body) co_return co_await send_body(request, reader.get(), object.version, selection);
+  if (reader) co_return co_await send_body(request, *reader, object.version, selection);
   set_head(request, object.version, selection);
   co_await request.exchange.begin(selection.status, selection.range.length);
   co_return S3Result<>();

@@ -112,6 +112,19 @@ TEST_CASE("the requests of a session take part in the rounds of its thread while
   CHECK(s.handler.heads.size() == 1);
 }
 
+TEST_CASE("a stray request without credentials does not make a thread shared, and a flood of them does") {
+  RealClock clock;
+  Rounds rounds(clock);
+  TimePoint now;
+  for (int second = 0; second < 60; ++second, now += 1s) {
+    rounds.served(1, now);
+    rounds.refused_unknown(now);
+    CHECK(!rounds.is_shared(now));
+  }
+  for (std::size_t i = 0; i < Rounds::kStrayMax; ++i) rounds.refused_unknown(now);
+  CHECK(rounds.is_shared(now));
+}
+
 TEST_CASE("a thread counts as shared for a while after it has served another tenant") {
   RealClock clock;
   Rounds rounds(clock);
