@@ -6,7 +6,7 @@
 // cover everything that is stored. The leader scans again when the classes or the ring change, when writers no longer use an
 // older ring, after a re-encoding job, while underprotected data exists, and once a day.
 //
-// When the census finds underprotected data (coding.h), the leader starts a re-encoding job.
+// When the census finds underprotected data or wasteful copies (coding.h), the leader starts a re-encoding job.
 #pragma once
 
 #include <functional>

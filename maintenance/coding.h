@@ -1,4 +1,5 @@
-// How the blocks of a manifest are coded, and whether the profile of its storage class would protect them better. Pure.
+// How the blocks of a manifest are coded, and whether the profile of its storage class would protect them better or in
+// less space. Pure.
 #pragma once
 
 #include "erasure/codec.h"
@@ -10,6 +11,7 @@ namespace gabion::gateway::data {
 struct Coding {
   erasure::Profile profile;
   bool copies = false;  // parity + 1 full copies instead of data + parity shards
+  bool oversized = false;  // copies of more than kCopiesMax, as release 0.1.0 wrote them. Re-encoding turns them into shards
   ring::Spread spread() const {
     return copies ? ring::Spread{1, profile.parity + 1} : ring::Spread{profile.data, profile.total()};
   }
@@ -20,5 +22,7 @@ Coding coding_of(const metadata::Manifest& manifest);
 
 // Re-encoded with `wanted`, the blocks would survive more nodes on this ring, or as many nodes and more drives.
 bool is_underprotected(const ring::Ring& ring, Coding stored, erasure::Profile wanted);
+// Oversized copies that would take less space with `wanted`, and survive the loss of as many drives.
+bool is_wasteful(Coding stored, erasure::Profile wanted);
 
 }  // namespace gabion::gateway::data

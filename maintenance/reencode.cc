@@ -48,6 +48,7 @@ class Reencoder::Attempt {
     BlockRef block = old;
     block.id = BlockId::random(core_.deps.rng);
     block.profile = profile_;
+    block.copies = block.length <= kCopiesMax;
     block.sealed_as = old.sealed_as.value_or(old.id);
     const std::size_t room = BlockLayout(block).buffer_bytes();
     CO_TRY(const Buffer sealed, co_await read_sealed_block_into(core_, ctx, std::move(open), old, room));
@@ -197,7 +198,9 @@ bool Reencoder::is_due(const Assignment& job, const metadata::Manifest& manifest
   if (std::exchange(judged_by_, view->epoch()) != view->epoch()) underprotected_.clear();
   const Coding stored = coding_of(manifest);
   const erasure::Profile wanted = core_.profile(manifest.storage_class(), *view);
-  const std::array<unsigned, 5> key{stored.profile.data, stored.profile.parity, stored.copies, wanted.data, wanted.parity};
+  if (is_wasteful(stored, wanted)) return true;
+  const std::array<unsigned, 6> key{stored.profile.data, stored.profile.parity, stored.copies,
+                                    stored.oversized,    wanted.data,           wanted.parity};
   const auto [verdict, is_new] = underprotected_.try_emplace(key, false);
   if (is_new) verdict->second = is_underprotected(*view->ring, stored, wanted);
   return verdict->second;

@@ -8,9 +8,9 @@
 // is done when a whole walk has found nothing. What cannot be coded anew is tried again, walk after walk: a job with such
 // blocks does not end.
 //
-// A job that `protects` re-encodes what is underprotected instead (coding.h). It needs no fence and no last walk, because the
-// census starts another job for whatever is left. It retries with exponential backoff, ends when only blocks beyond repair
-// remain, yields to clients, and waits while a drive is nearly full.
+// A job that `protects` re-encodes what is underprotected or wasteful instead (coding.h). It needs no fence and no last walk,
+// because the census starts another job for whatever is left. It retries with exponential backoff, ends when only blocks beyond
+// repair remain, yields to clients, and waits while a drive is nearly full.
 //
 // Thread-safe. `store` outlives it; call stop() before destruction.
 #pragma once
@@ -104,7 +104,7 @@ class Reencoder {
   } backoff_;
   std::uint64_t retriable_failures_ = 0;
   std::uint64_t judged_by_ = 0;                 // the epoch of the ring that `underprotected_` is about
-  std::map<std::array<unsigned, 5>, bool> underprotected_;  // by stored coding and wanted profile
+  std::map<std::array<unsigned, 6>, bool> underprotected_;  // by stored coding and wanted profile
   Counter blocks_, bytes_, failures_, in_doubt_;
 };
 

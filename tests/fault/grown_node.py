@@ -11,7 +11,7 @@ from payload import stream
 from scenario import BUCKET, filled
 from tenancy import Admin
 
-SIZES = (300, 30 * KIB, 400 * KIB)  # inline, copies, shards
+SIZES = (300, 30 * KIB, 400 * KIB)  # inline, small shards, large shards
 COUNT = 3
 PARTS = [stream(1, 5 * MIB), stream(2, 200 * KIB)]
 IN_BLOCKS = COUNT * (30 + 400) * KIB + sum(map(len, PARTS))

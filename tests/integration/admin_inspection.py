@@ -66,10 +66,10 @@ def blocks_of(server, key):
 def locate(server):
     s3 = server.s3()
     admin(server, "bucket", "create", "plain")
-    for key, size in (("empty", 0), ("inline", 10), ("copies", 50_000), ("coded", 9 * MIB)):
+    for key, size in (("empty", 0), ("inline", 10), ("copies", 8 * MIB + 5000), ("coded", 9 * MIB)):
         check(s3.put("plain", key, os.urandom(size)).ok, key)
     codes = [[block["code"] for block in blocks_of(server, key)] for key in ("empty", "inline", "copies", "coded")]
-    check_equal(codes, [[], ["inline"], ["2 copies"], ["2+1", "2+1"]], "the codes")
+    check_equal(codes, [[], ["inline"], ["2+1", "2 copies"], ["2+1", "2+1"]], "the codes")
     for piece in range(40):  # more blocks than a page has
         check(s3.put("plain", "appended", bytes(9000), {"x-amz-write-offset-bytes": str(9000 * piece)}).ok, "an append")
     check_equal(len(blocks_of(server, "appended")), 40, "the blocks of an object of many pieces")

@@ -66,7 +66,7 @@ def put_every_kind(server, admin):
     )
     for bucket in ("plain", "other"):
         boto.create_bucket(Bucket=bucket)
-    sizes = {"empty": 0, "inline": 300, "copies": 30 * KIB, "blocks": 9 * MIB, "log": 200 * KIB, "was empty": 0}
+    sizes = {"empty": 0, "inline": 300, "small": 30 * KIB, "blocks": 9 * MIB, "log": 200 * KIB, "was empty": 0}
     for key, size in sizes.items():
         check(s3.put("plain", key, stream(size, size)).ok, f"put of {key}")
     append(s3, "log", 200 * KIB, b"a line")

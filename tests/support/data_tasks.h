@@ -4,6 +4,7 @@
 #include <string>
 
 #include "gateway/data/data_store.h"
+#include "gateway/data/placement.h"
 #include "tests/support/random_text.h"
 
 namespace gabion::test {
@@ -17,6 +18,28 @@ inline task<Result<gateway::data::Written>> write_all(gateway::data::DataStore& 
   auto written = co_await writer->finish();
   if (written) writer->release();
   co_return written;
+}
+
+// Stores the only block of a manifest as copies instead of shards, as release 0.1.0 did up to 128 KiB.
+inline task<Result<metadata::Manifest>> turn_into_copies(gateway::data::Placement& placement, metadata::Manifest manifest) {
+  CO_TRY(const gateway::data::BlockRef block, gateway::data::block_ref(manifest, 0, 0));
+  const gateway::data::BlockLayout layout(block);
+  const auto view = placement.view();
+  std::string sealed;
+  for (std::uint8_t shard = 0; shard < layout.shards(); ++shard) {
+    chunkserver::ShardStore& drive = *view->drives[*view->home(block.id, shard)].store;
+    const std::vector<chunkserver::ShardKey> keys{{block.id, shard}};
+    CO_TRY(const Bytes bytes, co_await drive.read(Context(), keys.front(), 0, static_cast<std::uint32_t>(layout.shard_bytes())));
+    sealed += bytes.text();
+    CO_CHECK(co_await drive.remove(Context(), keys));
+  }
+  const std::vector<Bytes> copy{Bytes::copy_of(sealed.substr(0, layout.sealed()))};
+  for (std::uint8_t shard = 0; shard <= block.profile.parity; ++shard) {
+    const chunkserver::ShardKey key{block.id, shard};
+    CO_CHECK(co_await view->drives[*view->home(block.id, shard)].store->put(Context(), key, copy));
+  }
+  manifest.mutable_blocks(0)->set_copies(true);
+  co_return manifest;
 }
 
 inline task<Result<std::string>> read_all(gateway::data::DataStore& store, metadata::ManifestId id,

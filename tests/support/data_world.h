@@ -57,6 +57,9 @@ class DataWorld {
     GABION_CHECK(written.has_value(), "this write must succeed");
     return metadata.put(key, written->manifest, written->intents);
   }
+  metadata::ManifestId put_copies(const std::string& key, const std::string& content) {
+    return metadata.put(key, world.run(turn_into_copies(placement, write(content, content.size()).value().manifest)).value());
+  }
   Result<std::string> read(metadata::ManifestId id) { return read(id, 0, metadata.at(id).size()); }
   Result<std::string> read(metadata::ManifestId id, std::uint64_t offset, std::uint64_t length) {
     return world.run(read_all(store, id, metadata.at(id), offset, length));

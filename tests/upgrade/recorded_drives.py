@@ -27,6 +27,8 @@ def check_recorded(drives, manifest, when):
         problems += [f"{request}: {text}" for text in differences(entry["answer"], answer)]
     for entry in manifest["commands"]:
         answer = dict(leaves(drives.admin(*entry["command"])))
+        if ".groupsMax" in entry["answer"]:  # a limit, which may rise
+            answer[".groupsMax"] = min(answer[".groupsMax"], entry["answer"][".groupsMax"])
         problems += [f"{' '.join(entry['command'])}: {text}" for text in differences(entry["answer"], answer)]
     check(not problems, f"{when}: {len(problems)} differences:\n" + "\n".join(problems[:10]))
     bob = Credentials(*manifest["keys"]["bob"])

@@ -18,9 +18,9 @@ std::size_t ClusterClients::random_size() {
   switch (rng().below(8)) {
     case 0: return rng().below(kInlineMax + 2);
     case 1:
-    case 2: return kInlineMax + rng().below(kCopiesMax);
-    case 3: return kCopiesMax + rng().below(2'000'000);
-    default: return kCopiesMax + rng().below(400'000);
+    case 2: return kInlineMax + rng().below(kUndeduplicatedMax);
+    case 3: return kUndeduplicatedMax + rng().below(2'000'000);
+    default: return kUndeduplicatedMax + rng().below(400'000);
   }
 }
 
@@ -31,7 +31,7 @@ task<Result<std::unique_ptr<Writer>>> ClusterClients::open_writer(ClusterNode& a
     return at.store().write(Context(), "default", content.size());
   }
   SeededRng common(rng().below(5));
-  content = random_text(common, 2 * kCopiesMax + common.below(3 * kCopiesMax));
+  content = random_text(common, 2 * kUndeduplicatedMax + common.below(3 * kUndeduplicatedMax));
   DeduplicationScope scope;
   scope.domain = "default";
   scope.bucket = bucket_;

@@ -70,9 +70,9 @@ class Simulation : public DataWorld {
       case 0: return rng().below(kInlineMax + 2);
       case 1:
       case 2:
-      case 3: return kInlineMax + rng().below(kCopiesMax);
+      case 3: return kInlineMax + rng().below(kUndeduplicatedMax);
       case 9: return kBlockBytes - 10 + rng().below(kBlockBytes);
-      default: return kCopiesMax + rng().below(1'500'000);
+      default: return kUndeduplicatedMax + rng().below(1'500'000);
     }
   }
 

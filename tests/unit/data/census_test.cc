@@ -27,6 +27,13 @@ struct CensusWorld : HealthWorld {
     put(key, text(size));
     use_profile({4, 2});
   }
+  std::string put_copies_as(erasure::Profile profile, const std::string& key) {
+    std::string content = text(20'000);
+    use_profile(profile);
+    commit(key, version_of(content), world.run(turn_into_copies(placement, write(content))).value());
+    use_profile({4, 2});
+    return content;
+  }
   void lead() {
     leads = true;
     world.run_for(std::chrono::seconds(5));
@@ -79,7 +86,7 @@ TEST_CASE("underprotected data is counted and re-encoded, and other data is left
   CensusWorld w;
   w.put_as({1, 0}, "inline", 100);
   w.put_as({1, 0}, "single", 300'000);
-  w.put_as({2, 1}, "copies", 20'000);
+  w.put_copies_as({2, 1}, "copies");
   w.put_as({2, 2}, "as safe", 300'000);
   w.put_as({3, 3}, "safer", 300'000);
   w.lead();
@@ -103,6 +110,34 @@ TEST_CASE("data of the previous release is counted at once and re-encoded after 
   w.raise_level(metadata::kLevelBoundRows);
   w.lead();
   CHECK(w.state().jobs_size() == 1);
+}
+
+TEST_CASE("copies of the previous release become shards after the upgrade, unless they survive more drives") {
+  CensusWorld w(0);
+  const std::string content = w.put_copies_as({4, 2}, "copies");
+  w.put_copies_as({3, 3}, "safer");
+  w.put("copied tail", w.text(gateway::data::kBlockBytes + 100));
+  w.lead();
+  CHECK(w.underprotected() == 0);
+  CHECK(w.state().jobs().empty());
+  w.raise_level(metadata::kLevelBoundRows);
+  w.lead();
+  const Reencoder::Progress progress = w.reencode();
+  CHECK(progress.blocks_done == 1);
+  w.finish(progress);
+  CHECK(w.state().jobs_size() == 1);
+  CHECK(w.object("safer").manifest.blocks(0).copies());
+  const metadata::Object object = w.object("copies");
+  CHECK_FALSE(object.manifest.blocks(0).copies());
+  w.lose_shards("copies", 2);
+  CHECK((w.world.run(read_all(w.store, object.version.manifest(), object.manifest, 0, content.size())).value() == content));
+}
+
+TEST_CASE("copies are not wasteful where shards would take as much") {
+  const Coding two_copies{{1, 1}, true, true};
+  CHECK_FALSE(gateway::data::is_wasteful(two_copies, {1, 1}));
+  CHECK_FALSE(gateway::data::is_wasteful(two_copies, {2, 2}));
+  CHECK(gateway::data::is_wasteful(two_copies, {2, 1}));
 }
 
 TEST_CASE("a block beyond repair ends the job as failed, and the next job comes a day later") {

@@ -20,7 +20,7 @@ struct CollectorWorld : DataWorld {
 
 TEST_CASE("deleted blocks are erased from every drive, after the grace period and not before") {
   CollectorWorld w;
-  w.put("a", random_text(w.world.rng(), 50'000));
+  w.put_copies("a", random_text(w.world.rng(), 50'000));
   w.put("b", random_text(w.world.rng(), kBlockBytes + 700'000));
   const auto kept = w.put("c", random_text(w.world.rng(), 700'000));
   w.metadata.remove("a");

@@ -142,7 +142,7 @@ TEST_CASE("what several objects have is stored once, read from each of them, and
 
 TEST_CASE("what is little, of another storage class or of another tenant is stored on its own") {
   DeduplicatingWorld w;
-  const std::string little = random_text(w.world.rng(), kCopiesMax);
+  const std::string little = random_text(w.world.rng(), kUndeduplicatedMax);
   for (const bool hint : {true, false}) {
     w.hint = hint;
     REQUIRE(w.world.run(w.put(hint ? "one" : "other", little)).has_value());

@@ -52,7 +52,7 @@ class Damage {
 };
 
 const std::vector<erasure::Profile> kProfiles = {{1, 0}, {1, 1}, {2, 1}, {2, 2}, {4, 2}, {8, 3}};
-const std::vector<std::size_t> kFailingSizes = {20'000, kCopiesMax + 1, 1'500'000};
+const std::vector<std::size_t> kFailingSizes = {kCopiesMax + 1, 128 * KiB + 1, 1'500'000};
 
 TEST_CASE("objects read whole with any m drives down, corrupt or wiped") {
   for (const erasure::Profile profile : kProfiles) {
@@ -64,6 +64,8 @@ TEST_CASE("objects read whole with any m drives down, corrupt or wiped") {
       const std::string content = random_text(w.world.rng(), size);
       objects.emplace_back(w.put("key" + std::to_string(size), content), content);
     }
+    const std::string small = random_text(w.world.rng(), 20'000);
+    objects.emplace_back(w.put_copies("copies", small), small);
     each_subset(profile.total(), profile.parity, [&](const std::vector<unsigned>& drives) {
       for (const Kind kind : {Kind::down, Kind::corrupt, Kind::wiped}) {
         const Damage damage(w, drives, kind);
@@ -91,6 +93,8 @@ TEST_CASE("with more than m drives gone a read fails clearly and never gives wro
       const std::string content = random_text(w.world.rng(), size);
       objects.emplace_back(w.put("key" + std::to_string(size), content), content);
     }
+    const std::string small = random_text(w.world.rng(), 20'000);
+    objects.emplace_back(w.put_copies("copies", small), small);
     each_subset(profile.total(), profile.parity + 1, [&](const std::vector<unsigned>& drives) {
       if (drives.size() != profile.parity + 1 || drives[0] > 2) return;
       for (const Kind kind : {Kind::down, Kind::corrupt, Kind::wiped}) {
@@ -206,7 +210,7 @@ TEST_CASE("when all drives hang a read ends with unavailable") {
 TEST_CASE("late copies are hedged by other copies") {
   DataWorld w({});
   const std::string content = random_text(w.world.rng(), 50'000);
-  const auto id = w.put("key", content);
+  const auto id = w.put_copies("key", content);
   w.home_drive(w.block(id).id, 0).faults.hang = true;
   const auto got = w.read(id);
   REQUIRE(got.has_value());

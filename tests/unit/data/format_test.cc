@@ -66,8 +66,8 @@ TEST_CASE("stored blocks follow the format, and no nonce is used twice under one
     options.profile = profile;
     DataWorld w(options);
     std::multiset<std::string> used;
-    for (const std::size_t size : {std::size_t{1}, kInlineMax, kInlineMax + 1, kSegmentBytes, kCopiesMax + 1, kBlockBytes,
-                                   2 * kBlockBytes + 70'000}) {
+    for (const std::size_t size : {std::size_t{1}, kInlineMax, kInlineMax + 1, kSegmentBytes, kBlockBytes + kCopiesMax,
+                                   kBlockBytes, 2 * kBlockBytes + 70'000}) {
       const std::string content = random_text(w.world.rng(), size);
       const auto written = w.write(content, std::nullopt, 33'333);
       REQUIRE(written.has_value());

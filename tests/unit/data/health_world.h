@@ -82,12 +82,18 @@ class HealthWorld {
     return version;
   }
   void put(const std::string& key, const std::string& content, std::optional<metadata::Version> version = {}) {
+    commit(key, version.value_or(version_of(content)), write(content));
+  }
+  metadata::Manifest write(const std::string& content) {
+    return world.run(write_all(store, content, content.size(), 100'000)).value().manifest;
+  }
+  void commit(const std::string& key, metadata::Version version, metadata::Manifest manifest) {
     metadata::Command command;
     metadata::PutObject& put = *command.mutable_put_object();
     put.set_bucket(bucket);
     put.set_key(key);
-    *put.mutable_version() = version.value_or(version_of(content));
-    *put.mutable_manifest() = world.run(write_all(store, content, content.size(), 100'000)).value().manifest;
+    *put.mutable_version() = std::move(version);
+    *put.mutable_manifest() = std::move(manifest);
     REQUIRE(metadata.apply(std::move(command)).outcome() == metadata::APPLIED);
   }
   void remove(const std::string& key) {

@@ -114,8 +114,7 @@ TEST_CASE("every wide block is coded anew and readable at any time, and the old 
   CHECK(w.metadata.doomed_entries().size() == 4);
   CHECK(w.collect() == 4);
   w.check_readable();
-  // 2+2 of all blocks but the small one, which has three copies.
-  CHECK(w.shards_stored() == 4 * 4 + 3);
+  CHECK(w.shards_stored() == 5 * 4);
 }
 
 TEST_CASE("blocks are as their own class says, when they are written and when they are coded anew") {

@@ -35,7 +35,7 @@ TEST_CASE("what a read finds bad is brought back byte for byte, and the intent e
       options.profile = profile;
       RepairWorld w(options);
       const std::string content = random_text(w.world.rng(), size);
-      const auto id = w.put("key", content);
+      const auto id = size == 20'000 ? w.put_copies("key", content) : w.put("key", content);
       const auto before = snapshot(w);
       const BlockRef block = w.block(id);
       w.home_drive(block.id, 0).lose(w.key(block.id, 0));
@@ -145,7 +145,7 @@ TEST_CASE("a shard with good checksums and wrong bytes is found by the tags, rea
     for (const unsigned shard : {0u, 1u, 3u}) {
       RepairWorld w({});
       const std::string content = random_text(w.world.rng(), size);
-      const auto id = w.put("key", content);
+      const auto id = size == 20'000 ? w.put_copies("key", content) : w.put("key", content);
       const BlockRef block = w.block(id);
       if (shard >= BlockLayout(block).shards() || (block.copies && shard != 0)) continue;
       const auto before = snapshot(w);

@@ -119,15 +119,16 @@ TEST_CASE("too few drives: unavailable, with the number that is needed; full dri
   }
 }
 
+// A write that ends far below its size hint is the only way to a small block that is not inline and has none before it.
 TEST_CASE("copies never share a drive") {
   DataWorld w({});
   for (unsigned d = 0; d < 4; ++d) w.drives[d]->faults.down = true;
-  const auto written = w.write(content_of(w, 50'000));
+  const auto written = w.write(content_of(w, 5000), 50'000);
   REQUIRE(written.has_value());
   CHECK(w.drives[4]->shards().size() == 1);
   CHECK(w.drives[5]->shards().size() == 1);
   w.drives[4]->faults.down = true;
-  const auto alone = w.write(content_of(w, 50'000));
+  const auto alone = w.write(content_of(w, 5000), 50'000);
   REQUIRE(!alone.has_value());
   CHECK(alone.error().message.find("needs 2") != std::string::npos);
 }
