@@ -26,6 +26,7 @@ struct GroupMetrics {
   Counter rounds;       // entries
   Counter checkpoints;  // of the states
   Histogram round_seconds;
+  Gauge entry_bytes;  // of log entries in memory
 };
 
 }  // namespace gabion::metadata

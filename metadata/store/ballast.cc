@@ -7,6 +7,10 @@ namespace gabion::metadata {
 Ballast::Ballast(Disk& disk, std::string path, std::uint64_t bytes)
     : disk_(disk), path_(std::move(path)), pieces_((bytes + kPiece - 1) / kPiece) {
   while (held_ < pieces_ && reserve(held_, OpenMode::update)) ++held_;
+  // Left by a larger write buffer. The last goes first, so that an interruption leaves no gap.
+  std::uint64_t end = pieces_;
+  while (disk_.open(piece_path(end), OpenMode::read)) ++end;
+  while (end > pieces_ && disk_.remove(piece_path(end - 1))) --end;
 }
 
 Result<void> Ballast::reserve(std::uint64_t piece, OpenMode mode) {

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 
 #include "common/check.h"
 #include "common/rocks/retrying_env.h"
@@ -21,6 +22,10 @@
 
 namespace gabion::metadata {
 namespace {
+
+constexpr std::uint64_t kBallastMin = 32 * MiB;  // a copy of the state needs room too
+// Of the block cache, what filters and indexes may keep against rows. Each is read whole, so a miss costs that of many rows.
+constexpr double kFilterShare = 0.8;
 
 rocksdb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -114,11 +119,14 @@ class FlushListener final : public rocksdb::EventListener {
   const std::shared_ptr<Ballast> ballast_;
 };
 
-rocksdb::ColumnFamilyOptions family_options(const RocksOptions& options, const std::shared_ptr<rocksdb::Cache>& cache) {
+// Indexes are not partitioned: RocksDB reads a partition from the drive even when it was told to use only the cache.
+rocksdb::ColumnFamilyOptions family_options(Table of, const RocksOptions& options, const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.block_size = 8 * KiB;
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  table.index_block_restart_interval = 16;  // makes indexes a third as large
+  // The journal is only scanned.
+  if (of != Table::journal) table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;  // so that the cache bounds all memory for reading
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.format_version = 5;
@@ -127,8 +135,11 @@ rocksdb::ColumnFamilyOptions family_options(const RocksOptions& options, const s
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   family.write_buffer_size = std::min<std::size_t>(options.write_buffer_bytes / 2, options.table_bytes);
   family.max_write_buffer_number = 2;
+  family.optimize_filters_for_hits = of == Table::manifests;  // those that are looked up exist: the last level needs no filter
   // A batch is sorted, and the keys of manifests and of the journal ascend: an insertion starts from the previous one.
   family.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(0));
+  // A memtable with a single row takes a whole block of the write buffer, and a node may have hundreds of memtables.
+  family.arena_block_size = 32 * KiB;
   family.compression = rocksdb::kNoCompression;  // most of it is ciphertext, digests and ids
   family.target_file_size_base = options.table_bytes;
   family.max_bytes_for_level_base = 4 * options.table_bytes;
@@ -181,22 +192,63 @@ class RocksKv::View final : public KvStore {
   const std::shared_ptr<const rocksdb::Snapshot> at_;
 };
 
+// When the write buffer is full, RocksDB flushes the store that is being written to, however little that holds. Idle stores would
+// keep the buffer, and a busy one would be flushed after every write. So the fullest store is flushed before it comes to that.
+class SharedWriteBuffer {
+ public:
+  explicit SharedWriteBuffer(std::size_t bytes) : manager(std::make_shared<rocksdb::WriteBufferManager>(bytes)) {}
+
+  void add(rocksdb::DB& db, std::vector<rocksdb::ColumnFamilyHandle*> families) {
+    const std::lock_guard lock(mutex_);
+    stores_.emplace(&db, std::move(families));
+  }
+  void remove(rocksdb::DB& db) {
+    const std::lock_guard lock(mutex_);
+    stores_.erase(&db);
+  }
+  // Does not wait for a drive. A store whose flush fails reports that at its own next write.
+  void make_room() {
+    if (manager->mutable_memtable_memory_usage() < manager->buffer_size() / 4 * 3) return;
+    const std::lock_guard lock(mutex_);
+    if (stores_.size() < 2) return;
+    const auto fullest = std::ranges::max_element(stores_, {}, [](const auto& store) {
+      std::uint64_t bytes = 0;
+      store.first->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeActiveMemTable, &bytes);
+      return bytes;
+    });
+    rocksdb::FlushOptions options;
+    options.wait = false;
+    options.allow_write_stall = true;
+    fullest->first->Flush(options, fullest->second).PermitUncheckedError();
+  }
+
+  const std::shared_ptr<rocksdb::WriteBufferManager> manager;
+
+ private:
+  std::mutex mutex_;
+  std::map<rocksdb::DB*, std::vector<rocksdb::ColumnFamilyHandle*>> stores_;
+};
+
+std::uint64_t RocksOptions::ballast_bytes() const {
+  return std::max<std::uint64_t>(write_buffer_bytes + RocksKv::kFlushExtra, kBallastMin);
+}
+
 RocksMemory::RocksMemory(const RocksOptions& options)
     : options_(options),
-      cache_(rocksdb::NewLRUCache(options.block_cache_bytes, 4)),
-      writes_(std::make_shared<rocksdb::WriteBufferManager>(options.write_buffer_bytes)) {}
+      cache_(rocksdb::NewLRUCache(options.block_cache_bytes, 4, false, kFilterShare)),
+      writes_(std::make_shared<SharedWriteBuffer>(options.write_buffer_bytes)) {}
 
 Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const RocksMemory& memory,
                                                std::shared_ptr<Ballast> ballast) {
-  const auto family = family_options(memory.options_, memory.cache_);
-  const std::vector<rocksdb::ColumnFamilyDescriptor> descriptors{{"objects", family},
-                                                                 {"manifests", family},
-                                                                 {"journal", family},
-                                                                 {rocksdb::kDefaultColumnFamilyName, family}};
+  const auto family = [&](Table table) { return family_options(table, memory.options_, memory.cache_); };
+  const std::vector<rocksdb::ColumnFamilyDescriptor> descriptors{{"objects", family(Table::objects)},
+                                                                 {"manifests", family(Table::manifests)},
+                                                                 {"journal", family(Table::journal)},
+                                                                 {rocksdb::kDefaultColumnFamilyName, family(Table::other)}};
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
   rocksdb::DBOptions settings = db_options(memory.options_);
-  settings.write_buffer_manager = memory.writes_;
+  settings.write_buffer_manager = memory.writes_->manager;
   settings.listeners.push_back(std::make_shared<FlushListener>(std::move(ballast)));
   const auto status = rocksdb::DB::Open(settings, path, descriptors, &handles, &db);
   if (!status.ok()) return error_of(status, "open " + path);
@@ -204,6 +256,8 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
   store->db_.reset(db);
   GABION_CHECK(handles.size() == kTables, "one column family for each table");
   std::copy(handles.begin(), handles.end(), store->families_.begin());
+  store->writes_ = memory.writes_;
+  store->writes_->add(*db, std::move(handles));
   store->tombstones_ = std::make_unique<TombstoneCompactor>(
       *db, store->families_,
       TombstoneCompactor::Options{memory.options_.tombstone_interval, [self = store.get()] { return self->has_purge_room(); }});
@@ -211,6 +265,7 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
 }
 
 RocksKv::~RocksKv() {
+  writes_->remove(*db_);
   tombstones_.reset();
   for (auto* family : families_) db_->DestroyColumnFamilyHandle(family);
   // Not flushed: stop() did so, and a store that failed must not wait for its drive.
@@ -295,6 +350,7 @@ Result<void> RocksKv::write(const Changes& changes) {
   if (has_buckets) buckets_.end_write();
   if (!status.ok()) return error_of(status, "write");
   tombstones_->note_written(changes);
+  writes_->make_room();
   return {};
 }
 

@@ -20,10 +20,11 @@ class DB;
 class Cache;
 class ColumnFamilyHandle;
 class Snapshot;
-class WriteBufferManager;
 }  // namespace rocksdb
 
 namespace gabion::metadata {
+
+class SharedWriteBuffer;
 
 struct RocksOptions {
   std::size_t block_cache_bytes = 64 * MiB;
@@ -31,17 +32,21 @@ struct RocksOptions {
   std::uint64_t table_bytes = 16 * MiB;       // of one table file
   int open_files = 512;                       // of each store
   Duration tombstone_interval = std::chrono::seconds(10);
+
+  // What a flush needs at most, and what each metadata drive therefore keeps in reserve.
+  std::uint64_t ballast_bytes() const;
 };
 
 class RocksMemory {
  public:
   explicit RocksMemory(const RocksOptions& options);
+  const RocksOptions& options() const { return options_; }
 
  private:
   friend class RocksKv;
   RocksOptions options_;
   std::shared_ptr<rocksdb::Cache> cache_;
-  std::shared_ptr<rocksdb::WriteBufferManager> writes_;
+  std::shared_ptr<SharedWriteBuffer> writes_;
 };
 
 class RocksKv final : public KvStore {
@@ -83,6 +88,7 @@ class RocksKv final : public KvStore {
   Result<void> purge_rows();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
   std::unique_ptr<rocksdb::DB> db_;
+  std::shared_ptr<SharedWriteBuffer> writes_;
   std::array<rocksdb::ColumnFamilyHandle*, kTables> families_{};
   std::unique_ptr<TombstoneCompactor> tombstones_;
   mutable RowCache buckets_;

@@ -19,7 +19,6 @@ namespace gabion::metadata {
 // What the states of all groups have in common.
 class RocksDrives {
  public:
-  static constexpr std::uint64_t kBallastBytes = 32 * MiB;  // what a flush needs at most
   struct Place {
     Disk* disk = nullptr;  // nullptr: the drive is missing
     std::string path;      // of the disk's root in the real file system, as RocksDB needs it

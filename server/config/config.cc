@@ -170,6 +170,13 @@ const std::array kOptions = {
            Number{&Config::memory_wait_seconds, Unit::seconds, 0, 3600}},
     Option{"memory.metadata_cache", "--metadata-cache", "GABION_METADATA_CACHE", "size of the metadata cache",
            Number{&Config::metadata_cache_bytes, Unit::bytes, 1 << 20, kAny}},
+    Option{"memory.metadata_write_buffer", "--metadata-write-buffer", "GABION_METADATA_WRITE_BUFFER",
+           "memory for metadata changes that are not in table files yet, shared by all groups of the node; each metadata drive "
+           "reserves as much space",
+           Number{&Config::metadata_write_buffer_bytes, Unit::bytes, 4 << 20, 4ull << 30}},
+    Option{"memory.raft_entries", "--raft-entries", "GABION_RAFT_ENTRIES",
+           "memory for recent log entries, shared by all groups of the node; a replica that is further behind gets a snapshot",
+           Number{&Config::raft_entry_bytes, Unit::bytes, 1 << 20, kAny}},
     Option{"metadata.table_size", "--metadata-table-size", "GABION_METADATA_TABLE_SIZE", "size of one metadata table file",
            Number{&Config::metadata_table_bytes, Unit::bytes, 64 << 10, 64 << 20}},
     Option{"metadata.open_files", "--metadata-open-files", "GABION_METADATA_OPEN_FILES",

@@ -31,6 +31,7 @@ struct BenchOptions {
   std::string size = "1MiB";  // or a range, "4KiB-8MiB", spread evenly over its logarithm
   std::uint64_t part_size = 8 << 20;
   std::uint64_t objects = 0;  // 0: put and multipart never repeat a key, the others use 1,000
+  std::uint64_t first = 0;    // the number of the first key
   unsigned concurrency = 16;
   unsigned threads = 1;
   unsigned put_percent = 30;  // of mixed

@@ -69,6 +69,7 @@ void add_load_options(CLI::App& command, BenchOptions& options) {
   };
   command.add_option("--objects", options.objects, "number of different keys [put, multipart: endless; others: 1000]")
       ->transform(as_count);
+  command.add_option("--first", options.first, "number of the first key, to continue an earlier run [0]")->transform(as_count);
   command.add_option("--concurrency", options.concurrency, "connections, each with one request at a time")
       ->check(CLI::Range(1u, 65535u))
       ->capture_default_str();

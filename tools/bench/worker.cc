@@ -65,7 +65,7 @@ std::string Worker::path_of(std::string_view key) const {
 }
 
 std::string Worker::key_of(std::uint64_t object) const {
-  return fmt::format("{}{:010}", shared_.options.prefix, object);
+  return fmt::format("{}{:010}", shared_.options.prefix, shared_.options.first + object);
 }
 
 std::string Worker::head_of(const Call& call, std::uint64_t length, std::string_view payload_hash) {

@@ -52,6 +52,16 @@ TEST_CASE("ballast is found again by the next start, also on a full drive") {
   CHECK(available(disk) == Ballast::kPiece);
 }
 
+TEST_CASE("a smaller ballast gives back what a larger one kept") {
+  SeededRng rng(1);
+  sim::SimDisk disk(rng);
+  disk.set_capacity(GiB);
+  Ballast(disk, "ballast", 2 * kBytes).take();
+  const std::uint64_t before = available(disk);
+  CHECK(Ballast(disk, "ballast", kBytes).held() == kBytes);
+  CHECK(available(disk) == before + kBytes);
+}
+
 TEST_CASE("a drive with little space keeps some of it free") {
   SeededRng rng(1);
   sim::SimDisk disk(rng);

@@ -101,6 +101,31 @@ struct Divided {
 
 }  // namespace
 
+TEST_CASE("the groups of a node share one budget for their entries, and a busy one uses what an idle one leaves") {
+  constexpr std::int64_t kBudget = 256 * KiB;
+  Divided divided;
+  divided.split();
+  divided.write_to_child(10);
+  Node& watched = divided.trio.node(3);
+  watched.stop();
+  watched.entry_memory_bytes = kBudget;
+  watched.start({});
+  const std::string value(4 * KiB, 'v');
+  const auto most_while_writing = [&](bool to_child) {
+    std::int64_t most = 0;
+    for (int i = 0; i < 200; ++i) {
+      divided.trio.commit(divided.trio.leader(), put(divided.bucket, "key1", value));
+      LocalGroup& child = *divided.child_leader().all().find(kChild);
+      if (to_child) REQUIRE(divided.try_commit(child, put(divided.bucket, "key9", value)).value().outcome() == APPLIED);
+      divided.trio.world().run_for(200ms);
+      most = std::max(most, watched.entry_bytes());
+    }
+    return most;
+  };
+  CHECK(most_while_writing(false) > kBudget * 3 / 4);
+  CHECK(most_while_writing(true) < kBudget * 9 / 8);
+}
+
 TEST_CASE("both halves of a group are served at once after a split, by who served the whole, and nobody fetches a state") {
   Divided divided;
   const auto before = divided.trio.world().clock().now();

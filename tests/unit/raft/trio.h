@@ -90,6 +90,7 @@ class Node {
   LocalGroup* operator->() { return &metadata_->root(); }
   LocalMetadata& all() { return *metadata_; }
   int states_that_came() const { return fetcher_->came; }
+  std::int64_t entry_bytes() const { return metrics_.group.entry_bytes.value(); }
   std::set<GroupId> exist{kRootGroup};  // groups that the cluster has, as far as the node knows
   std::map<GroupId, std::string> starts;  // of their ranges
   // What a drive holds of a group, or will.
