@@ -11,6 +11,12 @@ from server import clean_environment, free_port
 
 PACKAGES = ("minio-server=2025.01.20.14.49.07", "minio-client=2025.08.13.08.35.41")
 MINIO_ROOT = Credentials("minio-root", "minio-root-secret")
+OFFLINE_SETTINGS = {
+    "MINIO_UPDATE": "off",
+    "MINIO_BROWSER": "off",
+    "MINIO_CALLHOME_ENABLE": "off",
+    "MINIO_CI_CD": "1",  # accepts a drive on the root file system
+}
 
 
 def installed(prefix):
@@ -28,10 +34,7 @@ class Minio:
             **clean_environment(self.directory),
             "MINIO_ROOT_USER": MINIO_ROOT.access_key,
             "MINIO_ROOT_PASSWORD": MINIO_ROOT.secret_key,
-            "MINIO_UPDATE": "off",
-            "MINIO_BROWSER": "off",
-            "MINIO_CALLHOME_ENABLE": "off",
-            "MINIO_CI_CD": "1",  # accepts a drive on the root file system
+            **OFFLINE_SETTINGS,
             "MC_HOST_minio": f"http://{MINIO_ROOT.access_key}:{MINIO_ROOT.secret_key}@127.0.0.1:{self.port}",
             **(environment or {}),
         }

@@ -1,0 +1,184 @@
+"""The servers of compare.py: how each is installed, started and stopped, and what its processes use."""
+
+import json
+import os
+import subprocess
+import urllib.request
+from pathlib import Path
+from unittest import mock
+
+import minio_server
+from cluster import Cluster
+from conda import conda_prefix
+from outcome import check, wait_until
+from s3 import S3, Credentials, Unknown
+from server import ROOT, Server, binary, clean_environment, free_port
+
+# Each peer's program and package.
+PEERS = {"minio": ("minio", minio_server.PACKAGES[0]), "seaweedfs": ("weed", "seaweedfs=4.18"),
+         "garage": ("garage", "garage=2.2.0")}
+CLUSTER_ADDRESS = "192.0.2.1"  # of the namespace; distributed MinIO refuses loopback addresses
+CLUSTER_NODES, DRIVES_PER_NODE = 4, 3
+START_SECONDS = 120
+
+
+def install(name, directory):
+    """The path of the server's program."""
+    if name not in PEERS:
+        return Path(binary()).resolve()
+    program, package = PEERS[name]
+    return conda_prefix(directory.resolve() / name, package) / "bin" / program
+
+
+class Contender:
+    """After start(), `host`, `port` and `credentials` reach its S3 API, and `pids` are its processes."""
+
+    host = "127.0.0.1"
+    credentials = Credentials("GK" + "ab" * 12, "cd" * 32)  # the only form that Garage accepts
+
+    def __init__(self, program, directory):
+        self.program, self.directory = program, directory
+        self.port, self.pids = free_port(), []
+        directory.mkdir()
+
+    def s3(self):
+        return S3(self.host, self.port, self.credentials, timeout=120)
+
+    def cpu_seconds(self):
+        after_names = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in self.pids]
+        return sum(int(ticks) for fields in after_names for ticks in fields[11:13]) / os.sysconf("SC_CLK_TCK")
+
+    def memory_mib(self, field):
+        lines = [line.split() for pid in self.pids for line in Path(f"/proc/{pid}/status").read_text().splitlines()]
+        return sum(int(words[1]) for words in lines if words[0] == f"{field}:") / 1024
+
+
+class GabionNode(Contender):
+    credentials = ROOT
+
+    def start(self):
+        self.server = Server(self.directory, command=[str(self.program)])
+        self.server.start()
+        self.port, self.pids = self.server.port, [self.server.pid()]
+
+    def stop(self):
+        self.server.kill()
+
+
+class GabionCluster(Contender):
+    def start(self):
+        self.cluster = Cluster(self.directory, CLUSTER_NODES, DRIVES_PER_NODE)
+        with mock.patch.dict(os.environ, GABION=str(self.program)):
+            self.cluster.up()
+            self.cluster.wait_jobs()
+        client = self.cluster.s3("n1")
+        self.host, self.port, self.credentials = client.host, client.port, client.credentials
+        self.pids = [node["pid"] for node in self.cluster.nodes.values()]
+
+    def stop(self):
+        self.cluster.down()
+
+
+class Peer(Contender):
+    def __init__(self, program, directory):
+        super().__init__(program, directory)
+        self.processes, self.log = [], directory / "log"
+        self.environment = clean_environment(directory)
+
+    def spawn(self, *arguments):
+        with open(self.log, "ab") as log:
+            self.processes.append(subprocess.Popen([self.program, *arguments], env=self.environment, cwd=self.directory,
+                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        self.pids.append(self.processes[-1].pid)
+
+    def wait(self, condition):
+        def holds():
+            check(all(process.poll() is None for process in self.processes),
+                  f"{self.program.name} ended: {self.log.read_text(errors='replace')[-1000:]}")
+            try:
+                return condition()
+            except (OSError, Unknown):
+                return False
+        wait_until(holds, START_SECONDS, f"{self.program.name} is ready", step=0.05)
+
+    def wait_for_s3(self):
+        self.wait(lambda: self.s3().request("GET", "/").ok)
+
+    def stop(self):
+        for process in self.processes:
+            process.kill()
+            process.wait()
+
+
+class MinioNode(Peer):
+    def __init__(self, program, directory):
+        super().__init__(program, directory)
+        self.environment.update(minio_server.OFFLINE_SETTINGS, MINIO_STORAGE_CLASS_STANDARD="EC:2",
+                                MINIO_ROOT_USER=self.credentials.access_key, MINIO_ROOT_PASSWORD=self.credentials.secret_key)
+
+    def start(self):
+        self.serve([self.port], [self.directory / f"drive{i}" for i in range(6)])
+
+    def serve(self, ports, drives):
+        for port in ports:
+            self.spawn("server", "--quiet", "--address", f"{self.host}:{port}", *drives)
+        for port in ports:
+            health = f"http://{self.host}:{port}/minio/health/cluster"
+            self.wait(lambda url=health: urllib.request.urlopen(url, timeout=5).status == 200)
+        self.wait_for_s3()
+
+
+class MinioCluster(MinioNode):
+    host = CLUSTER_ADDRESS
+
+    def start(self):
+        ports = [self.port] + [free_port() for _ in range(CLUSTER_NODES - 1)]
+        self.environment["MINIO_ERASURE_SET_DRIVE_COUNT"] = "6"
+        drives = [f"http://{self.host}:{port}{self.directory}/{port}-{i}" for i in range(DRIVES_PER_NODE) for port in ports]
+        self.serve(ports, drives)
+
+
+class SeaweedFs(Peer):
+    def start(self):
+        keys = {"accessKey": self.credentials.access_key, "secretKey": self.credentials.secret_key}
+        identities = self.directory / "identities.json"
+        identities.write_text(json.dumps({"identities": [{"name": "benchmark", "credentials": [keys], "actions": ["Admin"]}]}))
+        settings = {"dir": self.directory, "ip": self.host, "ip.bind": self.host, "master.telemetry": "false",
+                    "master.volumeSizeLimitMB": 2000, "volume.max": 200, "s3": "true", "s3.config": identities,
+                    "s3.port": self.port, "s3.port.grpc": free_port(), "s3.port.iceberg": 0}
+        for part in ("master", "volume", "filer"):
+            settings.update({f"{part}.port": free_port(), f"{part}.port.grpc": free_port()})
+        self.spawn("server", *(f"-{name}={value}" for name, value in settings.items()))
+        self.wait_for_s3()
+
+
+class Garage(Peer):
+    def start(self):
+        rpc = f"{self.host}:{free_port()}"
+        settings = {"metadata_dir": str(self.directory / "metadata"), "data_dir": str(self.directory / "data"),
+                    "replication_factor": 1, "compression_level": "none", "metadata_fsync": True, "data_fsync": True,
+                    "rpc_bind_addr": rpc, "rpc_public_addr": rpc, "rpc_secret": os.urandom(32).hex(),
+                    "s3_api.api_bind_addr": f"{self.host}:{self.port}", "s3_api.s3_region": self.credentials.region}
+        config = self.directory / "garage.toml"
+        config.write_text("".join(f"{name} = {json.dumps(value)}\n" for name, value in settings.items()))
+        self.environment.update(GARAGE_CONFIG_FILE=str(config), RUST_LOG="error")
+        self.spawn("server")
+        self.wait(lambda: self.s3().request("GET", "/").status < 500)
+        node = self.command("node", "id", "--quiet").partition("@")[0]
+        self.command("layout", "assign", "--zone", "one", "--capacity", "100G", node)
+        self.command("layout", "apply", "--version", "1")
+        self.command("key", "import", "--yes", self.credentials.access_key, self.credentials.secret_key)
+        self.command("key", "allow", "--create-bucket", self.credentials.access_key)
+        self.wait_for_s3()
+
+    def command(self, *arguments):
+        done = subprocess.run([self.program, *arguments], env=self.environment, capture_output=True, text=True, timeout=60,
+                              check=False)
+        check(done.returncode == 0, f"garage {' '.join(arguments[:2])} failed: {done.stderr}")
+        return done.stdout
+
+
+# By name and number of nodes.
+KINDS = {("gabion", 1): GabionNode, ("baseline", 1): GabionNode, ("minio", 1): MinioNode, ("seaweedfs", 1): SeaweedFs,
+         ("garage", 1): Garage, ("gabion", CLUSTER_NODES): GabionCluster, ("baseline", CLUSTER_NODES): GabionCluster,
+         ("minio", CLUSTER_NODES): MinioCluster}

@@ -1,0 +1,110 @@
+"""The load generators of compare.py. prepare() fills a cell's bucket and warms the server up; run() is what is measured. The
+objects of a GET cell have been read before, the large ones twice, so every server has them in its caches. Both generators sign
+the headers and the payload, and a failed request fails the cell."""
+
+import hashlib
+import json
+import os
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import NamedTuple
+
+from outcome import Failed, check
+from s3 import EMPTY_SHA256
+from server import binary
+
+WARM_UP_SECONDS = 1
+PATIENCE_SECONDS = 600
+TOO_SHORT = "no request was completed in time; raise --seconds"
+
+
+class Load(NamedTuple):
+    operations: float  # all that the server worked on
+    per_second: float
+    p99_ms: float
+
+
+def output_of(command, seconds, environment=None, has_result=lambda output: False):
+    """`has_result` accepts the output of a command that failed."""
+    try:
+        done = subprocess.run(list(map(str, command)), env=environment, capture_output=True, text=True,
+                              timeout=seconds + PATIENCE_SECONDS, check=False)
+    except subprocess.TimeoutExpired:
+        raise Failed(f"{command[0]} did not end") from None
+    check(done.returncode == 0 or has_result(done.stdout),
+          f"{command[0]} ended with {done.returncode}: {(done.stderr or done.stdout)[-500:]}")
+    return done.stdout
+
+
+class GabionBench:
+    def prepare(self, server, cell):
+        if not cell.in_megabytes:
+            self.bench(server, cell, WARM_UP_SECONDS)
+            return
+        self.bench(server, cell, None, objects=min(cell.objects, 8 * cell.connections) if cell.operation == "put" else None)
+        if cell.operation == "get":
+            self.bench(server, cell, None, "--no-prefill")
+
+    def run(self, server, cell, seconds):
+        figures = self.bench(server, cell, seconds, *([] if cell.operation == "put" else ["--no-prefill"]))
+        # Each connection completes one more request after the time is up.
+        return Load(figures["count"] + cell.connections, figures["operations_per_second"], figures["latency_ms"]["p99"])
+
+    def bench(self, server, cell, seconds, *more, objects=None):
+        """Without `seconds`, it makes one request for each object."""
+        command = [binary(), "bench", "--json", "--endpoint", f"http://{server.host}:{server.port}", "--bucket", cell.name,
+                   "--op", cell.operation, "--size", cell.size, "--concurrency", cell.connections,
+                   "--objects", objects or cell.objects, *more,
+                   *(["--warmup", 0, "--duration", seconds] if seconds else ["--once"])]
+        environment = {"AWS_ACCESS_KEY_ID": server.credentials.access_key, "AWS_SECRET_ACCESS_KEY": server.credentials.secret_key}
+        result = json.loads(output_of(command, seconds or 0, environment, lambda output: output.startswith("{")))
+        check(result["error_count"] == 0, f"requests failed: {result['errors']}")
+        check(result["operations"], TOO_SHORT)
+        check(not result["unfinished"], "some requests were never answered")
+        return next(iter(result["operations"].values()))
+
+
+class Wrk:
+    """Debian's wrk, which shares no code with Gabion, replays requests that are signed here in advance.
+
+    All PUTs have the same body, which favours Garage, as it stores equal blocks once. wrk abandons the requests that are under
+    way at the end, so large PUTs need a long run."""
+
+    KEYS_MAX = 20_000
+    REQUEST_BYTES_MAX = 512 << 20  # wrk keeps every request in memory, with its body
+
+    def __init__(self, directory):
+        self.heads, self.body = directory / "heads", directory / "body"
+
+    def prepare(self, server, cell):
+        is_put = cell.operation == "put"
+        count = min(cell.objects, self.KEYS_MAX, self.REQUEST_BYTES_MAX // cell.size) if is_put else cell.objects
+        client, body = server.s3(), os.urandom(cell.size) if is_put else b""
+        check(client.create_bucket(cell.name).ok, "the bucket cannot be made")
+        if not is_put:
+            with ThreadPoolExecutor(8) as pool:
+                stored = pool.map(lambda i: server.s3().put(cell.name, str(i), os.urandom(cell.size)).ok, range(count))
+                check(all(stored), "the objects cannot be stored")
+                read = pool.map(lambda i: server.s3().get(cell.name, str(i % count)).ok, range(2 * count))
+                check(all(read), "the objects cannot be read")
+        method, payload_hash = cell.operation.upper(), hashlib.sha256(body).hexdigest() if is_put else EMPTY_SHA256
+        with open(self.heads, "w", encoding="ascii") as heads:
+            for i in range(count):
+                target, headers = client.head_of(method, f"/{cell.name}/{i}", payload_hash=payload_hash)
+                if is_put:
+                    headers["content-length"] = len(body)
+                lines = [f"{method} {target} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
+                heads.write("\t".join(lines) + "\n")
+        self.body.write_bytes(body)
+        self.run(server, cell, WARM_UP_SECONDS)
+
+    def run(self, server, cell, seconds):
+        command = ["wrk", "--threads", 1, "--connections", cell.connections, "--duration", seconds, "--timeout", PATIENCE_SECONDS,
+                   "--script", Path(__file__).with_name("replay.lua"), f"http://{server.host}:{server.port}", "--", self.heads,
+                   self.body]
+        result = json.loads(output_of(command, seconds).splitlines()[-1])
+        check(result["errors"] == 0, f"{result['errors']} requests failed")
+        by_bytes = cell.operation == "get" and cell.in_megabytes
+        operations = result["bytes"] / cell.size if by_bytes else result["requests"]
+        return Load(operations, operations / result["seconds"], result["p99_ms"])
