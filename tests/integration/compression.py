@@ -163,11 +163,12 @@ def maintain(server, objects):
 
 def lose_a_drive(server, objects):
     server.kill()
-    shutil.rmtree(server.drives[-1] / "segments")
+    for segment in (server.drives[-1] / "segments").iterdir():
+        segment.unlink()
     shutil.rmtree(server.drives[-1] / "index")
     server.start()
     objects.check("without a drive's shards")
-    admin(server, "scrub", "start", f"--wait={PATIENCE}")
+    admin(server, "scrub", "start", f"--wait={PATIENCE}", code=None)  # it fails if the reads have left it anything to find
 
     def repaired():
         blocks = admin_json(server, "object", "locate", "logs", "mixed")["items"]
