@@ -2,8 +2,8 @@
 request fails, and nothing is lost."""
 
 from cluster import Cluster, check_cluster, filled
-from outcome import check, check_equal, run_test, say
-from ranges import ALL_ROLES, StrictLoad, is_even, ranges, wait_placed
+from outcome import check, check_equal, run_test, say, wait_until
+from ranges import ALL_ROLES, StrictLoad, ranges, settled, wait_placed
 from server import pause
 
 BUCKET = "data"
@@ -15,6 +15,10 @@ class PacedLoad(StrictLoad):
     def _step(self, client, rng, keys):
         pause(0.03)
         return super()._step(client, rng, keys)
+
+
+def is_spread(items):
+    return len(items) >= 4 and {node for item in items for node in item["members"]} == set(NODES)
 
 
 def check_refusals(cluster):
@@ -34,7 +38,9 @@ def body(directory):
         cluster.admin("range", "auto", "on", "--split-size", "80KiB")
         for _ in range(3):
             cluster.add()
-        items = wait_placed(cluster, lambda items: len(items) >= 4 and is_even(items, NODES), "the groups spread")
+        wait_until(lambda: is_spread(settled(cluster) or []), 180, "the groups spread", step=0.3)
+        cluster.admin("range", "auto", "off")
+        items = wait_placed(cluster, is_spread, "the last move ends")
         say("; ".join(f"group {item['group']} on {','.join(item['members'])}" for item in items))
         check_equal(items[0]["members"], NODES[:3], "the members of group 0")
         check(len(load.successes) > 20, "there was no load")

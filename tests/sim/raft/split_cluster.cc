@@ -160,8 +160,6 @@ task<void> SplitCluster::change(std::shared_ptr<SplitMachine::Life> leader, Grou
 }
 
 void SplitCluster::strike_members(NodeId victim) {
-  if (troubles_.placed && troubles_.members && choices_.below(4) != 0) return strike_placement(victim);
-  const bool changes = troubles_.members && !troubles_.placed;
   const auto group = static_cast<GroupId>(choices_.below(last_group_ + 1));
   for (auto& machine : machines_) {
     const auto life = machine->life();
@@ -173,9 +171,9 @@ void SplitCluster::strike_members(NodeId victim) {
     const auto found = std::find_if(members.begin(), members.end(), [=](const raft::Member& m) { return m.node == victim; });
     const bool votes = found != members.end() && found->role == raft::MemberRole::voter;
     Change what = Change::transfer;
-    if (changes && found == members.end()) what = Change::add;
-    else if (changes && !votes) what = choices_.below(3) == 0 ? Change::remove : Change::promote;
-    else if (changes && voters > kFounders && choices_.below(2) == 0) what = Change::remove;
+    if (troubles_.members && found == members.end()) what = Change::add;
+    else if (troubles_.members && !votes) what = choices_.below(3) == 0 ? Change::remove : Change::promote;
+    else if (troubles_.members && voters > kFounders && choices_.below(2) == 0) what = Change::remove;
     else if (!troubles_.transfers) return;
     return spawn_task(change(life, group, what, victim));
   }
@@ -447,9 +445,13 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
   while (world_.now_ns() < end && failure_.empty()) {
     run_until([] { return false; }, std::chrono::milliseconds(20 + choices_.below(400)));
     strike();
+    // A move takes many steps, and needs some calm.
+    if (troubles_.placed && choices_.below(3) == 0) tend();
+    if (troubles_.placed && choices_.below(6) == 0) heal();
   }
   heal();
   state_.mutable_range_policy()->set_automatic(false);
+  operating_ = false;
   // A group that lost its state to failed drives is opened again by a start.
   for (auto& machine : machines_) {
     if (troubles_.failed_syncs) stop_machine(*machine);

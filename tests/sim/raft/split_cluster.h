@@ -28,7 +28,7 @@ struct SplitTroubles {
   bool failed_syncs = true;
   bool transfers = true;
   bool members = true;       // there is a fourth machine, and each group has three or four of them
-  bool placed = false;       // then `members` means that an operator moves replicas and drains machines
+  bool placed = false;       // in place of `members`, the planner and an operator move replicas, and machines are drained
 };
 
 class SplitCluster {
@@ -142,6 +142,7 @@ class SplitCluster {
   std::map<NodeId, Known> known_;
   std::map<GroupId, raft::GroupStatus> newest_members_;  // that any leader has committed
   std::size_t drops_ = 0, returns_ = 0;
+  bool operating_ = true;
   std::string failure_;
   Gate gate_, closing_;
 };

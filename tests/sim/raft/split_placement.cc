@@ -45,11 +45,14 @@ RangeInfo SplitCluster::placement_at(NodeId node, GroupId group) {
 
 task<void> SplitCluster::run_placement() {
   for (auto& machine : machines_) spawn_task(change_members(*machine));
+  // The planner splits only while all is well, and a life in trouble must have something to move too.
+  (void)cluster::begin_split(state_, cluster::boundary_at(bucket_, "m"));
   while (!over_) {
     co_await world_.clock().sleep(kPlacementRound);
     facts_ = {};
     for (auto& machine : machines_) hear(*machine);
     for (auto& machine : machines_) note_drops(*machine);
+    if (operating_ && choices_.below(8) == 0) strike_placement(machines_[choices_.below(machines_.size())]->id());
     cluster::plan_ranges(state_, facts_);
     if (state_.splits().empty() || dividing_ || over_) continue;
     dividing_ = true;
@@ -154,7 +157,7 @@ task<void> SplitCluster::change_members(SplitMachine& machine) {
 
 // An operator drains the machine or takes that back, or moves a replica to it.
 void SplitCluster::strike_placement(NodeId victim) {
-  if (choices_.below(6) == 0) {
+  if (choices_.below(10) == 0) {
     for (NodeInfo& node : *state_.mutable_nodes()) node.set_draining(NodeId{node.id()} == victim && !node.draining());
     return;
   }
