@@ -105,7 +105,8 @@ TEST_CASE("the groups of a node share one budget for their entries, and a busy o
   constexpr std::int64_t kBudget = 256 * KiB;
   Divided divided;
   divided.split();
-  divided.write_to_child(10);
+  divided.write_to_child(9);
+  divided.settle_child();
   Node& watched = divided.trio.node(3);
   watched.stop();
   watched.entry_memory_bytes = kBudget;
