@@ -67,8 +67,8 @@ TEST_CASE("collection waits for the readers' reports once a round, not once a ba
 TEST_CASE("the messages of a pass grow with the number of groups, not with its square") {
   QueueWorld w({});
   constexpr int kMore = 28;
+  for (int i = 0; i < kMore; ++i) w.groups.split(w.bucket, fmt::format("n{:02}", i));
   for (int i = 0; i < kMore; ++i) {
-    w.groups.split(w.bucket, fmt::format("n{:02}", i));
     w.put_bytes(fmt::format("n{:02}", i), w.text_of(20'000));
     w.erase(fmt::format("n{:02}", i));
   }
