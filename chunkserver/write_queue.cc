@@ -25,7 +25,7 @@ bool may_pass(const Work& later, const Work& earlier) {
 }  // namespace
 
 void Work::add_record(std::uint32_t length) {
-  bytes_max += record_bytes(length) + (length >= kPageAlignedFrom ? kAppendAlignment : 0);
+  bytes_max += record_bytes(length);
   heads_max += aligned(head_bytes(length));
 }
 
