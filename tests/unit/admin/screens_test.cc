@@ -238,7 +238,7 @@ TEST_CASE("a plan is applied when the user says so, by its id or with --yes") {
   CHECK(rig.admin(admin::drive_change, admin::Verb::drain, "n4/disk1") == Exit::ok);
   CHECK(boost::json::parse(rig.out).at("job") == "J-10");
   rig.options.json = false;
-  CHECK(rig.admin(admin::ring_rebalance) == Exit::no_change);
+  CHECK(rig.admin(admin::ring_rebalance, 0u) == Exit::no_change);
   CHECK(rig.err == "nothing to do: the ring is as good as it can be\n");
 }
 

@@ -28,8 +28,12 @@ void check_refused(const Result<Change>& change, Errc code, const std::string& p
 }  // namespace
 
 TEST_CASE("the ring gets more partitions with its drives from level 1 on, and keeps the ring that finds the old blocks") {
-  ClusterState state = cluster_of(6, 16, erasure::Profile{4, 2});
-  finish_jobs(state);
+  ClusterState state = cluster_of(6, 1, erasure::Profile{4, 2});
+  for (std::uint32_t node = 1; node <= 6; ++node) {
+    state = add_drives(state, NodeId{node}, drive_infos(std::uint64_t{100} * node, 15), {})->state;
+    finish_jobs(state);
+  }
+  REQUIRE(ring_of(state).width() == 6);
   CHECK(ring_of(add_node(state, node_info(), drive_infos(1000, 16), {})->state).partitions() == 1024);
   Facts more;
   more.partitions = 4096;

@@ -42,11 +42,11 @@ struct UsageWorld {
     command.mutable_put_object()->mutable_version()->set_writer(writer);
     REQUIRE(source.apply(std::move(command)).outcome() == metadata::APPLIED);
   }
-  Result<void> refresh() { return world.run(usage.refresh(Context(), source)); }
+  Result<bool> refresh() { return world.run(usage.refresh(Context(), source)); }
   static std::string text_of(const GroupUsage& copy) {
     std::string text;
     for (const auto& [bucket, writers] : copy.buckets()) {
-      for (const auto& [writer, amount] : writers)
+      for (const auto& [writer, amount, dividing] : writers)
         text += fmt::format("{}/{}={},{} ", bucket, writer, amount.bytes, amount.objects);
     }
     return text;
