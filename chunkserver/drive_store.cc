@@ -12,7 +12,6 @@ constexpr std::uint64_t kSegmentBytesMin = 32 * MiB;
 constexpr std::uint64_t kSegmentBytesMax = 256 * MiB;
 constexpr std::uint64_t kSegmentsPerDrive = 128;
 constexpr std::uint64_t kOffsetsEnd = 2 * GiB;  // the index keeps offsets in 32 bits
-constexpr Duration kPauseStep = std::chrono::milliseconds(100);
 constexpr std::size_t kChecksumStep = 4 * kCellBytes;
 constexpr std::size_t kAtOnceMax = 8 * kCellBytes;
 constexpr int kReadAttempts = 8;
@@ -338,15 +337,13 @@ task<Result<bool>> DriveStore::compact_once() {
 }
 
 task<void> DriveStore::compact_in_background() {
-  while (!gate_.closing() && !condition_.failed()) {
+  while (!stopping_ && !condition_.failed()) {
     bool compacted = false;
     if (!paused_) {
       const auto result = co_await compact_alone();
       compacted = result && *result;
     }
-    for (Duration waited{}; !compacted && waited < options_.compact_pause && !gate_.closing(); waited += kPauseStep) {
-      co_await clock_.sleep(kPauseStep);
-    }
+    if (!compacted) co_await stopping_.sleep(clock_, options_.compact_pause);
   }
 }
 
@@ -359,11 +356,13 @@ void DriveStore::pause_compaction(bool paused) {
 
 task<void> DriveStore::give_up(std::string why) {
   condition_.fail(Error(Errc::unavailable, std::move(why)));
+  stopping_.set();
   co_await gate_.close();
   (void)co_await writer_.close();  // behind what was being written; it writes nothing itself
 }
 
 task<void> DriveStore::stop() {
+  stopping_.set();
   co_await gate_.close();
   const auto closed = co_await writer_.close();
   if (!closed) LOG(warn, "chunkserver", "a drive was not closed cleanly", field("error", closed.error().message));

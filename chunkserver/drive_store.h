@@ -23,6 +23,7 @@
 #include "chunkserver/shard_index.h"
 #include "chunkserver/shard_store.h"
 #include "common/async.h"
+#include "common/stop_flag.h"
 
 namespace gabion::chunkserver {
 
@@ -111,6 +112,7 @@ class DriveStore final : public ShardStore {
   RecentReads recent_;
   DriveWriter writer_;
   Gate gate_;
+  StopFlag stopping_;
   std::atomic<bool> paused_{false};
   std::atomic<bool> compacting_{false};
   // Used by whoever set compacting_.
