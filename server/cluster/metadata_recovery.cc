@@ -120,8 +120,9 @@ Result<std::vector<LoggedGroup>> groups_without_quorum(const Membership& members
     out.push_back(group);
   }
   if (!out.empty()) return out;
-  return Error(Errc::invalid, "every group of this node has a quorum without the nodes named in --lost, so there is nothing to "
-                              "recover here; see: gabion admin raft status");
+  return Error(Errc::invalid,
+               "every group of this node has a quorum without the nodes named in --lost, so there is nothing to "
+               "recover here; see: gabion admin raft status");
 }
 
 // Returns what the operator must know of groups that other nodes have to recover.
