@@ -15,6 +15,7 @@ constexpr long kKeptConnections = 64;
 
 }  // namespace
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a task that cannot be resumed must end the process
 Engine::~Engine() {
   if (multi_ == nullptr) return;
   {
