@@ -68,7 +68,8 @@ void Tallies::count(Subject::Kind kind, const std::string& id, metadata::BucketI
   else
     tally.amount -= what.amount;
   if (what.dividing) tally.dividing += sign;
-  if ((tally.buckets[bucket] += sign) == 0) tally.buckets.erase(bucket);
+  tally.buckets[bucket] += sign;
+  if (tally.buckets[bucket] == 0) tally.buckets.erase(bucket);
   if (tally.buckets.empty()) all.erase(id);
 }
 

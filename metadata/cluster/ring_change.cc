@@ -67,14 +67,15 @@ Result<Change> with_width(const ClusterState& before, ClusterState state, Plan p
   TRY(const ring::Ring old, current_ring(before));
   TRY(auto drives, ring_drives(state));
   const unsigned bits = partition_bits_for(state, old, width, facts);
-  if (old.width() == width && old.drives() == drives && old.partition_bits() == bits) {
+  const bool grows = old.width() != 0 && bits != old.partition_bits();
+  if (old.width() == width && old.drives() == drives && !grows) {
     change.plan = std::move(plan);
     change.state = std::move(state);
     return change;
   }
   TRY(const ring::Ring fresh, ring::build(old, std::move(drives), width, bits));
   plan.ring_changes = true;
-  if (old.width() != 0 && bits != old.partition_bits()) plan.summary += fmt::format(", with {} partitions", fresh.partitions());
+  if (grows) plan.summary += fmt::format(", with {} partitions", fresh.partitions());
   plan.after = ring::quality(fresh);
   plan.movement = ring::movement(old, fresh);
   plan.places = std::uint64_t{fresh.partitions()} * fresh.width();
