@@ -7,16 +7,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
-#include <future>
-#include <iterator>
-#include <span>
 #include <utility>
 
 namespace gabion::sync {
 namespace {
 
 constexpr int kListingRoundsMax = 8;
-constexpr std::size_t kSplitListingFrom = 64;  // entries; fewer take less time than starting a thread
 constexpr std::size_t kListingBufferMax = 512 * MiB;
 
 void append_names(ByteView records, std::vector<std::string>& names) {
@@ -35,22 +31,6 @@ Result<Entry> read_entry(const FolderTree& tree, const FileHandle& folder, std::
   const FileHandle probe(tree.calls().open_beneath(folder.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
   if (!probe && errno == EXDEV) return Entry{std::move(name), Kind::other, Skip::other_device, false, {}};
   return inode.error();
-}
-
-// The entries that can be read, on two threads: the kernel's work for each entry is most of a scan.
-std::vector<Entry> read_in_halves(const FolderTree& tree, const FileHandle& folder, std::span<const std::string> names) {
-  const auto read_some = [&](std::span<const std::string> some) {
-    std::vector<Entry> entries;
-    entries.reserve(names.size());
-    for (const std::string& name : some) {
-      if (Result<Entry> entry = read_entry(tree, folder, name)) entries.push_back(*std::move(entry));
-    }
-    return entries;
-  };
-  auto second = std::async(std::launch::async | std::launch::deferred, read_some, names.subspan(names.size() / 2));
-  std::vector<Entry> entries = read_some(names.first(names.size() / 2));
-  std::ranges::move(second.get(), std::back_inserter(entries));
-  return entries;
 }
 
 }  // namespace
@@ -88,7 +68,6 @@ Result<std::vector<Entry>> read_entries(const FolderTree& tree, const FileHandle
   std::vector<Entry> known;
   for (int round = 0; round < kListingRoundsMax; ++round) {
     TRY(std::vector<std::string> names, read_names(folder));
-    if (round == 0 && names.size() >= kSplitListingFrom) known = read_in_halves(tree, folder, names);
     std::vector<Entry> entries;
     entries.reserve(names.size());
     auto old = known.begin();
