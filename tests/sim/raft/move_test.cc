@@ -33,7 +33,8 @@ std::string live_placed(std::uint64_t seed, std::uint64_t in_four, MoveTotal& to
   total.returns += cluster->returns();
   total.crashes += cluster->crashes();
   ++total.lives;
-  if (!closed) static_cast<void>(cluster.release());  // something in it still waits, so it must stay
+  // NOLINTNEXTLINE(bugprone-unused-return-value): something in it still waits, so it must stay
+  if (!closed) static_cast<void>(cluster.release());
   return failure;
 }
 

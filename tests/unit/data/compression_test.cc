@@ -32,7 +32,7 @@ task<Result<gateway::data::Written>> write_compressed(gateway::data::DataStore& 
 }
 
 struct CompressingWorld : DataWorld {
-  explicit CompressingWorld(DataWorldOptions options = {}) : DataWorld(std::move(options)) {}
+  explicit CompressingWorld(DataWorldOptions options = {}) : DataWorld(options) {}
 
   metadata::Manifest compress(std::string_view content, std::optional<std::uint64_t> hint, std::size_t step = 100'000) {
     const auto written = world.run(write_compressed(store, content, hint, step));
