@@ -1,6 +1,6 @@
 // Stages makes the requests of a busy thread advance side by side: all that are ready are received, then all are handled, then
 // all are answered. One request alone runs through more code, ours and the kernel's, than the processor's caches hold. One stage
-// fits, so only the first request of each stage misses them. Nobody waits for a request that has not arrived. One thread.
+// fits, so only the first request of each stage misses them. No stage waits for a request that has not arrived. One thread.
 #pragma once
 
 #include <cstddef>

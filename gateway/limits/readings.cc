@@ -118,7 +118,7 @@ task<Result<void>> Readings::make_one() {
   began_at_ = options_.clock->now();
   const auto limited = options_.subjects()->with_quota();
   std::set<SubjectPtr> wanted = std::exchange(wanted_, {});
-  // A subject whose share is handed out anew must be read exactly, or several gateways could exceed its quota together.
+  // A subject whose share is handed out again must be read exactly, or several gateways could exceed its quota together.
   for (const SubjectPtr& subject : limited) {
     if (subject->counters->stored.begin_reading()) wanted.insert(subject);
   }
@@ -170,9 +170,9 @@ task<Result<void>> Readings::refresh_directory(Context ctx) {
 
 task<Result<void>> Readings::refresh_group(Context ctx, metadata::GroupId group) {
   GroupUsage& usage = groups_.try_emplace(group, group, &tallies_).first->second;
-  CO_TRY(const bool anew, co_await usage.refresh(ctx, *options_.metadata));
+  CO_TRY(const bool read_all, co_await usage.refresh(ctx, *options_.metadata));
   read_once_.insert(group);
-  may_have_split_ = may_have_split_ || anew;
+  may_have_split_ = may_have_split_ || read_all;
   co_return Result<void>();
 }
 

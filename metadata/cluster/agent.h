@@ -55,7 +55,7 @@ struct AgentOptions {
   std::function<NodeId()> leader;                // as far as it is known; NodeId 0: not at all
   rpc::Peers* peers = nullptr;                   // nullptr: there is no other node
   Controller* controller = nullptr;              // of this node, when it is a member of the metadata
-  Hints* hints = nullptr;                        // is told what the leader says of changes; nullptr: nobody is
+  Hints* hints = nullptr;                        // receives the changes that the leader reports; may be null
   Clock* clock = nullptr;
   Duration interval = std::chrono::milliseconds(500);
   // What the node tells: everything in the heartbeat but the beat and the version.

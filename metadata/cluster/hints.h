@@ -1,6 +1,6 @@
 // Hints spare nodes the polling of metadata that has not changed. The leader of each group reports in its heartbeat when a bucket
 // last changed, the controller reads the revisions of group 0, and the replies to heartbeats carry both to every node. So an idle
-// group is asked by nobody. Without recent hints, nodes ask.
+// group gets no requests. Without recent hints, nodes ask.
 #pragma once
 
 #include <cstdint>

@@ -75,7 +75,7 @@ Result<Change> replace_drive(ClusterState state, const DriveId& drive, DriveInfo
 // Records where the node's drives are mounted now. A drive that is missing, and whose path another drive has taken, gets the path
 // "missing-" and the start of its ID, so that its name no longer points to a healthy drive. False: nothing changed.
 bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId, std::string>& paths);
-// The ring computed anew, for better balance, and everything looked at again. invalid, denied: not with Facts::partitions.
+// Recomputes the ring for better balance, and checks every block. invalid, denied: Facts::partitions cannot be used.
 Result<Change> rebalance(ClusterState state, const Facts& facts);
 
 // --- Views of a state ---

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/ids.h"
 #include "common/result.h"
 #include "metadata/metadata.h"
 

@@ -93,7 +93,7 @@ class RoutedMetadata final : public Metadata {
 
   ClusterMetadata& group(GroupId id) const { return options_.group(id); }
   std::shared_ptr<const Table> table() const { return table_.load(); }
-  // The cluster's state and its table. They are read anew only when the version has changed.
+  // The cluster's state and its table. They are read again only when the version has changed.
   struct Current {
     VersionedClusterState versioned;
     Result<Table> table;

@@ -149,7 +149,7 @@ TEST_CASE("a quota reading asks only the groups of its subject, and counts each 
   tenant.id = "t7";
   tenant.limits.set_objects(100);
   tenant.counters = std::make_shared<limits::Counters>();
-  const auto subject = subjects->tenants["t7"] = std::make_shared<const limits::Subject>(tenant);
+  auto subject = subjects->tenants["t7"] = std::make_shared<const limits::Subject>(tenant);
   limits::Readings::Options options;
   options.metadata = &w.gateway.metadata();
   options.clock = &w.world.clock();
