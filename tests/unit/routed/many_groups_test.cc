@@ -144,12 +144,12 @@ TEST_CASE("the groups of a bucket are current, and the cluster's state is sent o
 TEST_CASE("a quota reading asks only the groups of its subject, and counts each object once across a split") {
   namespace limits = gateway::limits;
   ManyGroups w;
-  const auto subjects = std::make_shared<limits::Subjects>();
+  auto subjects = std::make_shared<limits::Subjects>();
   limits::Subject tenant;
   tenant.id = "t7";
   tenant.limits.set_objects(100);
   tenant.counters = std::make_shared<limits::Counters>();
-  auto subject = subjects->tenants["t7"] = std::make_shared<const limits::Subject>(tenant);
+  const auto subject = subjects->tenants["t7"] = std::make_shared<const limits::Subject>(tenant);
   limits::Readings::Options options;
   options.metadata = &w.gateway.metadata();
   options.clock = &w.world.clock();
