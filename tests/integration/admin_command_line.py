@@ -10,7 +10,7 @@ import urllib.parse
 import xml.dom.minidom
 
 from operator_cli import admin, admin_json, wait_status
-from outcome import check, check_equal, run_test, say
+from outcome import check, check_equal, run_test, say, wait_until
 from s3 import Credentials, sign
 from server import ROOT, Server, binary, clean_environment
 from tenancy import Admin, let_in
@@ -123,6 +123,7 @@ def contexts(server):
 
 
 def words(server):
+    wait_until(lambda: admin_json(server, "node", "ls")["items"][0]["capacityBytes"], 60, "the drives have reported")
     check_equal(admin(server, "node", "list").stdout, admin(server, "node", "ls").stdout, "node list")
     admin(server, "user", "--tenant", "default", "add", "list")
     says("list", admin(server, "user", "get", "list").stdout)
