@@ -1,19 +1,16 @@
 #include "gateway/data/frame_codec.h"
 
-#include <zstd.h>
-
 #include <algorithm>
 #include <array>
-#include <memory>
 
 #include "common/check.h"
+#include "common/zstd/frame.h"
 #include "gateway/data/layout.h"
 #include "metadata/compressed.h"
 
 namespace gabion::gateway::data {
 namespace {
 
-constexpr int kFrameZstdLevel = 1;
 constexpr std::uint32_t kFrameTableNonce = 1;  // inline data has 0
 
 Result<void> check_frame_table(const metadata::Manifest& leaf, const SecretKey& key) {
@@ -29,25 +26,10 @@ Result<void> check_frame_table(const metadata::Manifest& leaf, const SecretKey& 
   return Error(Errc::corrupt, "a manifest's table of compressed frames is damaged");
 }
 
-Result<Bytes> decompress_frame(ByteView stored, std::size_t length) {
-  thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(ZSTD_createDCtx(), ZSTD_freeDCtx);
-  GABION_CHECK(context != nullptr, "there is memory for a zstd context");
-  const Buffer plain(length);
-  const std::size_t size = ZSTD_decompressDCtx(context.get(), plain.data(), length, stored.data(), stored.size());
-  if (size != length) return Error(Errc::corrupt, "a compressed frame does not have the length that its manifest says");
-  return Bytes(plain);
-}
-
 }  // namespace
 
 std::optional<std::size_t> compress_frame(ByteView plain, MutableBytes out) {
-  thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context(ZSTD_createCCtx(), ZSTD_freeCCtx);
-  GABION_CHECK(context != nullptr, "there is memory for a zstd context");
-  const MutableBytes room = out.first(compressed_max(plain.size()));
-  const std::size_t size =
-      ZSTD_compressCCtx(context.get(), room.data(), room.size(), plain.data(), plain.size(), kFrameZstdLevel);
-  if (ZSTD_isError(size) != 0) return std::nullopt;
-  return size;
+  return zstd::compress(plain, out.first(compressed_max(plain.size())));
 }
 
 // Two random bytes are equal once in 256 times. In data that entropy coding shrinks by an eighth it is once in 128 at least.
@@ -141,8 +123,9 @@ Result<Bytes> RangeDecoder::decode(Bytes& stored) {
     if (!complete) return Bytes();
     piece = Bytes(std::exchange(joined_, Buffer()));
   }
-  TRY(const Bytes plain, decompress_frame(piece.view(), run.plain));
-  return plain.slice(run.skip, run.take);
+  const auto plain = zstd::expand(piece.view(), run.plain);
+  if (!plain) return Error(Errc::corrupt, "a compressed frame does not have the length that its manifest says");
+  return plain->slice(run.skip, run.take);
 }
 
 }  // namespace gabion::gateway::data

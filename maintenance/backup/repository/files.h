@@ -2,7 +2,6 @@
 // pack, whose names are still known. This header reads and writes such files, and has small helpers for the whole component.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -38,8 +37,5 @@ task<Result<Bytes>> read_either(Target& target, Twin twin);
 
 std::string random_bytes(Rng& rng, std::size_t count);
 Bytes to_bytes(std::string text);
-
-// Runs `work` for 0 to count - 1, at most `width` at once. After an error, which it returns, no more is started.
-task<Result<void>> for_each_index(std::size_t count, std::size_t width, std::function<task<Result<void>>(std::size_t)> work);
 
 }  // namespace gabion::repository

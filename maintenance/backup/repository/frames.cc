@@ -1,26 +1,23 @@
 #include "maintenance/backup/repository/frames.h"
 
-#include <zstd.h>
-
-#include <memory>
+#include <utility>
 
 #include "common/check.h"
 #include "common/crypto/digest.h"
+#include "common/zstd/frame.h"
 
 namespace gabion::repository {
 namespace {
 
 constexpr std::uint32_t kCompressedBit = 1U << 31;
-constexpr int kZstdLevel = 1;
+
 constexpr std::size_t kCompressFrom = 64;
 constexpr std::size_t kProbeBytes = 8 * KiB;
 
 // Empty unless it saves an eighth.
 std::string shrink(std::string_view plain) {
-  thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context(ZSTD_createCCtx(), ZSTD_freeCCtx);
   std::string out(plain.size() - plain.size() / 8, '\0');
-  const std::size_t size = ZSTD_compressCCtx(context.get(), out.data(), out.size(), plain.data(), plain.size(), kZstdLevel);
-  out.resize(ZSTD_isError(size) != 0 ? 0 : size);
+  out.resize(zstd::compress(as_bytes(plain), std::as_writable_bytes(std::span(out))).value_or(0));
   return out;
 }
 
@@ -31,15 +28,11 @@ bool may_shrink(std::string_view plain) {
 }
 
 Result<Bytes> expand(ByteView compressed, std::size_t limit) {
-  thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(ZSTD_createDCtx(), ZSTD_freeDCtx);
-  // The values for "unknown" and "error" are above every limit.
-  const std::uint64_t size = ZSTD_getFrameContentSize(compressed.data(), compressed.size());
-  if (size > limit) return Error(Errc::corrupt, "a compressed frame has no valid size");
-  const Buffer plain(size);
-  if (ZSTD_decompressDCtx(context.get(), plain.data(), size, compressed.data(), compressed.size()) != size) {
-    return Error(Errc::corrupt, "a frame cannot be decompressed");
-  }
-  return Bytes(plain);
+  const auto size = zstd::stated_size(compressed);
+  if (!size || *size > limit) return Error(Errc::corrupt, "a compressed frame has no valid size");
+  auto plain = zstd::expand(compressed, *size);
+  if (!plain) return Error(Errc::corrupt, "a frame cannot be decompressed");
+  return *std::move(plain);
 }
 
 Nonce nonce_of(std::uint64_t number) {

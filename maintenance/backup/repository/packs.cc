@@ -6,6 +6,8 @@
 #include <cstring>
 #include <tuple>
 
+#include "common/for_each_index.h"
+
 namespace gabion::repository {
 namespace {
 

@@ -8,6 +8,7 @@
 #include "common/async.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "common/for_each_index.h"
 #include "maintenance/backup/repository/runs.h"
 #include "maintenance/backup/repository/unlock.h"
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/encoding.h"
+#include "common/for_each_index.h"
 #include "maintenance/backup/repository/runs.h"
 
 namespace gabion::repository {

@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 
+#include "common/for_each_index.h"
 #include "maintenance/backup/repository/catalogue.h"
 #include "maintenance/backup/repository/packs.h"
 
