@@ -12,18 +12,34 @@ import os
 import shutil
 import statistics
 import subprocess
+import tarfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from outcome import check, run_test, say, wait_until
 from server import ROOT, Server, binary
+from swift_api import Account
 
 BUCKET = "data"
-SIZE = "64"
+SIZE = 64
 STEP = 250_000  # objects that an interruption loses at most
+ARCHIVE_FILES = 1000
 MIB = 1 << 20
 RATIO_MAX = 1.3
 MEMORY_GROWTH_MAX = 128 * MIB  # the cache and the write buffer, should the small store not fill them
+
+
+def archive(numbers):
+    """A tar file with the keys that `gabion bench` uses. Headers differ only in name and checksum; tarfile is too slow."""
+    info = tarfile.TarInfo()
+    info.size = SIZE
+    header = info.tobuf(tarfile.USTAR_FORMAT)
+    checksum, files = int(header[148:154], 8), []
+    for number in numbers:
+        name = b"bench/%010d" % number
+        files += [name, header[len(name):148], b"%06o" % (checksum + sum(name)), header[154:], os.urandom(SIZE), bytes(512 - SIZE)]
+    return b"".join(files) + bytes(1024)
 
 
 class Store:
@@ -33,7 +49,7 @@ class Store:
         self.progress = self.server.directory / "filled"
 
     def bench(self, options):
-        command = [binary(), "bench", "--endpoint", self.server.endpoint, "--bucket", BUCKET, "--size", SIZE, "--json"]
+        command = [binary(), "bench", "--endpoint", self.server.endpoint, "--bucket", BUCKET, "--size", str(SIZE), "--json"]
         keys = {"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": ROOT.secret_key}
         done = subprocess.run(command + options.split(), env=os.environ | keys, capture_output=True, text=True, check=False)
         check(done.returncode == 0, f"gabion bench {options}: {done.stderr}{done.stdout}")
@@ -44,6 +60,19 @@ class Store:
     def cpu(self):
         return self.server.metric_sum("process_cpu_seconds_total")
 
+    def store(self, numbers):
+        """Swift's archive extraction takes less time than a request for each object."""
+        account = Account.of(self.server)
+        account.must("PUT", BUCKET)
+
+        def extract(first):
+            some = numbers[first:first + ARCHIVE_FILES]
+            answer = account.must("PUT", BUCKET, {"Accept": "application/json"}, archive(some), "extract-archive=tar")
+            check(json.loads(answer.body)["Number Files Created"] == len(some), f"the extraction: {answer.body[:500]}")
+
+        with ThreadPoolExecutor(STEP // ARCHIVE_FILES) as pool:
+            list(pool.map(extract, range(0, len(numbers), ARCHIVE_FILES)))
+
     def fill(self):
         filled = int(self.progress.read_text()) if self.progress.exists() else 0
         if filled == self.objects:
@@ -53,7 +82,7 @@ class Store:
             while filled < self.objects:
                 count, began = min(STEP, self.objects - filled), time.monotonic()
                 check(shutil.disk_usage(self.server.directory).free > 2048 * MIB, "less than 2 GiB of disk space is left")
-                self.bench(f"--op put --once --first {filled} --objects {count} --concurrency 512 --unsigned-payload")
+                self.store(range(filled, filled + count))
                 filled += count
                 self.progress.with_suffix(".new").write_text(str(filled))
                 self.progress.with_suffix(".new").replace(self.progress)
