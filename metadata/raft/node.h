@@ -23,8 +23,8 @@
 namespace gabion::metadata::raft {
 
 struct Timing {
-  Duration tick = std::chrono::milliseconds(50);
-  Duration heartbeat = std::chrono::milliseconds(100);
+  Duration tick = std::chrono::milliseconds(100);
+  Duration heartbeat = std::chrono::milliseconds(200);
   Duration election = std::chrono::milliseconds(1000);  // randomised between this and twice as much
 };
 
