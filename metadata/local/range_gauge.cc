@@ -126,9 +126,10 @@ task<RangeMeasure> RangeGauge::look(LocalGroup& group, const RangePolicy& policy
   const auto counted = co_await host.run_for(view->drive, readers_, [view] { return count_rows(*view->store); });
   if (!counted) co_return out;
   Watched& watched = watched_[group.id()];
-  if (watched.range != *view->range) watched = {*view->range, {}, {}};
+  if (watched.range != *view->range) watched = {*view->range, {}, {}, 0};
   WriteSamples::Taken taken = group.writes().take();
   std::erase_if(taken.rows, [&watched](const std::string& row) { return !watched.range.owns(row); });
+  watched.unscanned_writes += taken.writes;
   follow_load(watched.load, std::move(taken), policy, elapsed);
   out.writes_per_second = static_cast<std::uint64_t>(watched.load.rate);
   if (counted->trimming) co_return out;
@@ -138,10 +139,11 @@ task<RangeMeasure> RangeGauge::look(LocalGroup& group, const RangePolicy& policy
   }
   const Size& size = watched.size;
   const std::uint64_t change = std::max(counted->objects, size.objects) - std::min(counted->objects, size.objects);
-  const bool is_fresh = size.bytes != 0 && change <= size.objects / 8;
+  const bool is_fresh = size.bytes != 0 && change <= size.objects / 8 && watched.unscanned_writes <= size.objects / 2;
   if (!is_fresh && !scanning_) {
     const Executor executor = co_await asio::this_coro::executor;
     scanning_ = true;
+    watched.unscanned_writes = 0;
     if (!spawn(executor, gate_, "the size of a range", scan(group, watched.range, counted->objects))) scanning_ = false;
   }
   const double growth = static_cast<double>(counted->objects + 1) / static_cast<double>(size.objects + 1);

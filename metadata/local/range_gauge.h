@@ -1,8 +1,9 @@
 // RangeGauge measures the size and the write rate of the groups that this node leads, and proposes where to split one that
 // exceeds the policy. It does nothing while the policy is not automatic.
 //
-// The size comes from a paced scan of the group's objects, repeated when their number has changed by an eighth. The sizes of the
-// store's files would not do: after a split they include the other half until it has been collected and compacted.
+// The size comes from a paced scan of the group's objects, repeated when their number has changed by an eighth or half of them
+// may have been overwritten. The sizes of the store's files would not do: after a split they include the other half until it has
+// been collected and compacted.
 // Thread-safe. The metadata outlives it; stop() before the metadata stops.
 #pragma once
 
@@ -56,6 +57,7 @@ class RangeGauge {
     GroupRange range;
     Size size;
     Load load;
+    std::uint64_t unscanned_writes = 0;  // since the last scan began
   };
 
   task<void> run();

@@ -11,6 +11,7 @@ from import_rig import EXPIRY_RULE, MIB, Target, boto, check_same, describe, err
 from operator_cli import admin, admin_json, problems, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from relay import Relay
+from payload import access_log
 from s3 import S3
 from server import ROOT, Server, free_port
 
@@ -50,9 +51,12 @@ def first_copy(source, s3, target):
     s3.put_object(Bucket="plain", Key="secret", Body=b"x", SSECustomerAlgorithm="AES256", SSECustomerKey=b"k" * 32)
     s3.copy_object(Bucket="plain", Key="twin", CopySource="plain/described")
     admin(target.server, "dedup", "set", "on", "--tenant", "acme", "--bucket", "plain")
+    s3.put_object(Bucket="plain", Key="log", Body=access_log(1, 700_000))
+    admin(target.server, "compression", "set", "on", "--tenant", "acme")
 
     status = target.start("old", "--wait", code=10)
     check_equal(admin_json(target.server, "dedup", "get", "--tenant", "acme")["items"][0]["savedBytes"], 300_000, "saved bytes")
+    check(admin_json(target.server, "capacity")["compressed"], "nothing that was imported is compressed")
     check_equal(list(findings(status["lastCopy"])), ["plain/secret"], "what was not carried over")
     check("customer-provided key" in target.run("status").stdout, "the status says why")
     notes = [f"{it['bucket']}: {it['reason']}" for it in status["notes"]]

@@ -71,7 +71,9 @@ def kinds(a, b):
     source, target = a.s3(), b.s3()
     for client in (source, target):
         versioned_bucket(client, "kinds", lock=True)
+    admin(a, "compression", "set", "on", "--bucket", "kinds")
     write_kinds(source, "kinds", "before/", ODD_KEYS)
+    check(admin_json(a, "capacity")["compressed"], "nothing at the source is compressed")
     must(put_rules(source, "kinds", rule("b:kinds")))
     drain(a, "kinds")
     write_kinds(source, "kinds", "after/", ODD_KEYS)
