@@ -10,8 +10,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from import_rig import EXPIRY_RULE, MIB, Target, boto, check_same, describe, error_of, fill, findings, in_days, put_parts
 from operator_cli import admin, admin_json, problems, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
-from relay import Relay
 from payload import access_log
+from relay import Relay
 from s3 import S3
 from server import ROOT, Server, free_port
 
