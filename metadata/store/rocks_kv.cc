@@ -15,7 +15,7 @@
 #include <map>
 
 #include "common/check.h"
-#include "common/rocks/retrying_env.h"
+#include "common/rocks/pooled_env.h"
 #include "metadata/state/bound_rows.h"
 #include "metadata/state/keys.h"
 #include "metadata/store/rocks_calls.h"
@@ -149,7 +149,7 @@ rocksdb::ColumnFamilyOptions family_options(Table of, const RocksOptions& option
 
 rocksdb::DBOptions db_options(const RocksOptions& options) {
   rocksdb::DBOptions db;
-  db.env = retrying_env();
+  
   db.create_if_missing = true;
   db.create_missing_column_families = true;
   db.atomic_flush = true;
@@ -235,6 +235,7 @@ std::uint64_t RocksOptions::ballast_bytes() const {
 
 RocksMemory::RocksMemory(const RocksOptions& options)
     : options_(options),
+      env_(pooled_env(options.table_descriptors)),
       cache_(rocksdb::NewLRUCache(options.block_cache_bytes, 4, false, kFilterShare)),
       writes_(std::make_shared<SharedWriteBuffer>(options.write_buffer_bytes)) {}
 
@@ -248,11 +249,13 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
   rocksdb::DBOptions settings = db_options(memory.options_);
+  settings.env = memory.env_.get();
   settings.write_buffer_manager = memory.writes_->manager;
   settings.listeners.push_back(std::make_shared<FlushListener>(std::move(ballast)));
   const auto status = rocksdb::DB::Open(settings, path, descriptors, &handles, &db);
   if (!status.ok()) return error_of(status, "open " + path);
   std::unique_ptr<RocksKv> store(new RocksKv());
+  store->env_ = memory.env_;
   store->db_.reset(db);
   GABION_CHECK(handles.size() == kTables, "one column family for each table");
   std::copy(handles.begin(), handles.end(), store->families_.begin());

@@ -1,6 +1,6 @@
 // RocksKv is the store over RocksDB, without RocksDB's own log: the command log is the truth, and what was not flushed is
 // applied again from it. Flushes cover all column families at once, so what is on the drive is the state after some command.
-// RocksMemory is the memory that all stores of the process share.
+// RocksMemory is the memory and the descriptors that all stores of the process share.
 #pragma once
 
 #include <atomic>
@@ -18,6 +18,7 @@
 namespace rocksdb {
 class DB;
 class Cache;
+class Env;
 class ColumnFamilyHandle;
 class Snapshot;
 }  // namespace rocksdb
@@ -30,7 +31,8 @@ struct RocksOptions {
   std::size_t block_cache_bytes = 64 * MiB;
   std::size_t write_buffer_bytes = 24 * MiB;  // of all tables of all stores together
   std::uint64_t table_bytes = 16 * MiB;       // of one table file
-  int open_files = 512;                       // of each store
+  int open_files = 1024;                      // of each store
+  std::size_t table_descriptors = 512;        // of all stores together
   Duration tombstone_interval = std::chrono::seconds(10);
 
   // What a flush needs at most, and what each metadata drive therefore keeps in reserve.
@@ -45,6 +47,7 @@ class RocksMemory {
  private:
   friend class RocksKv;
   RocksOptions options_;
+  std::shared_ptr<rocksdb::Env> env_;
   std::shared_ptr<rocksdb::Cache> cache_;
   std::shared_ptr<SharedWriteBuffer> writes_;
 };
@@ -87,6 +90,7 @@ class RocksKv final : public KvStore {
   bool has_purge_room() const;
   Result<void> purge_rows();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
+  std::shared_ptr<rocksdb::Env> env_;  // outlives db_
   std::unique_ptr<rocksdb::DB> db_;
   std::shared_ptr<SharedWriteBuffer> writes_;
   std::array<rocksdb::ColumnFamilyHandle*, kTables> families_{};

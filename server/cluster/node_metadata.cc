@@ -69,8 +69,8 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   options.rocks.write_buffer_bytes = options_.config.metadata_write_buffer_bytes;
   options.entry_memory_bytes = options_.config.raft_entry_bytes;
   options.rocks.table_bytes = options_.config.metadata_table_bytes;
-  options.rocks.open_files = static_cast<int>(
-      std::min<std::uint64_t>(options_.config.metadata_open_files, descriptor_budget(options_.config).metadata_files));
+  options.rocks.open_files = static_cast<int>(options_.config.metadata_open_files);
+  options.rocks.table_descriptors = descriptor_budget(options_.config).metadata_files;
   TRY(member_, block_on(options_.background, metadata::LocalMetadata::open(std::move(options))));
   transport_.set_receiver([member = member_.get()](NodeId from, metadata::GroupId group, std::string message) {
     member->receive(from, group, std::move(message));

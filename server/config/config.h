@@ -46,7 +46,7 @@ struct Config {
   std::uint64_t metadata_write_buffer_bytes = 24ull << 20;
   std::uint64_t raft_entry_bytes = 128ull << 20;
   std::uint64_t metadata_table_bytes = 16ull << 20;
-  std::uint64_t metadata_open_files = 512;
+  std::uint64_t metadata_open_files = 1024;
   std::uint64_t connections = 10000;
   std::uint64_t header_timeout_seconds = 10;
   std::uint64_t idle_timeout_seconds = 75;

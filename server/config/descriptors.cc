@@ -17,7 +17,8 @@ constexpr std::size_t kFixedPerThread = 10;
 constexpr std::size_t kFixedPerDrive = 16;
 
 constexpr std::size_t kRocksFilesMin = 20;  // RocksDB raises anything lower to this
-constexpr std::size_t kMetadataFilesMax = 512;
+constexpr std::size_t kMetadataFilesMax = 32'768;
+constexpr std::size_t kFixedPerGroup = 10;  // what RocksDB reserves for files other than tables
 constexpr std::size_t kIndexFilesMax = 64;
 constexpr std::size_t kOpenSegmentsMin = 2, kOpenSegmentsMax = 64;
 constexpr std::size_t kHandshakesMin = 8, kHandshakesMax = 256;
@@ -36,9 +37,9 @@ DescriptorBudget divide_descriptors(std::size_t limit, std::size_t drives, std::
                                     bool has_web_port) {
   DescriptorBudget budget;
   // Groups split while the node runs, so the share must cover the maximum number of replicas.
-  const std::size_t groups = metadata::cluster::kReplicasMax;
-  const std::size_t for_metadata = std::min(limit / 4, groups * kMetadataFilesMax);
-  budget.metadata_files = std::max(for_metadata / groups, kRocksFilesMin);
+  const std::size_t for_groups = metadata::cluster::kReplicasMax * kFixedPerGroup;
+  const std::size_t for_metadata = std::min(limit / 4, kMetadataFilesMax);
+  budget.metadata_files = std::max(for_metadata, for_groups + kRocksFilesMin) - for_groups;
 
   const std::size_t per_drive = limit / 8 / std::max<std::size_t>(drives, 1);
   budget.index_files = std::clamp(per_drive / 3, kRocksFilesMin, kIndexFilesMax);
