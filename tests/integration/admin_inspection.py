@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 from operator_cli import admin, admin_json, founder, joiner, wait_status
-from outcome import at_end, check, check_equal, run_test, say
+from outcome import at_end, check, check_equal, run_test, say, wait_until
 from server import binary, clean_environment
 from tenancy import Admin, client
 
@@ -99,6 +99,8 @@ def start_trace(server, *arguments):
 def trace(first):
     with joiner(first, first.directory.parent / "second", 1) as second:
         wait_status(first, lambda status: status["nodesUp"] == 2, "the second node is up")
+        for node in (first, second):  # a node learns the address of a new one with its next heartbeat
+            wait_until(lambda at=node: "no trace from" not in admin(at, "trace", "--duration", "1s").stderr, 90, "both nodes trace")
         check_equal(first.s3().get("data", "traced/before").status, 404, "a request before the trace")
         both = start_trace(first, "--json", "--bucket", "data", "--prefix", "traced/", "--count", "3")
         errors = start_trace(second, "--status", "4xx", "--node", "n1", "--count", "1")

@@ -98,6 +98,7 @@ int trace_requests(Session& session, const TraceWish& wish) {
     }
     const std::string before = std::exchange(silent, joined(list_of(answer.body, "silentNodes"), ", "));
     if (!silent.empty() && silent != before) session.terminal.err(fmt::format("gabion admin: no trace from {}\n", silent));
+    if (silent.empty() && !before.empty()) session.terminal.err("gabion admin: the trace covers all nodes from now on\n");
     const auto seconds = static_cast<std::uint64_t>((session.clock.now() - start) / std::chrono::seconds(1));
     if ((wish.count != 0 && shown >= wish.count) || (wish.seconds != 0 && seconds >= wish.seconds))
       return static_cast<int>(Exit::ok);
