@@ -32,7 +32,7 @@ from outcome import Failed, check, need, run_test, say
 from server import binary
 
 KIB, MIB = 1 << 10, 1 << 20
-SETTLE_SECONDS = IDLE_SECONDS = 3
+IDLE_SECONDS = 3
 INSIDE = "GABION_PEERS_NAMESPACE"
 
 
@@ -125,7 +125,7 @@ def measure_server(server, generator, cells, seconds):
     try:
         server.start()
         own = {"ready_seconds": time.monotonic() - began}
-        time.sleep(SETTLE_SECONDS)
+        time.sleep(server.settle_seconds)
         before = server.cpu_seconds()
         time.sleep(IDLE_SECONDS)
         own.update(idle_core_percent=100 * (server.cpu_seconds() - before) / IDLE_SECONDS, idle_mib=server.memory_mib("VmRSS"))

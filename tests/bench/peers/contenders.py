@@ -34,6 +34,7 @@ class Contender:
     """After start(), `host`, `port` and `credentials` reach its S3 API, and `pids` are its processes."""
 
     host = "127.0.0.1"
+    settle_seconds = 3  # between the start and the first measurement
     credentials = Credentials("GK" + "ab" * 12, "cd" * 32)  # the only form that Garage accepts
 
     def __init__(self, program, directory):
@@ -139,6 +140,7 @@ class MinioCluster(MinioNode):
 
 
 class SeaweedFs(Peer):
+    settle_seconds = 16  # for 15 s its master waits for volume servers, and some writes fail
     def start(self):
         keys = {"accessKey": self.credentials.access_key, "secretKey": self.credentials.secret_key}
         identities = self.directory / "identities.json"
