@@ -75,8 +75,11 @@ class PooledFileSystem final : public rocksdb::FileSystemWrapper {
                                rocksdb::IODebugContext* debug) override {
     IOStatus opened = target()->NewRandomAccessFile(path, options, file, debug);
     if (!opened.ok()) return opened;
-    if (allowance_.take()) *file = std::make_unique<HeldFile>(std::move(*file), allowance_);
-    else *file = std::make_unique<ReopenedFile>(*target(), path);
+    if (allowance_.take()) {
+      *file = std::make_unique<HeldFile>(std::move(*file), allowance_);
+    } else {
+      *file = std::make_unique<ReopenedFile>(*target(), path);
+    }
     return opened;
   }
 
