@@ -149,7 +149,6 @@ rocksdb::ColumnFamilyOptions family_options(Table of, const RocksOptions& option
 
 rocksdb::DBOptions db_options(const RocksOptions& options) {
   rocksdb::DBOptions db;
-  
   db.create_if_missing = true;
   db.create_missing_column_families = true;
   db.atomic_flush = true;
