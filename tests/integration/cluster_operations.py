@@ -149,6 +149,7 @@ def jobs(cluster):
     cancelled = cluster.admin("job", "cancel", scrub, code=None).returncode
     check(cancelled in (0, 6), f"cancelling a scrub ended with {cancelled}")
     say("jobs are paused, resumed and cancelled")
+    cluster.admin("ring", "rebalance", "--partitions", "2048", "--yes", "--wait=120", timeout=180)
 
 
 def body(directory):
