@@ -1,6 +1,6 @@
 // A RocksDB environment whose databases share one allowance of descriptors for their table files. RocksDB's own limit is for each
 // database, and it parses a table's footer and properties again whenever that limit has closed the table. Here a table beyond the
-// allowance stays parsed and only opens its file for each read, which costs a few microseconds. Thread-safe.
+// allowance stays parsed and only opens its file for each read. Thread-safe.
 #pragma once
 
 #include <cstddef>

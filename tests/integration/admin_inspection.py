@@ -99,7 +99,7 @@ def start_trace(server, *arguments):
 def trace(first):
     with joiner(first, first.directory.parent / "second", 1) as second:
         wait_status(first, lambda status: status["nodesUp"] == 2, "the second node is up")
-        for node in (first, second):  # a node learns the address of a new one with its next heartbeat
+        for node in (first, second):  # a new node can count as up a moment before it can be called
             wait_until(lambda at=node: "no trace from" not in admin(at, "trace", "--duration", "1s").stderr, 90, "both nodes trace")
         check_equal(first.s3().get("data", "traced/before").status, 404, "a request before the trace")
         both = start_trace(first, "--json", "--bucket", "data", "--prefix", "traced/", "--count", "3")
@@ -121,8 +121,10 @@ def trace(first):
         admin(first, "trace", "--status", "bad", code=USAGE)
         admin(first, "trace", "--node", "n9", code=MISSING)
     check("no trace from n2" in slow.stderr.readline(), "a node that is down is not named")
-    slow.send_signal(signal.SIGINT)
-    check_equal((slow.communicate(timeout=120)[0], slow.returncode), ("", INTERRUPTED), "a trace that matched nothing")
+    with second:
+        check("covers all nodes" in slow.stderr.readline(), "the return of a node is not reported")
+        slow.send_signal(signal.SIGINT)
+        check_equal((slow.communicate(timeout=120)[0], slow.returncode), ("", INTERRUPTED), "a trace that matched nothing")
 
 
 def body(directory):

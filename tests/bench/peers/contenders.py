@@ -141,6 +141,7 @@ class MinioCluster(MinioNode):
 
 class SeaweedFs(Peer):
     settle_seconds = 16  # for 15 s its master waits for volume servers, and some writes fail
+
     def start(self):
         keys = {"accessKey": self.credentials.access_key, "secretKey": self.credentials.secret_key}
         identities = self.directory / "identities.json"
