@@ -10,7 +10,7 @@ namespace gabion::metadata {
 using Level = std::uint32_t;
 
 // Level 0 is release 0.1.0.
-// Level 1: rows are bound to their keys, deep scrub, and re-encoding of old data into a safer class.
+// Level 1 is release 0.2.0: rows are bound to their keys, deep scrub, and re-encoding of old data into a safer class.
 inline constexpr Level kLevelBoundRows = 1;
 // Also level 1: what the Swift API stores (links, expiry, attributes, documents), counts of buckets, and listings in reverse.
 inline constexpr Level kLevelSwift = 1;
@@ -30,7 +30,9 @@ inline constexpr Level kLevelPlacement = 1;
 inline constexpr Level kLevelHints = 1;
 // Also level 1: rings with more than 1,024 partitions.
 inline constexpr Level kLevelRingGrowth = 1;
+// Level 2: records and commands that keep rights with the data. An older node would ignore them, and allow too much.
+inline constexpr Level kLevelRights = 2;
 
-inline constexpr Level kNewestLevel = 1;
+inline constexpr Level kNewestLevel = 2;
 
 }  // namespace gabion::metadata
