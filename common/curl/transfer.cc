@@ -16,6 +16,8 @@ namespace gabion::curl {
 namespace {
 
 constexpr std::size_t kHeadBytesMax = 128 * KiB;
+// CURLE_TOO_LARGE, which the headers of libcurl 7.88 lack. Later versions limit the size and the number of headers themselves.
+constexpr int kCurlTooLarge = 100;
 constexpr long kCurlBufferBytes = 256 * KiB;
 
 std::string seconds_of(Duration duration) { return fmt::format("{:g} s", std::chrono::duration<double>(duration).count()); }
@@ -293,6 +295,7 @@ Result<void> Transfer::outcome_of(CURLcode code) const {
   if (refused_address_ && !passed_address_) return Error(Errc::denied, url_.host + " is not a public address");
   const std::string detail = detail_[0] != '\0' ? detail_.data() : lib_.easy_strerror(code);
   const std::string_view route = proxied_ ? " (HTTPS_PROXY is set)" : "";
+  if (code == kCurlTooLarge) return Error(Errc::too_large, fmt::format("the headers from {} are too large: {}", peer(), detail));
   switch (code) {
     case CURLE_COULDNT_RESOLVE_HOST: return Error(Errc::unavailable, "cannot resolve " + url_.host);
     case CURLE_COULDNT_CONNECT: {
