@@ -11,7 +11,8 @@ import urllib.request
 from pathlib import Path
 
 from local_cluster.networks import ADMIN_PORT, CLUSTER_PORT, S3_PORT, Loopback, Namespaces, Proxies
-from local_cluster.processes import PATIENCE, STOP_SECONDS, UNAVAILABLE, USAGE, Failed, alive, command_line, end, run, wait_until
+from local_cluster.processes import (PATIENCE, STOP_SECONDS, UNAVAILABLE, USAGE, Failed, alive, command_line, end, run,
+                                     signal_unless_gone, wait_until)
 
 CONFLICT = 6  # of gabion admin: it is so already
 READY_SECONDS = 60 * PATIENCE
@@ -211,8 +212,8 @@ class Cluster:
         failures = []
         for node in self.state["nodes"]:
             if alive(node):
-                os.kill(node["pid"], signal.SIGCONT)
-                os.kill(node["pid"], number)
+                signal_unless_gone(node, signal.SIGCONT)
+                signal_unless_gone(node, number)
         for node in self.state["nodes"]:
             try:
                 wait_until(lambda n=node: not alive(n), STOP_SECONDS, f"{node['name']} ends")

@@ -1,5 +1,6 @@
 """The processes of a local cluster (tools/cluster): only those that it has started are ever signalled."""
 
+import contextlib
 import os
 import signal
 import subprocess
@@ -58,15 +59,21 @@ def send(node, number):
     os.kill(node["pid"], number)
 
 
+def signal_unless_gone(node, number):
+    """The process can end between the check that it runs and the signal."""
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(node["pid"], number)
+
+
 def end(node, number, seconds=STOP_SECONDS):
     """Signals the node and waits until it is gone; one that does not go is killed."""
     if not alive(node):
         return
-    os.kill(node["pid"], number)
-    os.kill(node["pid"], signal.SIGCONT)
+    signal_unless_gone(node, number)
+    signal_unless_gone(node, signal.SIGCONT)
     try:
         wait_until(lambda: not alive(node), seconds, f"{node['name']} ends")
     except Failed:
-        os.kill(node["pid"], signal.SIGKILL)
+        signal_unless_gone(node, signal.SIGKILL)
         wait_until(lambda: not alive(node), 10, f"{node['name']} ends after SIGKILL")
         raise Failed(f"{node['name']} did not end within {seconds} s and was killed; its log: {node['log']}") from None
