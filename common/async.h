@@ -6,11 +6,12 @@
 //   gather    runs tasks at once on the caller's executor and waits for all of them.
 //   block_on  blocks a thread that runs no executor until a task elsewhere is done: for start-up and shut-down alone.
 //   Event     lets one task wait until another (on any thread) says go.
+//
+// Asio's co_spawn is expensive to compile for each result type, so the templates here keep the result in the caller's frame and
+// share one instance for task<void>, in async.cc.
 #pragma once
 
 #include <boost/asio/async_result.hpp>
-#include <boost/asio/bind_executor.hpp>
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <atomic>
@@ -38,17 +39,7 @@ namespace gabion {
 // time. wait() returns at once when the event is set, and resets it.
 class Event {
  public:
-  void set() {
-    std::unique_lock lock(mutex_);
-    if (!waiter_) {
-      set_ = true;
-      return;
-    }
-    Waiter waiter(std::move(*waiter_));
-    waiter_.reset();
-    lock.unlock();
-    asio::post(std::move(waiter));
-  }
+  void set();
 
   // Whether it is set; resets it.
   bool take() {
@@ -56,25 +47,12 @@ class Event {
     return std::exchange(set_, false);
   }
 
-  task<void> wait() {
-    return asio::async_initiate<const asio::use_awaitable_t<>, void()>([this](Waiter waiter) { enlist(std::move(waiter)); },
-                                                                       asio::use_awaitable);
-  }
+  task<void> wait();
 
  private:
-  // A suspended task. Posting it resumes the task on its own executor.
   using Waiter = asio::async_result<asio::use_awaitable_t<>, void()>::handler_type;
 
-  void enlist(Waiter waiter) {
-    std::unique_lock lock(mutex_);
-    if (!std::exchange(set_, false)) {
-      GABION_CHECK(!waiter_, "two tasks wait for one event");
-      waiter_.emplace(std::move(waiter));
-      return;
-    }
-    lock.unlock();
-    asio::post(std::move(waiter));
-  }
+  void enlist(Waiter waiter);
 
   std::mutex mutex_;
   bool set_ = false;
@@ -82,10 +60,7 @@ class Event {
 };
 
 // Lets everything that is ready on the caller's executor run first.
-inline task<void> let_others_run() {
-  return asio::async_initiate<const asio::use_awaitable_t<>, void()>([](auto handler) { asio::post(std::move(handler)); },
-                                                                     asio::use_awaitable);
-}
+task<void> let_others_run();
 
 class Gate {
  public:
@@ -104,10 +79,7 @@ class Gate {
   }
   bool closing() const { return state_->closing.load(); }
   // No task enters any more; returns when the last one has left.
-  task<void> close() {
-    state_->closing.store(true);
-    while (state_->count.load() != 0) co_await state_->empty.wait();
-  }
+  task<void> close();
 
  private:
   struct State {
@@ -119,93 +91,71 @@ class Gate {
 };
 
 // Starts `work` on `executor` inside `gate`. Returns false, and does not start, when the gate is closing.
-inline bool spawn(const Executor& executor, Gate& gate, std::string_view name, task<void> work) {
-  if (!gate.enter()) return false;
-  asio::co_spawn(executor, std::move(work), [&gate, name](std::exception_ptr exception) {
-    if (exception) escaped_exception(name, exception);
-    gate.leave();
-  });
-  return true;
+bool spawn(const Executor& executor, Gate& gate, std::string_view name, task<void> work);
+
+namespace async_detail {
+
+template <class T>
+task<void> keep_value(task<T> work, std::optional<T>* value) {
+  value->emplace(co_await std::move(work));
 }
 
-// Runs `function` (blocking, not a coroutine) on `executor`; resumes on the executor of the calling task.
+task<void> call_on(Executor executor, Executor home, std::function<void()> function);
+task<void> run_all(Executor executor, std::vector<task<void>> tasks);
+
+}  // namespace async_detail
+
+// Runs `function` (blocking, not a coroutine) on `executor`, and destroys it there; resumes on the executor of the calling task.
 template <class Function>
 auto offload(Executor executor, Function function) -> task<std::invoke_result_t<Function&>> {
   using Value = std::invoke_result_t<Function&>;
-  auto home = co_await asio::this_coro::executor;
+  Executor home = co_await asio::this_coro::executor;
   if constexpr (std::is_void_v<Value>) {
-    co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(
-        [&](auto handler) {
-          auto shared = std::make_shared<decltype(handler)>(std::move(handler));
-          asio::post(executor, [shared, home, f = std::move(function)]() mutable {
-            f();
-            asio::post(home, [shared] { std::move (*shared)(); });
-          });
-        },
-        asio::use_awaitable);
+    co_await async_detail::call_on(std::move(executor), std::move(home), [&function] {
+      Function moved = std::move(function);
+      moved();
+    });
   } else {
     std::optional<Value> value;
-    co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(
-        [&](auto handler) {
-          auto shared = std::make_shared<decltype(handler)>(std::move(handler));
-          asio::post(executor, [shared, home, &value, f = std::move(function)]() mutable {
-            value.emplace(f());
-            asio::post(home, [shared] { std::move (*shared)(); });
-          });
-        },
-        asio::use_awaitable);
+    co_await async_detail::call_on(std::move(executor), std::move(home), [&function, &value] {
+      Function moved = std::move(function);
+      value.emplace(moved());
+    });
     co_return std::move(*value);
   }
 }
 
 // Awaits `work` on `executor`, then resumes on the executor of the calling task.
-template <class T>
-task<T> run_on(Executor executor, task<T> work) {
-  co_return co_await asio::co_spawn(executor, std::move(work), asio::use_awaitable);
-}
+task<void> run_on(Executor executor, task<void> work);
 
 template <class T>
-T block_on(Executor executor, task<T> work) {
-  // Shared, as the caller goes on while the promise still wakes it.
-  const auto done = std::make_shared<std::promise<T>>();
-  auto future = done->get_future();
-  if constexpr (std::is_void_v<T>) {
-    asio::co_spawn(executor, std::move(work), [done](std::exception_ptr exception) {
-      if (exception) escaped_exception("block_on", exception);
-      done->set_value();
-    });
-  } else {
-    asio::co_spawn(executor, std::move(work), [done](std::exception_ptr exception, T value) {
-      if (exception) escaped_exception("block_on", exception);
-      done->set_value(std::move(value));
-    });
-  }
-  return future.get();
+task<T> run_on(Executor executor, task<T> work) {
+  std::optional<T> value;
+  co_await run_on(std::move(executor), async_detail::keep_value(std::move(work), &value));
+  co_return std::move(*value);
+}
+
+void block_on(const Executor& executor, task<void> work);
+
+template <class T>
+T block_on(const Executor& executor, task<T> work) {
+  std::optional<T> value;
+  block_on(executor, async_detail::keep_value(std::move(work), &value));
+  return std::move(*value);
 }
 
 // Runs all tasks at once on the caller's executor; their values come back in the order given. Waits for every one.
 template <class T>
 task<std::vector<T>> gather(std::vector<task<T>> tasks) {
-  struct State {
-    std::vector<std::optional<T>> values;
-    std::size_t left = 0;
-    Event done;
-  };
-  auto executor = co_await asio::this_coro::executor;
-  auto state = std::make_shared<State>();
-  state->values.resize(tasks.size());
-  state->left = tasks.size();
-  for (std::size_t i = 0; i < tasks.size(); ++i) {
-    asio::co_spawn(executor, std::move(tasks[i]), [state, i](std::exception_ptr exception, std::optional<T> value) {
-      if (exception) escaped_exception("gather", exception);
-      state->values[i] = std::move(value);
-      if (--state->left == 0) state->done.set();
-    });
-  }
-  if (!tasks.empty()) co_await state->done.wait();
+  std::vector<std::optional<T>> values(tasks.size());
+  std::vector<task<void>> keepers;
+  keepers.reserve(tasks.size());
+  for (std::size_t i = 0; i < tasks.size(); ++i) keepers.push_back(async_detail::keep_value(std::move(tasks[i]), &values[i]));
+  Executor executor = co_await asio::this_coro::executor;
+  co_await async_detail::run_all(std::move(executor), std::move(keepers));
   std::vector<T> out;
-  out.reserve(state->values.size());
-  for (auto& value : state->values) out.push_back(std::move(*value));
+  out.reserve(values.size());
+  for (auto& value : values) out.push_back(std::move(*value));
   co_return out;
 }
 

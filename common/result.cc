@@ -7,6 +7,14 @@
 
 namespace gabion {
 
+Error::Error() noexcept = default;
+Error::Error(Errc c, std::string text) noexcept : code(c), message(std::move(text)) {}
+Error::Error(const Error& other) = default;
+Error::Error(Error&& other) noexcept = default;
+Error& Error::operator=(const Error& other) = default;
+Error& Error::operator=(Error&& other) noexcept = default;
+Error::~Error() = default;
+
 std::string_view to_string(Errc code) {
   switch (code) {
     case Errc::not_found: return "not_found";

@@ -34,8 +34,15 @@ enum class Errc : unsigned char {
 std::string_view to_string(Errc code);
 
 struct Error {
-  Error() = default;
-  Error(Errc c, std::string text) : code(c), message(std::move(text)) {}
+  // Not inline: every TRY moves and destroys an error, and compiling that code at each place is expensive.
+  Error() noexcept;
+  Error(Errc c, std::string text) noexcept;
+  Error(const Error& other);
+  Error(Error&& other) noexcept;
+  Error& operator=(const Error& other);
+  Error& operator=(Error&& other) noexcept;
+  ~Error();
+
   Errc code = Errc::internal;
   std::string message;
 };

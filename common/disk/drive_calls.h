@@ -6,6 +6,7 @@
 // as the drive is hanging, this object included. Thread-safe.
 #pragma once
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <mutex>

@@ -8,6 +8,20 @@
 
 namespace gabion::gateway::s3 {
 
+S3Error::S3Error() noexcept = default;
+S3Error::S3Error(const ErrorCode& c) : code(&c), message(c.message) {}
+S3Error::S3Error(const ErrorCode& c, std::string text) noexcept : code(&c), message(std::move(text)) {}
+S3Error::S3Error(const S3Error& other) = default;
+S3Error::S3Error(S3Error&& other) noexcept = default;
+S3Error& S3Error::operator=(const S3Error& other) = default;
+S3Error& S3Error::operator=(S3Error&& other) noexcept = default;
+S3Error::~S3Error() = default;
+
+S3Error&& S3Error::with(std::string_view member, std::string value) && {
+  details.emplace_back(member, std::move(value));
+  return std::move(*this);
+}
+
 std::ostream& operator<<(std::ostream& out, const S3Error& error) {
   out << (error.code ? error.code->name : "(no error)") << ": " << error.message;
   for (const auto& [name, value] : error.details) out << " [" << name << "=" << value << "]";

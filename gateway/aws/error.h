@@ -21,13 +21,18 @@ struct ErrorCode {
 };
 
 struct S3Error {
-  S3Error() = default;
-  S3Error(const ErrorCode& c) : code(&c), message(c.message) {}  // NOLINT: a code is an error
-  S3Error(const ErrorCode& c, std::string text) : code(&c), message(std::move(text)) {}
-  S3Error&& with(std::string_view member, std::string value) && {
-    details.emplace_back(member, std::move(value));
-    return std::move(*this);
-  }
+  // Not inline, for the same reason as those of Error.
+  S3Error() noexcept;
+  S3Error(const ErrorCode& c);  // NOLINT: a code is an error
+  S3Error(const ErrorCode& c, std::string text) noexcept;
+  S3Error(const S3Error& other);
+  S3Error(S3Error&& other) noexcept;
+  S3Error& operator=(const S3Error& other);
+  S3Error& operator=(S3Error&& other) noexcept;
+  ~S3Error();
+
+  S3Error&& with(std::string_view member, std::string value) &&;
+
   const ErrorCode* code = nullptr;
   std::string message;
   std::vector<std::pair<std::string, std::string>> details;  // XML members beside Code and Message

@@ -1,6 +1,7 @@
 // Runs one task to its end on an io_context of the calling thread, for tests of real I/O.
 #pragma once
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <mutex>

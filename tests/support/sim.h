@@ -6,6 +6,7 @@
 //   world.run(some_task());          // drives events until the task is done; CHECKs that it does finish
 #pragma once
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/execution.hpp>
 #include <boost/asio/execution_context.hpp>
 #include <algorithm>

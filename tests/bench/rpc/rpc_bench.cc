@@ -1,5 +1,6 @@
 // Two nodes in one process that call each other over TLS on loopback: the time of one small call, small calls a second with
 // many under way, bytes a second, and the CPU time of fetching shards. Both sides share the processors.
+#include <boost/asio/co_spawn.hpp>
 #include <fmt/format.h>
 
 #include <ctime>

@@ -1,5 +1,6 @@
 #include "tests/sim/metadata/scenario.h"
 
+#include <boost/asio/co_spawn.hpp>
 #include <algorithm>
 
 #include "metadata/log/log_replica.h"

@@ -3,6 +3,7 @@
 // a model that applied the same commands. The same seed gives the same life.
 #pragma once
 
+#include <boost/asio/co_spawn.hpp>
 #include <optional>
 #include <string>
 

@@ -1,5 +1,6 @@
 #include "tests/sim/raft/cluster.h"
 
+#include <boost/asio/co_spawn.hpp>
 #include <fmt/format.h>
 
 namespace gabion::metadata::raft::test {

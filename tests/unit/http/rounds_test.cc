@@ -1,6 +1,7 @@
 #include "gateway/http/rounds.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <boost/asio/co_spawn.hpp>
 #include <list>
 
 #include "tests/unit/http/session_fixture.h"

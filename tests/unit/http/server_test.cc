@@ -1,6 +1,7 @@
 // The server on real sockets: TCP and TLS on loopback, limits, reload of the certificate, draining.
 #include "gateway/http/server.h"
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch_test_macros.hpp>

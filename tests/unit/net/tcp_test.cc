@@ -1,6 +1,7 @@
 // TCP streams, listener and connecting, on loopback, everything on one thread.
 #include "common/net/tcp.h"
 
+#include <boost/asio/co_spawn.hpp>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/resource.h>

@@ -1,4 +1,5 @@
 // LocalMetadata as a member among others: from a single node to three, with their states on simulated drives.
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,6 +1,7 @@
 // Two connections over a pipe in simulated time: `client` calls, `server` answers with a ScriptedHandler.
 #pragma once
 
+#include <boost/asio/co_spawn.hpp>
 #include <memory>
 
 #include "common/rpc/connection.h"

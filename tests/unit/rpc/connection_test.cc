@@ -1,4 +1,6 @@
 // One connection in simulated time: many calls at once, bounds, deadlines, the death of the peer, strangers, leaving.
+#include <boost/asio/co_spawn.hpp>
+
 #include "common/rpc/connection.h"
 
 #include <catch2/catch_test_macros.hpp>

@@ -1,4 +1,6 @@
 // The greeting: nodes of one cluster find each other, everybody else is told why not.
+#include <boost/asio/co_spawn.hpp>
+
 #include "common/rpc/hello.h"
 
 #include <catch2/catch_test_macros.hpp>

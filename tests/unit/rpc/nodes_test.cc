@@ -1,6 +1,8 @@
 // Nodes that call each other over TLS on loopback: many calls, peers that die, restart, move, leave or are cut off.
 #include <catch2/catch_test_macros.hpp>
 
+#include <boost/asio/co_spawn.hpp>
+
 #include "tests/support/silent_proxy.h"
 #include "tests/unit/rpc/test_node.h"
 

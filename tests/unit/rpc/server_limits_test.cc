@@ -1,5 +1,6 @@
 // What those without a certificate can take from a server: not the places of nodes, and little of anything else.
 #include <arpa/inet.h>
+#include <boost/asio/co_spawn.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>

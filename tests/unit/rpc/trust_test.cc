@@ -1,4 +1,5 @@
 // Who is let in: nodes of this cluster by their certificates, strangers as far as joining, nobody else.
+#include <boost/asio/co_spawn.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
