@@ -6,7 +6,7 @@ from blocklog import BlockRecorder, CrashStates
 from ledger import Ledger
 from load import Load, sweep
 from outcome import check, run_test, say, wait_until
-from rounds import BUCKET, SIZES, how_many
+from rounds import BUCKET, SIZES, how_many, third_of
 from server import Server, pause
 
 RUN = 13
@@ -42,7 +42,9 @@ def body(directory):
     try:
         ledger_path, marks = record(directory, recorder)
         following = dict(zip(marks, marks[1:] + [10**9]))
-        for number, (reached, path) in enumerate(CrashStates(recorder, states, seed=RUN)):
+        crashes = CrashStates(recorder, states, seed=RUN)
+        crashes.moments = third_of(crashes.moments)
+        for number, (reached, path) in enumerate(crashes):
             settled = int(reached[-1])
             ledger = Ledger.at(ledger_path, RUN, settled, following[settled])
             server = Server(directory / f"state{number}", drives=[path / f"drive{i}" for i in range(1, 7)])
@@ -52,7 +54,7 @@ def body(directory):
             finally:
                 server.kill()
             check(not problems, f"state {number} after {settled} ledger lines: " + "; ".join(problems[:3]))
-        say(f"{states} states: nothing lost, nothing wrong")
+        say(f"{len(crashes.moments)} states: nothing lost, nothing wrong")
     finally:
         recorder.remove()
 

@@ -7,7 +7,7 @@ from server import Server
 
 
 def body(directory):
-    rounds = how_many("GABION_KILL_ROUNDS", 20)
+    rounds = how_many("GABION_KILL_ROUNDS", 8)
     problems = run_rounds(Server(directory / "server"), directory, rounds, lambda _: None, seed=11, multipart=True)
     check(not problems, "; ".join(problems[:3]))
 

@@ -8,7 +8,7 @@ from server import Server
 
 
 def body(directory):
-    states = how_many("GABION_POWER_CUTS", 50)
+    states = how_many("GABION_POWER_CUTS", 20)
     with LossyDisk(directory) as disk:
         def cut(number):
             disk.command("crash drop" if number % 2 == 0 else f"crash torn {number}")

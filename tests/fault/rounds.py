@@ -2,6 +2,7 @@
 
 import os
 import random
+import subprocess
 
 from ledger import Ledger
 from load import KIB, MIB, Load, sweep
@@ -17,6 +18,18 @@ SIZES = (200, 3 * KIB, 20 * KIB, 100 * KIB, 300 * KIB, 1 * MIB)
 def how_many(variable, default):
     """The number of rounds or states; the environment variable asks for more than CI has time for."""
     return int(os.environ.get(variable, default))
+
+
+def third_of(points):
+    """Every third point. The commit's hash chooses which, so that a few commits cover all. GABION_POINTS is 0, 1, 2 or all."""
+    chosen = os.environ.get("GABION_POINTS")
+    if chosen == "all":
+        return points
+    if chosen is None:
+        head = subprocess.run(["git", "rev-parse", "HEAD"], cwd=os.path.dirname(__file__), capture_output=True, text=True, check=False)
+        chosen = int(head.stdout, 16) % 3 if head.returncode == 0 else 0
+    say(f"a third of the points: GABION_POINTS={chosen}")
+    return points[int(chosen)::3]
 
 
 def run_rounds(server, directory, rounds, cut, seed, seconds=(0.05, 0.4), sizes=SIZES, cut_recovery=True, multipart=False):

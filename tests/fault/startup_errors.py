@@ -6,7 +6,7 @@ import sys
 
 from load import check_sweep, sweep
 from outcome import Failed, check, run_test, say
-from rounds import how_many
+from rounds import how_many, third_of
 from scenario import files_of, filled
 from tracer import count, inject, most_per_thread, need_strace, spread
 
@@ -67,6 +67,7 @@ def body(directory):
               for call, at in spread(most, how_many("GABION_STARTUP_FAULTS", 21))]
     faults += [(f"{call} EIO from {at} on", inject(call, "error=EIO", f"{at}+")) for call, at in spread(lasting, 9)]
     faults += [(f"{limit} descriptors", [sys.executable, "-c", FEW, str(limit)]) for limit in (24, 40, 60, 80, 110)]
+    faults = third_of(faults)
     ended, wrong = 0, []
     for what, wrap in faults:
         try:

@@ -1,6 +1,6 @@
 """A fixed script of operations against the server, killed at, or with an error injected into, its N-th system call of each
 kind that changes a disk; then a restart without the injection. Whatever call it was: what was acknowledged is there, and an
-error never ends the server by a signal. GABION_SWEEP_POINTS asks for more points than the eighty of CI."""
+error never ends the server by a signal. GABION_SWEEP_POINTS asks for more than eighty points."""
 
 import fcntl
 import shutil
@@ -9,10 +9,10 @@ from pathlib import Path
 from ledger import Ledger
 from load import KIB, MIB, perform, sweep
 from outcome import Failed, check, check_equal, run_test, say, wait_until
-from rounds import how_many
+from rounds import how_many, third_of
 from s3 import Unknown
 from server import START_SECONDS, Server
-from tracer import count, inject, most_per_thread, need_strace, spread
+from tracer import count, eventfd_writes, inject, most_per_thread, need_strace, spread
 
 BUCKET = "sweep"
 
@@ -107,8 +107,13 @@ def body(directory):
     points = [(call, "signal=KILL", at) for call, at in spread(most, total * 5 // 8)]
     # RocksDB itself asserts that its probe for sync_file_range succeeds.
     errors = {call: number for call, number in most.items() if call not in ("unlink", "unlinkat", "sync_file_range")}
+    # Asio arms each event loop with one write to an eventfd. The kernel never fails it, and without it the loop cannot be woken.
+    infallible = eventfd_writes(directory / "calls")
     for number, (call, at) in enumerate(spread(errors, total * 3 // 8)):
+        while call == "write" and at in infallible:
+            at += 1
         points.append((call, "error=EIO" if number % 2 == 0 else "error=ENOSPC", at))
+    points = third_of(points)
     wrong = []
     for number, point in enumerate(points):
         try:

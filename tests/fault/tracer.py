@@ -20,7 +20,7 @@ def need_strace():
 
 def count(log, calls=CHANGING):
     """A prefix for a command line that logs its calls of these kinds."""
-    return ["strace", "-f", "--seccomp-bpf", "-qq", "-e", "signal=none", "-e", f"trace={','.join(calls)}", "-o", str(log)]
+    return ["strace", "-f", "--seccomp-bpf", "-qq", "-y", "-e", "signal=none", "-e", f"trace={','.join(calls)}", "-o", str(log)]
 
 
 def most_per_thread(log):
@@ -34,6 +34,16 @@ def most_per_thread(log):
     for (call, _), number in counts.items():
         most[call] = max(most.get(call, 0), number)
     return most
+
+
+def eventfd_writes(log):
+    """Every N for which the N-th write of some thread went to an eventfd."""
+    counts, places = collections.Counter(), set()
+    for thread, target in re.findall(r"^(\d+)\s+write\(([^,]*)", log.read_text(errors="replace"), re.MULTILINE):
+        counts[thread] += 1
+        if "[eventfd]" in target:
+            places.add(counts[thread])
+    return places
 
 
 def inject(call, what, at):

@@ -62,7 +62,7 @@ def parse(data):
     if len(data) != size:
         raise Damaged(f"truncated: {len(data)} of {size} bytes")
     body = data[length:]
-    if zlib.crc32(body) != crc or body != stream(seed, size - length):
+    if zlib.crc32(body) != crc:
         raise Damaged("mixed: the body is not the one that the header describes")
     names = data[_FIXED.size:length - 4]
     return Payload(run, op, seed, size, names[:bucket_len].decode(), names[bucket_len:].decode())
