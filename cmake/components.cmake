@@ -1,7 +1,7 @@
 # How folders become libraries.
 
 # Sets `out` to the translation units that compile the given sources. With GABION_UNITY these are generated files that each
-# include up to twelve sources. They name them relative to the root, unlike CMake's own unity files, so that the compiler cache
+# include up to GABION_UNITY_FILES sources. They name them relative to the root, unlike CMake's own unity files, so that the compiler cache
 # hits from any checkout.
 function(gabion_translation_units out name)
   if(NOT GABION_UNITY)
@@ -9,7 +9,7 @@ function(gabion_translation_units out name)
     return()
   endif()
   list(LENGTH ARGN count)
-  math(EXPR batches "(${count} + 11) / 12")
+  math(EXPR batches "(${count} + ${GABION_UNITY_FILES} - 1) / ${GABION_UNITY_FILES}")
   set(units "")
   set(position 0)
   foreach(source ${ARGN})
@@ -69,6 +69,8 @@ function(gabion_component name)
   endif()
 endfunction()
 
+add_custom_target(generated_headers)  # all that clang-tidy needs of a build
+
 # A static library of what protoc makes of .proto files in this folder; "folder/x.pb.h" includes it. IMPORTS: those of other
 # folders that they import, from the root; LINK: the libraries of these, which bring protobuf along.
 function(gabion_protobuf name)
@@ -90,7 +92,11 @@ function(gabion_protobuf name)
     COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} ${protos}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
     DEPENDS ${inputs} VERBATIM)
+  # Only this target runs protoc, so that no two targets do it at once.
+  add_custom_target(${name}_headers DEPENDS ${outputs})
+  add_dependencies(generated_headers ${name}_headers)
   add_library(${name} STATIC ${outputs})
+  add_dependencies(${name} ${name}_headers)
   if(ARG_LINK)
     target_link_libraries(${name} PUBLIC ${ARG_LINK})
   else()
@@ -100,9 +106,15 @@ function(gabion_protobuf name)
   target_compile_options(${name} PRIVATE -w)
 endfunction()
 
-# The one precompiled header is built by common and reused everywhere.
+# There are two precompiled headers: that of common, and a larger one for all code that may include the metadata's interface.
 function(gabion_use_pch name)
-  if(GABION_PCH AND NOT name STREQUAL "common")
+  if(NOT GABION_PCH OR name STREQUAL "common")
+    return()
+  endif()
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(folder MATCHES "^(metadata|gateway|maintenance|server|tests)" AND NOT folder MATCHES "^gateway/(audit|billing|http|policy)$")
+    target_precompile_headers(${name} REUSE_FROM metadata_pch)
+  else()
     target_precompile_headers(${name} REUSE_FROM common)
   endif()
 endfunction()

@@ -1,6 +1,13 @@
 # metadata: the replicated state machine over RocksDB and its log. The gateway includes metadata.h and records.pb.h only.
 gabion_protobuf(metadata_records SOURCES records.proto tree.proto version_log.proto remote/rpc.proto)
 
+if(GABION_PCH)
+  file(CONFIGURE OUTPUT pch.cc CONTENT "")
+  add_library(metadata_pch OBJECT ${CMAKE_CURRENT_BINARY_DIR}/pch.cc)
+  target_link_libraries(metadata_pch PRIVATE common metadata_records)
+  target_precompile_headers(metadata_pch PRIVATE <metadata/pch.h>)
+endif()
+
 gabion_component(metadata FOLDERS local log raft state store
                  LINK common ring rocks metadata_records ${gabion_rocksdb} PkgConfig::raft PkgConfig::utf8proc)
 

@@ -15,9 +15,9 @@ set(slow_scripts fault.restore_faults integration.restore_scopes
   fault.backup_kills integration.containers integration.lintian integration.monitoring
   compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
-  integration.import_minio integration.replication_minio compat.keystone web.files_more)
-set(central_cluster_scripts fault.cluster_faults fault.cluster_linear fault.cluster_elasticity fault.cluster_rolling_restart
-  integration.cluster_ranges integration.cluster_from_one fault.disk_model fault.cluster_spread)
+  integration.import_minio integration.replication_minio compat.keystone web.files_more
+  integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs)
+set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model)
 
 # Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
 set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim
@@ -75,28 +75,42 @@ function(gabion_test name label)
   gabion_start_order(${name})
 endfunction()
 
-# A libFuzzer target with its corpus in corpus/<name>. With GABION_FUZZ ctest searches for a while; in the other
-# build with AddressSanitizer it replays the corpus.
+# A libFuzzer target in one source file, with its corpus in corpus/<name>. With GABION_FUZZ it is a program of its own, and ctest
+# searches for a while. In the other build with AddressSanitizer all targets share the program fuzz_replay, which replays the corpus.
 function(gabion_fuzz name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
-  if(NOT GABION_SANITIZE MATCHES "address")
+  cmake_parse_arguments(ARG "" "SOURCES" "LINK" ${ARGN})
+  if(ARG_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "the fuzz target ${name} must be one source file")
+  elseif(NOT GABION_SANITIZE MATCHES "address")
     return()
   endif()
+  set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  file(GLOB inputs CONFIGURE_DEPENDS ${corpus}/*)
+  if(NOT inputs)
+    message(FATAL_ERROR "${corpus} has no inputs")
+  endif()
+  set(options -rss_limit_mb=2048 -verbosity=0)
+  if(GABION_FUZZ)
+    gabion_fuzz_program(${name} SOURCES ${ARG_SOURCES} LINK ${ARG_LINK})
+    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus)
+    add_test(NAME ${name} COMMAND ${name} ${options} -max_total_time=30 ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus ${corpus})
+  else()
+    file(RELATIVE_PATH source ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SOURCES})
+    set_property(GLOBAL APPEND PROPERTY gabion_fuzz_sources ${source})
+    set_property(GLOBAL APPEND PROPERTY gabion_fuzz_libraries ${ARG_LINK})
+    add_test(NAME ${name} COMMAND fuzz_replay ${options} ${inputs})
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT GABION_FUZZ_TARGET=${source})
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS fuzz)
+endfunction()
+
+function(gabion_fuzz_program name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   add_dependencies(fuzz_tests ${name})
   target_link_libraries(${name} PRIVATE ${ARG_LINK})
   gabion_use_pch(${name})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-  set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-  file(GLOB inputs CONFIGURE_DEPENDS ${corpus}/*)
-  if(NOT inputs)
-    message(FATAL_ERROR "${corpus} has no inputs")
-  elseif(GABION_FUZZ)
-    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus)
-    set(inputs -max_total_time=30 ${CMAKE_CURRENT_BINARY_DIR}/${name}_corpus ${corpus})
-  endif()
-  add_test(NAME ${name} COMMAND ${name} -rss_limit_mb=2048 -verbosity=0 ${inputs})
-  set_tests_properties(${name} PROPERTIES LABELS fuzz)
 endfunction()
 
 # A program that prints figures: run by hand, so that no test depends on the machine.
@@ -135,3 +149,13 @@ foreach(folder unit sim fuzz integration web compat fault bench)
     add_subdirectory(${dir})
   endforeach()
 endforeach()
+
+get_property(fuzz_sources GLOBAL PROPERTY gabion_fuzz_sources)
+get_property(fuzz_libraries GLOBAL PROPERTY gabion_fuzz_libraries)
+if(fuzz_sources)
+  set(unit ${CMAKE_CURRENT_BINARY_DIR}/fuzz_replay.cc)
+  list(TRANSFORM fuzz_sources PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE fuzz_paths)
+  add_custom_command(OUTPUT ${unit} COMMAND /usr/bin/python3 tools/fuzz_unit.py ${unit} ${fuzz_sources}
+    DEPENDS ${PROJECT_SOURCE_DIR}/tools/fuzz_unit.py ${fuzz_paths} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} VERBATIM)
+  gabion_fuzz_program(fuzz_replay SOURCES ${unit} LINK ${fuzz_libraries})
+endif()

@@ -3,4 +3,4 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "common/pch.h"
+#include "metadata/pch.h"
