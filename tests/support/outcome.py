@@ -97,6 +97,7 @@ def run_test(body):
         finally:
             for end in at_end:
                 end()
+            say(f"CPU time: {sum(os.times()[:4]):.1f} s, with the processes that the script waited for")
     except Failed as failure:
         say(f"kept for inspection: {directory}")
         say(f"FAILED: {failure}")
