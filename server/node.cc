@@ -30,6 +30,7 @@
 #include "server/admin/admin_handler.h"
 #include "server/admin/buckets_api.h"
 #include "server/admin/disk_call.h"
+#include "server/admin/doctor_api.h"
 #include "server/admin/trace_api.h"
 #include "server/body_memory.h"
 #include "server/config/addresses.h"
@@ -48,6 +49,7 @@
 #include "server/node_replication.h"
 #include "server/node_reports.h"
 #include "server/node_restore.h"
+#include "server/node_setup.h"
 #include "server/node_swift.h"
 #include "server/node_webdav.h"
 #include "server/process_metrics.h"
@@ -120,6 +122,7 @@ class Front {
   std::optional<NodeBackup> backup_;
   std::optional<NodeRestore> restore_;
   std::optional<BucketsApi> buckets_api_;
+  std::optional<DoctorApi> doctor_api_;
   std::unique_ptr<gateway::s3::S3Handler> s3_;
   std::optional<gateway::s3::Replays> replays_;
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
@@ -196,6 +199,9 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   storage.administer_disks(*layer_, links_->links());
   storage.add_admin_part(buckets_api_.emplace(
       BucketsApi::Needs{storage.metadata(), storage.tenancy().accounts(), *layer_, storage.blocks().core().deps.placement}));
+  storage.add_admin_part(doctor_api_.emplace(DoctorApi::Needs{storage.cluster_control(), storage.ask_other_node(),
+                                                              backup_->backups(), clock,
+                                                              node_setup_reporter(config, storage.secrets())}));
   const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
   s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
   gateway::s3::AuthConfig auth;

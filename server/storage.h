@@ -70,6 +70,7 @@ class Storage {
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
   gateway::http::Handler& administration() { return administration_->http(); }
   AdminAnswers& admin_api() { return administration_->api(); }
+  ClusterControl& cluster_control() { return administration_->control(); }
   void add_admin_part(AdminPart& part) { admin_parts_.add(part); }
   const AskNode& ask_other_node() const { return administration_->ask_node(); }
   void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {

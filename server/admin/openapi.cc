@@ -11,6 +11,7 @@
 #include "server/admin/cluster_api.h"
 #include "server/admin/cluster_documents.h"
 #include "server/admin/disks_api.h"
+#include "server/admin/doctor_api.h"
 #include "server/admin/imports_api.h"
 #include "server/admin/key_documents.h"
 #include "server/admin/keys_api.h"
@@ -42,10 +43,11 @@ std::vector<AdminOperation> all_admin_operations() {
   // A sealed node has this operation alone: see server/sealed.cc.
   std::vector<AdminOperation> all = {
       http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key.")};
-  for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
-                           BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(),
-                           ReplicationApi::operations(), BackupsApi::operations(), RestoreApi::operations(),
-                           AccountsApi::operations(), DisksApi::operations(), KeysApi::operations(), UsageApi::operations()}) {
+  for (const auto& part :
+       {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(), BucketsApi::operations(),
+        TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(), ReplicationApi::operations(),
+        BackupsApi::operations(), RestoreApi::operations(), AccountsApi::operations(), DisksApi::operations(),
+        KeysApi::operations(), UsageApi::operations(), DoctorApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
   return all;

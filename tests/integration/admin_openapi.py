@@ -285,6 +285,7 @@ def jobs(api, _tenant):
 def layout(api, tenant):
     for name in ("ListDrives", "GetRing", "GetCapacity", "ListClasses", "GetUpgrade", "FinishUpgrade"):
         api(name)
+    check(api("CheckCluster")["items"] and api("GetNodeSetup")["masterKeyOnDrives"], "the checklist")
     change = {"kind": "set-class", "class": "STANDARD_IA", "code": "2+1"}
     api("ApplyChange", change=change, planId=api("PlanChange", change=change)["id"])
     succeeds(tenant.server.s3().create_bucket("split"))

@@ -73,12 +73,16 @@ class Upgrade:
         self.progress()
         refusal = self.cluster.admin("node", "ok-to-stop", "n2", via="n1", code=None).stderr
         check("older version" in refusal, f"a new command must name the old leader as its obstacle: {refusal}")
+        for via in ("n1", "n2"):
+            refusal = self.cluster.admin("doctor", via=via, code=9).stderr
+            check("nothing was checked" in refusal and "older program" in refusal, f"doctor through {via}: {refusal}")
         self.lead("n1")
         self.check_finish_refused("n2")
         self.replace("n2", binary())
         self.replace("n3", binary())
         self.lead("n1")
         self.check_finish_refused("n4")
+        check("NODE_TOO_OLD" in self.cluster.admin("doctor", via="n2", code=8).stdout, "doctor passes over the old node")
         self.replace("n4", binary())
 
     def bypassed_bytes(self):

@@ -20,8 +20,8 @@ namespace gabion::admin {
 
 // How `gabion admin` ends, as its users know it.
 enum class Exit {
-  ok = 0, no_change = 1, usage = 2, denied = 3, not_found = 4, refused = 5, conflict = 6, timeout = 7, unavailable = 9,
-  job_failed = 10, health_warn = 11, health_error = 12, interrupted = 130
+  ok = 0, no_change = 1, usage = 2, denied = 3, not_found = 4, refused = 5, conflict = 6, timeout = 7, partial = 8,
+  unavailable = 9, job_failed = 10, health_warn = 11, health_error = 12, interrupted = 130
 };
 
 struct Answer {

@@ -485,7 +485,8 @@ void Builder::build() {
       "The root credentials come from --context, GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY or their _FILE forms,\n"
       "the current context, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the server on this machine, in this order.\n"
       "Exit codes: 0 done, 1 nothing to do or not applied, 2 usage, 3 not allowed, 4 not found, 5 refused for safety,\n"
-      "6 stale plan or conflict, 7 still running, 9 cluster unavailable, 10 job failed, 11 and 12 unhealthy, 130 interrupted.");
+      "6 stale plan or conflict, 7 still running, 8 not fully checked, 9 cluster unavailable, 10 job failed,\n"
+      "11 and 12 unhealthy, 130 interrupted.");
   cluster();
   node();
   drive();
@@ -499,6 +500,7 @@ void Builder::build() {
   const AddVerb add_verb = [this](CLI::App* parent, const char* name, const char* help, Command command) {
     return verb(parent, name, help, std::move(command));
   };
+  add_doctor_command(app_, add_verb);
   add_inspection_commands(app_, add_verb);
   add_context_commands(app_, given_->target, [this](CLI::App* parent, const char* name, const char* help, Command command) {
     return verb(parent, name, help, std::move(command), false);

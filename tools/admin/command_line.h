@@ -21,6 +21,8 @@ CLI::Validator typed_word(std::vector<std::string> words);
 
 // bucket, object, trace.
 void add_inspection_commands(CLI::App& app, const AddVerb& verb);
+// doctor.
+void add_doctor_command(CLI::App& app, const AddVerb& verb);
 // context. Its commands need no server. `target` lives as long as they do.
 struct TargetWish;
 void add_context_commands(CLI::App& app, const TargetWish& target, const AddVerb& verb);

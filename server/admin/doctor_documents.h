@@ -1,0 +1,49 @@
+// The documents of `gabion admin doctor`. Plain values; described.h writes them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+// What only the node itself knows.
+struct NodeSetup {
+  bool master_key_on_drives = false;
+  std::optional<std::string> master_key_machine, master_key_device;  // of GABION_MASTER_KEY_FILE, as in DriveView
+  bool tls = false, trusts_proxies = false;
+  std::uint64_t open_file_limit = 0, open_files_needed = 0;
+  std::uint64_t time_micros = 0;  // the time that the node uses
+};
+BOOST_DESCRIBE_STRUCT(NodeSetup, (),
+                      (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
+                       open_files_needed, time_micros))
+
+// From best to worst.
+enum class CheckState { ok, warn, unchecked };
+BOOST_DESCRIBE_ENUM(CheckState, ok, warn, unchecked)
+
+struct CheckFinding {
+  CheckState state = CheckState::warn;
+  std::string code, message, action;
+};
+BOOST_DESCRIBE_STRUCT(CheckFinding, (), (state, code, message, action))
+
+struct Check {
+  std::string name;
+  CheckState state = CheckState::ok;   // the worst of its findings
+  std::optional<std::string> summary;  // what was verified; only without findings
+  std::vector<CheckFinding> findings;
+};
+BOOST_DESCRIBE_STRUCT(Check, (), (name, state, summary, findings))
+
+struct Checklist {
+  std::uint64_t time_micros = 0;  // of the leader
+  std::vector<Check> items;
+};
+BOOST_DESCRIBE_STRUCT(Checklist, (), (time_micros, items))
+
+}  // namespace gabion::serve::doc

@@ -1,0 +1,49 @@
+#include "server/node_setup.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "server/cluster/devices.h"
+#include "server/config/descriptors.h"
+#include "server/config/threads.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::size_t kOpenFilesStep = 1024;
+
+// The lowest limit, in steps, at which neither the S3 connections nor the tables of one metadata group are cut short.
+std::size_t open_files_needed(const Config& config) {
+  const std::size_t threads = config.threads != 0 ? config.threads : usable_processors();
+  const std::size_t tables = std::min<std::size_t>(config.metadata_open_files, Config().metadata_open_files);
+  for (std::size_t limit = kOpenFilesStep;; limit += kOpenFilesStep) {
+    const DescriptorBudget budget =
+        divide_descriptors(limit, config.drives.size(), threads, config.connections, !config.web_listen.empty());
+    if (budget.s3.connections >= config.connections && budget.metadata_files >= tables) return limit;
+  }
+}
+
+}  // namespace
+
+std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets) {
+  doc::NodeSetup at_start;
+  at_start.tls = config.speaks_tls();
+  at_start.trusts_proxies = !config.trusted_proxies.empty();
+  // The descriptors are divided at the start, so a limit that is raised later does not help.
+  at_start.open_file_limit = open_file_limit();
+  at_start.open_files_needed = open_files_needed(config);
+  if (const char* const file = std::getenv("GABION_MASTER_KEY_FILE")) {
+    const DeviceLocation location = locate_directory(file);
+    at_start.master_key_machine = doc::text_if_set(location.machine);
+    at_start.master_key_device = doc::text_if_set(location.device);
+  }
+  return [at_start, &secrets] {
+    doc::NodeSetup setup = at_start;
+    for (const SecretKey& key : secrets.master_key.all()) {
+      if (secrets.place->custody(fingerprint(key)).on_drives) setup.master_key_on_drives = true;
+    }
+    return setup;
+  };
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,15 @@
+// What a node reports of its own setup to `gabion admin doctor`.
+#pragma once
+
+#include <functional>
+
+#include "server/admin/doctor_documents.h"
+#include "server/config/config.h"
+#include "server/keys/secrets.h"
+
+namespace gabion::serve {
+
+// Blocks. The returned function does not, and is thread-safe. `secrets` outlives it.
+std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets);
+
+}  // namespace gabion::serve
