@@ -8,12 +8,12 @@ from server import free_port
 
 
 class Relay:
-    def __init__(self, target_port):
-        self.target_port, self.port = target_port, free_port()
-        self.endpoint = f"http://127.0.0.1:{self.port}"
+    def __init__(self, target_port, host="127.0.0.1", port=None):
+        self.target_port, self.port = target_port, port or free_port()
+        self.endpoint = f"http://{host}:{self.port}"
         self.lock = threading.Lock()
         self.reset()
-        self.listener = socket.create_server(("127.0.0.1", self.port))
+        self.listener = socket.create_server((host, self.port))
         threading.Thread(target=self._accept, daemon=True).start()
 
     def reset(self, stall_after=None):

@@ -53,8 +53,8 @@ def paths_in(problems):
 
 
 class Computer:
-    def __init__(self, home):
-        self.home = Path(home)
+    def __init__(self, home, program=None):
+        self.home, self.program = Path(home), program or sync_binary()
         self.home.mkdir(parents=True)
         self.folder = self.home / "Gabion"
         self.config, self.state = self.home / ".config/gabion-sync", self.home / ".local/state/gabion-sync"
@@ -64,7 +64,7 @@ class Computer:
         at_end.append(self.kill)
 
     def spawn(self, *arguments, environment=None, cwd=None, **options):
-        return subprocess.Popen([*AS_ORDINARY_USER, sync_binary(), *arguments], env=self.environment | (environment or {}),
+        return subprocess.Popen([*AS_ORDINARY_USER, self.program, *arguments], env=self.environment | (environment or {}),
                                 cwd=cwd or self.home, **options)
 
     def run(self, *arguments, code=0, stdin="", **options):

@@ -1,46 +1,50 @@
 """The nodes of a recorded drive set, and its archive.
 
-A drive set remembers where it ran, so everything that it remembers is the same on every machine: drives have relative paths, and
-cluster ports have fixed loopback addresses. It runs at the time of its recording, so its certificates and locks never expire.
+A drive set remembers where it ran, so everything that it remembers is the same on every machine: drives have relative paths, the
+backup repository is named through the working directory, and cluster ports and remotes have fixed loopback addresses. It runs at
+the time of its recording, so its certificates, locks and links never expire.
 """
 
 import contextlib
+import functools
 import json
 import os
 import signal
-import socket
 import subprocess
+import time
 from pathlib import Path
 
 from outcome import check, check_equal, wait_until
+from relay import Relay
 from s3 import Credentials
-from server import ROOT, Server, binary, clean_environment, pause
+from server import ROOT, Server, binary, clean_environment
 from shifted import ShiftedClient, shifted_environment
 
 NETWORK, CLUSTER_PORT = "127.113.0", 11902
 MANIFEST = "manifest.json"
+REPOSITORY, PASSPHRASE = "repository", "passphrase"  # beside the drives, from level 1 on
 SECONDS = 120
+ARCHIVE_BYTES_MAX = 1 << 20
 
 
-@contextlib.contextmanager
-def exclusive():
-    """Only one process on a machine can run drive sets at a time, because their addresses and cluster ids are fixed."""
-    with socket.socket() as lock:
+@functools.cache
+def front():
+    """The fixed address of the first node's S3 port, which recorded remotes and sync clients know. A process keeps it until it
+    ends. So only one process on a machine runs drive sets at a time, as their fixed addresses and cluster ids require."""
 
-        def acquired():
-            with contextlib.suppress(OSError):
-                lock.bind((f"{NETWORK}.254", CLUSTER_PORT))
-                return True
-            return False
+    def acquired():
+        with contextlib.suppress(OSError):
+            return Relay(0, f"{NETWORK}.254", CLUSTER_PORT)
+        return None
 
-        wait_until(acquired, 500, f"no other test uses {NETWORK}.254:{CLUSTER_PORT}", step=0.5)
-        yield
+    return wait_until(acquired, 500, f"no other test uses {NETWORK}.254:{CLUSTER_PORT}", step=0.5)
 
 
 class DriveSet:
     """One node with three drives, or three nodes with one each. Changes the working directory to `directory`."""
 
     def __init__(self, directory, nodes, shift=0):
+        self.front = front()
         directory.mkdir(exist_ok=True)
         os.chdir(directory)
         self.shift = shift
@@ -50,11 +54,12 @@ class DriveSet:
             arguments = ["--cluster-listen", f"{NETWORK}.{number}:{CLUSTER_PORT}"] if nodes > 1 else []
             arguments += ["--join", f"{NETWORK}.1:{CLUSTER_PORT}"] if number > 1 else []
             self.servers.append(Server(f"n{number}", 3 // nodes, arguments, environment=self.environment))
+        self.front.target_port = self.servers[0].port
+        self.front.reset()
 
     def create(self):
         self.servers[0].start()
         for server in self.servers[1:]:
-            pause(2)  # release 0.1.0 rejects a node that joins right after another one
             server.environment["GABION_CLUSTER_TOKEN"] = self.run("cluster", "token").stdout.strip()
             server.start()
             del server.environment["GABION_CLUSTER_TOKEN"]
@@ -105,6 +110,13 @@ class DriveSet:
         check_equal(done.returncode, 0, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout)
 
+    def finish_upgrade(self):
+        status = self.admin("upgrade", "status")
+        if status["level"] < status["newestLevel"]:
+            wait_until(lambda: self.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+            self.admin("upgrade", "finish", "--yes")
+        check_equal(self.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
+
     def client(self, keys, node=0):
         """`keys` is a pair of access key and secret key."""
         return ShiftedClient("127.0.0.1", self.servers[node % len(self.servers)].port, Credentials(*keys), self.shift)
@@ -112,18 +124,35 @@ class DriveSet:
     def files(self):
         return [path for server in self.servers for drive in server.drives for path in drive.rglob("*") if path.is_file()]
 
-    def pack(self, archive, manifest):
+    def pack(self, archive, manifest, *others):
+        """`others` are further paths below the working directory."""
         Path(MANIFEST).write_text(json.dumps(manifest, indent=1))
         drives = [str(drive) for server in self.servers for drive in server.drives]
         # RocksDB's LOG files are diagnostics with absolute paths.
-        tar("--create", archive, "--sparse", "--sort=name", "--owner=0", "--group=0", "--exclude=LOG*", MANIFEST, *drives)
+        options = ["--sparse", "--sort=name", "--owner=0", "--group=0", "--exclude=LOG*"]
+        exact_times = ["--format=posix", "--pax-option=delete=atime,delete=ctime"]  # a sync client compares nanoseconds
+        tar("--create", archive, *options, *exact_times, MANIFEST, *drives, *others)
+        check(archive.stat().st_size < ARCHIVE_BYTES_MAX, f"{archive.name} has {archive.stat().st_size} bytes")
 
 
 def unpack(archive, directory):
     """Returns the manifest."""
     directory.mkdir()
-    tar("--extract", archive, "--no-same-owner", "--touch", "--directory", directory)
+    tar("--extract", archive, "--no-same-owner", "--directory", directory)
     return json.loads((directory / MANIFEST).read_text())
+
+
+def shift_for(manifest):
+    """The shift that sets the clock to a minute after the recording."""
+    front()  # this may wait
+    return manifest["time"] + 60 - int(time.time())
+
+
+def recordings(pattern, arguments):
+    """The archives that the arguments name, or else those of all releases that match the pattern."""
+    archives = [Path(name).resolve() for name in arguments] or sorted(Path(__file__).resolve().parent.glob(f"*/{pattern}"))
+    check(archives, f"no release has a recording {pattern}")
+    return archives
 
 
 def tar(action, archive, *arguments):

@@ -1,7 +1,7 @@
 """Records the drive sets of a release: `record_drives.py FOLDER`, with the release's binary in GABION. See README.md.
 
-Each archive holds the drives and a manifest of requests with the release's own answers. Keys under kept/ never change, so those
-answers must stay the same. Keys under live/ are for recorded_drives.py to go on with.
+Each archive holds the drives, their backup repository, and a manifest of requests with the release's own answers. Keys under
+kept/ never change, so those answers must stay the same. Keys under live/ are for recorded_drives.py to continue with.
 """
 
 import base64
@@ -12,8 +12,9 @@ import time
 from datetime import timedelta
 from pathlib import Path
 
-from answers import leaves, s3_answer
-from drive_set import SECONDS, DriveSet, exclusive
+import record_level_1
+from answers import answer_to, leaves
+from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
 from s3 import xml_text
@@ -21,7 +22,7 @@ from server import ROOT
 from shifted import content_md5
 
 # Encrypted data does not compress, so the objects are as small as their storage form allows.
-INLINE, REPLICATED, CODED = 300, 8200, 128 * 1024 + 100
+INLINE, SMALL, CODED = 300, 8200, 66_100
 CUSTOMER_KEY = stream(1, 32)
 SSE_C = {
     "x-amz-server-side-encryption-customer-algorithm": "AES256",
@@ -56,7 +57,7 @@ class Recorder:
     def __init__(self, drives):
         self.drives = drives
         self.keys = {"root": [ROOT.access_key, ROOT.secret_key]}
-        self.requests = []  # pairs of a request and what its answer must contain
+        self.requests = []  # each with what its answer must contain, and whether a backup keeps that answer
         self.commands = []
         self.live = {}
         self.seed = 100
@@ -78,9 +79,17 @@ class Recorder:
         answer = self.send(who, "PUT", f"/{bucket}/{key}", (), content_md5(data) | (headers or {}), data)
         return answer.headers.get("x-amz-version-id")
 
-    def expect(self, who, bucket, key="", data=None, status=200, **request):
+    def expect_of(self, protocol, who, data=None, status=200, backed_up=True, **request):
+        """See answers.py for the members of each protocol's requests."""
         wanted = {".status": status} | ({} if data is None else {".sha256": hashlib.sha256(data).hexdigest()})
-        self.requests.append(({"who": who, "bucket": bucket, "key": key, **request}, wanted))
+        self.requests.append(({"protocol": protocol, "who": who, **request}, wanted, backed_up))
+
+    def expect(self, who, bucket, key="", data=None, status=200, **request):
+        self.expect_of("s3", who, data, status, bucket=bucket, key=key, **request)
+
+    def expect_output(self, *command, volatile=(), backed_up=True):
+        """Of `gabion admin --json`, without the fields whose path contains one of the volatile words."""
+        self.commands.append((command, (*VOLATILE, *volatile), backed_up))
 
     def store(self, who, bucket, key, size, headers=None):
         data = self.data(size)
@@ -99,17 +108,16 @@ class Recorder:
 
     def manifest(self):
         requests = []
-        for request, wanted in self.requests:
-            answer = s3_answer(self.drives.client(self.keys[request["who"]]), request)
+        for request, wanted, backed_up in self.requests:
+            answer = answer_to(request, self.drives, self.keys)
             check_equal({path: answer.get(path) for path in wanted}, wanted, f"the release's answer to {request}")
-            requests.append({"request": request, "answer": answer})
+            requests.append({"request": request, "answer": answer, "backed_up": backed_up})
         commands = []
-        for command in self.commands:
-            answer = {path: value for path, value in leaves(self.drives.admin(*command)) if not any(v in path for v in VOLATILE)}
-            commands.append({"command": command, "answer": answer})
-        described = {"nodes": len(self.drives.servers), "time": int(time.time()), "keys": self.keys, "live": self.live}
-        if (status := self.drives.run("--json", "upgrade", "status")).returncode == 0:  # 0.1.0 has no feature levels
-            described["level"] = json.loads(status.stdout)["level"]
+        for command, volatile, backed_up in self.commands:
+            answer = {path: value for path, value in leaves(self.drives.admin(*command)) if not any(v in path for v in volatile)}
+            commands.append({"command": command, "answer": answer, "backed_up": backed_up})
+        level = self.drives.admin("upgrade", "status")["level"]
+        described = {"nodes": len(self.drives.servers), "level": level, "keys": self.keys, "live": self.live}
         return described | {"requests": requests, "commands": commands}
 
 
@@ -132,9 +140,14 @@ def accounts(r):
     admin("quota", "set", *acme, "--bytes", "1GiB")
     admin("limit", "set", *acme, "--requests", "5000")
     admin("kms", "create", *acme, "payroll")
-    r.commands += [["tenant", "ls"], ["kms", "ls"], ["range", "ls"], ["receipt", "key"], ["role", "show", *acme, "auditor"]]
-    r.commands += [[noun, "ls", *acme] for noun in ("user", "group", "key", "quota", "limit")]
-    r.commands += [["user", "show", *acme, "bob"], ["policy", "show", *acme, "read"]]
+    for command in (("kms", "ls"), ("receipt", "key")):
+        r.expect_output(*command, backed_up=False)
+    r.expect_output("range", "ls", volatile=("bytes", "PerSecond"), backed_up=False)
+    r.expect_output("tenant", "ls")
+    for noun in ("user", "group", "key", "quota", "limit"):
+        r.expect_output(noun, "ls", *acme)
+    for noun, name in (("role", "auditor"), ("user", "bob"), ("policy", "read")):
+        r.expect_output(noun, "show", *acme, name)
     r.expect("suspended", "", status=403)
     r.expect("disabled", "plain", "kept/inline", status=403)
     r.expect("bob", "plain", status=403)
@@ -149,8 +162,8 @@ def plain_objects(r):
     inline = r.store("acme", "plain", "kept/inline", INLINE, attributes)
     r.expect("bob", "plain", "kept/inline", inline)
     r.store("acme", "plain", "kept/empty", 0)
-    r.store("acme", "plain", "kept/replicated", REPLICATED)
-    r.store("acme", "plain", "kept/reduced", REPLICATED, {"x-amz-storage-class": "REDUCED_REDUNDANCY"})
+    r.store("acme", "plain", "kept/small", SMALL)
+    r.store("acme", "plain", "kept/reduced", SMALL, {"x-amz-storage-class": "REDUCED_REDUNDANCY"})
     coded = r.store("acme", "plain", "kept/coded", CODED)
     r.expect("acme", "plain", "kept/coded", coded[65000:66000], 206, headers={"range": "bytes=65000-65999"})
     r.send("acme", "PUT", "/plain/kept/copy", headers={"x-amz-copy-source": "/plain/kept/coded"})
@@ -173,11 +186,11 @@ def plain_objects(r):
 
 def encrypted_objects(r):
     kms = {"x-amz-server-side-encryption": "aws:kms", "x-amz-server-side-encryption-aws-kms-key-id": "payroll"}
-    r.store("acme", "plain", "kept/before-rotation", REPLICATED, kms)
+    r.store("acme", "plain", "kept/before-rotation", SMALL, kms)
     r.drives.admin("kms", "rotate", "acme/payroll")
     wait_until(lambda: r.drives.admin("kms", "ls").get("rewrapping", {}).get("ended"), SECONDS, "rewrapping ends", step=0.2)
     r.store("acme", "plain", "kept/after-rotation", INLINE, kms)
-    secret = r.data(REPLICATED)
+    secret = r.data(SMALL)
     r.put("acme", "plain", "kept/sse-c", secret, SSE_C)
     r.expect("acme", "plain", "kept/sse-c", secret, headers=SSE_C)
     r.expect("acme", "plain", "kept/sse-c", status=400)
@@ -185,11 +198,15 @@ def encrypted_objects(r):
 
 def deduplicated_objects(r):
     r.send("acme", "PUT", "/dedup")
-    r.drives.admin("dedup", "set", "on", "--tenant", "acme", "--bucket", "dedup")
+    for feature in ("dedup", "compression"):  # a chunk has at least 256 KiB, which only fits the archive if it is compressed
+        r.drives.admin(feature, "set", "on", "--tenant", "acme", "--bucket", "dedup")
     time.sleep(1.5)  # settings reach every gateway within a second
-    data = r.store("acme", "dedup", "kept/twin", CODED)
-    r.live["twin"] = {"seed": r.seed, "size": CODED}
-    r.put("acme", "dedup", "live/twin", data)
+    data = r.data(100) * 3000
+    r.live["twin"] = {"seed": r.seed, "size": 100, "times": 3000}
+    for key in ("kept/twin", "live/twin"):
+        r.put("acme", "dedup", key, data)
+    check(r.drives.servers[0].metric_sum("gabion_data_known_bytes_total") > 0, "the twin is not deduplicated")
+    r.expect("acme", "dedup", "kept/twin", data)
     r.expect("acme", "dedup", query={"list-type": "2", "prefix": "kept/"})
 
 
@@ -200,7 +217,7 @@ def versions_and_locks(r):
     r.expect("acme", "versions", "kept/file", null, query={"versionId": "null"})
     r.document("acme", "/versions", "versioning", VERSIONING)
     for key in ("kept/file", "kept/file", "kept/deleted"):
-        data = r.data(REPLICATED)
+        data = r.data(SMALL)
         r.expect("acme", "versions", key, data, query={"versionId": r.put("acme", "versions", key, data)})
     r.send("acme", "DELETE", "/versions/kept/deleted")
     r.expect("acme", "versions", "kept/deleted", status=404)
@@ -225,17 +242,17 @@ def versions_and_locks(r):
 
 
 def uploads_and_appends(r):
-    data = r.data(REPLICATED)
+    data = r.data(SMALL)
     upload, etag = r.begin_upload("kept/multipart", data)
     parts = f"<CompleteMultipartUpload><Part><PartNumber>2</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
     r.send("acme", "POST", "/plain/kept/multipart", [("uploadId", upload)], body=parts.encode())
     r.expect("acme", "plain", "kept/multipart", data)
-    r.expect("acme", "plain", "kept/open", query={"uploadId": r.begin_upload("kept/open", r.data(INLINE))[0]})
-    r.expect("acme", "plain", query={"uploads": "", "prefix": "kept/"})
-    upload, etag = r.begin_upload("live/open", r.data(REPLICATED))
-    r.live["upload"] = {"seed": r.seed, "size": REPLICATED, "id": upload, "etag": etag}
+    r.expect("acme", "plain", "kept/open", query={"uploadId": r.begin_upload("kept/open", r.data(INLINE))[0]}, backed_up=False)
+    r.expect("acme", "plain", query={"uploads": "", "prefix": "kept/"}, backed_up=False)
+    upload, etag = r.begin_upload("live/open", r.data(SMALL))
+    r.live["upload"] = {"seed": r.seed, "size": SMALL, "id": upload, "etag": etag}
 
-    data = r.data(INLINE + REPLICATED)
+    data = r.data(INLINE + SMALL)
     for key in ("kept/appended", "live/appended"):
         r.put("acme", "plain", key, data[:INLINE])
         r.put("acme", "plain", key, data[INLINE:], {"x-amz-write-offset-bytes": str(INLINE)})
@@ -254,20 +271,21 @@ def record(directory, archive, nodes, killed):
     drives.create()
     wait_until(lambda: not drives.servers[0].open_jobs(), SECONDS, "the ring is balanced", step=0.2)
     recorder = Recorder(drives)
-    for step in (accounts, plain_objects, encrypted_objects, deduplicated_objects):
+    for step in (accounts, *record_level_1.EARLY, plain_objects, encrypted_objects, deduplicated_objects):
         step(recorder)
     drives.admin("range", "split", "--bucket", "acme:plain", "--key", "kept/d", "--yes", f"--wait={SECONDS}")
     drives.stop()  # what came so far is in table files
     drives.start()
-    versions_and_locks(recorder)
-    uploads_and_appends(recorder)
-    recorder.store("acme", "plain", "kept/last-write", INLINE)
+    for step in (versions_and_locks, uploads_and_appends, *record_level_1.LATE):
+        step(recorder)
     manifest = recorder.manifest()
+    record_level_1.leave_work(recorder)
+    manifest["time"] = int(time.time())
     drives.kill() if killed else drives.stop()
     # Table files share key prefixes between rows, so only the end of the name is certain to appear.
     in_tables = any(b"ast-write" in path.read_bytes() for path in drives.files() if path.suffix == ".sst")
     check_equal(in_tables, not killed, "whether the last write is in a table file rather than only in the log")
-    drives.pack(archive, manifest)
+    drives.pack(archive, manifest, REPOSITORY, PASSPHRASE)
     say(f"{archive.name}: {archive.stat().st_size} bytes, {len(manifest['requests'])} requests")
 
 
@@ -275,10 +293,9 @@ def body(directory):
     check(len(sys.argv) == 2, "usage: record_drives.py FOLDER")
     folder = Path(sys.argv[1]).resolve()
     folder.mkdir(parents=True, exist_ok=True)
-    with exclusive():
-        for nodes, size in ((1, "one-node"), (3, "three-nodes")):
-            for ending in ("stopped", "killed"):
-                record(directory / f"{size}-{ending}", folder / f"{size}-{ending}.tar.xz", nodes, ending == "killed")
+    for nodes, size in ((1, "one-node"), (3, "three-nodes")):
+        for ending in ("stopped", "killed"):
+            record(directory / f"{size}-{ending}", folder / f"{size}-{ending}.tar.xz", nodes, ending == "killed")
 
 
 if __name__ == "__main__":

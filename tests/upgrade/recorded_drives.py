@@ -1,14 +1,13 @@
 """Drives written by an earlier release still open, and answer as that release did: before `upgrade finish`, after it, and after
-more writes and a restart. Arguments: archives; by default all that are recorded."""
+more writes and a restart. Their backups, replication and imports continue. Arguments: archives; by default all."""
 
 import contextlib
 import sys
-import time
 import urllib.parse
-from pathlib import Path
 
-from answers import differences, leaves, s3_answer
-from drive_set import SECONDS, DriveSet, exclusive, unpack
+import continue_level_1
+from answers import check_answers
+from drive_set import SECONDS, DriveSet, recordings, shift_for, unpack
 from load import PART
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
@@ -18,19 +17,7 @@ from swift_api import Account, send
 
 
 def check_recorded(drives, manifest, when):
-    problems = []
-    for number, entry in enumerate(manifest["requests"]):
-        request = entry["request"]
-        answer = s3_answer(drives.client(manifest["keys"][request["who"]], node=number), request)
-        if request.get("key") == "kept/retention":  # 0.1.0 reported this hold, which was never set, as OFF
-            entry["answer"].pop(".headers.x-amz-object-lock-legal-hold", None)
-        problems += [f"{request}: {text}" for text in differences(entry["answer"], answer)]
-    for entry in manifest["commands"]:
-        answer = dict(leaves(drives.admin(*entry["command"])))
-        if ".groupsMax" in entry["answer"]:  # a limit, which may rise
-            answer[".groupsMax"] = min(answer[".groupsMax"], entry["answer"][".groupsMax"])
-        problems += [f"{' '.join(entry['command'])}: {text}" for text in differences(entry["answer"], answer)]
-    check(not problems, f"{when}: {len(problems)} differences:\n" + "\n".join(problems[:10]))
+    check_answers(drives, manifest, when)
     bob = Credentials(*manifest["keys"]["bob"])
     drives.admin("session", "assume-role", "arn:aws:iam::acme:role/auditor", "test", credentials=bob)
 
@@ -74,13 +61,10 @@ def check_no_newer_s3(root):
     check(root.request("DELETE", "/early").ok, "the bucket is still empty")
 
 
-def finish_upgrade(drives, manifest):
-    status = drives.admin("upgrade", "status")
-    check_equal(status["level"], manifest.get("level", 0), "the feature level of drives that were only opened")
-    if status["level"] == status["newestLevel"]:
-        return
+def check_level_0(drives, swift):
+    """What level 1 adds is refused."""
     server, root = drives.servers[-1], drives.client((ROOT.access_key, ROOT.secret_key))
-    swift = Account.of(server, Credentials(*manifest["keys"]["acme"]))
+    check_equal(code_of_small_object(drives), "2 copies", "a small object as the release stored it")
     check(b"gabion admin upgrade finish" in swift.request("GET").body, "Swift's refusal must name the command that enables it")
     check(root.create_bucket("info").ok, "a bucket named like a path of Swift's")
     check_equal(send(server, "GET", "/info").error_code(), "AccessDenied", "S3's answer for that bucket")
@@ -89,10 +73,23 @@ def finish_upgrade(drives, manifest):
     check_no_newer_s3(root)
     done = drives.run("compression", "set", "on")
     check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin compression set: {done}")
-    wait_until(lambda: drives.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
-    drives.admin("upgrade", "finish", "--yes")
-    check_equal(drives.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
+
+
+def upgrade_from_level_0(drives, manifest):
+    swift = Account.of(drives.servers[-1], Credentials(*manifest["keys"]["acme"]))
+    check_level_0(drives, swift)
+    drives.finish_upgrade()
     wait_until(lambda: swift.request("HEAD").ok, SECONDS, "Swift is offered without a restart", step=0.2)
+    written = continue_writing(drives, manifest)
+    smallest = "2+1" if manifest["nodes"] == 1 else "2 copies"  # the class of three nodes is 1+1
+    wait_until(lambda: code_of_small_object(drives) == smallest, SECONDS, "small objects are re-encoded", step=0.2)
+    return written
+
+
+def upgrade_from_level_1(drives, manifest):
+    continue_level_1.before_finish(drives, manifest)
+    drives.finish_upgrade()
+    return continue_writing(drives, manifest) | continue_level_1.after_finish(drives, manifest)
 
 
 def code_of_small_object(drives):
@@ -102,7 +99,7 @@ def code_of_small_object(drives):
 def continue_writing(drives, manifest):
     """Changes what the release left under live/. Returns what must be readable from now on, by bucket and key."""
     client, live = drives.client(manifest["keys"]["acme"]), manifest["live"]
-    old = {name: stream(item["seed"], item["size"]) for name, item in live.items()}
+    old = {name: stream(item["seed"], item["size"]) * item.get("times", 1) for name, item in live.items() if "seed" in item}
     new, written = stream(1, PART), {}
 
     def done(answer):
@@ -138,32 +135,29 @@ def continue_writing(drives, manifest):
 
 def open_and_upgrade(archive, directory):
     manifest = unpack(archive, directory)
-    drives = DriveSet(directory, manifest["nodes"], shift=manifest["time"] + 60 - int(time.time()))
+    name, level = f"{archive.parent.name}/{archive.name}", manifest.get("level", 0)
+    drives = DriveSet(directory, manifest["nodes"], shift_for(manifest))
     drives.start()
-    check_recorded(drives, manifest, f"{archive.name}, opened")
-    check_equal(code_of_small_object(drives), "2 copies", "a small object as the release stored it")
-    finish_upgrade(drives, manifest)
-    written = continue_writing(drives, manifest)
-    smallest = "2+1" if manifest["nodes"] == 1 else "2 copies"  # the class of three nodes is 1+1
-    wait_until(lambda: code_of_small_object(drives) == smallest, SECONDS, "small objects are re-encoded", step=0.2)
-    check_recorded(drives, manifest, f"{archive.name}, upgraded")
+    check_recorded(drives, manifest, f"{name}, opened")
+    check_equal(drives.admin("upgrade", "status")["level"], level, "the feature level of drives that were only opened")
+    written = upgrade_from_level_1(drives, manifest) if level else upgrade_from_level_0(drives, manifest)
+    check_recorded(drives, manifest, f"{name}, upgraded")
     drives.kill() if "killed" in archive.name else drives.stop()
     drives.start()
-    check_recorded(drives, manifest, f"{archive.name}, upgraded and restarted")
+    check_recorded(drives, manifest, f"{name}, upgraded and restarted")
     for (bucket, key), data in written.items():
-        check_equal(drives.client(manifest["keys"]["acme"]).get(bucket, key).body, data, f"{archive.name}: {bucket}/{key}")
+        check_equal(drives.client(manifest["keys"]["acme"]).get(bucket, key).body, data, f"{name}: {bucket}/{key}")
+    if level:
+        continue_level_1.check_backup(drives, manifest, written)
     drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
-    check_equal(drives.admin("repair", "lost")["items"], [], f"{archive.name}: lost objects")
+    check_equal(drives.admin("repair", "lost")["items"], [], f"{name}: lost objects")
     drives.stop()
-    say(f"{archive.parent.name}/{archive.name}: {len(manifest['requests']) + len(manifest['commands'])} answers are unchanged")
+    say(f"{name}: {len(manifest['requests']) + len(manifest['commands'])} answers are unchanged")
 
 
 def body(directory):
-    archives = [Path(name).resolve() for name in sys.argv[1:]] or sorted(Path(__file__).resolve().parent.glob("*/*.tar.xz"))
-    check(archives, "no drive sets are recorded")
-    with exclusive():
-        for number, archive in enumerate(archives):
-            open_and_upgrade(archive, directory / str(number))
+    for number, archive in enumerate(recordings("*-node*.tar.xz", sys.argv[1:])):
+        open_and_upgrade(archive, directory / str(number))
 
 
 if __name__ == "__main__":

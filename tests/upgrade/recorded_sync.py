@@ -1,0 +1,102 @@
+"""gabion-sync takes over the settings, keys, databases and folders that an earlier release left. It transfers nothing that was in
+sync, carries out the changes that were waiting, and syncs new ones in both directions. Arguments: archives; by default all."""
+
+import contextlib
+import re
+import sqlite3
+import subprocess
+import sys
+import tomllib
+
+from answers import differences, leaves
+from disk_api import DiskApi
+from drive_set import DriveSet, recordings, shift_for, unpack
+from outcome import check, check_equal, need, run_test, say
+from record_sync import HOME_MARK, TEAM_AFTER, lasting_status
+from sync_client import Computer, check_same_tree, read_tree, write_tree
+
+FEED = re.compile(r"GET /_disk/v1/[^/]+/changes\?")
+TRANSFER = re.compile(r"(PUT|POST|DELETE) |GET /(?!_disk/)")
+
+
+def install(unpacked, home):
+    """The recorded computer, as if its folders had never left it.
+
+    A database names the inode and birth time of its folder. The client takes any other folder for a copy and drops the merge
+    base, which would hide a misread database. Files with new inodes are harmless: they look as if an editor had saved them.
+    """
+    laptop = Computer(home)
+    for entry in unpacked.iterdir():
+        entry.rename(home / entry.name)
+    settings = laptop.config / "settings.toml"
+    settings.write_text(settings.read_text().replace(HOME_MARK, str(home.resolve())))
+    for folder in tomllib.loads(settings.read_text())["folder"]:
+        inode, birth = subprocess.check_output(["stat", "--format=%i %.9W", folder["path"]], env=laptop.environment).split()
+        identity = b"%s %d" % (inode, int(birth.replace(b".", b"")))
+        with contextlib.closing(sqlite3.connect(laptop.state / folder["id"] / "state.db")) as database, database:
+            changed = database.execute("UPDATE setting SET value = ? WHERE name = ?", (identity, b"root")).rowcount
+        check_equal(changed, 1, f"the rows with the identity of {folder['path']}")
+    return laptop
+
+
+def check_unchanged(laptop, disk, front):
+    before, cursor = read_tree(laptop.home / "Home"), disk.head()
+    front.reset()
+    laptop.says("Home: Up to date", "run", "--once", code=1)  # the other folder is paused
+    check(any(map(FEED.match, front.requests)), f"the client did not read the feed: {front.requests}")
+    check_equal(list(filter(TRANSFER.match, front.requests)), [], "the transfers for a folder that is in sync")
+    check_equal([line for line in front.requests if "/nodes" in line], [], "listings in place of the recorded cursor")
+    check_equal(disk.changes(cursor)[0], [], "the changes on the disk")
+    check_same_tree(read_tree(laptop.home / "Home"), before, "the folder that was in sync")
+
+
+def check_waiting_changes(laptop, disk):
+    laptop.run("resume")
+    laptop.sync()
+    check_same_tree(read_tree(laptop.home / "Team"), TEAM_AFTER, "the folder that was paused")
+    check_same_tree(disk.contents(), TEAM_AFTER, "the disk of the folder that was paused")
+
+
+def check_new_changes(laptop, disk):
+    folder, node = laptop.home / "Home", disk.entry("docs/deep/plan.txt")["id"]
+    here, there = read_tree(folder), disk.contents()
+    write_tree(folder, {"new here": b"here", "run.sh": b"#!/bin/bash\n"})
+    (folder / "docs/deep/plan.txt").rename(folder / "plan.txt")
+    (folder / "large").unlink()
+    disk.put("new there", b"there")
+    disk.put("replaced", b"third")
+    disk.delete("without-digest")
+    laptop.sync()
+    changed = {"new here": b"here", "run.sh": b"#!/bin/bash\n", "plan.txt": b"plan", "new there": b"there", "replaced": b"third"}
+    gone = {"docs/deep/plan.txt", "large", "without-digest"}
+    for side, before, after in (("the folder", here, read_tree(folder)), ("the disk", there, disk.contents())):
+        check_same_tree(after, {path: data for path, data in before.items() if path not in gone} | changed, side)
+    check_equal(disk.entry("plan.txt")["id"], node, "the node of a moved file")
+    check_equal(len(disk.history("run.sh")), 2, "the versions of an edited file")
+
+
+def take_over(archive, directory):
+    manifest = unpack(archive, directory)
+    drives = DriveSet(directory, manifest["nodes"], shift_for(manifest))
+    drives.start()
+    laptop, api = install(directory / "laptop", directory / "home"), DiskApi(drives.client(manifest["root"]))
+    laptop.environment |= drives.environment
+    check_equal(differences(dict(leaves(manifest["status"])), dict(leaves(lasting_status(laptop)))), [], "changes of the status")
+    settings = {" ".join(line.split()) for line in laptop.run("config").splitlines()}
+    check_equal({" ".join(line.split()) for line in manifest["config"].splitlines()} - settings, set(), "settings that are lost")
+    check_unchanged(laptop, api.disk("home-ann"), drives.front)
+    check_waiting_changes(laptop, api.disk("team"))
+    drives.finish_upgrade()
+    check_new_changes(laptop, api.disk("home-ann"))
+    drives.stop()
+    say(f"{archive.parent.name}: the sync client continues")
+
+
+def body(directory):
+    for number, archive in enumerate(recordings("sync-client.tar.xz", sys.argv[1:])):
+        take_over(archive, directory / str(number))
+
+
+if __name__ == "__main__":
+    need("setpriv")
+    run_test(body)
