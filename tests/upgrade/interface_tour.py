@@ -7,10 +7,17 @@ import time
 from datetime import datetime, timezone
 
 import interface
+import sync_tour
+from admin_schema import DescribedAdmin
+from disk_api import DiskApi, parsed
+from disk_dav import Dav
+from disk_tenant import succeeds
 from outcome import check, check_equal, wait_until
+from replication import put_rules, rule, versioned_bucket
 from s3 import Credentials
 from server import ROOT, Server, binary, clean_environment, free_port
 from shifted import ShiftedClient
+from swift_api import Account, send
 from totp import one_time_code
 
 SECONDS = 120
@@ -21,6 +28,7 @@ FILES = {
     "policy.json": '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}',
     "trust.json": '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", '
     '"Principal": {"AWS": "arn:aws:iam::acme:user/bob"}}]}',
+    "secret": ROOT.secret_key,
     "prices.toml": 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.02\n[requests]\nread = 1\nwrite = 1\n',
 }
 
@@ -128,6 +136,96 @@ def traffic(tour, credentials):
     tour.seen.update(interface.fields("bench", json.loads(report.stdout)))
 
 
+def inspection(tour):
+    tour.each(f"""
+        bucket create: {ACME} brief --object-lock
+        bucket ls: {ACME}
+        bucket show: {ACME} photos
+        bucket rm: {ACME} brief
+        object stat: {ACME} photos 300000
+        object locate: {ACME} photos 300000
+        compression set: {ACME} on
+        compression get: {ACME}
+        context add: own {tour.server.admin_endpoint}
+        context ls
+        context rm: own
+        upgrade status
+        upgrade finish: --yes
+        status
+        """)
+    tour.admin("health", code=None)
+
+
+def disks(tour, credentials):
+    """Also through WebDAV, Swift and links, for their metrics and the visitor's JSON."""
+    tour.admin("disk create", f"{ACME} team")
+    disk = DiskApi.of(tour.server, credentials).disk("team")
+    disk.fill({"inbox/": None, "docs/a.txt": b"a", "docs/b.txt": b"b", "old/c": b"c", "gone": b"gone"})
+    for path in ("old/", "gone"):
+        disk.delete(path)
+    succeeds(Dav(disk.s3, "team").request("GET", "docs/a.txt"))
+    Account.of(tour.server, credentials).must("GET", "team/docs/a.txt")
+    shared = tour.admin("disk link create", f"{ACME} team docs --max-downloads 5")
+    inbox = tour.admin("disk link create", f"{ACME} team inbox --access upload")
+    visits = [("POST", "unlock", b"{}"), ("GET", "info", None), ("GET", "list?limit=1", None), ("GET", "content?path=c", None)]
+    for link, requests in ((shared, visits), (inbox, [("GET", "info", None), ("PUT", "upload?name=new", b"new")])):
+        for method, route, body in requests:
+            response = send(tour.server, method, f"/_s/{link['url'].rpartition('/')[2]}/{route}", body=body)
+            tour.seen.update(interface.fields(f"{method} /_s/*/{route.partition('?')[0]}", json.loads(response.body)))
+    tour.seen.update(sync_tour.observe(tour.directory / "laptop", tour.server, credentials))
+    tour.each(f"""
+        disk set: {ACME} team --history-days 9
+        disk share: {ACME} team --group staff --role editor
+        disk ls: {ACME}
+        disk trash ls: {ACME} team
+        disk trash restore: {ACME} team gone
+        disk trash empty: {ACME} team --confirm team
+        disk link ls: {ACME} team
+        disk link revoke: {ACME} team {shared["id"]}
+        disk device revoke: {ACME} {tour.admin("disk device ls", ACME)["items"][0]["id"]}
+        """)
+
+
+def copies(tour, credentials):
+    """Replication, import and backup. The remote is the default tenant of the same server."""
+    client, wait = DiskApi.of(tour.server, credentials).s3, f"--wait={SECONDS}"
+    tour.admin("remote add", f"self {tour.server.endpoint} --access-key {ROOT.access_key} --secret-key-file secret {ACME}")
+    versioned_bucket(client, "original")
+    versioned_bucket(tour.server.s3(), "replica")
+    succeeds(put_rules(client, "original", rule("self:replica")))
+    succeeds(client.put("original", "file", b"file"))
+    tour.each(f"""
+        remote set: self --region us-east-1
+        remote check: self
+        remote ls
+        replication status: {ACME} original {wait}
+        replication failed: {ACME} original
+        replication retry: {ACME} original
+        replication resync: {ACME} original
+        import start: self {ACME} --bucket replica {wait}
+        import verify: self {wait}
+        import status
+        import finish: self --yes {wait}
+        import cancel: self
+        backup add: main repository --passphrase-file secret {ACME} --bucket original
+        backup now: main {wait}
+        backup verify: main --read 100% {wait}
+        backup prune: main {wait}
+        backup restore: main {ACME} --bucket original --at latest --to restored {wait}
+        backup restore: --resume R-1
+        backup drill: main {wait}
+        backup restore: --status
+        backup points: main
+        backup status: main
+        backup ls
+        """)
+    for command in ("ls", "ls --bucket original --versions", "verify"):
+        done = tour.gabion(f"backup {command} --from repository --passphrase-file secret --json")
+        check_equal(done.returncode, 0, f"gabion backup {command}: {done.stderr}")
+        for line in done.stdout.splitlines():
+            tour.seen.update(interface.fields(f"gabion backup {command.split()[0]}", json.loads(line)))
+
+
 def growth(tour):
     tour.admin("cluster init", f"--listen {tour.cluster_address}")
     tour.admin("node add")
@@ -137,6 +235,7 @@ def growth(tour):
     wait_until(lambda: not tour.server.open_jobs(), SECONDS, "the ring is balanced", step=0.2)
     (tour.directory / "spare").mkdir()
     tour.each(f"""
+        range auto: on
         node drain: n2 --dry-run
         drive drain: n2/drive1 --dry-run
         class set: STANDARD_IA 2+1 --yes
@@ -150,6 +249,7 @@ def growth(tour):
         repair set-rate: 50MiB
         repair resume
         """)
+    tour.admin("node ok-to-stop", "n1", code=5)
     job = tour.admin("job ls")["items"][0]["name"]
     tour.admin("job show", job)
     return second
@@ -217,11 +317,17 @@ def removals(tour):
 
 
 def observe(directory, candidate_routes):
-    """Everything that the binary under test offers, as a set of lines."""
+    """Everything that the programs under test offer, as a set of lines."""
     tour = Tour(directory)
-    tour.seen.update(interface.commands(), interface.settings())
+    tour.seen.update(interface.commands(binary()), interface.settings())
     tour.server.start()
-    traffic(tour, accounts(tour))
+    tour.seen.update(interface.api(parsed(DiskApi.of(tour.server).call("GET", "openapi.json"))))
+    tour.seen.update(interface.api(DescribedAdmin(tour.server).description))
+    credentials = accounts(tour)
+    traffic(tour, credentials)
+    inspection(tour)
+    disks(tour, credentials)
+    copies(tour, credentials)
     second = growth(tour)
     reports(tour)
     removals(tour)

@@ -1,16 +1,19 @@
-"""Records the interface of a release: `record_interface.py COMMIT FILE`, with that commit's binary in GABION. See README.md."""
+"""Records the interface of a release: `record_interface.py COMMIT FILE`, with that commit's programs. See README.md."""
 
+import json
 import re
 import subprocess
 import sys
 from pathlib import Path
 
+from interface import operations
 from interface_tour import observe
 from outcome import check, check_equal, run_test, say
 from released import REPOSITORY
 
 TOURS = 3  # only what every tour shows is recorded, so that nothing depends on timing
-API = "/admin/v1/"
+# Fields that appear with a delay, or only on some machines. Their `api` lines hold them.
+UNSTEADY = re.compile(r"json .* \S*\.((olderVersions|stored|notices|backups)\[\]|drill\b|device\b|sharedDevice\b)")
 
 
 def source(commit, *paths):
@@ -19,10 +22,9 @@ def source(commit, *paths):
 
 
 def routes_in(commit):
-    """A binary cannot list its routes, so they come from its source. Those between nodes are left out."""
-    found = {("POST", API + "usage"), ("POST", API + "tenants/*/usage")}
-    for table, method, path in re.findall(r'(\w*)Route\{"(\w+)", "([^"]+)", \w+\}', source(commit, "*_api.cc")):
-        found.add((method, API + ("kms/" if table == "Keys" else "") + path))
+    """Those of the admin port, without the routes between nodes."""
+    found = {(method, path) for method, path, _ in operations(json.loads(source(commit, "docs/reference/admin-openapi.json")))}
+    found.remove(("POST", "/admin/v1/unseal"))  # only a sealed node has it
     return found | {("GET", path) for path in re.findall(r'"(/[a-z/]+)"', source(commit, "*/admin_handler.cc"))}
 
 
@@ -39,7 +41,7 @@ def body(directory):
     for number in range(TOURS):
         (directory / str(number)).mkdir()
         tours.append(observe(directory / str(number), routes))
-    lines = set.intersection(*tours)
+    lines = {line for line in set.intersection(*tours) if not UNSTEADY.match(line)}
     check_equal({f"route {method} {path}" for method, path in routes} - lines, set(), "routes of the source that do not answer")
     # A field with a type implies the field.
     lines -= {line.rpartition(" ")[0] for line in lines if line.startswith("json ")}

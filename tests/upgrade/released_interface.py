@@ -1,4 +1,4 @@
-"""Every command, flag, variable, setting, admin route, JSON field and metric of the recorded releases is still there."""
+"""Every command, flag, variable, setting, route, JSON field and metric of the recorded releases is still there."""
 
 import re
 from collections import Counter
