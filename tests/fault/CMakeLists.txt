@@ -66,9 +66,21 @@ gabion_fault(cluster_spread_faults)
 gabion_fault(disk_model)
 
 # What earlier releases wrote and offered.
-gabion_script_test(fault.recorded_drives fault ${PROJECT_SOURCE_DIR}/tests/upgrade/recorded_drives.py)
-gabion_script_test(fault.released_interface fault ${PROJECT_SOURCE_DIR}/tests/upgrade/released_interface.py)
-gabion_script_test(fault.cluster_upgrade fault ${PROJECT_SOURCE_DIR}/tests/upgrade/cluster_upgrade.py)
+set(upgrade ${PROJECT_SOURCE_DIR}/tests/upgrade)
+file(GLOB more_drive_sets CONFIGURE_DEPENDS ${upgrade}/*/*-node*.tar.xz)
+file(GLOB drive_sets ${upgrade}/0.1.0/*.tar.xz ${upgrade}/*/one-node-killed.tar.xz ${upgrade}/*/three-nodes-stopped.tar.xz)
+list(REMOVE_DUPLICATES drive_sets)
+list(REMOVE_ITEM more_drive_sets ${drive_sets})
+gabion_script_test(fault.recorded_drives fault ${upgrade}/recorded_drives.py ${drive_sets})
+gabion_script_test(fault.recorded_drives_more fault ${upgrade}/recorded_drives.py ${more_drive_sets})
+foreach(name recorded_backup recorded_sync released_interface released_sync cluster_upgrade)
+  gabion_script_test(fault.${name} fault ${upgrade}/${name}.py)
+endforeach()
+gabion_script_test(fault.cluster_upgrade_0_1 fault ${upgrade}/cluster_upgrade.py 0.1.0)
+set_tests_properties(fault.recorded_drives fault.recorded_drives_more fault.recorded_backup fault.recorded_sync
+  PROPERTIES RESOURCE_LOCK fixed_addresses)
+# The first run of these builds a release.
+set_tests_properties(fault.released_sync fault.cluster_upgrade fault.cluster_upgrade_0_1 PROPERTIES TIMEOUT 5400 RUN_SERIAL TRUE)
 
 add_library(clockshift SHARED clockshift.cc)
 set_target_properties(clockshift PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -1,18 +1,25 @@
-"""A cluster of the last release is upgraded one node at a time under load, goes back, is upgraded again and finished. No
-acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing."""
+"""A cluster of a release is upgraded one node at a time under load, goes back, is upgraded again and finished. No
+acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing.
+Argument: the release's version; by default the last one."""
 
 import json
+import sys
+import time
+import urllib.parse
 import urllib.request
 from pathlib import Path
+from types import SimpleNamespace
 from unittest import mock
 
 from cluster import Cluster, ClusterLoad, check_cluster, filled
+from disk_api import DiskApi
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 from ranges import split
-from released import released_binary
+from released import LAST, RELEASES, released_program
 from s3 import Unknown
 from server import binary
+from swift_api import Account, send, signature
 
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, MIB)
@@ -20,9 +27,41 @@ SECONDS = 120
 REFUSED = 5  # exit code of gabion admin
 
 
+class Shares:
+    """Files of level 1 that anonymous visitors read. Each program must honour what the other has stored at that level."""
+
+    def __init__(self, cluster):
+        self.cluster, self.targets = cluster, {}
+
+    def gateway(self, name):
+        return SimpleNamespace(endpoint=self.cluster.nodes[name]["endpoint"])
+
+    def add(self, name):
+        """A disk with a share link, and a container with a TempURL."""
+        disk = DiskApi(self.cluster.s3("n1")).create(f"disk-{name}")
+        disk.put("folder/file", name.encode())
+        disk.delete("folder/")
+        disk.put("folder/file", name.encode())
+        link = disk.must("POST", "links", {"path": "folder/file", "access": "download"})
+        self.targets[f"{urllib.parse.urlsplit(link['url']).path}/content"] = name
+        account, expires = Account.of(self.gateway("n1"), self.cluster.credentials()), int(time.time()) + 86400
+        account.must("PUT", name, {"X-Container-Meta-Temp-URL-Key": name})
+        account.must("PUT", f"{name}/file", body=name.encode())
+        path = f"{account.path}/{name}/file"
+        self.targets[f"{path}?temp_url_sig={signature(name, 'GET', expires, path)}&temp_url_expires={expires}"] = name
+
+    def check(self, when):
+        """A gateway may need a moment to learn of a new key or leader."""
+        for gateway in map(self.gateway, self.cluster.nodes):
+            for target, name in self.targets.items():
+                what = f"{when}: {gateway.endpoint}{target} is readable"
+                wait_until(lambda: send(gateway, "GET", target).body == name.encode(), 30, what, step=0.2)
+
+
 class Upgrade:
-    def __init__(self, cluster, ledger):
-        self.cluster, self.ledger = cluster, ledger
+    def __init__(self, cluster, ledger, level):
+        self.cluster, self.ledger, self.level = cluster, ledger, level
+        self.shares = Shares(cluster)
         self.loads = 0
 
     def status(self, via=None):
@@ -55,14 +94,17 @@ class Upgrade:
         load.stop()
         self.ledger.quiesce()
         check_cluster(self.cluster, self.ledger, what)
+        if self.level > 0:
+            self.shares.add(f"after-{self.loads}")
+            self.shares.check(what)
 
     def check_finish_refused(self, old):
         """The leader runs the new binary, and the node `old` does not."""
         name = self.cluster.number_of(old)
         wait_until(lambda: all(node["up"] for node in self.status("n1")["nodes"]), SECONDS, "all nodes are up", step=0.2)
         status = self.status("n1")
-        check_equal((status["level"], status["canFinish"]), (0, False), f"level and canFinish while {old} is old")
-        check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [0], f"levelMax of {old}")
+        check_equal((status["level"], status["canFinish"]), (self.level, False), f"level and canFinish while {old} is old")
+        check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [self.level], f"levelMax of {old}")
         refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
         check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
 
@@ -71,8 +113,12 @@ class Upgrade:
         self.replace("n1", binary())
         self.lead("n2")
         self.progress()
-        refusal = self.cluster.admin("node", "ok-to-stop", "n2", via="n1", code=None).stderr
-        check("older version" in refusal, f"a new command must name the old leader as its obstacle: {refusal}")
+        if self.level == 0:
+            refusal = self.cluster.admin("node", "ok-to-stop", "n2", via="n1", code=None).stderr
+            check("older version" in refusal, f"a new command must name the old leader as its obstacle: {refusal}")
+        else:
+            self.shares.add(f"mixed-{self.loads}")
+            self.shares.check("a new gateway with an old leader")
         for via in ("n1", "n2"):
             refusal = self.cluster.admin("doctor", via=via, code=9).stderr
             check("nothing was checked" in refusal and "older program" in refusal, f"doctor through {via}: {refusal}")
@@ -92,16 +138,21 @@ class Upgrade:
                 lines += answer.read().decode().splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith("gabion_rpc_sent_shard_bypass_bytes_total"))
 
-    def finish(self):
-        wait_until(lambda: self.status()["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+    def check_level_0(self):
         check_equal(self.bypassed_bytes(), 0, "bytes of shards that bypassed TLS at level 0")
         for early in (("auto", "on"), ("move", "1", "--from", "n1", "--to", "n4")):
             check("upgrade finish" in self.cluster.admin("range", *early, code=REFUSED).stderr, f"range {early[0]} at level 0")
+
+    def finish(self):
+        wait_until(lambda: self.status()["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+        if self.level == 0:
+            self.check_level_0()
         self.cluster.admin("upgrade", "finish", "--yes")
-        check(not self.cluster.admin_json("range", "ls")["policy"]["automatic"], "an upgraded cluster splits by itself")
+        is_automatic = self.cluster.admin_json("range", "ls")["policy"]["automatic"]
+        check_equal(is_automatic, self.level > 0, "whether ranges split by themselves, which an upgrade does not change")
         wait_until(self.bypassed_bytes, SECONDS, "shards bypass TLS", step=0.2)
         status = self.status()
-        check(status["level"] == status["newestLevel"] > 0, f"the level after upgrade finish: {status}")
+        check(status["level"] == status["newestLevel"] > self.level, f"the level after upgrade finish: {status}")
         self.progress()
 
     def check_old_refused(self, name, old):
@@ -130,13 +181,14 @@ class Upgrade:
 
 
 def body(directory):
-    old = released_binary()
+    version = sys.argv[1] if len(sys.argv) > 1 else LAST
+    old = released_program(version, "gabion")
     cluster = Cluster(directory / "cluster", nodes=4)
     with mock.patch.dict("os.environ", GABION=old):
         cluster.up()
         ledger = filled(cluster, directory, BUCKET, SIZES, count=2)
         split(cluster, BUCKET, "w1/")
-    upgrade = Upgrade(cluster, ledger)
+    upgrade = Upgrade(cluster, ledger, RELEASES[version].level)
 
     def go_back():
         split(cluster, BUCKET, "w2/")  # a group that the new binary creates must open with the old one
