@@ -160,6 +160,7 @@ Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std:
   options.role_id_file = config.vault_role_id_file;
   options.secret_id_file = config.vault_secret_id_file;
   options.approle_mount = config.vault_approle_mount;
+  options.drives = config.drives;
   options.tls.ca_file = config.vault_ca_file;
   options.tls.certificate_file = config.vault_client_certificate;
   options.tls.key_file = config.vault_client_key;

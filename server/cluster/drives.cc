@@ -12,6 +12,7 @@
 #include "server/cluster/joining.h"
 #include "server/cluster/membership.h"
 #include "server/keys/audit_key.h"
+#include "server/keys/login_pause.h"
 #include "server/keys/secrets.h"
 
 namespace gabion::serve {
@@ -48,7 +49,7 @@ Result<bool> is_blank(Disk& disk, std::string_view besides = {}) {
 Result<bool> is_unused(Disk& disk) {
   static const std::set<std::string> kOfEveryDrive{"lost+found", kLockFile, chunkserver::kIdentityFile, chunkserver::kIndexDir,
                                                    kMembershipFile, kCompleteFile, kCredentialsFile, kMasterKeyFile,
-                                                   kWrappedKeyFile, kKeyNameFile, kAuditKeyFile,
+                                                   kWrappedKeyFile, kKeyNameFile, kAuditKeyFile, kLoginPauseFile,
                                                    gateway::audit::kFolder, "segments"};
   TRY(const auto names, disk.list(""));
   for (const std::string& name : names) {

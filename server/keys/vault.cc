@@ -18,10 +18,6 @@ namespace {
 
 constexpr Duration kTimeMax = std::chrono::seconds(10);
 constexpr unsigned kStandbyRedirects = 2;
-// Five failed logins lock a role for all nodes, and Vault forgets failures 15 minutes after the last one.
-constexpr Duration kFirstLoginPause = std::chrono::minutes(20), kLongestLoginPause = std::chrono::hours(6);
-// Logins that are refused because of that lock do not count.
-constexpr Duration kLockedPause = std::chrono::minutes(5);
 constexpr std::uint64_t kTokenSecondsMax = 100ull * 365 * 86400;
 
 Error away(std::string text) { return {Errc::unavailable, "Vault: " + std::move(text)}; }
@@ -42,7 +38,7 @@ std::string reason_of(const boost::json::object& answer) {
 }  // namespace
 
 VaultTransit::VaultTransit(VaultOptions options, std::string api, Clock& clock)
-    : options_(std::move(options)), api_(std::move(api)), clock_(clock), client_(clock, options_.tls) {}
+    : options_(std::move(options)), api_(std::move(api)), pause_(options_.drives, clock), client_(clock, options_.tls) {}
 
 Result<std::unique_ptr<VaultTransit>> VaultTransit::make(VaultOptions options, Clock& clock) {
   TRY(auto address, gateway::http::Address::parse(options.address));
@@ -107,29 +103,23 @@ void VaultTransit::forget_login() {
 }
 
 task<Result<std::string>> VaultTransit::log_in() {
-  {
-    const std::lock_guard lock(mutex_);
-    if (clock_.now() < login_.next_try) co_return Error(Errc::unavailable, login_.refusal);
-  }
   boost::json::object login;
   CO_TRY(login["role_id"], read_secret(options_.role_id_file));
   CO_TRY(login["secret_id"], read_secret(options_.secret_id_file));
   std::string path = fmt::format("auth/{}/login", options_.approle_mount), body = boost::json::serialize(login);
+  const std::string all = fmt::format("{}{}\n{}\n{}", api_, path, options_.vault_namespace, body);
+  const std::string digest = hex_encode(as_bytes(sha256(as_bytes(all))));
+  {
+    const std::lock_guard lock(mutex_);
+    if (auto reason = pause_.check(digest)) co_return Error(Errc::unavailable, *std::move(reason));
+  }
   CO_TRY(const Reply reply, co_await send(std::move(path), std::move(body), ""));
   const std::lock_guard lock(mutex_);
   if (reply.status == 400 || reply.status == 403) {
-    const bool locked = reply.status == 403;
-    login_.pause = locked ? kLockedPause : std::clamp(2 * login_.pause, kFirstLoginPause, kLongestLoginPause);
-    login_.next_try = clock_.now() + login_.pause;
-    login_.refusal = fmt::format("{}; {}. The next login is after {} minutes, or when the role or secret ID file changes",
-                                 reply.error().message,
-                                 locked ? "the role may be locked after failed logins: see vault read sys/locked-users"
-                                        : "more failed logins would make Vault lock the role for all nodes",
-                                 login_.pause / std::chrono::minutes(1));
-    co_return Error(Errc::unavailable, login_.refusal);
+    co_return Error(Errc::unavailable, pause_.note_refusal(digest, reply.error().message, reply.status == 403));
   }
   CO_TRY(login_.token, reply.member("auth", "client_token"));
-  login_.pause = Duration::zero();
+  pause_.note_success();
   co_return login_.token;
 }
 

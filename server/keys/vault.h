@@ -11,9 +11,11 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/clock.h"
 #include "common/curl/client.h"
+#include "server/keys/login_pause.h"
 
 namespace gabion::serve {
 
@@ -27,6 +29,7 @@ struct VaultOptions {
   std::string role_id_file, secret_id_file;
   std::string approle_mount = "approle";
   curl::Options tls;
+  std::vector<std::string> drives;  // of the node: see LoginPause
 };
 
 class VaultTransit {
@@ -74,9 +77,6 @@ class VaultTransit {
   struct Login {
     std::string credentials;  // their digest
     std::string token;        // empty: none
-    std::string refusal;      // of these credentials, which are not tried again before `next_try`
-    TimePoint next_try = TimePoint::min();
-    Duration pause{};
   };
 
   VaultTransit(VaultOptions options, std::string api, Clock& clock);
@@ -89,10 +89,10 @@ class VaultTransit {
 
   const VaultOptions options_;
   const std::string api_;  // ".../v1/"
-  Clock& clock_;
   std::atomic<bool> cancelled_{false};
   std::mutex mutex_;
-  Login login_;  // guarded by mutex_
+  Login login_;  // guarded by mutex_, as the next
+  LoginPause pause_;
   curl::Client client_;
 };
 

@@ -16,6 +16,7 @@ from botocore.config import Config
 from master_key import DATA, admin, check_data, fill, kept, wait_sealed
 from outcome import check, check_equal, need, run_test, say, wait_until
 from server import ROOT, Server, free_port, pause
+from shifted import DAY, shifted_environment
 from vault import KEY, ROLE_ID, SECRET_ID, TOKEN, Vault, self_signed
 
 PATIENCE = 90
@@ -172,9 +173,35 @@ def vault_role(directory):
         wait_sealed(server, "lock the role")
         pause(6)  # a sealed node tries every five seconds
         check_equal(vault.failed_logins, 1, "failed logins")
+        for shift in (0, 400 * DAY, -400 * DAY):
+            server.kill()
+            server.environment = shifted_environment(shift)
+            server.start(wait=False)
+            wait_sealed(server, "after 20 minutes")
+        check_equal(vault.failed_logins, 1, "failed logins after restarts, also with a wrong clock")
+        server.kill()
+        server.environment = {}
+        for path in kept(server, "vault.pause"):
+            path.unlink()
+        server.start(wait=False)
+        wait_sealed(server, "lock the role")
+        check_equal(vault.failed_logins, 2, "failed logins after the pause was deleted")
         secret.write_text(SECRET_ID)
         server.wait_ready()
         check_data(server, "with another secret ID")
+        check(not kept(server, "vault.pause"), "the pause outlasts a login")
+
+        # A node whose key Vault has not wrapped yet exits, and its service manager starts it again.
+        server.stop()
+        secret.write_text("mistyped")
+        new = Server(directory / "new-by-role", drives=1, arguments=server.arguments)
+        for _ in range(2):
+            new.start(wait=False)
+            check(new.wait_exit() != 0 and "lock the role" in new.log_tail(3), f"a first start with a wrong secret ID: {new.log_tail()}")
+        secret.write_text(SECRET_ID)
+        with new:
+            check(new.s3().create_bucket("first").ok, "the first start with the right secret ID")
+        check_equal(vault.failed_logins, 3, "failed logins after the first starts")
 
 
 def vault_token(directory):
