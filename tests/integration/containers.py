@@ -68,6 +68,38 @@ def run_pods(directory, container):
     check(not any("unknown variable" in pod.log_tail(10_000) for pod in pods), "the chart sets a variable that is ignored")
 
 
+def check_values(directory, helm):
+    """Values as a file has them, where YAML makes numbers, booleans and lists of them."""
+    values = directory / "values.yaml"
+    values.write_text("""
+        image: gabion
+        rootSecret: 20260101
+        drives: {size: 107374182400}
+        resources: {limits: {memory: 4294967296}}
+        settings:
+          GABION_ERASE_WITHIN: 7776000
+          GABION_SHUTDOWN_DELAY: 0
+          GABION_WEBDAV: off
+          GABION_REGION:
+          GABION_TRUSTED_PROXIES: [10.0.0.0/8, 192.168.0.0/16]
+          GABION_LISTEN: "[::]:8000"
+          GABION_CLUSTER_LISTEN: 0.0.0.0:8002
+          GABION_ROOT_ACCESS_KEY: operator
+        """)
+    text = output_of(helm, "template", "store", CONF / "helm/gabion", "--values", values)
+    check("e+" not in text, f"a number has an exponent:\n{text}")
+    pod = next(each for each in yaml.safe_load_all(text) if each["kind"] == "StatefulSet")["spec"]["template"]["spec"]
+    container = pod["containers"][0]
+    variables = {each["name"]: each.get("value") for each in container["env"]}
+    check_equal(len(variables), len(container["env"]), "distinct variables")
+    wanted = {"GABION_ERASE_WITHIN": "7776000", "GABION_SHUTDOWN_DELAY": "0", "GABION_WEBDAV": "false", "GABION_REGION": None,
+              "GABION_TRUSTED_PROXIES": "10.0.0.0/8,192.168.0.0/16", "GABION_LISTEN": "[::]:8000", "GABION_ROOT_ACCESS_KEY_FILE": None,
+              "GABION_CLUSTER_ADVERTISE": "$(POD_NAME).store-nodes.default.svc:8002"}
+    check_equal({name: variables.get(name) for name in wanted}, wanted, "the variables")
+    check_equal([port["containerPort"] for port in container["ports"]], [8000, 9001, 8002], "the ports")
+    check_equal(pod["volumes"][0]["secret"]["secretName"], "20260101", "the name of the Secret")
+
+
 def body(directory):
     tools = conda_prefix(sys.argv[1], "kubernetes-helm=4.2.0", "docker-compose=5.5.1") / "bin"
     compose = json.loads(output_of(tools / "docker-compose", "-f", CONF / "container/compose.yaml", "config", "--format", "json"))
@@ -77,6 +109,7 @@ def body(directory):
     for name in [*service["environment"], *re.findall(r"GABION_\w+", recipe)]:
         check(re.search(rf"\({name}[,)]", settings), f"{name} is no setting")
     output_of(tools / "helm", "lint", "--strict", CONF / "helm/gabion", "--set", VALUES)
+    check_values(directory, tools / "helm")
     documents = yaml.safe_load_all(output_of(tools / "helm", "template", "store", CONF / "helm/gabion", "--set", VALUES))
     stateful = next(document for document in documents if document["kind"] == "StatefulSet")
     run_pods(directory, stateful["spec"]["template"]["spec"]["containers"][0])

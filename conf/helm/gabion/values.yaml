@@ -20,7 +20,8 @@ drives:
 # Whether each pod needs a machine of its own. Gabion counts each pod as a failure domain.
 onePodPerMachine: true
 
-# Further settings as variables, e.g. GABION_REGION: eu-1. See docs/reference/configuration.md.
+# Further settings as variables, e.g. GABION_REGION: eu-1. See docs/reference/configuration.md. A list is joined
+# with commas. A variable that the chart also sets replaces the chart's value.
 settings: {}
 
 resources:

@@ -1,4 +1,5 @@
 {{- $drives := until (int .Values.drives.count) -}}
+{{- $variables := include "gabion.variables" . | fromJson -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,7 +18,7 @@ spec:
       labels: {{- include "gabion.labels" . | nindent 8 }}
       annotations:
         prometheus.io/scrape: "true"
-        prometheus.io/port: "9001"
+        prometheus.io/port: {{ include "gabion.port" $variables.GABION_ADMIN_LISTEN | quote }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -45,23 +46,13 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - {name: CREATE_CLUSTER, value: {{ .Values.createCluster | quote }}}
-            - {name: DRIVES, value: "{{ range $drives }}/drives/{{ . }}/drive{{ . }} {{ end }}"}
-            - {name: PEERS_ADMIN, value: "http://{{ .Release.Name }}-admin:9001"}
-            - {name: PEERS_CLUSTER, value: "{{ .Release.Name }}-admin:9002"}
-            - {name: GABION_LISTEN, value: "0.0.0.0:9000"}
-            - {name: GABION_ADMIN_LISTEN, value: "0.0.0.0:9001"}
-            - {name: GABION_CLUSTER_LISTEN, value: "0.0.0.0:9002"}
-            - {name: GABION_CLUSTER_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc:9002"}
-            - {name: GABION_ROOT_ACCESS_KEY_FILE, value: /secrets/access-key}
-            - {name: GABION_ROOT_SECRET_KEY_FILE, value: /secrets/secret-key}
-            {{- range $name, $value := merge (deepCopy .Values.settings) (dict "GABION_SHUTDOWN_DELAY" "5s") }}
-            - {name: {{ $name }}, value: {{ $value | quote }}}
+            {{- range $name, $value := $variables }}
+            - {name: {{ $name | quote }}, value: {{ $value | quote }}}
             {{- end }}
           ports:
-            - {name: s3, containerPort: 9000}
-            - {name: admin, containerPort: 9001}
-            - {name: cluster, containerPort: 9002}
+            - {name: s3, containerPort: {{ include "gabion.port" $variables.GABION_LISTEN }}}
+            - {name: admin, containerPort: {{ include "gabion.port" $variables.GABION_ADMIN_LISTEN }}}
+            - {name: cluster, containerPort: {{ include "gabion.port" $variables.GABION_CLUSTER_LISTEN }}}
           # The admin port opens only once there is a quorum, which a restart would not bring back.
           startupProbe:
             tcpSocket: {port: admin}
@@ -88,7 +79,8 @@ spec:
       volumes:
         - name: secrets
           secret:
-            secretName: {{ required "set rootSecret to the name of a Secret with access-key and secret-key" .Values.rootSecret }}
+            {{- $secret := required "set rootSecret to the name of a Secret with access-key and secret-key" .Values.rootSecret }}
+            secretName: {{ include "gabion.text" $secret | quote }}
   volumeClaimTemplates:
     {{- range $drives }}
     - metadata:
@@ -96,9 +88,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $.Values.drives.storageClassName }}
-        storageClassName: {{ . }}
+        storageClassName: {{ include "gabion.text" . | quote }}
         {{- end }}
         resources:
           requests:
-            storage: {{ $.Values.drives.size }}
+            storage: {{ include "gabion.text" $.Values.drives.size | quote }}
     {{- end }}
