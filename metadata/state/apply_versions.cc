@@ -34,7 +34,9 @@ void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& comman
   version.mutable_user_metadata()->Swap(attributes.mutable_user_metadata());
   if (attributes.has_link()) *version.mutable_link() = attributes.link();
   else version.clear_link();
-  version.set_posted_us(std::max({step.time_us, version.modified_us(), version.posted_us()}));
+  // On a disk it identifies the attributes, so it must advance even if the clock does not.
+  const WallMicros advance = is_disk(command.bucket()) && tx.totals().level >= kLevelRights ? 1 : 0;
+  version.set_posted_us(std::max<WallMicros>({step.time_us, version.modified_us(), version.posted_us() + advance}));
   unindex_expiry(tx, command.bucket(), key, version);
   version.set_delete_at_us(attributes.delete_at_us());
   index_expiry(tx, step, command.bucket(), key, version);

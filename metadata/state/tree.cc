@@ -5,6 +5,7 @@
 
 #include "common/bytes.h"
 #include "common/crypto/digest.h"
+#include "metadata/level.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/expiry.h"
 #include "metadata/state/keys.h"
@@ -142,6 +143,12 @@ void Tree::note_implied(const tree::Walk& walk, std::size_t depth, std::string_v
   write_entry(entry);
 }
 
+bool Tree::keeps_child_times() const { return tx_.totals().level >= kLevelRights; }
+
+void Tree::note_child_change(DiskEntry& folder) const {
+  if (keeps_child_times()) folder.set_ended_us(step_.time_us);
+}
+
 Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::size_t below, bool restored) {
   const std::size_t existing = walk.folders.size();
   std::vector<bool> changed(existing);
@@ -178,6 +185,7 @@ Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::
     changed[depth] = true;
     if (depth == 0) continue;
     DiskEntry& parent = *walk.folders[depth - 1].row.mutable_entry();
+    note_child_change(parent);
     parent.set_live(parent.live() + 1);
     parent.set_stored(parent.stored() + (is_new ? 1 : 0));
     changed[depth - 1] = true;
@@ -207,6 +215,7 @@ Result<void> Tree::count_child(tree::Walk& walk, std::string_view path, int live
   for (std::size_t depth = walk.folders.size(); depth-- > 0 && (live != 0 || stored != 0);) {
     tree::Walk::Folder& folder = walk.folders[depth];
     DiskEntry& entry = *folder.row.mutable_entry();
+    if (live != 0) note_child_change(entry);
     entry.set_live(entry.live() + static_cast<std::uint64_t>(std::exchange(live, 0)));
     entry.set_stored(entry.stored() + static_cast<std::uint64_t>(std::exchange(stored, 0)));
     if (entry.implied() && entry.live() == 0 && keeps_folder_) TRY_OK(make_explicit(folder, child.owner()));
@@ -252,6 +261,11 @@ Result<void> Tree::set_current(tree::Walk& walk, const std::string& path, const 
     entry.mutable_node()->set_revision(entry.sequence());
   }
   write_entry(entry);
+  if (was_live && is_live && !tree::is_folder(path) && !walk.folders.empty() && keeps_child_times()) {
+    tree::Walk::Folder& parent = walk.folders.back();
+    note_child_change(*parent.row.mutable_entry());
+    write_row(parent.key, parent.row);
+  }
   const int stored = static_cast<int>(now != nullptr) - static_cast<int>(old != nullptr);
   return count_child(walk, path, static_cast<int>(is_live) - static_cast<int>(was_live), stored, now != nullptr ? *now : *old);
 }

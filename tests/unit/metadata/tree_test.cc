@@ -168,6 +168,24 @@ std::vector<std::string> description_of(const DiskWorld& w) {
   return out;
 }
 
+TEST_CASE("from level 2 on, a folder notes when its children change, and attributes advance while the clock is behind") {
+  for (const Level level : {kLevelDisks, kLevelRights}) {
+    DiskWorld w;
+    w.group.apply(raise_level(level));
+    REQUIRE(w.group.apply(put(w.disk, "docs/a", "1")).outcome() == APPLIED);
+    CHECK((w.find("docs/")->version().entry().ended_us() != 0) == (level == kLevelRights));
+
+    Command change;
+    change.mutable_change_version()->set_bucket(w.disk);
+    change.mutable_change_version()->set_key("docs/a");
+    change.mutable_change_version()->mutable_attributes()->set_content_type("text/plain");
+    change.set_time_us(2'000'000);
+    const std::uint64_t first = w.group.apply(change).version().posted_us();
+    change.set_time_us(1'000'000);
+    CHECK(w.group.apply(change).version().posted_us() == first + (level == kLevelRights ? 1 : 0));
+  }
+}
+
 }  // namespace
 
 TEST_CASE("random commands keep a disk's tree, indexes and feed consistent, and a refusal changes nothing") {
