@@ -176,6 +176,18 @@ task<Result<void>> Permit::confirm() {
   co_return Result<void>();
 }
 
+task<Result<std::vector<ByteQuota>>> Permit::byte_quotas(metadata::BucketId bucket) {
+  std::vector<SubjectPtr> limited = subjects_;
+  std::erase_if(limited, [](const SubjectPtr& subject) { return !subject->limits.has_bytes(); });
+  std::vector<ByteQuota> out;
+  if (limited.empty()) co_return out;
+  CO_CHECK(co_await limiter_->readings_.read(limited, bucket));
+  for (const SubjectPtr& subject : limited) {
+    out.push_back({subject->limits.bytes(), subject->counters->stored.told().value_or(Amount()).bytes});
+  }
+  co_return out;
+}
+
 void Permit::add_quotas(metadata::CreateBucket& create) const {
   for (const SubjectPtr& subject : subjects_) {
     if (!subject->limits.has_buckets()) continue;

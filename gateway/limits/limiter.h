@@ -88,6 +88,10 @@ struct Growth {
   std::string key;
 };
 
+struct ByteQuota {
+  std::uint64_t limit = 0, used = 0;
+};
+
 // For one request, on its task. Everything that it was given ends with it.
 class Permit {
  public:
@@ -108,6 +112,8 @@ class Permit {
   task<Result<void>> grow(Context ctx, Growth growth);
   // Before it is committed, when much time may have passed since: whether all still fits.
   task<Result<void>> confirm();
+  // The quotas on bytes that bind the request, from a new reading. `bucket` is 0 if it has none.
+  task<Result<std::vector<ByteQuota>>> byte_quotas(metadata::BucketId bucket);
   // Buckets are counted by the metadata as it makes one, so that their quotas are exact.
   void add_quotas(metadata::CreateBucket& create) const;
   void count_refusal();  // for a quota

@@ -35,6 +35,14 @@ struct VisibleDisk {
   bool is_home = false;   // the caller's
 };
 
+// Bytes, as the quota with the least room counts them.
+struct Space {
+  Space() = default;
+
+  std::uint64_t used = 0;                  // without a quota: the size of the current files
+  std::optional<std::uint64_t> available;  // absent: no quota limits the caller
+};
+
 class Disks {
  public:
   explicit Disks(const Backend& backend) : backend_(backend) {}
@@ -62,6 +70,9 @@ class Disks {
   // --- Of Call::bucket. ---
 
   Role role(const Call& call) const;
+  // Absent for a caller that may not list the whole disk or belongs to another tenant. After list() there is no disk: then only
+  // the quotas of the user and the tenant count, and it is absent without them.
+  task<Outcome<std::optional<Space>>> space(const Call& call) const;
   task<Outcome<Members>> members(const Call& call) const;
   // Applies `edit` to the newest members, again if another change came first.
   task<Outcome<>> change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const;

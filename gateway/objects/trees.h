@@ -112,6 +112,8 @@ class Trees {
   task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
   // The cursor of a moment, or without one of the present. kCursorExpired.
   task<Outcome<std::string>> cursor_at(const Call& call, std::optional<WallMicros> moment) const;
+  // When anything in the disk last changed; 0 if nothing has.
+  task<Outcome<WallMicros>> last_change(const Call& call) const;
 
   // --- Changes. Files and folders are created with Objects::put(), and deleted with Objects::remove(). ---
 
@@ -120,6 +122,9 @@ class Trees {
   // Brings deleted files back by removing their delete markers, in one commit and with a result for each. Each entry has
   // `marker`; at most 1,000. The caller needs the rights to read the versions and write the paths, but not to erase history.
   task<Outcome<std::vector<Outcome<>>>> undelete(const Call& call, const std::vector<Entry>& files) const;
+  // Erases an empty version that is no longer current. The caller needs the right to write the path, and no policy may keep it
+  // from erasing versions there, but it need not be a manager.
+  task<Outcome<>> erase_empty_version(const Call& call, const std::string& path, const metadata::Version& version) const;
   // The version that an earlier call of this caller with the same Call::token has committed; absent if none has.
   task<Outcome<std::optional<metadata::Version>>> find_result(const Call& call) const;
 

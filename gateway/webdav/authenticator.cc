@@ -8,6 +8,7 @@
 #include "common/address_range.h"
 #include "common/crypto/digest.h"
 #include "gateway/http/endpoint.h"
+#include "gateway/webdav/origins.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -21,25 +22,24 @@ bool is_loopback(std::string_view peer) {
          });
 }
 
-// A proxy on this machine makes every client look local.
-bool protects_secrets(const http::RequestHead& head) { return head.encrypted || (is_loopback(head.peer) && !is_forwarded(head)); }
-
-// A browser adds remembered credentials to whatever a page sends. Pages of this origin are not trusted either, because S3 serves
-// those of any bucket here. That leaves opening a file in a window, where the sandbox gives it an origin of its own.
-bool comes_from_web_page(const http::RequestHead& head) {
-  if (head.find("origin") != nullptr) return true;
-  const std::string_view site = head.get("sec-fetch-site");
-  return !site.empty() && site != "none" && head.get("sec-fetch-dest") != "document";
-}
+// Ends a user name that browsers never remember, because it is refused in their windows. So no page can borrow it.
+constexpr std::string_view kExtensionSuffix = "+extension";
 
 }  // namespace
+
+// A proxy on this machine makes every client look local.
+bool protects_secrets(const http::RequestHead& head) { return head.encrypted || (is_loopback(head.peer) && !is_forwarded(head)); }
 
 task<Outcome<>> Authenticator::identify(Request& request) {
   const http::RequestHead& head = request.head;
   if (!protects_secrets(head)) co_return Failure(kNeedsTls);
-  if (comes_from_web_page(head)) co_return Failure(kFromWebPage);
-  const auto sent = parse_basic(head.get("authorization"));
-  if (!sent) co_return Failure(kNoCredentials);
+  const Sender sender = sender_of(head);
+  if (sender == Sender::page) co_return Failure(kFromWebPage);
+  auto sent = parse_basic(head.get("authorization"));
+  const bool has_suffix = sent && sent->user.ends_with(kExtensionSuffix);
+  if (sender == Sender::same_origin && !has_suffix) co_return Failure(kFromSameOrigin);
+  if (!sent || (sender == Sender::window && has_suffix)) co_return Failure(kNoCredentials);
+  if (has_suffix) sent->user.resize(sent->user.size() - kExtensionSuffix.size());
   CO_CHECK(co_await layer_.catch_up(request.context));
   auto credential = layer_.credentials().find(sent->user, {});
   // An unknown name stays out of the audit log, as it may be a secret that was typed into the wrong field.

@@ -7,6 +7,9 @@
 
 namespace gabion::gateway::webdav {
 
+// Whether the client's connection is fit to carry a secret key.
+bool protects_secrets(const http::RequestHead& head);
+
 class Authenticator {
  public:
   explicit Authenticator(const objects::Layer& layer) : layer_(layer), throttle_(layer.clock()) {}

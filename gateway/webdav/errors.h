@@ -17,6 +17,8 @@ inline constexpr s3::ErrorCode kNeedsTls{
     "WebDAV sends the secret key with each request, so it needs HTTPS. Behind a proxy that ends TLS, the proxy must be among the "
     "server's trusted proxies and send X-Forwarded-Proto."};
 inline constexpr s3::ErrorCode kFromWebPage{"AccessDenied", 403, "Web pages cannot use WebDAV."};
+inline constexpr s3::ErrorCode kFromSameOrigin{
+    "AccessDenied", 403, "Web pages cannot use WebDAV. In a Firefox extension, add +extension to the end of the user name."};
 inline constexpr s3::ErrorCode kNoCredentials{"Unauthorized", 401,
                                               "Sign in with an access key as the user name and its secret key as the password."};
 inline constexpr s3::ErrorCode kWrongCredentials{"InvalidCredentials", 401, "The access key or the secret key is wrong."};

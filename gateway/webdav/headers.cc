@@ -32,12 +32,23 @@ std::string_view take_until(std::string_view& text, char end) {
   return taken;
 }
 
+// Clients leave the angle brackets out, or add theirs to those of the Lock-Token header. Empty if there is no token.
+std::string_view take_token(std::string_view& text) {
+  if (take_word(text, "<<")) {
+    const std::string_view token = take_until(text, '>');
+    return take_word(text, ">") ? token : std::string_view();
+  }
+  if (take_word(text, "<")) return take_until(text, '>');
+  const std::string_view token = text.substr(0, text.find_first_of(" \t()<>[]"));
+  text = trim(text.substr(token.size()));
+  return token.find(':') == std::string_view::npos ? std::string_view() : token;
+}
+
 std::optional<IfCondition> take_condition(std::string_view& text) {
   IfCondition condition;
   condition.negated = take_word(text, "Not");
   condition.is_etag = take_word(text, "[");
-  if (!condition.is_etag && !take_word(text, "<")) return std::nullopt;
-  condition.value = take_until(text, condition.is_etag ? ']' : '>');
+  condition.value = condition.is_etag ? take_until(text, ']') : take_token(text);
   if (condition.value.empty()) return std::nullopt;
   return condition;
 }
@@ -97,9 +108,21 @@ bool lists_etag(std::string_view value, std::string_view etag, bool accepts_weak
   });
 }
 
+std::string_view parse_lock_token(std::string_view value) {
+  constexpr std::string_view kAround = " \t()<>";
+  value.remove_prefix(std::min(value.find_first_not_of(kAround), value.size()));
+  return value.substr(0, value.find_last_not_of(kAround) + 1);
+}
+
 Outcome<std::vector<IfList>> parse_if(std::string_view value) {
   const auto malformed = [] { return bad_request("The If header is malformed."); };
   std::vector<IfList> lists;
+  // A token alone stands for a list of it.
+  if (const std::string_view token = parse_lock_token(value);
+      token.starts_with(kLockTokenScheme) && value.find_first_of(" ()") == std::string_view::npos) {
+    lists.emplace_back().conditions.emplace_back().value = token;
+    return lists;
+  }
   std::string_view url;
   std::size_t etags = 0;
   for (value = trim(value); !value.empty();) {

@@ -13,7 +13,8 @@
 namespace gabion::gateway::webdav {
 
 inline constexpr std::uint64_t kLockSecondsMax = 3600;
-inline constexpr std::size_t kIfEtagsMax = 16;  // each may need a lookup
+inline constexpr std::string_view kLockTokenScheme = "opaquelocktoken:";  // some clients look for it
+inline constexpr std::size_t kIfEtagsMax = 16;                            // each may need a lookup
 
 enum class Depth { zero, one, infinity };
 Outcome<Depth> parse_depth(std::string_view value);
@@ -30,6 +31,9 @@ std::optional<BasicCredentials> parse_basic(std::string_view authorization);
 
 // Whether an If-Match or If-None-Match value has "*" or this tag, which is without quotes and may be empty.
 bool lists_etag(std::string_view value, std::string_view etag, bool accepts_weak);
+
+// The token in a Lock-Token header, with or without brackets.
+std::string_view parse_lock_token(std::string_view value);
 
 // The If header (RFC 4918, section 10.4) holds if all conditions of any of its lists do.
 struct IfCondition {

@@ -11,10 +11,10 @@
 namespace gabion::gateway::webdav {
 namespace {
 
-// A UUID of version 4. Some clients look for this scheme.
+// A UUID of version 4.
 std::string new_lock_token(Rng& rng) {
   const std::uint64_t high = rng.next(), low = rng.next();
-  return fmt::format("opaquelocktoken:{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}", high >> 32, high >> 16 & 0xffff, high & 0xfff,
+  return fmt::format("{}{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}", kLockTokenScheme, high >> 32, high >> 16 & 0xffff, high & 0xfff,
                      (low >> 48 & 0x3fff) | 0x8000, low & 0xffff'ffff'ffff);
 }
 
@@ -112,9 +112,7 @@ task<Outcome<>> lock_resource(const Service& service, Request& request) {
 }
 
 task<Outcome<>> unlock_resource(const Service& service, Request& request) {
-  std::string_view token = request.head.get("lock-token");
-  // Some versions of Office leave the brackets out.
-  if (token.starts_with('<') && token.ends_with('>')) token = token.substr(1, token.size() - 2);
+  const std::string_view token = parse_lock_token(request.head.get("lock-token"));
   if (token.empty()) co_return bad_request("UNLOCK needs a Lock-Token header.");
   // The file may have been deleted through another protocol; the lookup only keeps out callers that may not see it.
   CO_CHECK(co_await find_entry(service, request, request.location.path));

@@ -24,12 +24,12 @@ constexpr Method kMethods[] = {
     {"UNLOCK", RequestKind::write, true, &unlock_resource},
 };
 
-void set_allow(Request& request, std::string_view except) {
+std::string method_names(std::string_view except) {
   std::string names;
   for (const Method& method : kMethods) {
     if (method.name != except) names.append(names.empty() ? "" : ", ").append(method.name);
   }
-  request.exchange.set_header("Allow", names);
+  return names;
 }
 
 }  // namespace
@@ -42,16 +42,25 @@ const Method* find_method(std::string_view name) {
 }
 
 Failure not_allowed(Request& request, std::string_view message) {
-  set_allow(request, request.head.method);
+  request.exchange.set_header("Allow", method_names(request.head.method));
   return {s3::kMethodNotAllowed, std::string(message)};
 }
 
 // The same everywhere: clients decide by the answer for the top of a mount whether they can write anywhere below it.
 task<Outcome<>> options(const Service& /*service*/, Request& request) {
-  set_allow(request, {});
+  request.exchange.set_header("Allow", method_names({}));
   request.exchange.set_header("DAV", "1, 2");
   request.exchange.set_header("MS-Author-Via", "DAV");
   return request.respond_empty(200);
+}
+
+task<Outcome<>> preflight(const Service& service, Request& request) {
+  request.exchange.set_header("Access-Control-Allow-Methods", method_names({}));
+  if (const std::string* names = request.head.find("access-control-request-headers")) {
+    request.exchange.set_header("Access-Control-Allow-Headers", http::sanitize_header_value(*names));
+  }
+  request.exchange.set_header("Access-Control-Max-Age", "3600");
+  return options(service, request);
 }
 
 }  // namespace gabion::gateway::webdav

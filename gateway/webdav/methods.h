@@ -32,6 +32,8 @@ const Method* find_method(std::string_view name);
 Failure not_allowed(Request& request, std::string_view message);
 
 task<Outcome<>> options(const Service& service, Request& request);
+// The OPTIONS of CORS, which has no credentials.
+task<Outcome<>> preflight(const Service& service, Request& request);
 task<Outcome<>> get(const Service& service, Request& request);
 task<Outcome<>> propfind(const Service& service, Request& request);
 task<Outcome<>> proppatch(const Service& service, Request& request);

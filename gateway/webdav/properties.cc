@@ -30,7 +30,14 @@ using LiveValue = std::optional<std::string>;  // markup; absent: the file or fo
 struct LiveProperty {
   std::string_view name;  // in the DAV: namespace
   LiveValue (*value)(const Description& subject);
+  bool is_quota = false;  // of RFC 4331: DAV:allprop leaves it out
 };
+
+LiveValue used_bytes(const Description& of) { return of.space ? std::to_string(of.space->used) : LiveValue(); }
+
+LiveValue available_bytes(const Description& of) {
+  return of.space && of.space->available ? std::to_string(*of.space->available) : LiveValue();
+}
 
 constexpr LiveProperty kLiveProperties[] = {
     {"resourcetype", [](const Description& of) { return LiveValue(of.file ? "" : "<D:collection/>"); }},
@@ -41,11 +48,18 @@ constexpr LiveProperty kLiveProperties[] = {
     {"getetag", [](const Description& of) { return of.file ? '"' + objects::etag_text(*of.file) + '"' : LiveValue(); }},
     {"supportedlock", [](const Description& of) { return LiveValue(of.lockable ? kSupportedLocks : ""); }},
     {"lockdiscovery", [](const Description& of) { return LiveValue(of.active_locks); }},
+    {"quota-used-bytes", &used_bytes, true},
+    {"quota-available-bytes", &available_bytes, true},
 };
 
 const LiveProperty* find_live(const XmlName& name) {
   const auto* found = std::ranges::find_if(kLiveProperties, [&](const LiveProperty& each) { return name.is_dav(each.name); });
   return found == std::end(kLiveProperties) ? nullptr : found;
+}
+
+bool is_quota(const XmlName& name) {
+  const LiveProperty* live = find_live(name);
+  return live != nullptr && live->is_quota;
 }
 
 std::string live_element(std::string_view name, std::string_view value) {
@@ -75,9 +89,11 @@ std::string property_element(const Description& subject, const XmlName& name) {
 std::string all_properties(const Description& subject, bool with_values) {
   std::string out;
   for (const LiveProperty& live : kLiveProperties) {
+    if (live.is_quota && with_values) continue;
     if (const LiveValue value = live.value(subject)) out += live_element(live.name, with_values ? *value : std::string());
   }
   for (const DeadProperty& dead : subject.stored.properties()) {
+    if (is_quota({dead.space(), dead.name()})) continue;  // release 0.2.0 let clients store them
     out += with_values ? dead.markup() : empty_element({dead.space(), dead.name()});
   }
   return out;
@@ -143,12 +159,17 @@ void set_stored_properties(metadata::Version& version, const StoredProperties& p
 }
 
 WallMicros modification_time(const metadata::Version& version) {
+  if (version.entry().ended_us() != 0) return version.entry().ended_us();  // see Tree::note_child_change()
   if (!version.entry().has_mtime_ns()) return version.modified_us();
   return static_cast<WallMicros>(std::max<std::int64_t>(version.entry().mtime_ns(), 0)) / 1000;
 }
 
 std::string_view content_type_of(const metadata::Version& version) {
   return version.content_type().empty() ? std::string_view("application/octet-stream") : version.content_type();
+}
+
+bool shows_space(const PropertyQuery& query) {
+  return query.kind == PropertyQuery::Kind::names || std::ranges::any_of(query.names, is_quota);
 }
 
 void append_description(std::string& out, const Description& subject, const PropertyQuery& query) {
@@ -158,7 +179,7 @@ void append_description(std::string& out, const Description& subject, const Prop
   for (const XmlName& name : query.names) {
     const std::string element = property_element(subject, name);
     if (element.empty()) missing += empty_element(name);
-    if (is_listed) found += element;
+    if (is_listed || is_quota(name)) found += element;
   }
   out.append("<D:response><D:href>").append(subject.href).append("</D:href>");
   if (!found.empty() || missing.empty()) append_propstat(out, found, kStatusOk);

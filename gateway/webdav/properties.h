@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "gateway/objects/disks.h"
 #include "gateway/webdav/bodies.h"
 #include "gateway/webdav/webdav.pb.h"
 #include "metadata/records.pb.h"
@@ -23,7 +24,7 @@ inline constexpr std::string_view kMultistatusEnd = "</D:multistatus>\n";
 
 StoredProperties stored_properties(const metadata::Version& version);
 void set_stored_properties(metadata::Version& version, const StoredProperties& properties);
-// As a client reported it, or else the time of the write.
+// As a client reported it, or else the time of the write. Of a folder whose children have changed since: the time of that.
 WallMicros modification_time(const metadata::Version& version);
 std::string_view content_type_of(const metadata::Version& version);
 
@@ -38,7 +39,11 @@ struct Description {
   bool lockable = false;
   std::string active_locks;  // markup
   StoredProperties stored;
+  std::optional<objects::Space> space;
 };
+
+// Whether the response depends on Description::space.
+bool shows_space(const PropertyQuery& query);
 
 // Appends a DAV:response element.
 void append_description(std::string& out, const Description& subject, const PropertyQuery& query);

@@ -25,8 +25,6 @@ class Request final : public objects::HttpCall {
   policy::Values find_fact(std::string_view key) const override;
   task<void> write_error(const Failure& error) override;
 
-  // "/", which Windows asks about before it mounts anything below. `location` is empty then.
-  bool is_server_root() const { return head.path() == "/"; }
   // The next bytes of the body; empty at its end.
   task<Outcome<ByteView>> read_piece();
   // The whole body, of at most kXmlBodyBytesMax.
@@ -35,7 +33,7 @@ class Request final : public objects::HttpCall {
   task<Outcome<>> respond_xml(int status, std::string root);
 
   const Method* method = nullptr;  // nullptr: it is not supported
-  Location location;
+  Location location;               // empty also for the root of the server
   std::vector<IfList> if_lists;
   std::string destination;  // of COPY and MOVE, for the audit log
   std::string claimed_key;  // of a failed sign-in, likewise

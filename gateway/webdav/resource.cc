@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/typed.h"
 #include "gateway/webdav/properties.h"
 
 namespace gabion::gateway::webdav {
@@ -21,6 +22,15 @@ task<Outcome<std::optional<objects::Entry>>> find_entry(const Service& service, 
   if (found) co_return std::optional(*std::move(found));
   if (found.error().code != &s3::kNoSuchKey) co_return found.error();
   co_return std::optional<objects::Entry>();
+}
+
+task<Outcome<>> skip_pasted_blank(const Service& service, const objects::Call& call, Location& at) {
+  const std::string first = at.path.substr(0, at.path.find('/'));
+  if (first.empty() || !strip(first).empty()) co_return Outcome<>();
+  const auto entry = co_await find_entry(service, call, first);
+  if (!entry && entry.error().code != &s3::kAccessDenied) co_return entry.error();
+  if (entry && !entry->has_value()) at.path.erase(0, first.size() + 1);
+  co_return Outcome<>();
 }
 
 task<Outcome<Resource>> look_up(const Service& service, const objects::Call& call, Location at) {
@@ -53,6 +63,7 @@ task<Outcome<>> save_properties(const Service& service, const objects::Call& cal
   objects::Change change;
   change.seen = &version;
   metadata::ChangeVersion::Attributes& attributes = change.attributes.emplace();
+  attributes.set_content_type(version.content_type());
   *attributes.mutable_headers() = version.headers();
   *attributes.mutable_user_metadata() = version.user_metadata();
   attributes.set_delete_at_us(version.delete_at_us());

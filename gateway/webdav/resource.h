@@ -18,7 +18,6 @@ struct Resource {
   // The path as the object layer has it, for what is there or for what is to be.
   std::string key() const { return key_for(is_folder()); }
   std::string key_for(bool folder) const { return folder && !at.path.empty() ? at.path + '/' : at.path; }
-  std::string href() const { return href_of(at.disk, at.path, is_folder()); }
 
   const objects::Call& call;  // that has the disk open
   Location at;
@@ -30,13 +29,17 @@ struct Resource {
 task<Outcome<>> open_disk(const Service& service, objects::Call& call, const std::string& disk);
 // Absent if nothing is there. Fails for a caller that may not know.
 task<Outcome<std::optional<objects::Entry>>> find_entry(const Service& service, const objects::Call& call, std::string path);
+// An address that was pasted with a blank after the disk's slash gives paths whose first name is blank. Removes that name, unless
+// the disk, which `call` has open, has such a file or folder.
+task<Outcome<>> skip_pasted_blank(const Service& service, const objects::Call& call, Location& at);
 // The entry and the locks.
 task<Outcome<Resource>> look_up(const Service& service, const objects::Call& call, Location at);
 // The node id of the folder that the resource is or would be in. kNoParent.
 task<Outcome<std::string>> find_parent(const Service& service, const Resource& resource);
 // Authorizes an action ahead of steps that could not be undone if it were denied.
 task<Outcome<>> authorize(const Service& service, const objects::Call& call, std::string_view action, std::string key);
-// Replaces the dead properties of a file or explicit folder. Fails if `version` is no longer the current one.
+// Replaces the dead properties of a file or explicit folder, and gives it the content type of `version`. Fails if that version is
+// no longer the current one, or has other attributes by now.
 task<Outcome<>> save_properties(const Service& service, const objects::Call& call, std::string key, metadata::Version version,
                                 const StoredProperties& properties, std::optional<std::int64_t> mtime_ns = {});
 // After a deletion or move: ends the locks below the resource, and with `itself` its own. They expire if this fails.

@@ -7,9 +7,11 @@
 #include "common/crypto/digest.h"
 #include "gateway/files/files.h"
 #include "gateway/files/trash.h"
+#include "gateway/http/content_types.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/versions.h"
 #include "gateway/webdav/conditions.h"
+#include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
 
 namespace gabion::gateway::webdav {
@@ -24,6 +26,7 @@ class Transfer {
   task<Outcome<bool>> run(Location to) {
     CO_TRY(overwrites_, parse_overwrite(request_.head.get("overwrite")));
     CO_TRY(depth_, parse_depth(request_.head.get("depth")));
+    if (to.disk == source_.at.disk) CO_CHECK(co_await skip_pasted_blank(service_, request_, to));
     CO_CHECK(check_shape(to));
     if (moves_) CO_CHECK(co_await authorize(service_, request_, "s3:DeleteObject", source_.key()));
     const bool is_within = to.disk == source_.at.disk;
@@ -56,7 +59,9 @@ class Transfer {
   task<Outcome<bool>> place_in_other_disk(Location to) {
     const objects::Step step("COPY", "COPY", to.disk, to.path);
     objects::InnerCall call(service_.layer, request_, step);
-    const Outcome<> opened = co_await open_disk(service_, call, to.disk);
+    Outcome<> opened = co_await open_disk(service_, call, to.disk);
+    if (opened) opened = co_await skip_pasted_blank(service_, call, to);
+    if (opened) opened = check_shape(to);
     Outcome<bool> replaced = false;
     if (opened) {
       replaced = co_await place(call, std::move(to));
@@ -100,7 +105,19 @@ class Transfer {
     const auto placed = co_await (renames ? rename(key, conditions) : copy(call, key, conditions));
     if (!placed && clears) co_return co_await after_clearing(target, placed.error(), renames);
     if (!placed) co_return !overwrites_ && placed.error().code == &objects::kNameTaken ? exists() : placed.error();
+    if (source_.is_file()) co_await correct_type(target, *placed);
     co_return target.entry.has_value();
+  }
+
+  // Programs save under a temporary name, which tells no type, and then rename. A failure leaves the type of the source.
+  task<void> correct_type(const Resource& target, metadata::Version file) const {
+    if (http::guess_content_type(source_.at.path) == http::guess_content_type(target.at.path)) co_return;
+    const std::string former(target.is_file() ? target.entry->version().content_type() : "");
+    const std::string type = choose_media_type(target.at.path, content_type_of(file), former);
+    if (type == content_type_of(file)) co_return;
+    file.set_content_type(type);
+    const StoredProperties properties = stored_properties(file);
+    co_await save_properties(service_, target.call, target.at.path, std::move(file), properties);
   }
 
   static Failure exists() { return {s3::kPreconditionFailed, "The destination exists, and Overwrite is F."}; }

@@ -3,16 +3,24 @@
 #include <chrono>
 
 #include "common/log.h"
+#include "gateway/webdav/origins.h"
 #include "gateway/webdav/resource.h"
 
 namespace gabion::gateway::webdav {
 namespace {
 
-// Windows and Office probe the server's root before they use a URL below it. Any other OPTIONS there is S3's.
+// Clients probe the server's root before they use a URL below it, or are given nothing else. S3 keeps its own requests there, its
+// CORS preflights, and the bare OPTIONS with which load balancers check a server.
 bool probes_server_root(const http::RequestHead& head) {
-  if (head.target != "/") return false;
-  const std::string_view agent = head.get("user-agent");
-  return head.method == "PROPFIND" || (head.method == "OPTIONS" && (agent.starts_with("Microsoft") || agent == "DavClnt"));
+  if (!is_server_root(head.path())) return false;
+  if (head.method == "PROPFIND" || parse_basic(head.get("authorization"))) return true;
+  return head.method == "OPTIONS" && head.find("user-agent") && !head.find("origin") && head.query().empty();
+}
+
+// Without Access-Control-Allow-Credentials, so that a browser shows no response that it got with remembered credentials.
+void allow_application(Request& request) {
+  request.exchange.set_header("Access-Control-Allow-Origin", request.head.get("origin"));
+  request.exchange.set_header("Access-Control-Expose-Headers", "*");
 }
 
 }  // namespace
@@ -25,9 +33,14 @@ task<Outcome<>> WebDavHandler::serve(Request& request) {
   const http::RequestHead& head = request.head;
   request.method = find_method(head.method);
   if (!level_reached_()) co_return Failure(kUpgradeUnfinished);
-  if (request.is_server_root() && head.method == "OPTIONS") co_return co_await options(service_, request);
+  const bool is_root = is_server_root(head.path());
+  if (head.method == "OPTIONS" && head.find("access-control-request-method") && sender_of(head) == Sender::application) {
+    if (!protects_secrets(head)) co_return Failure(kNeedsTls);
+    co_return co_await preflight(service_, request);
+  }
+  if (is_root && head.method == "OPTIONS") co_return co_await options(service_, request);
   // The audit record of a failed sign-in names the file too.
-  const Outcome<Location> location = parse_location(request.is_server_root() ? kMountPath : std::string_view(head.target));
+  const Outcome<Location> location = parse_location(is_root ? kMountPath : std::string_view(head.target));
   if (location) request.location = *location;
   CO_CHECK(co_await authenticator_.identify(request));
   CO_CHECK(location);
@@ -41,6 +54,7 @@ task<Outcome<>> WebDavHandler::serve(Request& request) {
     if (request.location.path.empty()) co_return Failure(kForbidden, "Files and folders must be inside a disk.");
     co_return Failure(kNoParent, opened.error().message);
   }
+  CO_CHECK(co_await skip_pasted_blank(service_, request, request.location));
   co_return co_await request.method->run(service_, request);
 }
 
@@ -52,6 +66,8 @@ task<void> WebDavHandler::handle(http::Exchange& connection) {
   exchange.set_header("Content-Security-Policy", "sandbox");
   exchange.set_header("X-Content-Type-Options", "nosniff");
   exchange.set_header("Cache-Control", "private, no-cache");
+  exchange.set_header("Vary", "Origin");
+  if (sender_of(request.head) == Sender::application) allow_application(request);
   const Outcome<> result = co_await serve(request);
   const Duration latency = co_await envelope.finish(result);
   metrics_.record(request.method, exchange.status(), latency, exchange.bytes_in(), exchange.bytes_out());

@@ -1,6 +1,7 @@
 // PUT, MKCOL and DELETE.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "gateway/files/files.h"
 #include "gateway/objects/versions.h"
 #include "gateway/webdav/conditions.h"
+#include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
 
 namespace gabion::gateway::webdav {
@@ -37,9 +39,6 @@ Outcome<files::NewFile> describe_upload(const Request& request) {
   files::NewFile file;
   file.path = request.location.path;
   TRY(file.length, upload_length(head));
-  // Many clients send this type for every file, and then the name tells more.
-  const std::string_view type = head.get("content-type");
-  if (!equals_ignoring_case(type, "application/octet-stream")) file.options.attributes.set_content_type(std::string(type));
   if (const std::string* text = head.find("x-oc-mtime")) {
     const auto nanos = parse_unix_time(*text);
     if (!nanos) return bad_request("X-OC-Mtime must be a number of seconds since 1970.");
@@ -58,6 +57,32 @@ Outcome<objects::ByteSource> verified(objects::ByteSource source, const http::Re
   return objects::ByteSource([body] { return body->next(); });
 }
 
+std::string uploaded_type(const http::RequestHead& head, const Resource& target) {
+  // Office labels all its requests as text/xml.
+  const std::string_view label = head.get("user-agent").starts_with("Microsoft Office") ? "" : head.get("content-type");
+  return choose_media_type(target.at.path, label, target.entry ? content_type_of(target.entry->version()) : "");
+}
+
+// A write takes along the properties that the file had when the request began. A PROPPATCH may have come since.
+task<void> keep_late_properties(const Service& service, const Request& request, const metadata::Version& written) {
+  const auto file = objects::NodeRef::by_path(request.location.path);
+  const objects::PageQuery newest("", 2);
+  const auto page = co_await service.layer.trees.history(request, file, newest);
+  if (!page || page->entries.size() != 2 || page->entries[0].version().sequence() != written.sequence()) co_return;
+  const StoredProperties latest = stored_properties(page->entries[1].version());
+  if (latest.SerializeAsString() == stored_properties(written).SerializeAsString()) co_return;
+  co_await save_properties(service, request, request.location.path, written, latest);
+}
+
+// Explorer, Finder and davfs2 create a file empty, and send its content under a lock. `began` is the time of that request.
+bool fills_placeholder(const Request& request, const Resource& target, const metadata::Version& written, WallMicros began) {
+  const metadata::Version& old = target.entry->version();
+  const bool is_bare = old.size() == 0 && old.user_metadata().empty() && old.tags().empty();
+  const WallMicros age = std::max<WallMicros>(began, old.modified_us()) - std::min<WallMicros>(began, old.modified_us());
+  return is_bare && old.writer() == written.writer() && age <= kLockSecondsMax * 1'000'000 &&
+         std::ranges::any_of(target.locks.covering(target.at.path), [&](const Lock* lock) { return holds(request, *lock); });
+}
+
 Effect effect_of_put(const Resource& target) { return target.entry ? Effect::change : Effect::create; }
 
 task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Resource& target, TimePoint locks_read) {
@@ -74,7 +99,9 @@ task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Re
 task<Outcome<>> put(const Service& service, Request& request) {
   CO_TRY(files::NewFile file, describe_upload(request));
   CO_TRY(Resource target, co_await look_up(service, request, request.location));
-  if (target.is_folder() || request.head.path().ends_with('/')) co_return not_allowed(request, "PUT cannot write a folder.");
+  const bool names_folder = target.entry ? target.is_folder() : request.head.path().ends_with('/');
+  if (names_folder) co_return not_allowed(request, "PUT cannot write a folder.");
+  file.options.attributes.set_content_type(uploaded_type(request.head, target));
   metadata::Preconditions& conditions = file.options.conditions.emplace();
   CO_TRY(*conditions.mutable_if_parent(), co_await find_parent(service, target));
   CO_CHECK(co_await check_conditions(service, request, target));
@@ -86,11 +113,17 @@ task<Outcome<>> put(const Service& service, Request& request) {
     conditions.set_if_none_match_any(true);
   }
   const TimePoint now = service.layer.clock().now();
+  const WallMicros began = service.layer.clock().wall();
   CO_TRY(objects::ByteSource source, verified([&] { return read_upload(service, request, target, now); }, request.head));
   const bool must_be_new = conditions.if_none_match_any();
   const auto version = co_await files::store_file(service.layer, request, std::move(source), std::move(file));
   if (!version && must_be_new && version.error().code == &objects::kNameTaken) co_return Failure(s3::kPreconditionFailed);
   CO_CHECK(version);
+  // The file is stored, whether or not these steps succeed.
+  if (target.entry) co_await keep_late_properties(service, request, *version);
+  if (target.entry && fills_placeholder(request, target, *version, began)) {
+    co_await service.layer.trees.erase_empty_version(request, target.at.path, target.entry->version());
+  }
   request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(*version)));
   if (request.head.find("x-oc-mtime")) request.exchange.set_header("X-OC-Mtime", "accepted");
   co_return co_await request.respond_empty(target.entry ? 204 : 201);

@@ -4,9 +4,12 @@
 #include <string>
 
 #include "common/check.h"
+#include "gateway/objects/trees.h"
 #include "gateway/webdav/headers.h"
 #include "gateway/webdav/location.h"
 #include "gateway/webdav/lock_table.h"
+#include "gateway/webdav/media_types.h"
+#include "gateway/webdav/origins.h"
 #include "gateway/webdav/properties.h"
 
 namespace {
@@ -52,11 +55,15 @@ void check_url(std::string_view text) {
   check_well_formed(xml_text(text));
   gateway::http::RequestHead head;
   head.headers = {{"host", "disk.test"}, {"destination", std::string(text)}};
+  head.target = text;
+  check_well_formed(requested_href(head));
+  GABION_CHECK(!is_mounted(text) || !is_server_root(text), "the mount is below the root");
   const auto location = parse_destination(head);
   if (!location) return;
   const auto again = parse_location(href_of(location->disk, location->path, true));
   GABION_CHECK(again && *again == *location, "a URL is parsed as it is written");
   GABION_CHECK(("/" + location->path + "/").find("/../") == std::string::npos, "a path stays in its disk");
+  GABION_CHECK(location->path.empty() || gateway::objects::check_path(location->path), "a path has one spelling");
 }
 
 void check_headers(std::string_view text) {
@@ -65,6 +72,9 @@ void check_headers(std::string_view text) {
   GABION_CHECK(!parse_unix_time(text) || text.find_first_of("0123456789") != std::string_view::npos, "a time has digits");
   GABION_CHECK(lists_etag(text, "a", true) || !lists_etag(text, "a", false), "a strong match is a weak one too");
   if (const auto sent = parse_basic(text)) GABION_CHECK(sent->user.find(':') == std::string::npos, "a colon ends the user");
+  GABION_CHECK(!is_application_origin(text) || !text.starts_with("https:"), "no web page is an application");
+  GABION_CHECK(!choose_media_type("a.txt", text, "").empty(), "a file has a type");
+  GABION_CHECK(!parse_lock_token(text).starts_with('<'), "a token has no brackets");
   const auto lists = parse_if(text);
   if (!lists) return;
   for (const IfList& list : *lists) GABION_CHECK(!list.conditions.empty(), "no list holds for want of conditions");

@@ -1,0 +1,281 @@
+"""What real WebDAV clients and their users do: pasted and joined addresses, extensions and applications with an Origin, wrong
+content types, empty first uploads, and questions about free space and the times of folders."""
+
+import json
+import socket
+import time
+import xml.etree.ElementTree as ET
+from concurrent.futures import ThreadPoolExecutor
+from email.utils import parsedate_to_datetime
+
+from disk_api import DiskApi
+from outcome import check, check_equal, run_test, say, wait_until
+from s3 import Credentials
+from server import Server
+from webdav import DATE, WINDOWS, World, basic, setting, statuses, update
+
+DOCX = "application/vnd.openxmlformats-officedocument.wordprocessingml.document"
+QUOTA = b'<propfind xmlns="DAV:"><prop><quota-used-bytes/><quota-available-bytes/></prop></propfind>'
+
+
+def set_policy(world, user, *statements):
+    policy = json.dumps({"Version": "2012-10-17", "Statement": statements})
+    world.admin.run("policy", "put-inline", "test", policy, "--user", user, "--tenant", "acme")
+
+
+def denial(action, resource):
+    return {"Effect": "Deny", "Action": action, "Resource": f"arn:aws:s3:::{resource}"}
+
+
+def spellings(disk):
+    """Of the disk's address, without the final slash."""
+    return [f"/_dav//{disk}", f"//_dav/{disk}", f"/_dav/{disk}/", f"/_dav/{disk}//", f"/./_dav/./{disk}/.", f"/_DAV/{disk.title()}",
+            f"/_dav/{disk}%20", f"/_dav/%20{disk}%C2%A0", f"/_dav/{disk}/%20", f"/_dav%20/{disk}"]
+
+
+def addresses(world, disk, dav):
+    disk.fill({"docs/": None})
+    for base in spellings(disk.name):
+        dav.expect(201, "PUT", f"{base}/docs//./a", b"x")
+        dav.expect(204, "PUT", f"{base}/docs/a/", b"y")
+        # Joplin, Cyberduck and others look for their own spelling in a listing.
+        tree = ET.fromstring(dav.expect(207, "PROPFIND", f"{base}/docs", depth="1").body)
+        shown = (f"http://127.0.0.1:{world.server.port}" if base.startswith("//") else "") + base
+        check_equal([item.findtext("{DAV:}href") for item in tree], [f"{shown}/docs/", f"{shown}/docs/a"], "a listing")
+        dav.expect(207, "PROPFIND", base, depth="0")
+        token = dav.lock("docs/a")
+        dav.expect(423, "DELETE", f"{base}/docs/a")
+        dav.expect(201, "MOVE", "docs/a", destination=f"https://127.0.0.1:443{base}//b", If=f"<https://proxy{base}/docs/a/> ({token})")
+        check_equal(disk.contents(), {"docs/": None, "b": b"y"}, f"the disk after requests to {base}")
+        dav.expect(204, "DELETE", f"{base}/b")
+    dav.expect(201, "PUT", "a", b"x")
+    for server in ("davs://files.test", "webdav://FILES.test.:80", "//files.test", "HTTPS://key@files.test:443", "/", ""):
+        dav.expect(201, "COPY", "a", host="files.test", destination=f" {server}{dav.url('copy')} ")
+        dav.expect(204, "DELETE", "copy")
+    dav.expect(502, "COPY", "a", host="files.test", destination=f"//other.test{dav.url('copy')}")
+
+    # A folder with a blank name is not taken for the disk.
+    disk.fill({" /a": b"blank"})
+    check_equal(dav.expect(200, "GET", " /a").body, b"blank", "a file in a folder with a blank name")
+    dav.expect(404, "DELETE", "docs/ ")
+
+
+def roots(world, disk, dav):
+    for agent in ("gvfs/1.54", "WebDAVFS/3.0.0", "davfs2/1.7.0 neon/0.33", "DavClnt"):
+        for root in ("/", "//"):
+            check_equal(dav.expect(200, "OPTIONS", root, authorization=None, user_agent=agent).headers["dav"], "1, 2", agent)
+    preflight = dav.send("OPTIONS", "/", authorization=None, user_agent="Mozilla/5.0", origin="https://page.test",
+                         access_control_request_method="GET")
+    check("dav" not in preflight.headers, "WebDAV took a preflight of S3")
+    dav.expect(200, "HEAD", "/")
+    dav.expect(405, "MKCOL", "/")
+    for mount in ("/_dav", "/_dav//", "/_dav/%20", "/_Dav/."):
+        check(any(href.endswith(f"/{disk.name}/") for href in dav.listing(mount)), f"{mount} does not list the disk")
+    check(disk.name in disk.s3.request("GET", "/").body.decode(), "S3 does not list its buckets")
+
+
+def denied_paths(world, disk, dav):
+    disk.fill({"private/secret": b"secret", "public": b"public"})
+    disk.share("editor", user="eve")
+    set_policy(world, "eve", denial("s3:*", f"{disk.name}/private/*"))
+    eve, before = world.mount(disk.name, "eve"), disk.contents()
+    for base in spellings(disk.name):
+        eve.expect(200, "GET", f"{base}/public")
+        for secret in (f"{base}/private/secret", f"{base}//private/%2e//secret/"):
+            for method in ("GET", "PUT", "DELETE"):
+                eve.expect(403, method, secret)
+            eve.expect(403, "COPY", secret, destination=dav.url("taken"))
+            eve.expect(403, "MOVE", "public", destination=secret)
+        eve.expect(400, "GET", f"{base}/public/../private/secret")
+    check_equal(disk.contents(), before, "the disk after refused requests")
+
+
+def origins(world, disk, dav):
+    for origin in ("chrome-extension://" + "a" * 32, "moz-extension://0a0a-11", "safari-web-extension://0A0A", "app://obsidian.md",
+                   "capacitor://localhost"):
+        asked = dav.expect(200, "OPTIONS", "a", authorization=None, origin=origin, access_control_request_method="PUT",
+                           access_control_request_headers="authorization,depth").headers
+        check_equal((asked["access-control-allow-origin"], asked["access-control-allow-headers"]), (origin, "authorization,depth"),
+                    "a preflight")
+        check("PROPFIND" in asked["access-control-allow-methods"], f"the methods of {asked}")
+        for status, method, headers in [(201, "PUT", {}), (401, "GET", {"authorization": None}), (204, "DELETE", {})]:
+            got = dav.expect(status, method, "a", origin=origin, sec_fetch_site="cross-site", sec_fetch_dest="empty", **headers).headers
+            check_equal((got["access-control-allow-origin"], got.get("access-control-allow-credentials")), (origin, None), "CORS")
+    dav.expect(403, "OPTIONS", "a", origin="app://notes", access_control_request_method="PUT", via="1.1 plain-proxy")
+    dav.expect(201, "PUT", "a", b"x")
+    marked = basic(Credentials(world.root.access_key + "+extension", world.root.secret_key))
+    for origin in ("null", "", "HTTPS://page.test", "http://localhost", "file://", "blob:https://page.test", "app://a https://b", "app"):
+        for method, headers in [("OPTIONS", {"access_control_request_method": "PUT"}), ("DELETE", {}), ("GET", {"authorization": marked})]:
+            check("access-control-allow-origin" not in dav.expect(403, method, "a", origin=origin, **headers).headers, f"CORS for {origin}")
+
+    firefox = {"sec_fetch_site": "same-origin", "sec_fetch_dest": "empty"}
+    check(b"+extension" in dav.expect(403, "GET", "a", **firefox).body, "the refusal names no remedy")
+    dav.expect(200, "GET", "a", authorization=marked, **firefox)
+    dav.expect(204, "PUT", "a", authorization=marked, origin="moz-extension://0a0a-11", **firefox)
+    dav.expect(401, "GET", "a", authorization=basic(Credentials(world.root.access_key + "+extension", "wrong")), **firefox)
+    dav.expect(401, "GET", "a", authorization=marked, sec_fetch_site="none", sec_fetch_dest="document")
+
+
+def content_types(world, disk, dav):
+    def type_of(name):
+        return disk.s3.head(disk.name, name).headers["content-type"]
+
+    for name, label, wanted in [("a.docx", 'text/xml; charset="utf-8"', DOCX), ("b.docx", "application/zip", DOCX),
+                                ("a.png", "application/x-www-form-urlencoded", "image/png"), ("b.png", "*/*", "image/png"),
+                                ("a.pdf", "Application/Octet-Stream; charset=utf-8", "application/pdf"),
+                                ("a.md", "text/plain;charset=UTF-8", "text/markdown"), ("a.jpg", "jpg", "image/jpeg"),
+                                ("a.txt", "text/plain; charset=big5", "text/plain; charset=big5"), ("a.xml", "text/xml", "text/xml"),
+                                ("a.xbel", "application/xml", "application/xml"), ("b.txt", "text/csv", "text/csv"),
+                                ("a.kdbx", "application/x-www-form-urlencoded", "application/octet-stream"),
+                                ("a.vsdx", "application/vnd.ms-visio.drawing", "application/vnd.ms-visio.drawing")]:
+        dav.expect(201, "PUT", name, b"x", content_type=label)
+        check_equal(type_of(name), wanted, f"the type of {name}, sent as {label}")
+    office = {"user_agent": "Microsoft Office Visio 2014", "content_type": "text/xml"}
+    dav.expect(204, "PUT", "a.vsdx", b"y", **office)
+    check_equal(type_of("a.vsdx"), "application/vnd.ms-visio.drawing", "the type after Office saved a file of an unknown kind")
+    dav.expect(201, "PUT", "1F2E.tmp", b"y", **office)
+    dav.transfer(204, "MOVE", "1F2E.tmp", "a.docx")
+    check_equal((type_of("a.docx"), len(disk.history("a.docx"))), (DOCX, 2), "the type and versions after a save by rename")
+    check(disk.s3.put(disk.name, "source.html", b"x", {"content-type": "text/plain"}).ok, "an S3 PUT")
+    dav.transfer(201, "MOVE", "source.html", "renamed.html")
+    check_equal(type_of("renamed.html"), "text/plain", "a chosen type after a rename")
+
+
+def placeholders(world, disk, dav):
+    def sizes(name):
+        return [version["size"] for version in disk.history(name)]
+
+    for user in ("ann", "bob"):
+        disk.share("editor", user=user)
+    ann, bob = world.mount(disk.name, "ann"), world.mount(disk.name, "bob")
+    ann.expect(204, "PUT", "davfs2", b"abc", If=f"({ann.lock('davfs2', 201)})")
+    check_equal(sizes("davfs2"), [3], "the history after LOCK and PUT")
+    for status, content, wanted in [(201, b"a", [1]), (204, b"ab", [2, 1])]:
+        ann.expect(status, "PUT", "explorer")
+        token = ann.lock("explorer")
+        ann.expect(207, "PROPPATCH", "explorer", update(setting("<x:a>kept</x:a>")), If=f"({token})")
+        ann.expect(204, "PUT", "explorer", content, If=f"({token})")
+        ann.expect(204, "UNLOCK", "explorer", lock_token=token)
+        check_equal((sizes("explorer"), ann.properties("explorer").findtext("{urn:x}a")), (wanted, "kept"), "Explorer's upload")
+
+    for name, filler, locks in [("unlocked", ann, False), ("of-another", bob, True), ("denied", ann, True)]:
+        if name == "denied":
+            set_policy(world, "ann", denial("s3:DeleteObjectVersion", f"{disk.name}/*"))
+        ann.expect(201, "PUT", name)
+        filler.expect(204, "PUT", name, b"a", If=f"({filler.lock(name)})" if locks else None)
+        check_equal(sizes(name), [1, 0], f"the history of the file {name!r}")
+
+
+def lock_tokens(world, disk, dav):
+    token = dav.lock("a", 201).strip("<>")
+    for form in ("({})", "( {} )", "(<<{}>>)", "<{}>", "{}", f"<{dav.url('a')}> ({{}})", '({} Not ["x"])'):
+        dav.expect(204, "PUT", "a", b"x", If=form.format(token))
+        dav.expect(412, "PUT", "a", b"x", If=form.format("opaquelocktoken:other"))
+    dav.expect(412, "PUT", "a", b"x", If=f"(Not {token})")
+    for malformed in ("()", "(word)", f"({token}", f"(<<{token}>)"):
+        dav.expect(400, "PUT", "a", b"x", If=malformed)
+    dav.expect(204, "UNLOCK", "a", lock_token=f"(<{token}>)")
+
+
+def concurrent_properties(world, disk, dav):
+    def patch(path, number):
+        return statuses(world.mount(disk.name).expect(207, "PROPPATCH", path, update(setting(f"<x:p{number}/>"))))
+
+    def names(path):
+        return sorted(item.tag for item in dav.properties(path) if item.tag.startswith("{urn:x}"))
+
+    disk.fill({"implied/file": b"x"})
+    for path in ("implied/file", "implied"):
+        with ThreadPoolExecutor(8) as pool:
+            accepted = [name for got in pool.map(patch, [path] * 24, range(24)) for name, status in got.items() if status == 200]
+        check_equal((len(accepted), names(path)), (24, sorted(accepted)), f"the properties of {path}")
+
+    dav.expect(201, "PUT", "slow", b"x")
+    with socket.create_connection(("127.0.0.1", world.server.port), 30) as slow:
+        slow.sendall(f"PUT {dav.url('slow')} HTTP/1.1\r\nHost: x\r\nAuthorization: {basic(world.root)}\r\nContent-Length: 1\r\n"
+                     "Expect: 100-continue\r\n\r\n".encode())
+        check_equal(slow.recv(100).split()[1], b"100", "the start of an upload")
+        patch("slow", 1)
+        slow.sendall(b"y")
+        check_equal(slow.recv(100).split()[1], b"204", "the end of the upload")
+    check_equal(names("slow"), ["{urn:x}p1"], "a property that was set during an upload")
+
+
+def folder_times(world, disk, dav):
+    def time_of(path):
+        return parsedate_to_datetime(dav.properties(path).findtext("{DAV:}getlastmodified")).timestamp()
+
+    old = update(setting(f'<Z:Win32LastModifiedTime xmlns:Z="{WINDOWS}">{DATE}</Z:Win32LastModifiedTime>'))
+    disk.fill({"top/": None, "top/sub/": None, "other": b"x"})
+    changes = {"a new file": lambda: dav.expect(201, "PUT", "top/a", b"1"), "a save": lambda: disk.s3.put(disk.name, "top/a", b"2"),
+               "a rename": lambda: dav.transfer(201, "MOVE", "top/a", "top/b"), "a move out": lambda: dav.transfer(201, "MOVE", "top/b", "b"),
+               "a move in": lambda: dav.transfer(201, "MOVE", "b", "top/b"), "a deletion": lambda: disk.delete("top/b"),
+               "a restore": lambda: disk.do("restore", path="top/b"), "an implied folder": lambda: disk.s3.put(disk.name, "top/c/d", b"")}
+    for name, change in changes.items():
+        dav.expect(207, "PROPPATCH", "top", old)
+        dav.expect(207, "PROPPATCH", "top/sub", old)
+        disk.s3.put(disk.name, "top/sub/deeper", b"x")
+        check_equal(time_of("top"), 784111777, "the time that a client set")
+        began = int(time.time())
+        change()
+        check(time_of("top") >= began, f"{name} left the folder's time")
+    dav.expect(207, "PROPPATCH", "top/c", update(setting("<x:a/>")))
+    check(time_of("top/c") >= began, "a property changed the folder's time")
+    before = time_of("")
+    wait_until(lambda: dav.expect(204, "PUT", "other") and time_of("") > before, 30, "the time of the root advances", step=0.3)
+
+
+def free_space(world, disk, dav):
+    def space(mount, path=""):
+        tree = ET.fromstring(mount.expect(207, "PROPFIND", path, QUOTA, depth="0").body)
+        texts = [tree.findtext(f".//{{DAV:}}quota-{name}-bytes") for name in ("used", "available")]
+        return tuple(int(text) if text else None for text in texts)
+
+    def set_quota(size, *subject):
+        world.admin.run("quota", "set", "--tenant", "acme", *subject, "--bytes", str(size))
+
+    world.admin.run("user", "create", "--tenant", "acme", "kim")
+    world.keys["kim"] = world.admin.key("key", "create", "--tenant", "acme", "kim")
+    disk.share("editor", user="kim")
+    kim = world.mount(disk.name, "kim")
+    disk.fill({"folder/file": b"x" * 1000})
+    kim.expect(201, "PUT", "own", b"x" * 100)
+    check_equal((space(kim), space(kim, "/_dav/")), ((1100, None), (None, None)), "the space without a quota")
+    set_quota(5000, "--bucket", disk.name)
+    kim.expect(204, "PUT", "own", b"x" * 200)
+    for path in ("", "folder", "folder/file"):
+        check_equal(space(kim, path), (1300, 3700), f"the space of {path!r} under the disk's quota, with history")
+    set_quota(1000, "--user", "kim")
+    check_equal((space(kim), space(kim, "/_dav/"), space(dav)), ((300, 700), (300, 700), (1300, 3700)), "a user's quota")
+    kim.expect(507, "PUT", "more", b"x" * 701)
+    kim.expect(201, "PUT", "more", b"x" * 700)
+    check_equal(space(kim), (1000, 0), "a quota that is used up")
+    set_quota(10**6)
+    used, _ = space(dav, "/_dav/")
+    set_quota(used + 50)
+    check_equal(space(dav), (used, 50), "the tenant's quota")
+    set_quota(1)
+    check_equal(space(dav), (used, 0), "a quota below the usage")
+
+    check(b"quota" not in dav.expect(207, "PROPFIND", "", depth="1").body, "allprop has the quota")
+    for query in (b"<propname/>", b"<allprop/><include><quota-used-bytes/></include>"):
+        got = statuses(dav.expect(207, "PROPFIND", "", b'<propfind xmlns="DAV:">%b</propfind>' % query, depth="0"))
+        check_equal(got["{DAV:}quota-used-bytes"], 200, query.decode())
+    patched = dav.expect(207, "PROPPATCH", "own", update(setting("<D:quota-used-bytes>1</D:quota-used-bytes>")))
+    check_equal(list(statuses(patched).values()), [403], "setting a quota property")
+    set_policy(world, "bob", {**denial("s3:GetObject", f"{disk.name}/own"), "Effect": "Allow"})
+    check_equal(space(world.mount(disk.name, "bob"), "own"), (None, None), "the space for a user who may read one file")
+
+
+def body(directory):
+    with Server(directory / "server", drives=1) as server:
+        world = World(server)
+        for case in (addresses, roots, denied_paths, origins, content_types, placeholders, lock_tokens, concurrent_properties,
+                     folder_times, free_space):
+            name = case.__name__.replace("_", "-")
+            case(world, DiskApi.of(server, world.root).create(name), world.mount(name))
+            say(name)
+
+
+if __name__ == "__main__":
+    run_test(body)
