@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/crypto/digest.h"
+#include "gateway/http/ranges.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/names.h"
@@ -15,7 +16,6 @@
 #include "gateway/links/subtree.h"
 #include "gateway/links/zip_download.h"
 #include "gateway/objects/versions.h"
-#include "gateway/s3/range.h"
 
 namespace gabion::gateway::links {
 namespace {
@@ -52,9 +52,11 @@ Outcome<std::optional<objects::ByteRange>> wanted_range(const http::RequestHead&
                                                         std::uint64_t size) {
   const std::string* const condition = head.find("if-range");
   if (condition && *condition != etag) return std::nullopt;
-  auto range = s3::parse_range(head.get("range"), size);
-  if (!range) return Failure(s3::kInvalidRange).with("Content-Range", fmt::format("bytes */{}", size));
-  return range;
+  const std::string_view header = head.get("range");
+  const auto ranges = http::select_ranges(header, size);
+  if (!ranges || header.find(',') != std::string_view::npos) return std::nullopt;
+  if (ranges->empty()) return Failure(s3::kInvalidRange).with("Content-Range", fmt::format("bytes */{}", size));
+  return std::optional(ranges->front());
 }
 
 // Empty: the file is sent as an attachment.
@@ -102,7 +104,7 @@ task<Outcome<>> get_content(Visit& visit) {
   // A PDF viewer would fetch ranges as a script does, for which the session's cookie does not count.
   if (preview != "application/pdf") exchange.set_header("Accept-Ranges", "bytes");
   exchange.set_header("ETag", etag);
-  if (part) exchange.set_header("Content-Range", s3::content_range(range, size));
+  if (part) exchange.set_header("Content-Range", http::content_range(range, size));
   if (!co_await exchange.begin(part ? 206 : 200, range.length)) co_return Failure(kClientGone);
   Sender sender(exchange, layer.clock(), recheck_of(visit));
   while (!piece.empty()) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "gateway/http/ranges.h"
 #include "gateway/objects/outcome.h"
 
 namespace gabion::gateway::objects {
@@ -18,12 +19,7 @@ inline constexpr std::size_t kDynamicSegmentsMax = 100'000;
 inline constexpr int kLargeObjectDepthMax = 10;  // large objects as segments of others
 inline constexpr int kSymlinkDepthMax = 2;       // dynamic symlinks in a chain
 
-struct ByteRange {
-  ByteRange() = default;
-  ByteRange(std::uint64_t first, std::uint64_t bytes) : offset(first), length(bytes) {}
-  std::uint64_t offset = 0;
-  std::uint64_t length = 0;
-};
+using http::ByteRange;
 
 struct Segment {
   Segment() = default;

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "gateway/aws/error.h"
+#include "gateway/http/ranges.h"
 #include "gateway/s3/vocabulary.h"
 
 namespace gabion::gateway::s3 {
@@ -17,6 +18,6 @@ namespace gabion::gateway::s3 {
 S3Result<std::optional<ByteRange>> parse_range(std::string_view header, std::uint64_t size);
 // "bytes=a-b" and nothing else; both ends must exist.
 S3Result<ByteRange> parse_copy_range(std::string_view header, std::uint64_t size);
-std::string content_range(const ByteRange& range, std::uint64_t size);
+using http::content_range;
 
 }  // namespace gabion::gateway::s3

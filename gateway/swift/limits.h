@@ -16,7 +16,6 @@ inline constexpr std::size_t kMetaNameBytesMax = 128;
 inline constexpr std::size_t kMetaValueBytesMax = 256;
 inline constexpr std::size_t kMetaItemsMax = 90;
 inline constexpr std::size_t kMetaBytesMax = 4096;
-inline constexpr std::size_t kRangesMax = 50;
 inline constexpr std::size_t kManifestBytesMax = 8 * MiB;
 inline constexpr std::size_t kManifestObjectsMax = 1000;    // segments that are objects
 inline constexpr std::size_t kManifestEntriesMax = 10'000;  // including inline data

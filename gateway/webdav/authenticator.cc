@@ -45,7 +45,7 @@ task<Outcome<>> Authenticator::identify(Request& request) {
   // An unknown name stays out of the audit log, as it may be a secret that was typed into the wrong field.
   if (credential) request.claimed_key = sent->user;
   if (throttle_.is_blocked(head.peer, sent->user)) {
-    request.exchange.set_header("Retry-After", std::to_string(std::chrono::seconds(swift::SignInThrottle::kPause).count()));
+    request.exchange.set_header("Retry-After", std::to_string(std::chrono::seconds(iam::SignInThrottle::kPause).count()));
     co_return Failure(kThrottled);
   }
   if (!credential || !equal_in_constant_time(credential->secret_key, sent->password)) {

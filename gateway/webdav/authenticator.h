@@ -2,7 +2,7 @@
 // layer must outlive it.
 #pragma once
 
-#include "gateway/swift/auth/throttle.h"
+#include "gateway/iam/throttle.h"
 #include "gateway/webdav/request.h"
 
 namespace gabion::gateway::webdav {
@@ -19,7 +19,7 @@ class Authenticator {
 
  private:
   const objects::Layer& layer_;
-  swift::SignInThrottle throttle_;
+  iam::SignInThrottle throttle_;
 };
 
 }  // namespace gabion::gateway::webdav

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/text.h"
+#include "gateway/http/ranges.h"
 #include "gateway/objects/versions.h"
-#include "gateway/swift/object/ranges.h"
 #include "gateway/webdav/conditions.h"
 #include "gateway/webdav/properties.h"
 
@@ -30,7 +30,7 @@ Outcome<std::optional<objects::ByteRange>> wanted_range(Request& request, const 
   std::optional<objects::ByteRange> range;
   const std::string_view header = request.head.get("range");
   if (request.head.method != "GET" || header.find(',') != std::string_view::npos || !range_applies(request, file)) return range;
-  const auto ranges = swift::select_ranges(header, size);
+  const auto ranges = http::select_ranges(header, size);
   if (ranges && ranges->empty()) {
     request.exchange.set_header("Content-Range", fmt::format("bytes */{}", size));
     return Failure(s3::kInvalidRange);
@@ -68,7 +68,7 @@ task<Outcome<>> send_file(const Service& service, Request& request, objects::Ope
   set_validators(request, version);
   exchange.set_header("Content-Type", http::sanitize_header_value(content_type_of(version)));
   exchange.set_header("Accept-Ranges", "bytes");
-  if (part) exchange.set_header("Content-Range", swift::content_range(range, version.size()));
+  if (part) exchange.set_header("Content-Range", http::content_range(range, version.size()));
   if (!co_await exchange.begin(part ? 206 : 200, range.length)) co_return Outcome<>();
   while (!piece.empty()) {
     if (!co_await exchange.write(std::move(piece))) break;

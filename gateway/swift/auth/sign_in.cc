@@ -60,7 +60,8 @@ task<void> SignIn::handle(http::Exchange& exchange) {
   const Result<void> served = co_await (is_v3 ? serve_v3(responder) : serve_v1(responder));
   if (served) co_return;
   const int status = sign_in_status(served.error().code);
-  if (status == 429) exchange.set_header("Retry-After", std::to_string(std::chrono::seconds(SignInThrottle::kPause).count()));
+  if (status == 429)
+    exchange.set_header("Retry-After", std::to_string(std::chrono::seconds(iam::SignInThrottle::kPause).count()));
   if (is_v3) {
     co_await responder.respond(status, kKeystoneJson, keystone_error_document(status, served.error().message));
   } else {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "gateway/http/router.h"
-#include "gateway/swift/auth/throttle.h"
+#include "gateway/iam/throttle.h"
 #include "gateway/swift/auth/tokens.h"
 #include "gateway/swift/web/responder.h"
 
@@ -29,7 +29,7 @@ class SignIn final : public http::Route {
 
   const front::Site& site_;
   const Tokens& tokens_;
-  SignInThrottle throttle_;
+  iam::SignInThrottle throttle_;
 };
 
 }  // namespace gabion::gateway::swift

@@ -101,7 +101,7 @@ class ObjectCopy {
     return attributes;
   }
 
-  Outcome<std::optional<ByteRange>> select(const objects::OpenObject& source) const {
+  Outcome<std::optional<objects::ByteRange>> select(const objects::OpenObject& source) const {
     TRY(const Selection selection, select_bytes(request_, source, objects::content_etag(source)));
     if (selection.unsatisfiable) return *selection.unsatisfiable;
     if (selection.ranges.size() > 1) return bad_request("A copy takes at most one range");

@@ -98,7 +98,7 @@ class ObjectResponse {
     set_identity();
     request_.set_header("Content-Type", type_);
     if (selection_.ranges.size() != 1) return;
-    request_.set_header("Content-Range", content_range(selection_.ranges.front(), version_.size()));
+    request_.set_header("Content-Range", http::content_range(selection_.ranges.front(), version_.size()));
   }
 
   // The error's body is not in the object's encoding.
@@ -137,7 +137,7 @@ class ObjectResponse {
     for (const ByteRange& range : selection_.ranges) {
       part_heads.push_back(fmt::format("{}--{}\r\nContent-Type: {}\r\nContent-Range: {}\r\n\r\n",
                                        part_heads.empty() ? "" : "\r\n", boundary, part_type,
-                                       content_range(range, version_.size())));
+                                       http::content_range(range, version_.size())));
       length += part_heads.back().size() + range.length;
     }
     for (std::size_t i = 0; i < part_heads.size(); ++i) {

@@ -105,7 +105,7 @@ task<Outcome<>> store_manifest(const Service& service, Request& request, std::st
 task<Outcome<std::vector<objects::Segment>>> read_segments(const Service& service, const objects::Call& call,
                                                            const objects::OpenObject& object) {
   if (!is_link(object.version(), metadata::LINK_STATIC)) co_return std::vector<objects::Segment>();
-  CO_TRY(const auto reader, co_await service.layer.objects.read(call, object, ByteRange(0, object.version().size())));
+  CO_TRY(const auto reader, co_await service.layer.objects.read(call, object, objects::ByteRange(0, object.version().size())));
   CO_TRY(const std::string list, co_await read_to_end(*reader));
   co_return objects::parse_segments(list);
 }

@@ -68,7 +68,7 @@ Outcome<ManifestEntry> parse_object_entry(const boost::json::object& entry, cons
   }
   const boost::json::value* range = member_of(entry, "range");
   if (!range || (range->is_string() && range->get_string().empty())) return out;
-  if (range->is_string()) out.range = RangeSpec::parse(range->get_string());
+  if (range->is_string()) out.range = http::RangeSpec::parse(range->get_string());
   if (!out.range) return bad_request("invalid range; it must be one of \"M-N\", \"M-\" and \"-N\"");
   if (out.size && !out.range->within(*out.size)) return bad_request("unsatisfiable range");
   return out;

@@ -7,7 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/swift/object/ranges.h"
+#include "gateway/http/ranges.h"
+#include "gateway/objects/segments.h"
 #include "gateway/swift/target.h"
 
 namespace gabion::gateway::swift {
@@ -18,7 +19,7 @@ struct ManifestEntry {
   std::string written_path;        // as the client wrote it, for errors
   std::optional<std::string> etag;
   std::optional<std::uint64_t> size;
-  std::optional<RangeSpec> range;
+  std::optional<http::RangeSpec> range;
   std::string data;
 };
 

@@ -82,7 +82,7 @@ Outcome<Selection> select_bytes(const Request& request, const objects::OpenObjec
   Selection out;
   const std::string* header = request.head.find("range");
   if (!header || !range_is_current(request.head, etag, object_modified(object.version()))) return out;
-  auto ranges = select_ranges(*header, object.version().size());
+  auto ranges = http::select_ranges(*header, object.version().size());
   if (!ranges) return out;
   if (ranges->empty()) out.unsatisfiable.emplace(kUnsatisfiable);
   // Swift answers several ranges of a dynamic large object with all of it.

@@ -3,10 +3,12 @@
 
 #include <vector>
 
-#include "gateway/swift/object/ranges.h"
+#include "gateway/http/ranges.h"
 #include "gateway/swift/request.h"
 
 namespace gabion::gateway::swift {
+
+using http::ByteRange;
 
 // From `symlink=get` and `multipart-manifest=get`. An expired object is hidden unless its version is named.
 objects::ReadOptions read_options(const Request& request, const objects::ObjectRef& object);

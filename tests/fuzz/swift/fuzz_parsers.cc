@@ -30,10 +30,10 @@ void check_path(std::string_view text) {
 
 void check_ranges(std::string_view text) {
   for (const std::uint64_t size : {std::uint64_t{0}, std::uint64_t{1000}, std::uint64_t{UINT64_MAX}}) {
-    const auto ranges = select_ranges(text, size);
+    const auto ranges = gateway::http::select_ranges(text, size);
     if (!ranges) continue;
-    GABION_CHECK(ranges->size() <= kRangesMax, "ranges are few");
-    for (const ByteRange& range : *ranges) {
+    GABION_CHECK(ranges->size() <= gateway::http::kRangesMax, "ranges are few");
+    for (const gateway::http::ByteRange& range : *ranges) {
       GABION_CHECK(range.length > 0 && range.offset < size && range.length <= size - range.offset,
                    "ranges are inside the object");
     }

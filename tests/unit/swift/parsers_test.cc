@@ -23,14 +23,14 @@ TEST_CASE("swift: a path is decoded before it is split") {
 
 TEST_CASE("swift: malformed ranges are ignored, and ranges that multiply the response are refused") {
   for (const char* header : {"0-4", "parsecs=1-2", "bytes=5-4", "bytes=-", "bytes=1-2,x"})
-    CHECK_FALSE(swift::select_ranges(header, 10));
-  CHECK(swift::select_ranges("BYTES = 2 - 99999999999999999999999", 10)->at(0).length == 8);
-  CHECK(swift::select_ranges("bytes=-0", 10)->empty());
-  CHECK(swift::select_ranges("bytes=0-,0-,0-", 10)->empty());
+    CHECK_FALSE(gateway::http::select_ranges(header, 10));
+  CHECK(gateway::http::select_ranges("BYTES = 2 - 99999999999999999999999", 10)->at(0).length == 8);
+  CHECK(gateway::http::select_ranges("bytes=-0", 10)->empty());
+  CHECK(gateway::http::select_ranges("bytes=0-,0-,0-", 10)->empty());
   std::string many = "bytes=0-0";
   for (int i = 1; i < 50; ++i) many += "," + std::to_string(i) + "-" + std::to_string(i);
-  CHECK(swift::select_ranges(many, 100)->size() == 50);
-  CHECK(swift::select_ranges(many + ",50-50", 100)->empty());
+  CHECK(gateway::http::select_ranges(many, 100)->size() == 50);
+  CHECK(gateway::http::select_ranges(many + ",50-50", 100)->empty());
 }
 
 TEST_CASE("swift: a manifest's errors name their entries") {

@@ -73,9 +73,9 @@ TEST_CASE("guessing is throttled for one address, and audited without the secret
 
 TEST_CASE("a flood of user names does not lift a block") {
   sim::SimWorld world{1};
-  swift::SignInThrottle throttle(world.clock());
+  gateway::iam::SignInThrottle throttle(world.clock());
   for (int i = 0; i < 5; ++i) throttle.note_failure("192.0.2.7:1", "root", std::to_string(i));
-  for (std::size_t i = 0; i < 2 * swift::SignInThrottle::kEntriesMax; ++i)
+  for (std::size_t i = 0; i < 2 * gateway::iam::SignInThrottle::kEntriesMax; ++i)
     throttle.note_failure("192.0.2.7:1", std::to_string(i), "");
   CHECK(throttle.is_blocked("192.0.2.7:2", "root"));
 }

@@ -16,9 +16,11 @@ S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gatewa
 OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/disks", "gateway/objects/rules", "gateway/objects/serving"]
 OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam",
                                                "gateway/http/relayed_exchange.h", "gateway/limits", "gateway/policy",
+                                               "gateway/http/ranges.h",
                                                "gateway/data/data_store.h", "gateway/audit/trail.h",
                                               "gateway/upkeep/lifecycle.pb.h"]
 # A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.
+# No dialect includes another: what they share belongs in one of these folders.
 DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "gateway/aws", "gateway/iam", "gateway/policy"]
 S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", "gateway/upkeep/lifecycle.pb.h",
                              "gateway/upkeep/notifications.pb.h", "gateway/upkeep/replication.pb.h"]
@@ -95,9 +97,9 @@ LAYERS = {
                                            "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
     "maintenance/import/minio": BASE,
     "gateway/files": DIALECT,
-    "gateway/links": DIALECT + ["gateway/files", "gateway/usage/books.h", "gateway/s3/range.h", "metadata/metadata.h"],
+    "gateway/links": DIALECT + ["gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/disk": DIALECT + ["gateway/files", "gateway/iam_api", "gateway/links"],
-    "gateway/webdav": DIALECT + ["gateway/files", "gateway/swift/auth/throttle.h", "gateway/swift/object/ranges.h"],
+    "gateway/webdav": DIALECT + ["gateway/files"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing"],
     "tools/bench": NET + ["client/s3"],

@@ -1,18 +1,24 @@
-// Byte ranges as Swift reads them, in the Range header and in manifests. Pure functions.
+// Byte ranges, as the Range header has them. Pure functions.
 // Source: https://www.rfc-editor.org/rfc/rfc9110#section-14
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "gateway/objects/segments.h"
+namespace gabion::gateway::http {
 
-namespace gabion::gateway::swift {
+inline constexpr std::size_t kRangesMax = 50;  // in one header
 
-using objects::ByteRange;
+struct ByteRange {
+  ByteRange() = default;
+  ByteRange(std::uint64_t first, std::uint64_t bytes) : offset(first), length(bytes) {}
+  std::uint64_t offset = 0;
+  std::uint64_t length = 0;
+};
 
 // "5-9", "5-" or "-5", before the size is known.
 struct RangeSpec {
@@ -29,4 +35,4 @@ struct RangeSpec {
 std::optional<std::vector<ByteRange>> select_ranges(std::string_view header, std::uint64_t size);
 std::string content_range(const ByteRange& range, std::uint64_t size);
 
-}  // namespace gabion::gateway::swift
+}  // namespace gabion::gateway::http

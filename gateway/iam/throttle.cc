@@ -1,9 +1,9 @@
-#include "gateway/swift/auth/throttle.h"
+#include "gateway/iam/throttle.h"
 
 #include "common/crypto/digest.h"
 #include "common/text.h"
 
-namespace gabion::gateway::swift {
+namespace gabion::gateway::iam {
 namespace {
 
 std::string throttle_key(std::string_view peer, std::string_view user) {
@@ -45,4 +45,4 @@ void SignInThrottle::evict() {
   }
 }
 
-}  // namespace gabion::gateway::swift
+}  // namespace gabion::gateway::iam

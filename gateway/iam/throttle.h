@@ -10,7 +10,7 @@
 
 #include "common/clock.h"
 
-namespace gabion::gateway::swift {
+namespace gabion::gateway::iam {
 
 class SignInThrottle {
  public:
@@ -38,4 +38,4 @@ class SignInThrottle {
   std::unordered_map<std::string, Failures> failures_;  // by a hash of address and user; guarded by mutex_
 };
 
-}  // namespace gabion::gateway::swift
+}  // namespace gabion::gateway::iam

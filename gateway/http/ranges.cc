@@ -1,13 +1,12 @@
-#include "gateway/swift/object/ranges.h"
+#include "gateway/http/ranges.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "common/text.h"
-#include "gateway/swift/limits.h"
 
-namespace gabion::gateway::swift {
+namespace gabion::gateway::http {
 namespace {
 
 // Swift's limits, after RFC 9110 section 14.2.
@@ -71,4 +70,4 @@ std::string content_range(const ByteRange& range, std::uint64_t size) {
   return fmt::format("bytes {}-{}/{}", range.offset, range.offset + range.length - 1, size);
 }
 
-}  // namespace gabion::gateway::swift
+}  // namespace gabion::gateway::http
