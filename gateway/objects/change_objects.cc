@@ -1,10 +1,7 @@
 // Objects::update() and Objects::remove().
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "common/check.h"
-#include "common/crypto/digest.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
@@ -34,15 +31,6 @@ Outcome<> set_lock_change(const Backend& backend, const Call& call, const Change
   *command.mutable_retention() = *change.retention;
   command.set_bypass_governance(bypasses_governance(backend, call, change.bypass_governance, command.key()));
   return {};
-}
-
-// A change of attributes keeps the sequence, so if_sequence does not notice it. But all changes that start from the same
-// attributes have the same token, and the metadata applies only the first command with a token.
-std::string token_of_attributes(const Call& call, const metadata::Version& seen) {
-  constexpr std::size_t kAttributesTokenBytes = 16;
-  const std::string state =
-      fmt::format("attributes {} {} {} {}", call.bucket.record.id(), seen.sequence(), seen.modified_us(), seen.posted_us());
-  return sha256(as_bytes(state)).substr(0, kAttributesTokenBytes);
 }
 
 metadata::DeleteObject delete_command(const Backend& backend, const Call& call, const Removal& removal, const VersionId& version,
@@ -137,14 +125,13 @@ task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const
     *changed.mutable_attributes() = *change.attributes;
     if (change.seen) changed.set_if_sequence(change.seen->sequence());
     if (change.seen && is_disk(call.bucket.record) && has_level(backend_, metadata::kLevelRights)) {
-      command.set_token(token_of_attributes(call, *change.seen));
+      changed.set_if_posted_us(change.seen->posted_us());
     }
     set_origin(call, metadata::CAUSE_PUT_ATTRIBUTES, command);
   } else {
     CO_CHECK(set_lock_change(backend_, call, change, changed));
   }
-  const auto committed = co_await commit(backend_, call, std::move(command), {object.key});
-  if (!committed) co_return committed.error().code == &kRepeated ? Failure(kChangedMeanwhile) : committed.error();
+  CO_CHECK(co_await commit(backend_, call, std::move(command), {object.key}));
   co_return Outcome<>();
 }
 

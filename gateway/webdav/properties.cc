@@ -159,7 +159,7 @@ void set_stored_properties(metadata::Version& version, const StoredProperties& p
 }
 
 WallMicros modification_time(const metadata::Version& version) {
-  if (version.entry().ended_us() != 0) return version.entry().ended_us();  // see Tree::note_child_change()
+  if (version.entry().children_changed_us() != 0) return version.entry().children_changed_us();
   if (!version.entry().has_mtime_ns()) return version.modified_us();
   return static_cast<WallMicros>(std::max<std::int64_t>(version.entry().mtime_ns(), 0)) / 1000;
 }

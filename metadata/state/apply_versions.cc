@@ -74,6 +74,7 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   Version& version = found->version;
   if (version.delete_marker()) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY, "delete marker");
   if (command.has_if_sequence() && command.if_sequence() != version.sequence()) return refuse(STALE);
+  if (command.has_if_posted_us() && command.if_posted_us() != version.posted_us()) return refuse(STALE);
   if (command.has_attributes()) {
     if (const auto why = held_by(version.lock(), step.time_us, false); !why.empty()) return refuse(LOCKED, why);
   }

@@ -146,7 +146,7 @@ void Tree::note_implied(const tree::Walk& walk, std::size_t depth, std::string_v
 bool Tree::keeps_child_times() const { return tx_.totals().level >= kLevelRights; }
 
 void Tree::note_child_change(DiskEntry& folder) const {
-  if (keeps_child_times()) folder.set_ended_us(step_.time_us);
+  if (keeps_child_times()) folder.set_children_changed_us(step_.time_us);
 }
 
 Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::size_t below, bool restored) {
@@ -180,6 +180,7 @@ Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::
     entry.set_implied(true);
     entry.clear_deletion();
     entry.clear_ended_us();
+    entry.clear_children_changed_us();
     index(folder.key, folder.row);
     note_implied(walk, depth, path);
     changed[depth] = true;

@@ -63,9 +63,7 @@ class Tree {
   void write_entry(const JournalEntry& entry);
   void note_implied(const tree::Walk& walk, std::size_t depth, std::string_view path);
 
-  // From kLevelRights on, `ended_us` of a live folder is when a child was last added, replaced or removed; 0: not since the
-  // folder's time was set.
-  bool keeps_child_times() const;
+  bool keeps_child_times() const;  // DiskEntry.children_changed_us
   void note_child_change(DiskEntry& folder) const;
   // Makes every folder of the path live. The caller then adds a live child. `below`: the length of paths below the path.
   // A deleted folder gets its id back only if it is `restored`: share links to it must not reach unrelated files.

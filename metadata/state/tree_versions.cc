@@ -54,7 +54,8 @@ Result<void> Tree::add_folder(tree::Walk& walk, const std::string& path, const V
   DiskEntry& entry = *version.mutable_entry();
   entry.clear_implied();
   entry.clear_deletion();
-  if (old == nullptr || !tree::is_live(*old) || !keeps_child_times()) entry.clear_ended_us();
+  entry.clear_ended_us();
+  if (old == nullptr || !tree::is_live(*old)) entry.clear_children_changed_us();
   if (old == nullptr) {
     entry.set_folder(version.sequence());
     ++tx_.totals().objects;
@@ -136,7 +137,7 @@ void Tree::set_mtime(const std::string& path, StoredVersion& stored, std::int64_
   entry.set_internal(true);
   *entry.mutable_before() = tree::state_of(stored.walk.key, stored.walk.parent(), stored.version);
   stored.version.mutable_entry()->set_mtime_ns(mtime_ns);
-  if (keeps_child_times()) stored.version.mutable_entry()->clear_ended_us();
+  stored.version.mutable_entry()->clear_children_changed_us();
   *entry.mutable_node() = tree::state_of(stored.walk.key, stored.walk.parent(), stored.version);
   write_entry(entry);
 }

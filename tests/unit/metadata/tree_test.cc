@@ -173,7 +173,7 @@ TEST_CASE("from level 2 on, a folder notes when its children change, and attribu
     DiskWorld w;
     w.group.apply(raise_level(level));
     REQUIRE(w.group.apply(put(w.disk, "docs/a", "1")).outcome() == APPLIED);
-    CHECK((w.find("docs/")->version().entry().ended_us() != 0) == (level == kLevelRights));
+    CHECK((w.find("docs/")->version().entry().children_changed_us() != 0) == (level == kLevelRights));
 
     Command change;
     change.mutable_change_version()->set_bucket(w.disk);
@@ -183,6 +183,8 @@ TEST_CASE("from level 2 on, a folder notes when its children change, and attribu
     const std::uint64_t first = w.group.apply(change).version().posted_us();
     change.set_time_us(1'000'000);
     CHECK(w.group.apply(change).version().posted_us() == first + (level == kLevelRights ? 1 : 0));
+    change.mutable_change_version()->set_if_posted_us(first);
+    CHECK(w.group.apply(change).outcome() == STALE);
   }
 }
 
