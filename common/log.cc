@@ -7,6 +7,7 @@
 #include <atomic>
 
 #include "common/characters.h"
+#include "common/link_token_filter.h"
 
 namespace gabion::log {
 namespace {
@@ -57,6 +58,11 @@ void append_escaped(std::string& out, std::string_view text) {
   }
 }
 
+std::string_view without_link_tokens(LinkTokenFilter& filter, const Field& field) {
+  if (field.key == "bucket" || field.key == "path") filter.expect_token_at_start_of(field.value);
+  return filter(field.value);
+}
+
 std::string json_line(Level level, std::string_view module, std::string_view message, std::initializer_list<Field> fields) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(now).count();
@@ -69,10 +75,11 @@ std::string json_line(Level level, std::string_view module, std::string_view mes
                                  micros % 1000000, name_of(level), module);
   append_escaped(line, message);
   line.push_back('"');
+  LinkTokenFilter filter;
   for (const Field& f : fields) {
     line.append(",\"").append(f.key).append("\":");
     if (f.quoted) line.push_back('"');
-    append_escaped(line, f.value);
+    append_escaped(line, f.quoted ? without_link_tokens(filter, f) : f.value);
     if (f.quoted) line.push_back('"');
   }
   line.push_back('}');
@@ -82,10 +89,11 @@ std::string json_line(Level level, std::string_view module, std::string_view mes
 std::string text_line(std::string_view module, std::string_view message, std::initializer_list<Field> fields) {
   std::string line = fmt::format("{:<11} ", module);
   append_escaped(line, message);
+  LinkTokenFilter filter;
   for (const Field& f : fields) {
     const bool plain = !f.value.empty() && f.value.find_first_of(" \"=") == std::string::npos;
     line.append(" ").append(f.key).append(plain ? "=" : "=\"");
-    append_escaped(line, f.value);
+    append_escaped(line, without_link_tokens(filter, f));
     if (!plain) line.push_back('"');
   }
   return line;

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "common/encoding.h"
+#include "common/link_token_filter.h"
 #include "common/text.h"
 
 namespace gabion::gateway::audit {
@@ -184,6 +185,8 @@ void append_place(std::string& out, const Place& place) {
 
 void append_event(std::string& out, const Event& event) {
   Line line;
+  LinkTokenFilter filter;
+  if (event.status >= 400) filter.expect_token_at_start_of(event.bucket.empty() ? event.path : event.bucket);
   line.put("\"type\":\"");
   line.put(event.type);
   line.put("\"");
@@ -193,18 +196,18 @@ void append_event(std::string& out, const Event& event) {
   line.member(",\"principal\":\"", event.principal, kKeyMax);
   line.member(",\"accessKey\":\"", event.access_key, kTextMax);
   line.member(",\"operation\":\"", event.operation, kTextMax);
-  line.member(",\"bucket\":\"", event.bucket, kTextMax);
+  line.member(",\"bucket\":\"", filter(event.bucket), kTextMax);
   line.member(",\"owner\":\"", event.owner, kTextMax);
-  line.member(",\"key\":\"", event.key, kKeyMax);
-  line.member(",\"version\":\"", event.version, kTextMax);
-  line.member(",\"path\":\"", event.path, kKeyMax);
-  line.member(",\"detail\":\"", event.detail, kKeyMax);
+  line.member(",\"key\":\"", filter(event.key), kKeyMax);
+  line.member(",\"version\":\"", filter(event.version), kTextMax);
+  line.member(",\"path\":\"", filter(event.path), kKeyMax);
+  line.member(",\"detail\":\"", filter(event.detail), kKeyMax);
   line.member(",\"status\":", static_cast<std::uint64_t>(event.status));
   line.member(",\"error\":\"", event.error, kTextMax);
   line.member(",\"count\":", event.count);
   line.member(",\"bytesIn\":", event.bytes_in);
   line.member(",\"bytesOut\":", event.bytes_out);
-  line.member(",\"userAgent\":\"", event.user_agent, kTextMax);
+  line.member(",\"userAgent\":\"", LinkTokenFilter()(event.user_agent), kTextMax);
   line.put("}");
   out += line.text();
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/encoding.h"
+#include "common/link_token_filter.h"
 #include "common/text.h"
 #include "gateway/objects/acl.h"
 #include "gateway/objects/bucket_documents.h"
@@ -36,7 +37,7 @@ std::string harmless(std::string_view text, char space) {
 }
 
 void append_quoted(std::string& out, std::string_view text) {
-  out.append("\"").append(text.empty() ? "-" : harmless(text, '"')).append("\" ");
+  out.append("\"").append(text.empty() ? "-" : harmless(LinkTokenFilter()(text), '"')).append("\" ");
 }
 
 // "[06/Feb/2019:00:00:38 +0000]"
@@ -118,7 +119,7 @@ std::string AccessLine::text() const {
   append_field(out, requester);
   append_field(out, request_id);
   append_field(out, operation);
-  append_field(out, percent_encode(key, Slash::keep));
+  append_field(out, percent_encode(LinkTokenFilter()(key), Slash::keep));
   append_quoted(out, request);
   append_field(out, status == 0 ? std::string() : std::to_string(status));
   append_field(out, error);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/bytes.h"
+#include "common/link_token_filter.h"
 #include "common/text.h"
 #include "gateway/objects/call.h"
 
@@ -37,8 +38,10 @@ TracedRequest traced_request(const audit::Event& event, WallMicros began, Durati
   out.operation = event.operation;
   out.tenant = event.tenant;
   out.principal = event.principal;
-  out.bucket = event.bucket.substr(0, kTracedNameBytesMax);
-  out.key = event.key.substr(0, kTracedNameBytesMax);
+  LinkTokenFilter filter;
+  if (event.status >= 400) filter.expect_token_at_start_of(event.bucket);
+  out.bucket = filter(event.bucket).substr(0, kTracedNameBytesMax);
+  out.key = filter(event.key).substr(0, kTracedNameBytesMax);
   out.source = event.source;
   out.request_id = event.request_id;
   out.error = event.error;

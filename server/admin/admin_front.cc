@@ -4,6 +4,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "common/link_token_filter.h"
 #include "common/log.h"
 #include "gateway/aws/claimed_key.h"
 #include "gateway/http/parsed_body.h"
@@ -53,7 +54,8 @@ constexpr std::string_view kRecorded[] = {
     "compress", "class", "code", "paused", "bytesPerSecond",
     "remote", "type", "followSeconds", "read", "skipAttributes", "disabled",
     "directory", "keep", "order", "readPercent",
-    "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes"};
+    "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes",
+    "creators", "codeRequired", "maxDays", "uploads"};
 
 void add_recorded_part(const boost::json::object& body, boost::json::object& out) {
   for (const std::string_view name : kRecorded) {
@@ -72,6 +74,14 @@ std::string recorded_part(const std::string& body) {
   const auto* change = parsed.get_object().if_contains("change");
   if (change != nullptr && change->is_object()) add_recorded_part(change->get_object(), out);
   return out.empty() ? std::string() : boost::json::serialize(out);
+}
+
+// An operator may give a link's token in place of its id.
+std::string recorded_path(std::string_view path) {
+  const std::size_t at = std::min(path.rfind("/links/"), path.size());
+  LinkTokenFilter filter;
+  filter.expect_token();
+  return std::string(path.substr(0, at)).append(filter(path.substr(at)));
 }
 
 AdminAnswer denied(std::string_view why) {
@@ -116,7 +126,7 @@ task<AdminAnswer> AdminFront::answer(gateway::http::Exchange& exchange, AdminReq
   }
   AdminAnswer answer = co_await api_.answer(exchange.context(), request);
   if (changes) {
-    LOG(info, "admin", "request", field("method", request.method), field("path", request.path),
+    LOG(info, "admin", "request", field("method", request.method), field("path", recorded_path(request.path)),
         field("detail", recorded_part(request.body)), field("status", answer.status), field("peer", exchange.head().peer));
   }
   co_return answer;
@@ -127,7 +137,7 @@ task<Result<void>> AdminFront::record(gateway::http::Exchange& exchange, const g
   if (audit_ == nullptr) co_return Result<void>();
   const auto& head = exchange.head();
   const std::string access_key = who.access_key.empty() ? gateway::s3::claimed_access_key(head) : who.access_key;
-  const std::string detail = recorded_part(body);
+  const std::string path = recorded_path(head.path()), detail = recorded_part(body);
   gateway::audit::Event event;
   event.type = "admin";
   event.request_id = exchange.request_id();
@@ -138,7 +148,7 @@ task<Result<void>> AdminFront::record(gateway::http::Exchange& exchange, const g
     event.principal = who.identity->arn;
   }
   event.operation = head.method;
-  event.path = head.path();
+  event.path = path;
   event.detail = detail;
   event.user_agent = head.get("user-agent");
   event.status = answer.status;

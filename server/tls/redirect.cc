@@ -46,7 +46,7 @@ task<void> RedirectHandler::handle(gateway::http::Exchange& exchange) {
     event.type = "redirect";
     event.source = head.peer;
     event.access_key = access_key;
-    event.path = head.path().starts_with("/_s/") ? "/_s/" : head.path();  // without the token of a share link
+    event.path = head.path();
     event.error = "AccessDenied";
     event.status = status;
     refusals_->note(event);

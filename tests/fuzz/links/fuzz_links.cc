@@ -1,5 +1,5 @@
 // Any bytes as a token, cookie, session or page token are refused or understood. Any file name becomes a portable one, and stays
-// text in headers.
+// text in headers. No path keeps its token in a log.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -8,6 +8,7 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
+#include "common/link_token_filter.h"
 #include "gateway/http/exchange.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/names.h"
@@ -39,6 +40,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   GABION_CHECK(text.empty() || !open_page_token("key", text), "nor can a page token");
   if (const auto entry = IndexEntry::parse(text)) GABION_CHECK(text.ends_with(entry->id), "an index page names its link");
   GABION_CHECK(normalize_code(normalize_code(text)) == normalize_code(text), "a code has one normal form");
+  constexpr std::string_view kToken = "wCTZG1xtBHhMAhNobH11wu";
+  const std::string path = std::string(text).append("/_s/").append(text).append("/").append(kToken);
+  GABION_CHECK(!LinkTokenFilter()(path).ends_with(kToken), "a token does not reach a log");
   if (size <= 255 && is_valid_utf8(text)) check_name(std::string(text));
   return 0;
 }
