@@ -25,6 +25,7 @@ gateway::links::Settings link_settings(const Config& config, const Storage& stor
   out.page = gateway::console::link_page(bundle);
   out.page_policy = gateway::console::page_policy("'self'");
   out.level_reached = [&storage] { return storage.level() >= metadata::kLevelDisks; };
+  out.rights_level_reached = [&storage] { return storage.level() >= metadata::kLevelRights; };
   return out;
 }
 

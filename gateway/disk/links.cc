@@ -1,4 +1,4 @@
-// The routes that manage share links, and the download of a folder as a zip.
+// The routes that manage share links and their rules, and the download of a folder as a zip.
 #include "gateway/links/links.h"
 
 #include <fmt/format.h>
@@ -45,6 +45,55 @@ Outcome<links::NewLink> parse_new_link(const json::object& body) {
   return out;
 }
 
+Outcome<links::RuleChange> parse_rule_change(const json::object& body) {
+  const Fields fields(body);
+  TRY_OK(fields.allow_only({"creators", "code_required", "max_days", "uploads"}));
+  if (body.empty()) return invalid("Give at least one of creators, code_required, max_days and uploads.");
+  links::RuleChange out;
+  if (body.contains("creators")) {
+    TRY(const std::string creators, fields.required_text("creators"));
+    TRY(out.least_role, links::parse_creators(creators));
+  }
+  for (const auto& [name, flag] : {std::pair("code_required", &out.code_required), std::pair("uploads", &out.uploads)}) {
+    const json::value* const value = body.if_contains(name);
+    if (value != nullptr && !value->is_bool()) return invalid(fmt::format("'{}' must be true or false.", name));
+    if (value != nullptr) *flag = value->get_bool();
+  }
+  if (const json::value* const days = body.if_contains("max_days"); days != nullptr && days->is_null()) {
+    out.max_days = 0;
+  } else if (days != nullptr) {
+    TRY(const auto number, fields.integer("max_days", 1, links::kLinkDaysMax));
+    out.max_days = static_cast<std::uint32_t>(number.value_or(0));
+  }
+  return out;
+}
+
+json::value link_rules_json(const links::DiskRules& disk) {
+  json::object out;
+  out["creators"] = links::creators_name(disk.rules.least_role());
+  out["code_required"] = disk.rules.code_required();
+  out["max_days"] = disk.rules.max_days() == 0 ? json::value() : json::value(disk.rules.max_days());
+  out["uploads"] = !disk.rules.no_uploads();
+  out["may_create"] = disk.may_create;
+  return out;
+}
+
+// Gives a request in progress the rights that its key has now. The key's expiry does not end a download that has begun.
+task<Outcome<>> renew_zip_rights(const objects::Layer& layer, Request& request) {
+  CO_CHECK(co_await layer.catch_up(request.context));
+  std::string_view token = request.head.get("x-amz-security-token");
+  for (const std::string_view name : {"X-Amz-Security-Token", "x-amz-security-token"}) {
+    if (const std::string* const value = request.parameter(name); value != nullptr && token.empty()) token = *value;
+  }
+  const auto credential = layer.credentials().find(request.access_key, token);
+  const objects::BucketRef ref(request.bucket.record.owner(), std::string(objects::name_in_tenant(request.bucket.record.name())));
+  CO_TRY(const auto disk, co_await layer.buckets.peek(request, ref));
+  if (!credential || !disk || disk->record.id() != request.bucket.record.id()) co_return Failure(s3::kAccessDenied);
+  request.identity = credential->identity;
+  static_cast<objects::BucketAccess&>(request.bucket) = *disk;
+  co_return Outcome<>();
+}
+
 }  // namespace
 
 task<Outcome<>> list_links(const Service& service, Request& request) {
@@ -82,6 +131,21 @@ task<Outcome<>> delete_link(const Service& service, Request& request) {
   co_return co_await request.respond(body);
 }
 
+task<Outcome<>> get_link_rules(const Service& service, Request& request) {
+  CO_TRY(const links::DiskRules rules, service.links.rules(request));
+  const json::value body = link_rules_json(rules);
+  co_return co_await request.respond(body);
+}
+
+task<Outcome<>> put_link_rules(const Service& service, Request& request) {
+  CO_TRY(const json::object sent, co_await request.read_json());
+  CO_TRY(const links::RuleChange change, parse_rule_change(sent));
+  request.detail = json::serialize(sent);
+  CO_TRY(const links::DiskRules rules, co_await service.links.change_rules(request, change));
+  const json::value body = link_rules_json(rules);
+  co_return co_await request.respond(body);
+}
+
 task<Outcome<>> download_zip(const Service& service, Request& request) {
   CO_TRY(const objects::NodeRef ref, request.node_ref());
   CO_TRY(objects::Entry folder, co_await service.layer.trees.find(request, ref));
@@ -89,7 +153,8 @@ task<Outcome<>> download_zip(const Service& service, Request& request) {
   links::ZipDownload zip(service.layer, service.links.service().zips, request, links::ZipDownload::Unreadable::fail);
   CO_CHECK(co_await zip.prepare(std::move(folder), std::string()));
   links::set_private_headers(request.exchange);
-  co_return co_await zip.send(nullptr);
+  const links::Sender::Recheck renew = [&service, &request] { return renew_zip_rights(service.layer, request); };
+  co_return co_await zip.send(renew);
 }
 
 }  // namespace gabion::gateway::disk

@@ -3,7 +3,7 @@
 
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
-#include "gateway/iam_api/call.h"
+#include "gateway/links/links.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -17,7 +17,7 @@ task<Outcome<>> respond_with_members(Request& request, json::array members) {
 task<Outcome<>> change_member(const Service& service, Request& request, MemberRef member, objects::Role role) {
   const std::string_view kind = !member.user.empty() ? "user" : !member.group.empty() ? "group" : "id";
   request.detail = fmt::format("{} {:.128}: {}", kind, member.user + member.group + member.id, role_name(role));
-  const Sharing sharing(service.layer, service.accounts.directory);
+  const Sharing sharing(service.links.service());
   CO_TRY(json::array members, co_await sharing.set(request, std::move(member), role));
   co_return co_await respond_with_members(request, std::move(members));
 }
@@ -25,7 +25,7 @@ task<Outcome<>> change_member(const Service& service, Request& request, MemberRe
 }  // namespace
 
 task<Outcome<>> list_members(const Service& service, Request& request) {
-  const Sharing sharing(service.layer, service.accounts.directory);
+  const Sharing sharing(service.links.service());
   CO_TRY(json::array members, co_await sharing.list(request));
   co_return co_await respond_with_members(request, std::move(members));
 }

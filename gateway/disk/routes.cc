@@ -42,6 +42,8 @@ constexpr Route kRoutes[] = {
     {disk, "GET", "links", "ListLinks", "page limit", list_links},
     {disk, "POST", "links", "CreateLink", "", create_link},
     {disk, "DELETE", "links", "DeleteLink", "id", delete_link},
+    {disk, "GET", "link-rules", "GetLinkRules", "", get_link_rules},
+    {disk, "PUT", "link-rules", "PutLinkRules", "", put_link_rules},
 };
 
 }  // namespace

@@ -67,6 +67,6 @@ Route::Handler get_usage;
 // devices.cc
 Route::Handler log_in, list_devices, delete_device;
 // links.cc
-Route::Handler list_links, create_link, delete_link, download_zip;
+Route::Handler list_links, create_link, delete_link, get_link_rules, put_link_rules, download_zip;
 
 }  // namespace gabion::gateway::disk

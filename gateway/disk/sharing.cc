@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "common/text.h"
+#include "gateway/links/tenure.h"
 
 namespace gabion::gateway::disk {
 
@@ -45,17 +46,17 @@ Outcome<std::string> member_id(const MemberRef& member, const iam::TenantData& t
   return std::string(trim(member.id));
 }
 
-Outcome<> set_member_role(objects::Members& all, const std::string& id, objects::Role role) {
+// `tenant`: nullptr if the history of roles cannot be stored yet.
+Outcome<> set_member_role(objects::Members& all, const std::string& id, objects::Role role, const iam::Tenant* tenant) {
   auto& members = *all.mutable_members();
-  const auto found = std::find_if(members.begin(), members.end(), [&](const auto& member) { return member.id() == id; });
-  if (role == objects::ROLE_NONE) {
-    if (found == members.end()) return Failure(kNoSuchMember);
-    members.erase(found);
-    return {};
+  if (std::ranges::count(members, id, &objects::Member::id) == 0) {
+    if (role == objects::ROLE_NONE) return Failure(kNoSuchMember);
+    members.Add()->set_id(id);
   }
-  objects::Member& member = found == members.end() ? *members.Add() : *found;
-  member.set_id(id);
-  member.set_role(role);
+  if (tenant != nullptr) links::record_role_change(all, id, role, *tenant);
+  const auto found = std::ranges::find(members, id, &objects::Member::id);
+  found->set_role(role);
+  if (role == objects::ROLE_NONE) members.erase(found);
   return {};
 }
 
@@ -79,15 +80,15 @@ Outcome<objects::Role> parse_role(std::string_view text) {
 
 // With the users and groups that were created at another node a moment ago.
 task<Outcome<iam::TenantPtr>> Sharing::tenant_of(const objects::Call& call) const {
-  const auto current = co_await layer_.credentials().catch_up(call.context);
+  const auto current = co_await links_.layer.credentials().catch_up(call.context);
   if (!current) co_return objects::failure(call, current.error());
-  iam::TenantPtr tenant = directory_.tenant(call.bucket.record.owner());
+  iam::TenantPtr tenant = links_.directory.tenant(call.bucket.record.owner());
   if (!tenant) co_return Failure(objects::kNoSuchDisk);
   co_return tenant;
 }
 
 task<Outcome<boost::json::array>> Sharing::list(const objects::Call& call) const {
-  CO_TRY(const objects::Members members, co_await layer_.disks.members(call));
+  CO_TRY(const objects::Members members, co_await links_.layer.disks.members(call));
   CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
   co_return members_json(members, tenant->data());
 }
@@ -106,11 +107,11 @@ task<Outcome<boost::json::array>> Sharing::set(const objects::Call& call, Member
     if (!id.empty() && id == call.bucket.record.home_of()) {
       return Failure(s3::kInvalidArgument, "The disk is this user's home, so the user always manages it.");
     }
-    TRY_OK(set_member_role(members, id, role));
+    TRY_OK(set_member_role(members, id, role, links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr));
     changed = members;
     return {};
   };
-  CO_CHECK(co_await layer_.disks.change_members(call, edit));
+  CO_CHECK(co_await links_.layer.disks.change_members(call, edit));
   co_return members_json(changed, tenant->data());
 }
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "gateway/iam/directory.h"
-#include "gateway/objects/layer.h"
+#include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
 
@@ -30,7 +30,7 @@ struct MemberRef {
 // Each returns all members as {id, kind, name, role}, where a deleted user or group has no name.
 class Sharing {
  public:
-  Sharing(const objects::Layer& layer, const iam::Directory& directory) : layer_(layer), directory_(directory) {}
+  explicit Sharing(const links::Service& links) : links_(links) {}
 
   task<objects::Outcome<boost::json::array>> list(const objects::Call& call) const;
   // Adds a member or changes its role. ROLE_NONE removes it.
@@ -39,8 +39,7 @@ class Sharing {
  private:
   task<objects::Outcome<iam::TenantPtr>> tenant_of(const objects::Call& call) const;
 
-  const objects::Layer& layer_;
-  const iam::Directory& directory_;
+  const links::Service& links_;
 };
 
 }  // namespace gabion::gateway::disk

@@ -4,8 +4,10 @@
 
 #include "common/log.h"
 #include "gateway/iam/authority.h"
+#include "gateway/iam/group_history.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -102,6 +104,11 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
     TenantData data = now->data();
     CO_CHECK(edit(data));
     CO_CHECK(check_authority(*actor.by, now->data(), data));
+    if (TenantData recorded = data; record_group_changes(now->data(), recorded)) {
+      const auto cluster = co_await options_.metadata->cluster_state(ctx);
+      if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
+      if (cluster && cluster->state.level() >= metadata::kLevelRights) data = std::move(recorded);
+    }
     auto change = difference(now->data(), data);
     if (change.records_size() == 0) co_return Result<void>();
     CO_TRY(const bool won, co_await commit(ctx, std::move(change)));

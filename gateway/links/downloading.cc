@@ -68,8 +68,10 @@ Outcome<std::string_view> wanted_preview(const Visit& visit, std::string_view na
   return type;
 }
 
-Sender::Recheck recheck_of(Visit& visit) {
-  return [&visit] { return visit.recheck(); };
+task<Outcome<>> recheck_file(Visit& visit, const objects::Entry& file) {
+  CO_CHECK(co_await visit.renew_rights());
+  if (!visit.service.layer.objects.allows(visit, "s3:GetObject", file.path(), &file.version())) co_return Failure(kNoSuchFile);
+  co_return Outcome<>();
 }
 
 }  // namespace
@@ -101,12 +103,11 @@ task<Outcome<>> get_content(Visit& visit) {
 
   http::Exchange& exchange = visit.exchange;
   set_content_headers(exchange, state.name(), preview);
-  // A PDF viewer would fetch ranges as a script does, for which the session's cookie does not count.
-  if (preview != "application/pdf") exchange.set_header("Accept-Ranges", "bytes");
+  exchange.set_header("Accept-Ranges", "bytes");
   exchange.set_header("ETag", etag);
   if (part) exchange.set_header("Content-Range", http::content_range(range, size));
   if (!co_await exchange.begin(part ? 206 : 200, range.length)) co_return Failure(kClientGone);
-  Sender sender(exchange, layer.clock(), recheck_of(visit));
+  Sender sender(exchange, layer.clock(), [&visit, &file] { return recheck_file(visit, file); });
   while (!piece.empty()) {
     CO_CHECK(co_await sender.write(std::move(piece)));
     CO_TRY(piece, co_await reader->next());
@@ -124,7 +125,8 @@ task<Outcome<>> get_zip(Visit& visit) {
   ZipDownload zip(layer, visit.service.zips, visit, ZipDownload::Unreadable::leave_out);
   CO_CHECK(co_await zip.prepare(std::move(folder), visit.link.node()));
   CO_CHECK(co_await charge_download(visit, no_key));
-  co_return co_await zip.send(recheck_of(visit));
+  const Sender::Recheck renew = [&visit] { return visit.renew_rights(); };
+  co_return co_await zip.send(renew);
 }
 
 }  // namespace gabion::gateway::links

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "common/text.h"
 #include "gateway/files/files.h"
+#include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/creator.h"
 #include "gateway/links/service.h"
@@ -18,6 +20,28 @@ namespace gabion::gateway::links {
 namespace {
 
 constexpr std::size_t kLinksPerPageMax = 1000, kSessionKeyBytes = 32;
+// A client that asks for the longest lifetime computes the expiry by its own clock, which may be this far ahead.
+constexpr WallMicros kClientClockSlack = 15 * 60'000'000ULL;
+
+struct CauseText {
+  std::string_view name, reason;
+};
+
+// In the order of Cause.
+constexpr CauseText kCauseTexts[] = {
+    {"expired", "The link has expired."},
+    {"used_up", "The link has reached its limit of downloads or uploads."},
+    {"target_deleted", "The file or folder is deleted."},
+    {"creator_deleted", "The creator is deleted."},
+    {"creator_disabled", "The creator is disabled."},
+    {"creator_removed", "The creator lost the role that the link needs. A new membership does not bring the link back."},
+    {"key_revoked", "The device or key that made the link is revoked or inactive."},
+    {"denied", "A policy denies the creator what the link allows."},
+    {"disk_rules", "The link rules of the disk do not allow the link."},
+    {"public_access_block", "The public access block of the disk or its tenant stops share links."},
+    {"links_off", "Share links are turned off on this server (disk.links)."},
+};
+static_assert(std::size(kCauseTexts) == static_cast<std::size_t>(Cause::links_off) + 1);
 
 struct AccessName {
   Access access;
@@ -58,6 +82,12 @@ Outcome<> check_sharing(const Service& service, const objects::Call& call) {
   return {};
 }
 
+WallMicros expiry_of(const NewLink& wanted, const objects::LinkRules& rules, WallMicros now) {
+  const WallMicros asked = wanted.expires.value_or(now + kDefaultLifetime), latest = now + rules.max_days() * kLinkDayMicros;
+  const bool is_shortened = rules.max_days() != 0 && (!wanted.expires || asked <= latest + kClientClockSlack);
+  return is_shortened ? std::min(asked, latest) : asked;
+}
+
 Record new_record(const objects::Call& call, const NewLink& wanted, const objects::Entry& node, WallMicros now) {
   Record out;
   out.set_bucket(call.bucket.record.id());
@@ -66,7 +96,7 @@ Record new_record(const objects::Call& call, const NewLink& wanted, const object
   out.set_is_folder(is_folder(node));
   out.set_right(describe_access(wanted.access).right);
   out.set_created_us(now);
-  if (!wanted.never_expires) out.set_expires_us(wanted.expires.value_or(now + kDefaultLifetime));
+  if (!wanted.never_expires) out.set_expires_us(expiry_of(wanted, rules_of(call.bucket.members.get()), now));
   if (wanted.max_downloads) out.set_max_downloads(*wanted.max_downloads);
   if (wanted.access == Access::upload) {
     out.set_max_files(wanted.max_files.value_or(kDefaultUploadFiles));
@@ -98,6 +128,43 @@ Link describe_link(const Record& record, WallMicros now) {
   return out;
 }
 
+bool is_used_up(const Record& link) {
+  return link.right() == Record::UPLOAD ? files_left(link) == 0 || bytes_left(link) == 0 : downloads_left(link) == 0U;
+}
+
+// Finds out whether the link works, as a visit from the caller's address would.
+task<Outcome<>> add_state(const Service& service, const objects::Call& call, const Record& record, Link& link) {
+  if (link.expired) {
+    link.death = Death(Cause::expired);
+    co_return Outcome<>();
+  }
+  TrialVisit trial(call, service.settings);
+  CO_TRY(Verdict verdict, co_await act_as_creator(service, trial, record));
+  link.depends_on_address = trial.used_address();
+  link.death = std::move(verdict.death);
+  if (link.death && link.death->cause == Cause::denied && link.depends_on_address) link.death.reset();
+  if (!link.death && is_used_up(record)) link.death = Death(Cause::used_up);
+  co_return Outcome<>();
+}
+
+// Refuses a new link that a visit from the caller's address would find dead or useless.
+task<Outcome<>> try_new_link(const Service& service, const objects::Call& call, TrialVisit& trial, const Record& link) {
+  CO_TRY(const Verdict verdict, co_await act_as_creator(service, trial, link));
+  if (const auto& death = verdict.death) {
+    if (death->cause == Cause::denied) co_return Failure(kLinkWouldNotWork);
+    co_return Failure(death->cause == Cause::disk_rules ? kLinkNotAllowed : kLinkWouldNotWork, death->reason);
+  }
+  if (!link.is_folder() || link.right() == Record::UPLOAD) co_return Outcome<>();
+  const objects::NodeRef folder = objects::NodeRef::by_id(link.node());
+  const objects::PageQuery first({}, 1);
+  const auto listed = co_await service.layer.trees.children(trial, folder, first);
+  if (listed) co_return Outcome<>();
+  if (listed.error().code != &s3::kAccessDenied) co_return listed.error();
+  const auto own = co_await service.layer.trees.children(call, folder, first);
+  if (own) co_return Failure(kLinkWouldNotWork);
+  co_return Failure(s3::kAccessDenied, "The caller may not list this folder, and so cannot let others do it.");
+}
+
 // A key that is narrowed to other resources does not reach the links that its user made with other keys.
 bool may_manage(const objects::Call& call, objects::Role role, const Record& link) {
   if (link.bucket() != call.bucket.record.id() || !objects::is_own(call, call.bucket.record)) return false;
@@ -126,6 +193,12 @@ task<Outcome<std::optional<std::string>>> current_path(const objects::Layer& lay
 
 std::string_view name_of(Access access) { return describe_access(access).name; }
 
+std::string_view name_of(Cause cause) { return kCauseTexts[static_cast<std::size_t>(cause)].name; }
+
+Death::Death(Cause of, std::string why) : cause(of), reason(std::move(why)) {
+  if (reason.empty()) reason = kCauseTexts[static_cast<std::size_t>(cause)].reason;
+}
+
 Outcome<Access> parse_access(std::string_view text) {
   for (const AccessName& known : kAccessNames) {
     if (equals_ignoring_case(trim(text), known.name)) return known.access;
@@ -145,6 +218,11 @@ boost::json::object to_json(const Link& link) {
   out["creator"] = link.creator;
   if (link.expires) out["expires"] = iso_date(*link.expires);
   out["expired"] = link.expired;
+  if (link.death) {
+    out["dead"] = name_of(link.death->cause);
+    out["reason"] = link.death->reason;
+  }
+  if (link.depends_on_address) out["depends_on_address"] = true;
   if (link.max_downloads) out["max_downloads"] = *link.max_downloads;
   out["downloads"] = link.downloads;
   if (link.max_files) out["max_files"] = *link.max_files;
@@ -164,7 +242,7 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
   CO_TRY(const objects::Entry node, co_await layer.trees.find(call, wanted.node));
   CO_CHECK(check_sharing(service_, call));
   Record record = new_record(call, wanted, node, now);
-  CO_TRY(*record.mutable_creator(), creator_of(service_.directory, call));
+  CO_CHECK(co_await set_creator(service_, call, record));
   if (wanted.access == Access::upload && !is_folder(node)) co_return bad_link("An upload link must be to a folder.");
   if (!may_share(layer, call, node, record.right())) {
     co_return Failure(s3::kAccessDenied, fmt::format("The caller may not {} here, and so cannot let others do it.",
@@ -177,6 +255,8 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
   if (wanted.code) {
     CO_TRY(*record.mutable_verifier(), co_await service_.codes.make_verifier(call, *wanted.code));
   }
+  TrialVisit trial(call, service_.settings);
+  CO_CHECK(co_await try_new_link(service_, call, trial, record));
   // An implied folder, and with it the link, would end when its last file is taken out.
   if (wanted.access == Access::upload) CO_CHECK(co_await files::make_explicit(layer, call, node.path()));
 
@@ -188,6 +268,7 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
   CreatedLink out;
   out.link = describe_link(record, now);
   out.link.path = node.path();
+  out.link.depends_on_address = trial.used_address();
   out.url = fmt::format("{}{}{}", service_.settings.url.empty() ? wanted.origin : service_.settings.url, kLinkPrefix, token);
   co_return out;
 }
@@ -215,6 +296,7 @@ task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::Pa
     if (!record || !may_manage(call, role, *record)) continue;
     Link link = describe_link(*record, service_.layer.clock().wall());
     CO_TRY(link.path, co_await current_path(service_.layer, call, record->node()));
+    CO_CHECK(co_await add_state(service_, call, *record, link));
     out.links.push_back(std::move(link));
   }
   co_return out;
@@ -230,6 +312,33 @@ task<Outcome<>> Links::revoke(const objects::Call& call, const std::string& id) 
   const auto erased = co_await service_.store.erase(call.context, entry);
   if (!erased) co_return objects::failure(call, erased.error());
   co_return Outcome<>();
+}
+
+Outcome<DiskRules> Links::rules(const objects::Call& call) const {
+  if (!objects::is_own(call, call.bucket.record) || service_.layer.disks.role(call) == objects::ROLE_NONE) {
+    return Failure(s3::kAccessDenied);
+  }
+  DiskRules out;
+  out.rules = rules_of(call.bucket.members.get());
+  out.may_create = check_creator(service_, call).has_value();
+  return out;
+}
+
+task<Outcome<DiskRules>> Links::change_rules(objects::Call& call, const RuleChange& change) const {
+  const auto changed = std::make_shared<objects::Members>();
+  const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& members) -> Outcome<> {
+    if (!objects::is_own(call, call.bucket.record)) return Failure(s3::kAccessDenied);
+    if (!service_.settings.rights_level_reached()) return Failure(kUpgradeNeeded);
+    apply_change(change, members);
+    *changed = members;
+    return {};
+  };
+  CO_CHECK(co_await service_.layer.disks.change_members(call, edit));
+  call.bucket.members = changed;
+  DiskRules out;
+  out.rules = changed->link_rules();
+  out.may_create = check_creator(service_, call).has_value();
+  co_return out;
 }
 
 }  // namespace gabion::gateway::links

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/links/rules.h"
 #include "gateway/objects/call.h"
 #include "gateway/objects/trees.h"
 
@@ -29,6 +30,12 @@ inline constexpr std::uint64_t kDefaultUploadFiles = 1000, kDefaultUploadBytes =
 inline constexpr s3::ErrorCode kNoSuchLink{"NoSuchLink", 404, "The link does not exist, has expired or was revoked."};
 inline constexpr s3::ErrorCode kLinksDisabled{"LinksDisabled", 403, "Share links are turned off on this server (disk.links)."};
 inline constexpr s3::ErrorCode kTooManyLinks{"TooManyLinks", 409, "A user can have at most 1000 links on a disk. Revoke some."};
+inline constexpr s3::ErrorCode kLinkWouldNotWork{
+    "LinkWouldNotWork", 403,
+    "A policy allows this to the caller, but not to the visitors of a link. They show no second factor and no signature "
+    "(aws:MultiFactorAuthPresent, s3:authType, s3:signatureversion), and come by the link's URL (aws:SecureTransport)."};
+inline constexpr s3::ErrorCode kUpgradeNeeded{"UpgradeNeeded", 409,
+                                              "Link rules need a finished upgrade: run \"gabion admin upgrade finish\"."};
 
 enum class Access : std::uint8_t { view, download, upload };
 std::string_view name_of(Access access);
@@ -41,11 +48,35 @@ struct NewLink {
   objects::NodeRef node;
   Access access = Access::download;
   std::optional<std::string> code;    // case and surrounding spaces do not count
-  std::optional<WallMicros> expires;  // absent: after kDefaultLifetime, unless `never_expires`
+  std::optional<WallMicros> expires;  // absent: kDefaultLifetime or the disk's limit, unless `never_expires`
   bool never_expires = false;
   std::optional<std::uint64_t> max_downloads;         // only with Access::download
   std::optional<std::uint64_t> max_files, max_bytes;  // only with Access::upload
   std::string origin;                                 // "https://host:port" of the S3 port; used if disk.url is not set
+};
+
+// Why a link does not work.
+enum class Cause : std::uint8_t {
+  expired,
+  used_up,
+  target_deleted,
+  creator_deleted,
+  creator_disabled,
+  creator_removed,
+  key_revoked,
+  denied,
+  disk_rules,
+  public_access_block,
+  links_off,
+};
+std::string_view name_of(Cause cause);
+
+struct Death {
+  // `why`: a sentence for users; empty for the usual one of the cause.
+  explicit Death(Cause of, std::string why = {});
+
+  Cause cause;
+  std::string reason;
 };
 
 // What a creator or manager is told of a link. The token and the code are not stored, and so are not here.
@@ -62,6 +93,8 @@ struct Link {
   std::string creator;  // the user's name at that time, or "root"
   std::optional<WallMicros> expires;
   bool expired = false;
+  std::optional<Death> death;
+  bool depends_on_address = false;  // a policy admits visitors by their address, so one refusal does not show that it is dead
   std::optional<std::uint64_t> max_downloads, max_files, max_bytes;
   std::uint64_t downloads = 0, uploaded_files = 0, uploaded_bytes = 0;
   std::uint64_t wrong_codes = 0;
@@ -84,16 +117,29 @@ struct LinkPage {
   std::string next;         // empty: there is no more
 };
 
+struct DiskRules {
+  DiskRules() = default;
+
+  objects::LinkRules rules;
+  bool may_create = false;  // the caller has a role that they allow
+};
+
 class Links {
  public:
   explicit Links(const Service& service) : service_(service) {}
 
-  // The caller is a user or the root of the disk's tenant, and may itself do what the link allows.
+  // The caller is a user or the root of the disk's tenant, and may itself do what the link allows. kLinkNotAllowed by the disk's
+  // rules; kLinkWouldNotWork.
   task<Outcome<CreatedLink>> create(const objects::Call& call, const NewLink& wanted) const;
   // At most 1,000 links a page. AccessDenied for a caller that has neither a role nor a link on the disk.
   task<Outcome<LinkPage>> list(const objects::Call& call, const objects::PageQuery& query) const;
   // kNoSuchLink also for a link that the caller may not see.
   task<Outcome<>> revoke(const objects::Call& call, const std::string& id) const;
+
+  // For callers with a role on the disk.
+  Outcome<DiskRules> rules(const objects::Call& call) const;
+  // For managers. Returns the new rules. kUpgradeNeeded.
+  task<Outcome<DiskRules>> change_rules(objects::Call& call, const RuleChange& change) const;
 
   const Service& service() const { return service_; }
 

@@ -19,13 +19,23 @@ void set_content_headers(http::Exchange& exchange, std::string_view name, std::s
   exchange.set_header("Content-Disposition", content_disposition(name, !preview.empty()));
 }
 
+task<objects::Outcome<>> Sender::check() {
+  auto allowed = co_await recheck_();
+  checked_ = clock_.now();
+  has_written_ = false;
+  if (allowed) confirmed_ = checked_;
+  if (!allowed && (allowed.error().code->status < 500 || checked_ - confirmed_ > kRecheckPatience)) co_return allowed;
+  co_return objects::Outcome<>();
+}
+
+task<objects::Outcome<>> Sender::confirm() {
+  if (has_written_) CO_CHECK(co_await check());
+  co_return objects::Outcome<>();
+}
+
 task<objects::Outcome<>> Sender::write(Bytes piece) {
-  if (recheck_ && clock_.now() - checked_ >= kRecheckInterval) {
-    auto allowed = co_await recheck_();
-    checked_ = clock_.now();
-    if (allowed) confirmed_ = checked_;
-    if (!allowed && (allowed.error().code->status < 500 || checked_ - confirmed_ > kRecheckPatience)) co_return allowed;
-  }
+  if (clock_.now() - checked_ >= kRecheckInterval) CO_CHECK(co_await check());
+  has_written_ = true;
   const auto written = co_await exchange_.write(std::move(piece));
   if (!written) co_return objects::Failure(kClientGone);
   co_return objects::Outcome<>();

@@ -25,18 +25,23 @@ class Sender {
  public:
   using Recheck = std::function<task<objects::Outcome<>>()>;
 
-  // `recheck` may be empty. `exchange` and `clock` must outlive the sender.
+  // `exchange` and `clock` must outlive the sender.
   Sender(http::Exchange& exchange, Clock& clock, Recheck recheck)
       : exchange_(exchange), clock_(clock), recheck_(std::move(recheck)), checked_(clock.now()), confirmed_(checked_) {}
 
   // After a failure the caller leaves the body incomplete, which closes the connection.
   task<objects::Outcome<>> write(Bytes piece);
+  // Checks at once if anything was written since the last check, as a write may have waited for the client.
+  task<objects::Outcome<>> confirm();
 
  private:
+  task<objects::Outcome<>> check();
+
   http::Exchange& exchange_;
   Clock& clock_;
   const Recheck recheck_;
   TimePoint checked_, confirmed_;
+  bool has_written_ = false;
 };
 
 }  // namespace gabion::gateway::links

@@ -19,10 +19,11 @@ class ZipBudget;
 struct Settings {
   Settings() = default;
 
-  bool enabled = true;                  // disk.links
-  std::string url;                      // disk.url without a final slash; empty: that of the request
-  std::string page, page_policy;        // the HTML of a link's page, and its Content-Security-Policy
-  std::function<bool()> level_reached;  // whether the cluster may store links
+  bool enabled = true;                         // disk.links
+  std::string url;                             // disk.url without a final slash; empty: that of the request
+  std::string page, page_policy;               // the HTML of a link's page, and its Content-Security-Policy
+  std::function<bool()> level_reached;         // whether the cluster may store links
+  std::function<bool()> rights_level_reached;  // and also link rules and the history of memberships
 };
 
 struct Service {

@@ -40,7 +40,7 @@ class ChargedUpload {
     size_ += piece.size();
     const bool is_last = !is_complete_ && (length_ ? size_ == *length_ : piece.empty());
     // The link may have ended during a long upload.
-    if (is_last) CO_CHECK(co_await visit_.recheck());
+    if (is_last) CO_CHECK(co_await visit_.recheck_upload());
     if (size_ > charged_ + (is_last ? 0 : kUnchargedBytesMax)) CO_CHECK(co_await charge(0, size_ - charged_));
     is_complete_ = is_complete_ || is_last;
     co_return piece;

@@ -54,10 +54,7 @@ objects::AccessDetails Visit::access_details() const {
   return out;
 }
 
-// A policy that forbids presigned URLs forbids links too.
-policy::Values Visit::find_fact(std::string_view key) const {
-  return key == "s3:authtype" ? objects::fact_value("REST-QUERY-STRING") : policy::Values();
-}
+policy::Values Visit::find_fact(std::string_view key) const { return find_visit_fact(key); }
 
 task<void> Visit::write_error(const Failure& error) {
   const Failure shown = for_visitor(error);
@@ -76,34 +73,15 @@ task<void> Visit::write_error(const Failure& error) {
   co_await respond_json(std::move(body), status);
 }
 
-task<Outcome<>> Visit::act_as_creator() {
-  const objects::Layer& layer = service.layer;
-  CO_CHECK(co_await layer.catch_up(context));
-  disk_name_ = objects::name_in_tenant(link.disk());
-  iam::IdentityPtr creator = identity_of(service.directory, link.creator());
-  if (!creator) co_return Failure(kNoSuchLink);
-  identity = std::move(creator);
-  access_key = link.creator().access_key();
-  const objects::BucketRef disk(link.creator().tenant(), disk_name_);
-  scope = disk;
-  CO_CHECK(co_await layer.disks.open(*this, disk));
-  if (bucket.record.id() != link.bucket() || bucket.block.ignore_public_acls || bucket.block.restrict_public_buckets) {
-    co_return Failure(kNoSuchLink);
-  }
-  const objects::NodeRef ref = objects::NodeRef::by_id(link.node());
-  CO_TRY(top, co_await layer.trees.find(*this, ref));
-  if (!may_share(layer, *this, top, link.right())) co_return Failure(kNoSuchLink);
+task<Outcome<>> Visit::authorize(objects::Call& call) {
+  CO_TRY(Verdict verdict, co_await act_as_creator(service, call, link));
+  if (verdict.death) co_return Failure(kNoSuchLink);
+  top = std::move(verdict.top);
   co_return Outcome<>();
 }
 
-task<Outcome<>> Visit::authorize() {
-  auto allowed = co_await act_as_creator();
-  if (!allowed && allowed.error().code->status < 500) co_return Failure(kNoSuchLink);
-  co_return allowed;
-}
-
 task<Outcome<>> Visit::read_link() {
-  if (id.empty() || !service.settings.enabled || !service.settings.level_reached()) co_return Failure(kNoSuchLink);
+  if (id.empty() || !service.settings.level_reached()) co_return Failure(kNoSuchLink);
   auto stored = co_await service.store.read(context, id);
   if (!stored) co_return stored.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, stored.error());
   link = *std::move(stored);
@@ -115,17 +93,25 @@ bool Visit::has_expired() const { return link.has_expires_us() && link.expires_u
 task<Outcome<>> Visit::admit() {
   CO_CHECK(co_await read_link());
   if (has_expired()) co_return Failure(kNoSuchLink);
-  co_return co_await authorize();
+  disk_name_ = objects::name_in_tenant(link.disk());
+  co_return co_await authorize(*this);
 }
 
-// As another call, because the operation in progress refers to this one's identity and bucket.
-task<Outcome<>> Visit::recheck() {
+task<Outcome<>> Visit::renew_rights() {
   CO_CHECK(co_await read_link());
-  Visit probe(service, exchange);
-  probe.context = context;
-  probe.link = link;
-  CO_CHECK(co_await probe.authorize());
-  top = std::move(probe.top);
+  TrialVisit trial(*this);
+  CO_CHECK(co_await authorize(trial));
+  identity = trial.identity;
+  static_cast<objects::BucketAccess&>(bucket) = trial.bucket;
+  co_return Outcome<>();
+}
+
+// As another call, because the write in progress refers to this one's identity and bucket.
+task<Outcome<>> Visit::recheck_upload() {
+  CO_CHECK(co_await read_link());
+  TrialVisit trial(*this);
+  CO_CHECK(co_await authorize(trial));
+  if (!service.layer.objects.allows(trial, "s3:PutObject", subject)) co_return Failure(s3::kAccessDenied);
   co_return Outcome<>();
 }
 
@@ -137,18 +123,25 @@ task<Outcome<>> Visit::change_link(std::function<Outcome<>(Record& stored)> edit
   co_return updated.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, updated.error());
 }
 
+// A page in a bucket has the same origin, and a browser would add the cookie to the requests of its scripts and images. So the
+// session that a code opens is never in a browser's cookie. A browser sends Origin with the POST that has the code.
+bool Visit::takes_cookie() const {
+  const bool is_browser = head.find("origin") != nullptr || head.find("referer") != nullptr ||
+                          head.find("sec-fetch-dest") != nullptr || head.get("user-agent").starts_with("Mozilla/");
+  return link.verifier().empty() || !is_browser;
+}
+
 void Visit::find_session() {
-  const std::string* const header = head.find("x-gabion-link-session");
-  // A page in a bucket has the same origin. Its scripts must not read through the cookie of a visitor who has entered the code.
-  const bool is_script = head.get("sec-fetch-dest") == "empty" && head.get("sec-fetch-mode") != "navigate";
-  if (!header && is_script && !link.verifier().empty()) return;
-  const std::string_view presented = header ? *header : session_cookie(head.get("cookie"));
+  std::string presented(head.get("x-gabion-link-session"));
+  if (presented.empty()) presented = parameter("session");
+  if (presented.empty() && takes_cookie()) presented = session_cookie(head.get("cookie"));
   if (session_end(link.session_key(), presented).value_or(0) > service.layer.clock().wall()) session = presented;
 }
 
 WallMicros Visit::begin_session() {
   const WallMicros end = service.layer.clock().wall() + kSessionLifetime;
   session = new_session(link.session_key(), end, service.layer.rng());
+  if (!takes_cookie()) return end;
   exchange.set_header("Set-Cookie", fmt::format("{}={}; Path={}; Max-Age={}; HttpOnly; SameSite=Lax{}", kSessionCookie, session,
                                                 base(), kSessionLifetime / 1'000'000, head.encrypted ? "; Secure" : ""));
   return end;

@@ -34,15 +34,18 @@ class Visit final : public objects::HttpCall {
 
   // Reads the link into `link` and its file or folder into `top`, as the link's creator. kNoSuchLink whatever has ended it.
   task<Outcome<>> admit();
-  // The same during an operation of the object layer. It ignores the expiry, so a transfer that has begun can finish.
-  task<Outcome<>> recheck();
+  // The same during a transfer. Both ignore the expiry, so a transfer that has begun can finish.
+  // For a download, between two reads: the visit takes the creator's present rights.
+  task<Outcome<>> renew_rights();
+  // For an upload: AccessDenied also if the creator may not write `subject` any more.
+  task<Outcome<>> recheck_upload();
   bool has_expired() const;
   // Applies `edit` to the stored link atomically. It may run more than once, and must change nothing if it fails.
   task<Outcome<>> change_link(std::function<Outcome<>(Record& stored)> edit);
 
   // Takes the session that the request presents, if it is valid.
   void find_session();
-  // Starts one, and sets its cookie. Returns when it ends.
+  // Starts one, and sets its cookie unless that could give a code away. Returns when it ends.
   WallMicros begin_session();
 
   // A query parameter, decoded; empty if it is absent.
@@ -67,8 +70,8 @@ class Visit final : public objects::HttpCall {
 
  private:
   task<Outcome<>> read_link();
-  task<Outcome<>> act_as_creator();
-  task<Outcome<>> authorize();
+  task<Outcome<>> authorize(objects::Call& call);
+  bool takes_cookie() const;
 
   std::string disk_name_;
 };

@@ -130,8 +130,11 @@ task<Outcome<>> ZipDownload::flush(Sender& sender) {
 }
 
 task<Outcome<>> ZipDownload::send_file(Sender& sender, Item& file) {
+  CO_CHECK(co_await sender.confirm());
   CO_TRY(auto object, co_await open(file));
   if (!object) co_return Outcome<>();
+  last_path_ = file.path;
+  *last_version_.mutable_tags() = object->version().tags();
   const objects::ByteRange range(0, object->version().size());
   file.entry.size = range.length;
   pending_ += writer_.begin_entry(std::move(file.entry));
@@ -140,29 +143,34 @@ task<Outcome<>> ZipDownload::send_file(Sender& sender, Item& file) {
     CO_TRY(reader, co_await layer_.objects.read_once(call_, *object, range));
   }
   for (std::uint64_t left = range.length; left > 0;) {
-    CO_TRY(Bytes piece, co_await reader->next());
+    CO_TRY(const Bytes piece, co_await reader->next());
     if (piece.empty() || piece.size() > left) co_return Failure(s3::kInternalError);
     left -= piece.size();
-    writer_.add(piece.view());
-    if (pending_.size() + piece.size() <= kZipPendingMax) {
-      pending_ += piece.text();
-      continue;
+    for (ByteView rest = piece.view(); !rest.empty();) {
+      const ByteView slice = rest.first(std::min(rest.size(), kZipPendingMax));
+      rest = rest.subspan(slice.size());
+      writer_.add(slice, pending_);
+      if (pending_.size() >= kZipPendingMax) CO_CHECK(co_await flush(sender));
     }
-    CO_CHECK(co_await flush(sender));
-    CO_CHECK(co_await sender.write(std::move(piece)));
   }
   pending_ += writer_.end_entry();
   co_return Outcome<>();
 }
 
-task<Outcome<>> ZipDownload::send(Sender::Recheck recheck) {
+task<Outcome<>> ZipDownload::recheck(const Sender::Recheck& renew_rights) {
+  CO_CHECK(co_await renew_rights());
+  if (last_path_.empty() || layer_.objects.allows(call_, "s3:GetObject", last_path_, &last_version_)) co_return Outcome<>();
+  co_return Failure(s3::kAccessDenied);
+}
+
+task<Outcome<>> ZipDownload::send(Sender::Recheck renew_rights) {
   http::Exchange& exchange = call_.exchange;
   std::string name = items_.front().entry.name;
   name.replace(name.size() - 1, 1, ".zip");
   set_content_headers(exchange, name, {});
   if (!co_await exchange.begin_chunked(200)) co_return Failure(kClientGone);
   if (call_.head.method != "HEAD") {
-    Sender sender(exchange, layer_.clock(), std::move(recheck));
+    Sender sender(exchange, layer_.clock(), [this, &renew_rights] { return recheck(renew_rights); });
     for (Item& item : items_) {
       if (item.entry.name.ends_with('/')) {
         pending_ += writer_.begin_entry(std::move(item.entry));

@@ -49,8 +49,9 @@ class ZipDownload {
   // Sends nothing. `top` is the id of a folder that `folder` must not leave; empty for the root. kZipTooLarge; SlowDown if the
   // budget is used up; kMovedMeanwhile.
   task<objects::Outcome<>> prepare(objects::Entry folder, std::string top);
-  // After a failure the response stays incomplete, without the archive's directory.
-  task<objects::Outcome<>> send(Sender::Recheck recheck);
+  // `renew_rights` gives the call the caller's present rights, or fails. After a failure the response stays incomplete, without
+  // the archive's directory.
+  task<objects::Outcome<>> send(Sender::Recheck renew_rights);
 
  private:
   struct Item {
@@ -64,6 +65,7 @@ class ZipDownload {
   task<objects::Outcome<std::optional<objects::OpenObject>>> open(Item& file);
   task<objects::Outcome<>> send_file(Sender& sender, Item& file);
   task<objects::Outcome<>> flush(Sender& sender);
+  task<objects::Outcome<>> recheck(const Sender::Recheck& renew_rights);
 
   const objects::Layer& layer_;
   ZipBudget& budget_;
@@ -73,7 +75,9 @@ class ZipDownload {
   std::deque<Item> items_;  // the folder itself is the first; each folder precedes its children
   std::size_t name_bytes_ = 0, memory_ = 0, taken_ = 0;
   ZipWriter writer_;
-  std::string pending_;  // framing and small files, which are sent together
+  std::string pending_;    // the next bytes of the archive
+  std::string last_path_;  // of the file that was opened last, or empty
+  metadata::Version last_version_;
 };
 
 }  // namespace gabion::gateway::links

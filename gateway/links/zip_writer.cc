@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t kZip32Max = 0xffff'ffff, kZip16Max = 0xffff;
 constexpr std::uint16_t kZipVersion = 20, kZip64Version = 45, kMadeOnUnix = 3 << 8;
 constexpr std::uint16_t kUtf8Flag = 1 << 11, kDescriptorFlag = 1 << 3;
+constexpr std::uint16_t kStoredMethod = 0, kDeflatedMethod = 8;
+constexpr std::uint64_t kDeflateBlockMax = 0xffff, kDeflateHeaderBytes = 5;
 
 // Appends the value in little-endian order.
 void put_field(std::string& out, std::size_t bytes, std::uint64_t value) {
@@ -21,6 +23,11 @@ void put_field(std::string& out, std::size_t bytes, std::uint64_t value) {
 }
 
 bool is_zip_folder(const ZipEntry& entry) { return entry.name.ends_with('/'); }
+std::uint64_t deflated_size(const ZipEntry& entry) {
+  return entry.size + (entry.size + kDeflateBlockMax - 1) / kDeflateBlockMax * kDeflateHeaderBytes;
+}
+// Java decides so, by the bytes that it has read, and ignores the local header.
+bool has_wide_descriptor(const ZipEntry& entry) { return deflated_size(entry) > kZip32Max; }
 std::int64_t mtime_seconds(const ZipEntry& entry) { return entry.mtime_ns / 1'000'000'000; }
 
 // The MS-DOS time and date, in UTC. They reach from 1980 to 2107.
@@ -51,14 +58,14 @@ std::string extra_fields(const ZipEntry& entry, const std::string& zip64) {
 }
 
 // The fields that the local and the central header share.
-void put_description(std::string& out, const ZipEntry& entry, bool is_zip64, std::uint32_t crc, std::uint64_t size,
-                     std::size_t extra_bytes) {
+void put_description(std::string& out, const ZipEntry& entry, bool is_zip64, std::uint32_t crc, std::uint64_t deflated,
+                     std::uint64_t size, std::size_t extra_bytes) {
   put_field(out, 2, is_zip64 ? kZip64Version : kZipVersion);
   put_field(out, 2, entry.size == 0 ? kUtf8Flag : kUtf8Flag | kDescriptorFlag);
-  put_field(out, 2, 0);  // stored
+  put_field(out, 2, entry.size == 0 ? kStoredMethod : kDeflatedMethod);
   put_field(out, 4, dos_time(entry));
   put_field(out, 4, crc);
-  put_field(out, 4, size);
+  put_field(out, 4, deflated);
   put_field(out, 4, size);
   put_field(out, 2, entry.name.size());
   put_field(out, 2, extra_bytes);
@@ -80,44 +87,59 @@ std::string ZipWriter::begin_entry(ZipEntry entry) {
   entry_bytes_ = 0;
   crc_ = 0;
   // The sizes are in the descriptor. A zip64 field tells streaming readers that they have 64 bits there.
-  const bool is_large = entry_.size >= kZip32Max;
+  const bool is_large = has_wide_descriptor(entry_);
   const std::string extra = extra_fields(entry_, std::string(is_large ? 16 : 0, '\0'));
   std::string out;
   put_field(out, 4, 0x04034b50);
-  put_description(out, entry_, is_large, 0, is_large ? kZip32Max : 0, extra.size());
+  put_description(out, entry_, is_large, 0, is_large ? kZip32Max : 0, is_large ? kZip32Max : 0, extra.size());
   out.append(entry_.name).append(extra);
   offset_ += out.size();
   return out;
 }
 
-void ZipWriter::add(ByteView content) {
+void ZipWriter::add(ByteView content, std::string& out) {
+  GABION_CHECK(content.size() <= entry_.size - entry_bytes_, "a zip entry is no larger than was announced");
   crc_ = crc32(crc_, content);
-  entry_bytes_ += content.size();
+  while (!content.empty()) {
+    const std::uint64_t in_block = entry_bytes_ % kDeflateBlockMax, left = entry_.size - entry_bytes_;
+    if (in_block == 0) {
+      const std::uint64_t length = std::min(left, kDeflateBlockMax);
+      put_field(out, 1, length == left ? 1 : 0);  // whether it is the last block
+      put_field(out, 2, length);
+      put_field(out, 2, ~length);
+    }
+    const ByteView part = content.first(std::min<std::uint64_t>(content.size(), kDeflateBlockMax - in_block));
+    out += as_text(part);
+    content = content.subspan(part.size());
+    entry_bytes_ += part.size();
+  }
 }
 
 std::string ZipWriter::end_entry() {
   GABION_CHECK(entry_bytes_ == entry_.size, "a zip entry has the size that was announced");
-  const bool is_large = entry_.size >= kZip32Max;
+  const std::uint64_t deflated = deflated_size(entry_);
   std::string descriptor;
   if (entry_.size != 0) {
     put_field(descriptor, 4, 0x08074b50);
     put_field(descriptor, 4, crc_);
-    put_field(descriptor, is_large ? 8 : 4, entry_.size);
-    put_field(descriptor, is_large ? 8 : 4, entry_.size);
+    put_field(descriptor, has_wide_descriptor(entry_) ? 8 : 4, deflated);
+    put_field(descriptor, has_wide_descriptor(entry_) ? 8 : 4, entry_.size);
   }
-  offset_ += entry_.size + descriptor.size();
+  offset_ += deflated + descriptor.size();
   ++count_;
 
+  const bool is_large = deflated >= kZip32Max;
   std::string zip64;
   if (is_large) {
     put_field(zip64, 8, entry_.size);
-    put_field(zip64, 8, entry_.size);
+    put_field(zip64, 8, deflated);
   }
   if (entry_offset_ >= kZip32Max) put_field(zip64, 8, entry_offset_);
   const std::string extra = extra_fields(entry_, zip64);
   put_field(directory_, 4, 0x02014b50);
   put_field(directory_, 2, kMadeOnUnix | kZip64Version);
-  put_description(directory_, entry_, !zip64.empty(), crc_, std::min(entry_.size, kZip32Max), extra.size());
+  put_description(directory_, entry_, !zip64.empty(), crc_, std::min(deflated, kZip32Max), is_large ? kZip32Max : entry_.size,
+                  extra.size());
   put_field(directory_, 6, 0);  // the length of a comment, the volume, and internal attributes
   put_field(directory_, 4, file_attributes(entry_));
   put_field(directory_, 4, std::min(entry_offset_, kZip32Max));

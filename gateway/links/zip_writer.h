@@ -1,6 +1,7 @@
-// ZipWriter produces the framing of a zip archive that is streamed: entries are stored without compression, and each one's CRC
-// follows its content. Zip64 fields appear where a size, offset or count needs them. It keeps the central directory in memory:
-// at most 83 bytes and the name for each entry. No I/O; belongs to one task.
+// ZipWriter produces a zip archive that is streamed: each entry's CRC follows its content. Streaming readers such as Java's
+// accept that only for deflated entries, so the content is in deflate blocks without compression (RFC 1951, section 3.2.4). Zip64
+// fields appear where a size, offset or count needs them. It keeps the central directory in memory: at most 83 bytes and the name
+// for each entry. No I/O; belongs to one task.
 // Source: https://pkware.cachefly.net/webdocs/casestudies/APPNOTE.TXT
 #pragma once
 
@@ -24,8 +25,8 @@ class ZipWriter {
  public:
   // Returns what precedes the entry's content.
   std::string begin_entry(ZipEntry entry);
-  // Takes note of the next content, which the caller sends.
-  void add(ByteView content);
+  // Appends the entry's next content to `out`, with its framing.
+  void add(ByteView content, std::string& out);
   // Returns what follows the content, all of which must have been added.
   std::string end_entry();
   // Returns the rest of the archive.

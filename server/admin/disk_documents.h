@@ -122,6 +122,8 @@ struct Link {
   Time created;
   std::optional<Time> expires;
   bool expired = false;
+  std::optional<std::string> dead, reason;
+  std::optional<bool> depends_on_address;
   std::uint64_t downloads = 0;
   std::optional<std::uint64_t> max_downloads;
   std::uint64_t uploaded_files = 0;
@@ -131,8 +133,8 @@ struct Link {
   std::uint64_t wrong_codes = 0;
 };
 BOOST_DESCRIBE_STRUCT(Link, (),
-                      (id, path, type, access, has_code, creator, created, expires, expired, downloads, max_downloads,
-                       uploaded_files, max_files, uploaded_bytes, max_bytes, wrong_codes))
+                      (id, path, type, access, has_code, creator, created, expires, expired, dead, reason, depends_on_address,
+                       downloads, max_downloads, uploaded_files, max_files, uploaded_bytes, max_bytes, wrong_codes))
 
 struct LinkList {
   std::vector<Link> items;
@@ -152,6 +154,26 @@ struct NewLink : Link {
   std::string url;
 };
 BOOST_DESCRIBE_STRUCT(NewLink, (Link), (url))
+
+// In the order of objects::Role.
+BOOST_DEFINE_ENUM_CLASS(LinkCreators, nobody, readers, editors, managers)
+
+struct LinkRules {
+  LinkCreators creators{};
+  bool code_required = false;
+  std::uint64_t max_days = 0;  // 0: no limit
+  bool uploads = false;
+};
+BOOST_DESCRIBE_STRUCT(LinkRules, (), (creators, code_required, max_days, uploads))
+
+// What is absent stays as it is.
+struct LinkRulesChange {
+  std::optional<LinkCreators> creators;
+  std::optional<bool> code_required;
+  std::optional<std::uint64_t> max_days;
+  std::optional<bool> uploads;
+};
+BOOST_DESCRIBE_STRUCT(LinkRulesChange, (), (creators, code_required, max_days, uploads))
 
 struct Device {
   std::string id, user, name;

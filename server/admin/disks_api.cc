@@ -34,7 +34,7 @@ struct DisksRequest {
   object body;
   objects::Call& call;
 
-  gateway::disk::Sharing sharing() const { return {layer, *parts.directory}; }
+  gateway::disk::Sharing sharing() const { return gateway::disk::Sharing(parts.links->service()); }
   objects::PageQuery page() const { return objects::PageQuery(names.size() > 2 ? names[2] : std::string()); }
 };
 
@@ -216,6 +216,17 @@ task<Result<object>> revoke_disk_link(DisksRequest& request) {
   co_return revoked_json(request.names[2]);
 }
 
+task<Result<object>> show_link_rules(DisksRequest& request) {
+  CO_TRY(const auto disk, for_admin(request.parts.links->rules(request.call)));
+  co_return doc::write(link_rules_json(disk.rules));
+}
+
+task<Result<object>> change_link_rules(DisksRequest& request) {
+  CO_TRY(const auto change, read_rule_change(request.body));
+  CO_TRY(const auto disk, for_admin(co_await request.parts.links->change_rules(request.call, change)));
+  co_return doc::write(link_rules_json(disk.rules));
+}
+
 // --- Devices ---
 
 task<Result<object>> list_tenant_devices(DisksRequest& request) {
@@ -285,6 +296,12 @@ constexpr std::array kDisksRoutes = {
         create_disk_link},
     DisksRoute{http_post<doc::Deleted>("tenants/{tenant}/disks/{disk}/links/{id}/revoke", "RevokeLink", "Revoke a share link."),
                revoke_disk_link},
+    DisksRoute{http_get<doc::LinkRules>("tenants/{tenant}/disks/{disk}/link-rules", "GetLinkRules",
+                                        "Who may make share links, and with what limits."),
+               show_link_rules},
+    DisksRoute{http_post<doc::LinkRules, doc::LinkRulesChange>("tenants/{tenant}/disks/{disk}/link-rules", "ChangeLinkRules",
+                                                               "Change the rules, also for existing links."),
+               change_link_rules},
     DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices", "ListDevices", "The devices of all users."),
                list_tenant_devices, DisksRoute::About::devices},
     DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices/users/{user}", "ListUserDevices", "The devices of one user."),

@@ -50,6 +50,11 @@ doc::Link share_link_json(const gateway::links::Link& link) {
   out.created = doc::Time{link.created};
   if (link.expires) out.expires = doc::Time{*link.expires};
   out.expired = link.expired;
+  if (link.death) {
+    out.dead = gateway::links::name_of(link.death->cause);
+    out.reason = link.death->reason;
+  }
+  if (link.depends_on_address) out.depends_on_address = true;
   out.downloads = link.downloads;
   out.max_downloads = link.max_downloads;
   out.uploaded_files = link.uploaded_files;
@@ -57,6 +62,15 @@ doc::Link share_link_json(const gateway::links::Link& link) {
   out.uploaded_bytes = link.uploaded_bytes;
   out.max_bytes = link.max_bytes;
   out.wrong_codes = link.wrong_codes;
+  return out;
+}
+
+doc::LinkRules link_rules_json(const gateway::objects::LinkRules& rules) {
+  doc::LinkRules out;
+  out.creators = static_cast<doc::LinkCreators>(rules.least_role());
+  out.code_required = rules.code_required();
+  out.max_days = rules.max_days();
+  out.uploads = !rules.no_uploads();
   return out;
 }
 
@@ -118,6 +132,26 @@ Result<gateway::links::NewLink> read_new_link(const boost::json::object& body) {
   TRY(link.max_files, bounded_number_in(body, "maxFiles", 1));
   TRY(link.max_bytes, bounded_number_in(body, "maxBytes", 1));
   return link;
+}
+
+Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& body) {
+  if (body.empty()) return Error(Errc::invalid, R"(specify "creators", "codeRequired", "maxDays" or "uploads")");
+  gateway::links::RuleChange change;
+  if (body.contains("creators")) {
+    TRY(const std::string text, text_in(body, "creators"));
+    const auto role = gateway::links::parse_creators(text);
+    if (!role) return Error(Errc::invalid, role.error().message);
+    change.least_role = *role;
+  }
+  if (body.contains("codeRequired")) {
+    TRY(change.code_required, flag_in(body, "codeRequired"));
+  }
+  if (body.contains("uploads")) {
+    TRY(change.uploads, flag_in(body, "uploads"));
+  }
+  TRY(const auto days, bounded_number_in(body, "maxDays", 0, gateway::links::kLinkDaysMax));
+  if (days) change.max_days = static_cast<std::uint32_t>(*days);
+  return change;
 }
 
 }  // namespace gabion::serve

@@ -16,6 +16,7 @@ namespace gabion::serve {
 
 doc::TrashItem trash_item_json(const gateway::objects::Entry& entry);
 doc::Link share_link_json(const gateway::links::Link& link);
+doc::LinkRules link_rules_json(const gateway::objects::LinkRules& rules);
 // `used`: 0 if it never was.
 doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
 
@@ -26,5 +27,6 @@ Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object
 // "path" without leading slashes; empty for the root, or if there is none.
 Result<std::string> read_disk_path(const boost::json::object& body);
 Result<gateway::links::NewLink> read_new_link(const boost::json::object& body);
+Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& body);
 
 }  // namespace gabion::serve

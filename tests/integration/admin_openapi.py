@@ -159,6 +159,8 @@ def disks(api, tenant):
     check_equal(len(api("ListLinks", *at)["items"]), 2, "the links")
     api("ListMoreLinks", *at, disk.must("GET", "links", limit=1)["next"])
     api("RevokeLink", *at, link["id"])
+    changed = api("ChangeLinkRules", *at, creators="managers", codeRequired=True, maxDays=30, uploads=False)
+    check_equal(api("GetLinkRules", *at), changed, "the link rules")
     for path in ("a", "b", "inbox"):
         disk.delete(path)
     api("ListMoreTrash", *at, disk.must("GET", "trash", limit=1)["next"])

@@ -139,8 +139,8 @@ def links(tenant):
                      "--expires", "2099-01-31", "--max-files", "5", "--max-bytes", "1MiB")
     check_equal(coded["maxBytes"], 1 << 20, "the limit of an upload link")
     check(b"report.txt" in succeeds(visit(tenant, plain["url"] + "/info")).body, "the link leads to the file")
-    expected = [[plain["id"], "download", "root", "no", "never", "0/3", "/report.txt"],
-                [coded["id"], "upload", "root", "yes", "2099-01-31T00:00:00.000Z", "0/5", "/inbox/"]]
+    expected = [[plain["id"], "download", "root", "no", "never", "0/3", "/report.txt", "live"],
+                [coded["id"], "upload", "root", "yes", "2099-01-31T00:00:00.000Z", "0/5", "/inbox/", "live"]]
     check_equal(rows(tenant, "link", "ls", "public"), expected, "the links")
     for arguments, code in (
         (["missing"], 4),

@@ -33,7 +33,7 @@ def route_of(path, disk):
 
 def description(tenant, disk):
     check_equal(parsed(tenant.api.request("GET", "openapi.json", signed=False)), DESCRIPTION, "the served description")
-    table = re.findall(r'\{(open|caller|disk),\s+"(\w+)",\s+"([\w.]+)",\s+"(\w+)",\s+"([\w ]*)"', ROUTES.read_text())
+    table = re.findall(r'\{(open|caller|disk),\s+"(\w+)",\s+"([\w.-]+)",\s+"(\w+)",\s+"([\w ]*)"', ROUTES.read_text())
     routes = {
         (method, f"{PREFIX}/{'{disk}/' if scope == 'disk' else ''}{name}", operation, scope == "open", *sorted(names.split()))
         for scope, method, name, operation, names in table
@@ -246,6 +246,9 @@ def links(_tenant, disk):
     disk.must("DELETE", "links", id=made[0])
     disk.delete("inbox")
     check_equal(sorted(link["id"] for link in disk.pages("links", "links")), sorted(made[1:]), "the links that are left")
+    rules = {"creators": "managers", "code_required": True, "max_days": 30, "uploads": False}
+    disk.must("PUT", "link-rules", rules)
+    check_equal(disk.must("GET", "link-rules"), {**rules, "may_create": True}, "the link rules")
 
 
 CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, links]

@@ -1,22 +1,21 @@
 """Share links as their creators and visitors use them: rights, codes, limits, zips, and what a link must never reach."""
 
-import http.client
 import io
 import json
 import random
 import re
-import socket
+import struct
 import subprocess
 import threading
 import time
-import urllib.parse
 import zipfile
+import zlib
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 
 from disk_api import DiskApi, failure, parsed
+from link_visitor import Visitor, is_cut_short, new_link
 from outcome import check, check_equal, need, run_test, say, wait_until
-from s3 import Response
 from server import Server, clean_environment
 from tenancy import Admin
 
@@ -26,53 +25,6 @@ SECRET = b"outside the shared folder"
 BLOCK = ("<PublicAccessBlockConfiguration><BlockPublicPolicy>true</BlockPublicPolicy>"
          "<RestrictPublicBuckets>{}</RestrictPublicBuckets></PublicAccessBlockConfiguration>")
 tokens = []  # of all links, to look for in the logs
-
-
-class Visitor:
-    """Somebody with a link's URL and no credentials. `address` is the loopback address that its requests come from."""
-
-    def __init__(self, server, link, address="127.0.0.1"):
-        self.server, self.link, self.address = server, link, address
-        self.base = urllib.parse.urlsplit(link["url"]).path
-        self.headers = {}
-
-    def connect(self):
-        return http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=60, source_address=(self.address, 0))
-
-    def target(self, route, query):
-        return self.base + (route and "/" + route) + ("?" + urllib.parse.urlencode(query) if query else "")
-
-    def request(self, method, route="", body=None, headers=None, **query):
-        connection = self.connect()
-        connection.request(method, self.target(route, query), body, {**self.headers, **(headers or {})})
-        answer = connection.getresponse()
-        response = Response(answer.status, {name.lower(): value for name, value in answer.getheaders()}, answer.read())
-        connection.close()
-        return response
-
-    def get(self, route="", headers=None, **query):
-        return self.request("GET", route, None, headers, **query)
-
-    def stream(self, route, **query):
-        """A response whose body the server cannot send far ahead of the reader."""
-        connection = self.connect()
-        connection.connect()
-        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 128 << 10)
-        connection.request("GET", self.target(route, query), None, self.headers)
-        return connection.getresponse()
-
-    def try_code(self, code):
-        return self.request("POST", "unlock", json.dumps({"code": code}))
-
-    def unlock(self, code=""):
-        self.headers["X-Gabion-Link-Session"] = parsed(self.try_code(code))["session"]
-        return self
-
-    def upload(self, name, data):
-        return self.request("PUT", "upload", data, name=name)
-
-    def names(self, **query):
-        return [entry["path"] for entry in parsed(self.get("list", **query))["entries"]]
 
 
 class World:
@@ -99,9 +51,7 @@ class World:
         return DiskApi.of(self.server, credentials).disk(self.disk.name)
 
     def link(self, path, access="download", by=None, **fields):
-        response = (by or self.disk).call("POST", "links", {"path": path, "access": access, **fields})
-        check_equal(response.status, 201, f"creating a link to {path}: {response}")
-        visitor = Visitor(self.server, parsed(response))
+        visitor = new_link(self.server, by or self.disk, path, access, **fields)
         tokens.append(visitor.base.rpartition("/")[2])
         return visitor
 
@@ -121,14 +71,6 @@ class World:
         for method, route in (("GET", ""), ("GET", "info"), ("GET", "content"), ("POST", "unlock"), ("PUT", "upload")):
             got, want = (each.request(method, route) for each in (visitor, unknown))
             check_equal((got.status, got.body, set(got.headers)), (404, want.body, set(want.headers)), f"{why}: {method} {route}")
-
-
-def is_cut_short(stream):
-    try:
-        stream.read()
-    except (http.client.IncompleteRead, ConnectionResetError):
-        return True
-    return False
 
 
 def check_content_headers(response, content_type, disposition):
@@ -304,10 +246,15 @@ def codes(w):
     check_equal(failure(visitor.get("list", other.unlock().headers)), (403, "CodeNeeded"), "the session of another link")
     for body in ("[", '{"code": 1}', "x" * 5000):
         check_equal(failure(visitor.request("POST", "unlock", body)), (400, "InvalidArgument"), "a malformed request to unlock")
-    browser = Visitor(w.server, visitor.link)
-    browser.headers["Cookie"] = browser.try_code(CODE).headers["set-cookie"].partition(";")[0]
-    check_equal([browser.get("list", {"Sec-Fetch-Dest": destination}).status for destination in ("image", "empty")], [200, 403],
-                "the cookie serves elements, but not the scripts of a page in a bucket")
+    program = Visitor(w.server, visitor.link)
+    program.headers["Cookie"] = program.try_code(CODE).headers["set-cookie"].partition(";")[0]
+    check_equal(program.get("list").status, 200, "the cookie serves a program")
+    for sign in ({"Origin": "null"}, {"Referer": w.server.endpoint}, {"Sec-Fetch-Dest": "image"}, {"User-Agent": "Mozilla/5.0"}):
+        check_equal(failure(program.get("content", sign, path="plans.txt")), (403, "CodeNeeded"), f"the cookie with {sign}")
+    in_browser = visitor.request("POST", "unlock", json.dumps({"code": CODE}), {"Origin": w.server.endpoint})
+    check("set-cookie" not in in_browser.headers, "a browser gets no cookie that a page in a bucket could use")
+    check_equal(visitor.get("content", path="plans.txt", session=parsed(in_browser)["session"]).body, b"plans",
+                "the session in the query")
     check_equal(visitor.unlock(f" {CODE.upper()}\r\n").get("content", path="plans.txt").body, b"plans", "the code as typed")
 
     first = Visitor(w.server, visitor.link, "127.0.0.2")
@@ -366,8 +313,28 @@ def uploads(w):
     check_equal((len(w.disk.children("received/")), w.listed(visitor)["uploaded_files"]), (9, 8), "the files and their count")
 
 
+def read_as_stream(data):
+    """Without the central directory, as Java's ZipInputStream: only deflate can tell where an entry of unknown size ends."""
+    found = {}
+    while data.startswith(b"PK\3\4"):
+        flags, method, crc, size, name_bytes, extra_bytes = struct.unpack_from("<6xHH4xI4xIHH", data)
+        name, data = data[30:30 + name_bytes].decode(), data[30 + name_bytes + extra_bytes:]
+        check_equal(method, zipfile.ZIP_DEFLATED if flags & 8 else zipfile.ZIP_STORED, f"the method of {name}")
+        if flags & 8:
+            inflater = zlib.decompressobj(-15)
+            content, rest = inflater.decompress(data), inflater.unused_data
+            crc, deflated, size = struct.unpack_from("<4xIII", rest)
+            check_equal(deflated, len(data) - len(rest), f"the deflated size of {name}")
+            data = rest[16:]
+        else:
+            content, data = data[:size], data[size:]
+        check_equal((zlib.crc32(content), len(content)), (crc, size), f"the CRC and size of {name}")
+        found[name] = content
+    return found
+
+
 def zips(w):
-    big = random.Random(1).randbytes(900_000)
+    big = random.Random(1).randbytes(14 * 65_535)  # whole deflate blocks
     w.disk.fill({"网盘/empty/": None, "网盘/sub/big": big, "网盘/zero": b"", "网盘/..\\..\\evil": b"1", "网盘/A.txt": b"2",
                  "网盘/a.txt": b"3", "网盘/nul": b"4", **{f"网盘/many/{n}": b"%d" % n for n in range(1010)}})
     w.disk.put("网盘/run.sh", b"5", mtime_ns=1_600_000_001 * 10**9, mode=0o750)
@@ -379,6 +346,8 @@ def zips(w):
     check_equal({name: archive.read(name) for name in archive.namelist()}, {f"网盘/{name}": data for name, data in want.items()},
                 "what Python reads from the zip")
     check_equal(archive.getinfo("网盘/run.sh").date_time, (2020, 9, 13, 12, 26, 40), "the time in the DOS field")
+    check_equal(read_as_stream(response.body), {name: archive.read(name) for name in archive.namelist()},
+                "what a streaming reader finds")
     (w.directory / "a.zip").write_bytes(response.body)
     subprocess.run(["unzip", "-q", "a.zip", "-d", "out"], cwd=w.directory, check=True, env=clean_environment(w.directory))
     out = w.directory / "out" / "网盘"
@@ -424,6 +393,7 @@ def changes_during_transfers(w):
 
 def members(w):
     w.disk.fill({"members/file.txt": b"x"})
+    w.disk.must("PUT", "link-rules", {"creators": "readers"})
     ann, bob, eve = w.member("ann", "editor"), w.member("bob", "reader"), w.member("eve", None)
     of_ann, drop, of_bob = w.link("members", by=ann), w.link("members", "upload", by=ann), w.link("members", by=bob)
     check_equal(bob.call("POST", "links", {"path": "members", "access": "upload"}).status, 403, "a reader's upload link")
@@ -447,6 +417,7 @@ def members(w):
     w.disk.must("DELETE", "members", user="ann")
     w.is_gone(of_ann, "a link of a former member")
     w.disk.share("reader", user="ann")
+    of_ann = w.link("members", by=ann)
     w.admin("user", "disable", "ann")
     w.is_gone(of_ann, "a link of a disabled user")
     w.admin("user", "enable", "ann")

@@ -191,6 +191,12 @@ class Everything:
         disk.share("editor", group="staff")
         link = disk.must("POST", "links", {"path": "papers/plan.txt", "access": "download"})
         self.link = urllib.parse.urlsplit(link["url"]).path + "/content"
+        disk.must("PUT", "link-rules", {"creators": "readers", "max_days": 400, "uploads": False})
+        of_ann = DiskApi.of(server, self.ann).disk("team")
+        of_ann.must("POST", "links", {"path": "papers", "access": "view"})
+        for action in ("RemoveUserFromGroup", "AddUserToGroup"):  # ends that link for good
+            self.tenant.iam(action, GroupName="staff", UserName="ann")
+        of_ann.must("POST", "links", {"path": "papers", "access": "view"})
         self.cursor = disk.head()
         self.device = DiskApi.of(server).log_in("ann", PASSWORD, "laptop", tenant="acme")
 
@@ -214,6 +220,8 @@ class Everything:
         seen["disk"] = tree_of(DiskApi.of(server, self.tenant.root).disk("team"))
         seen["device"] = [(disk["name"], disk["role"]) for disk in DiskApi.of(server, self.device).disks()]
         seen["link"] = swift_api.send(server, "GET", self.link).body
+        team = DiskApi.of(server, self.tenant.root).disk("team")
+        seen["links"] = team.must("GET", "link-rules"), {each["id"]: each.get("dead") for each in team.pages("links", "links")}
         seen["ann"] = [client(server, self.ann).get("plain", key).status for key in ("named", "coded")]
         seen["operator"] = client(server, self.operator).request("GET", "/").error_code()
         seen["password"] = Console(server.admin_port).sign_in(tenant="acme", user="ann", password=PASSWORD).status

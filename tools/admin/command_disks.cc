@@ -85,7 +85,7 @@ void DiskNouns::trash() {
 void DiskNouns::link() {
   LinkWish& link = given_->link;
   CLI::App* parent = noun(*disk_, "link", "Manage share links");
-  of_disk(parent, "ls", "List the share links of all users of a disk", link_list);
+  of_disk(parent, "ls", "List the share links of all users of a disk, and why some are dead", link_list);
   CLI::App* create = of_disk(parent, "create", "Create a share link; prints its URL once", link_create);
   create->add_option("PATH", given_->path, "file or folder; / for the whole disk")->required();
   create->add_option("--access", link.access, "view, download or upload")
@@ -93,11 +93,20 @@ void DiskNouns::link() {
       ->capture_default_str();
   create->add_option("--code", link.code, "access code that visitors must enter");
   create->add_option("--expires", link.expires,
-                     "a span such as 12h or 30d, 2027-01-31, 2027-01-31T12:00:00Z, or never; default: 7d");
+                     "a span such as 12h or 30d, 2027-01-31, 2027-01-31T12:00:00Z, or never; default: 7d, or the disk's limit");
   create->add_option("--max-downloads", link.max_downloads, "limit of downloads")->transform(typed_count());
   create->add_option("--max-files", link.max_files, "limit of files that an upload link accepts")->transform(typed_count());
   create->add_option("--max-bytes", link.max_bytes, "limit of bytes that an upload link accepts, e.g. 5GiB");
   of_disk(parent, "revoke", "Revoke a share link", link_revoke)->add_option("ID", given_->id, "link ID")->required();
+  LinkRulesWish& wanted = given_->rules;
+  CLI::App* rules = of_disk(parent, "rules", "Show or change who may make links, and with what limits", link_rules);
+  rules->add_option("--creators", wanted.creators, "nobody, managers, editors or readers; a role includes those above it")
+      ->transform(typed_word({"nobody", "managers", "editors", "readers"}));
+  rules->add_option("--require-code", wanted.code, "on or off: whether links need an access code")
+      ->transform(typed_word({"on", "off"}));
+  rules->add_option("--max-days", wanted.max_days, "longest lifetime of a link; 0: no limit")->transform(typed_days());
+  rules->add_option("--uploads", wanted.uploads, "on or off: whether upload links are allowed")
+      ->transform(typed_word({"on", "off"}));
 }
 
 void DiskNouns::device() {

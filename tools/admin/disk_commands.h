@@ -21,6 +21,12 @@ struct LinkWish {
   std::optional<std::int64_t> max_downloads, max_files;
 };
 
+// Empty: it stays as it is.
+struct LinkRulesWish {
+  std::string creators, code, uploads;
+  std::optional<std::int64_t> max_days;
+};
+
 // What the command line gave. Each command reads its own part.
 struct DiskWish {
   std::string tenant = "default";
@@ -32,6 +38,7 @@ struct DiskWish {
   std::string confirm;  // the disk's name once more; empty: it is asked for
   MemberWish member;
   LinkWish link;
+  LinkRulesWish rules;
 };
 
 int disk_list(Session& session, const DiskWish& wish);
@@ -46,6 +53,7 @@ int trash_empty(Session& session, const DiskWish& wish);
 int link_list(Session& session, const DiskWish& wish);
 int link_create(Session& session, const DiskWish& wish);
 int link_revoke(Session& session, const DiskWish& wish);
+int link_rules(Session& session, const DiskWish& wish);
 
 int device_list(Session& session, const DiskWish& wish);
 int device_revoke(Session& session, const DiskWish& wish);

@@ -55,7 +55,8 @@ std::vector<std::string> link_row(const DiskItem& link) {
           flag_of(link, "hasCode") ? "yes" : "no",
           flag_of(link, "expired") ? "expired" : (expires.empty() ? "never" : expires),
           uses,
-          link.contains("path") ? "/" + escaped_text(text_of(link, "path")) : "(deleted)"};
+          link.contains("path") ? "/" + escaped_text(text_of(link, "path")) : "(deleted)",
+          link.contains("dead") ? text_of(link, "dead") : (flag_of(link, "dependsOnAddress") ? "depends_on_address" : "live")};
 }
 
 Result<boost::json::object> new_link_body(const DiskWish& wish, WallMicros now) {
@@ -158,7 +159,7 @@ int trash_empty(Session& session, const DiskWish& wish) {
 
 int link_list(Session& session, const DiskWish& wish) {
   const Answer answer = get_pages(session, disk_path(wish, "links"));
-  return show_disk_items(session, answer, {"ID", "ACCESS", "CREATOR", "CODE", "EXPIRES", "USES", "PATH"}, link_row);
+  return show_disk_items(session, answer, {"ID", "ACCESS", "CREATOR", "CODE", "EXPIRES", "USES", "PATH", "STATE"}, link_row);
 }
 
 int link_create(Session& session, const DiskWish& wish) {
@@ -177,6 +178,17 @@ int link_create(Session& session, const DiskWish& wish) {
 int link_revoke(Session& session, const DiskWish& wish) {
   const std::string path = disk_path(wish, fmt::format("links/{}/revoke", disk_url_part(wish.id)));
   return show_disk_answer(session, session.client.post(path, {}), no_output);
+}
+
+int link_rules(Session& session, const DiskWish& wish) {
+  const LinkRulesWish& rules = wish.rules;
+  boost::json::object body;
+  if (!rules.creators.empty()) body["creators"] = rules.creators;
+  if (!rules.code.empty()) body["codeRequired"] = rules.code == "on";
+  if (rules.max_days) body["maxDays"] = *rules.max_days;
+  if (!rules.uploads.empty()) body["uploads"] = rules.uploads == "on";
+  const std::string path = disk_path(wish, "link-rules");
+  return show_disk_answer(session, body.empty() ? session.client.get(path) : session.client.post(path, body), lines_of);
 }
 
 int device_list(Session& session, const DiskWish& wish) {

@@ -12,6 +12,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/new_version.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -69,7 +70,9 @@ std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call
   return out;
 }
 
-metadata::Command creation(const Backend& backend, const Call& call, const std::string& name, std::uint32_t history_days) {
+// `manager`: the id of the disk's first member, or empty.
+metadata::Command creation(const Backend& backend, const Call& call, const std::string& name, std::uint32_t history_days,
+                           const std::string& manager) {
   const iam::Identity& who = *call.identity;
   metadata::Command command;
   metadata::CreateBucket& create = *command.mutable_create_bucket();
@@ -80,6 +83,18 @@ metadata::Command creation(const Backend& backend, const Call& call, const std::
   metadata::Document& lifecycle = *create.add_documents();
   lifecycle.set_kind(metadata::DOCUMENT_LIFECYCLE);
   lifecycle.set_content(with_history_days(upkeep::Rules(), history_days).SerializeAsString());
+  Members members;
+  if (has_level(backend, metadata::kLevelRights)) members.mutable_link_rules()->set_least_role(ROLE_EDITOR);
+  if (!manager.empty()) {
+    Member& first = *members.add_members();
+    first.set_id(manager);
+    first.set_role(ROLE_MANAGER);
+  }
+  if (members.ByteSizeLong() != 0) {
+    metadata::Document& document = *create.add_documents();
+    document.set_kind(metadata::DOCUMENT_MEMBERS);
+    document.set_content(members.SerializeAsString());
+  }
   return command;
 }
 
@@ -100,7 +115,7 @@ task<Outcome<bool>> create_home(const Backend& backend, const Call& call) {
   const std::string unique = plain + "-" + hex_encode(as_bytes(sha256(as_bytes(who.id)))).substr(0, 8);
   for (const std::string* name : {&plain, &unique}) {
     if (!is_valid_bucket_name(*name)) continue;
-    metadata::Command command = creation(backend, call, *name, backend.options.disk_history_days);
+    metadata::Command command = creation(backend, call, *name, backend.options.disk_history_days, {});
     command.mutable_create_bucket()->set_home_of(who.id);
     KnownBucket planned;
     planned.record.set_id(metadata::kDiskBit);
@@ -192,18 +207,9 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   const std::uint32_t days = disk.history_days.value_or(backend_.options.disk_history_days);
   CO_CHECK(check_history_days(days));
   CO_CHECK(co_await begin_within_limits(backend_, call));
-  metadata::Command command = creation(backend_, call, disk.name, days);
+  metadata::Command command = creation(backend_, call, disk.name, days, writer_of(call));
   metadata::CreateBucket& create = *command.mutable_create_bucket();
   create.set_maker(writer_of(call));
-  if (!create.maker().empty()) {
-    Members members;
-    Member& creator = *members.add_members();
-    creator.set_id(create.maker());
-    creator.set_role(ROLE_MANAGER);
-    metadata::Document& document = *create.add_documents();
-    document.set_kind(metadata::DOCUMENT_MEMBERS);
-    document.set_content(members.SerializeAsString());
-  }
   if (call.state.permit) call.state.permit->add_quotas(create);
   CO_TRY(auto result, co_await try_commit(backend_, call, std::move(command)));
   call.bucket.shown = disk.name;

@@ -39,7 +39,10 @@ constexpr RoleAction kRoleActions[] = {
 
 std::shared_ptr<const Members> decode_members(std::string_view text) {
   auto out = std::make_shared<Members>();
-  if (!out->ParseFromArray(text.data(), static_cast<int>(text.size()))) out->Clear();
+  if (!out->ParseFromArray(text.data(), static_cast<int>(text.size()))) {
+    out->Clear();
+    out->mutable_link_rules()->set_least_role(ROLE_NONE);
+  }
   return out;
 }
 

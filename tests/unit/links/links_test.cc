@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/link_token_filter.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/names.h"
 #include "gateway/links/store.h"
 #include "gateway/links/sweeper.h"
+#include "gateway/links/tenure.h"
 #include "gateway/links/tokens.h"
 #include "gateway/links/zip_download.h"
 #include "gateway/usage/books.h"
@@ -242,12 +244,20 @@ TEST_CASE("an archive has zip64 fields for many entries and for large sizes and 
   ZipWriter large;
   entry.name = "big";
   entry.size = 4 * GiB;
-  offset = large.begin_entry(entry).size() + entry.size;
+  offset = large.begin_entry(entry).size();
   const std::string zeros(MiB, '\0');
-  for (int i = 0; i < 4096; ++i) large.add(as_bytes(zeros));
+  std::string framed;
+  std::uint64_t deflated = 0;
+  for (int i = 0; i < 4096; ++i) {
+    framed.clear();
+    large.add(as_bytes(zeros), framed);
+    deflated += framed.size();
+  }
+  offset += deflated;
   const std::string descriptor = large.end_entry();
   REQUIRE(descriptor.size() == 24);
-  CHECK(field_at(descriptor, 8) == 4 * GiB);
+  CHECK(field_at(descriptor, 8) == deflated);
+  CHECK(field_at(descriptor, 16) == 4 * GiB);
   entry.name = "end";
   entry.size = 0;
   large.begin_entry(entry);
@@ -255,8 +265,46 @@ TEST_CASE("an archive has zip64 fields for many entries and for large sizes and 
   rest = large.finish();
   CHECK(field_at(rest, 20) == UINT64_MAX);  // both sizes refer to the extra field
   CHECK(field_at(rest, 46 + 3 + 4) == 4 * GiB);
+  CHECK(field_at(rest, 46 + 3 + 12) == deflated);
   end = rest.find("PK\1\2", 4);
   CHECK(field_at(rest, end + 46 + 3 + 4) == offset + descriptor.size());
+}
+
+TEST_CASE("forgotten history ends only the links that rest on a lost role") {
+  namespace objects = gateway::objects;
+  const gateway::iam::Tenant tenant;
+  objects::Members members;
+  const auto give = [&](const std::string& id, objects::Role role) {
+    auto& all = *members.mutable_members();
+    if (std::ranges::count(all, id, &objects::Member::id) == 0) all.Add()->set_id(id);
+    record_role_change(members, id, role, tenant);
+    std::ranges::find(all, id, &objects::Member::id)->set_role(role);
+  };
+  const auto role_of = [&](const std::string& id, const objects::Moment& since) {
+    gateway::iam::User user;
+    user.set_id(id);
+    return lasting_role(members, user, {}, since);
+  };
+  give("promoted", objects::ROLE_READER);
+  give("back", objects::ROLE_EDITOR);
+  const objects::Moment made = present_moment(members, tenant);
+  give("promoted", objects::ROLE_MANAGER);
+  give("back", objects::ROLE_NONE);
+  give("back", objects::ROLE_EDITOR);
+  for (int i = 0; i <= 2 * kPastRolesMax + 1; ++i) give("other", i % 2 == 0 ? objects::ROLE_READER : objects::ROLE_NONE);
+  CHECK(members.past_size() == kPastRolesMax);
+  CHECK(role_of("promoted", made) == objects::ROLE_READER);
+  CHECK(role_of("back", made) == objects::ROLE_NONE);
+}
+
+TEST_CASE("the filter for logs hides tokens, and leaves other names alone") {
+  for (const std::string_view kept : {"photos/holiday_s.jpg/a0123456789abcdefgh", "_spark_metadata_of_today", "100%", "%5",
+                                      "/_s/d8d4fcf523bcd990512d60c17191711d/content", "wCTZG1xtBHhMAhNobH11wu"}) {
+    CHECK(LinkTokenFilter()(kept) == kept);
+  }
+  LinkTokenFilter filter;
+  CHECK(filter("/%5Fs%2fwCTZG1xtBH%68MAhNobH11wu/zip") == "/%5Fs%2f(token)/zip");
+  CHECK(filter("wCTZG1xtBHhMAhNobH11wu.") == "(token).");
 }
 
 TEST_CASE("the memory of zip downloads is bounded") {

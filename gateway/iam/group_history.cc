@@ -1,0 +1,63 @@
+#include "gateway/iam/group_history.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace gabion::gateway::iam {
+namespace {
+
+std::set<std::string> group_ids_of(const TenantData& data, const User& user) {
+  std::set<std::string> out;
+  for (const std::string& name : user.groups()) {
+    if (const Group* const group = data.groups.find(name)) out.insert(group->id());
+  }
+  return out;
+}
+
+// Ends the user's stay in the group, and moves it behind all others.
+void end_stay(User& user, const std::string& group, std::uint64_t change) {
+  auto& stays = *user.mutable_stays();
+  const auto open =
+      std::ranges::find_if(stays, [&](const GroupStay& stay) { return stay.group() == group && stay.until() == 0; });
+  GroupStay ended;
+  ended.set_group(group);
+  ended.set_until(change);
+  if (open != stays.end()) {
+    ended.set_since(open->since());
+    stays.erase(open);
+  }
+  const auto is_past = [](const GroupStay& stay) { return stay.until() != 0; };
+  if (std::ranges::count_if(stays, is_past) >= kPastStaysMax) stays.erase(std::ranges::find_if(stays, is_past));
+  stays.Add(std::move(ended));
+}
+
+}  // namespace
+
+bool record_group_changes(const TenantData& before, TenantData& after) {
+  const std::uint64_t change = before.tenant.group_changes() + 1;
+  std::vector<User> changed;
+  for (const auto& [name, user] : after.users.all()) {
+    const User* const old = before.users.find(name);
+    if (old == nullptr || old == user.get() || old->id() != user->id()) continue;
+    const std::set<std::string> had = group_ids_of(before, *old), has = group_ids_of(after, *user);
+    if (had == has) continue;
+    User& edited = changed.emplace_back(*user);
+    for (const std::string& group : had) {
+      if (!has.contains(group)) end_stay(edited, group, change);
+    }
+    for (const std::string& group : has) {
+      if (had.contains(group)) continue;
+      GroupStay& begun = *edited.add_stays();
+      begun.set_group(group);
+      begun.set_since(change);
+    }
+  }
+  if (changed.empty()) return false;
+  for (User& user : changed) after.users.put(std::move(user));
+  after.tenant.set_group_changes(change);
+  return true;
+}
+
+}  // namespace gabion::gateway::iam
