@@ -17,7 +17,7 @@ import {
   unzipped,
   widthOf,
 } from "./files_support.mjs";
-import { eventually, given, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
+import { client, eventually, given, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
 
 const { alice, bob } = given;
 const home = await homeOf(alice);
@@ -178,4 +178,77 @@ async function members() {
   await see(page, "you are not a member");
 }
 
-await run(linkWithCode, linksToFiles, uploadLink, members);
+/** Over plain HTTP in a LAN, where browsers send no Sec-Fetch headers. */
+async function pageInBucket() {
+  const page = await open(null, "/");
+  await home.put({ "Private/photo.png": await picture(page, 64, 48) });
+  const url = (await linkTo("Private/photo.png", { access: "download", code: "open sesame" })).replace("127.0.0.1", LAN_HOST);
+  await page.goto(url);
+  await page.getByLabel("Access code").fill("open sesame");
+  await page.keyboard.press("Enter");
+  await eventually(() => widthOf(page.locator("img")), 64);
+  await inspect(page, "link-file-with-code");
+
+  const { s3 } = client(given.root);
+  const everybody = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::site/*" };
+  await s3("PUT", "site");
+  await s3("PUT", "site?policy", JSON.stringify({ Statement: [everybody] }));
+  await s3("PUT", "site/page.html", "<h1>Another page</h1>", { "content-type": "text/html" });
+  await page.goto(new URL("/site/page.html", url).href);
+  const read = async (content) => {
+    const image = Object.assign(new Image(), { src: `${content}?inline=true` });
+    const shown = await image.decode().then(
+      () => true,
+      () => false,
+    );
+    return [(await fetch(content, { referrerPolicy: "no-referrer" })).status, shown];
+  };
+  assert.deepEqual(await page.evaluate(read, `${url}/content`), [403, false]);
+}
+
+async function linkRules() {
+  await client(alice).disk("POST", "disks", { name: "ruled" });
+  const ruled = diskOf(alice, "ruled");
+  await ruled.put({ "Plans/q1.txt": "q1", "old.txt": "old" });
+  await ruled.call("PUT", "members", { user: "bob", role: "reader" });
+  await ruled.call("POST", "links", { path: "old.txt", access: "download", expires: null });
+  const page = await open(bob, "/disks/ruled");
+  await act(page, "Plans", "Share");
+  await see(dialog(page), "Only editors and managers may make links");
+  assert.equal(await button(page, "Create link").count(), 0);
+  await inspect(page, "share-refused");
+  await page.keyboard.press("Escape");
+
+  await ruled.call("PUT", "members", { user: "bob", role: "editor" });
+  await page.reload();
+  await act(page, "Plans", "Share");
+  await dialog(page).getByLabel("Ask for an access code").uncheck();
+
+  const owner = await open(alice, "/links?disk=ruled");
+  await see(owner, "Works");
+  await button(owner, "Link rules").click();
+  await dialog(owner).getByLabel("Longest lifetime").fill("3");
+  await dialog(owner).getByLabel("Require an access code").check();
+  await dialog(owner).getByLabel("Allow upload links").uncheck();
+  await inspect(owner, "share-rules");
+  await submit(owner, "Save");
+  await see(owner, "The link rules of the disk forbid it");
+
+  await button(page, "Create link").click();
+  await see(dialog(page), "have just changed");
+  const offered = (label) => dialog(page).getByLabel(label).locator("option").allTextContents();
+  await eventually(() => offered("Valid for"), ["1 day", "3 days"]);
+  assert.deepEqual(await offered("People with the link can"), ["View and download", "View"]);
+  assert.ok(await dialog(page).getByLabel("Ask for an access code").isDisabled());
+  await inspect(page, "share-dialog-ruled");
+  await button(page, "Create link").click();
+  await button(page, "Copy link and code").waitFor();
+  await owner.reload();
+  await see(owner, "Works");
+  await inspect(owner, "share-links-states");
+  const phone = await open(alice, "/links?disk=ruled", { language: "zh-CN", phone: true });
+  await see(phone, "网盘的链接规则不允许此链接");
+  await inspect(phone, "share-links-phone-zh");
+}
+
+await run(linkWithCode, linksToFiles, uploadLink, members, pageInBucket, linkRules);

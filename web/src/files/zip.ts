@@ -1,12 +1,14 @@
 // The server zips only a whole folder of a disk. Other zips are made here, and the browser holds them until they are saved.
-import { downloadZip } from "client-zip";
 import { formatBytes, toast } from "../kit";
 import type { Content } from "../preview/content";
 import { baseName, claimName, type Item, parentPath, type Store } from "./store";
 import { t } from "./texts";
+import { ZipWriter } from "./zip_writer";
 
 const FILES_MAX = 10_000;
 const BYTES_MAX = 1 << 30;
+
+const tooLarge = () => new Error(t("zipTooLarge", { max: FILES_MAX, size: formatBytes(BYTES_MAX) }));
 
 /** Keys may contain "..", and characters that Windows forbids. */
 const portable = (name: string) => name.replace(/[\p{Cc}\\/:*?"<>|]|[. ]$/gu, "_") || "_";
@@ -19,9 +21,7 @@ async function gather(store: Store, items: Item[], signal: AbortSignal): Promise
     const path = prefix + claimName(portable(item.name), item.folder, taken) + (item.folder ? "/" : "");
     found.set(path, item);
     bytes += item.size;
-    if (found.size > FILES_MAX || bytes > BYTES_MAX) {
-      throw new Error(t("zipTooLarge", { max: FILES_MAX, size: formatBytes(BYTES_MAX) }));
-    }
+    if (found.size > FILES_MAX || bytes > BYTES_MAX) throw tooLarge();
     if (!item.folder) return;
     const names = new Set<string>();
     for await (const batch of store.list(item, signal)) for (const child of batch.items) await add(child, path, names);
@@ -35,23 +35,16 @@ export async function downloadZipOf(store: Store, items: Item[], content: Conten
   const { signal } = new AbortController();
   const found = await gather(store, items, signal);
   toast(t("zipping"));
-  let failure: unknown;
-  async function* entries() {
-    for (const [name, item] of found) {
-      const lastModified = new Date(item.modified || Date.now());
-      if (item.folder) yield { name, lastModified };
-      else {
-        // Reading the zip reports only that it failed, and not why.
-        const input = await content.fetch(item, {}, signal).catch((error: unknown) => Promise.reject((failure = error) as Error));
-        yield { name, lastModified, input };
-      }
-    }
+  const zip = new ZipWriter();
+  let bytes = 0;
+  for (const [path, item] of found) {
+    const blob = item.folder ? undefined : await (await content.fetch(item, {}, signal)).blob();
+    bytes += blob?.size ?? 0; // a file may have grown since it was listed
+    if (bytes > BYTES_MAX) throw tooLarge();
+    await zip.add(path, new Date(item.modified || Date.now()), blob);
   }
-  const zip = await downloadZip(entries())
-    .blob()
-    .catch((error: unknown) => Promise.reject((failure ?? error) as Error));
   const name = baseName(items.length === 1 ? items[0]!.path : parentPath(items[0]!.path)) || store.name;
-  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(zip), download: `${name}.zip` });
+  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(zip.finish()), download: `${name}.zip` });
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

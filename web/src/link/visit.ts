@@ -39,7 +39,9 @@ const KNOWN_ERRORS = [
 const base = location.pathname.split("/", 3).join("/");
 
 // Only in memory, because pages that are stored in buckets have the same origin.
-let sessionHeader: Record<string, string> | undefined;
+let session: string | undefined;
+
+const sessionHeader = () => (session ? { "X-Gabion-Link-Session": session } : undefined);
 
 function rethrow(error: unknown): never {
   const code = KNOWN_ERRORS.find((known) => hasCode(error, known));
@@ -52,20 +54,20 @@ function address(route: string, query?: Query): string {
 }
 
 async function call(url: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}) {
-  const response = await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader } });
+  const response = await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader() } });
   return response.ok ? response : rethrow(errorIn(response.status, await response.text()));
 }
 
 export async function unlock(code?: string): Promise<void> {
   const response = await call(address("unlock"), { method: "POST", body: JSON.stringify({ code }) });
-  sessionHeader = { "X-Gabion-Link-Session": ((await response.json()) as { session: string }).session };
+  ({ session } = (await response.json()) as { session: string });
 }
 
 /** Also starts a session if the link needs no code, so that the ranges of a file count as one download. */
 export async function loadInfo(): Promise<Info | "locked" | "dead"> {
   try {
     const info = (await (await call(address("info"))).json()) as Info;
-    if (!sessionHeader) await unlock();
+    if (!session) await unlock();
     return info;
   } catch (error) {
     if (hasCode(error, "CodeNeeded")) return "locked";
@@ -91,9 +93,10 @@ export async function* list(path: string, signal: AbortSignal): AsyncGenerator<B
 
 /** `downloaded` is called when the number of downloads left may have changed. */
 export function contentOf({ access }: Info, downloaded: () => void): Content {
-  const inline = ({ path }: Item) => address("content", { path: path || undefined, inline: true });
+  // Elements and downloads cannot send the session in a header.
+  const inline = ({ path }: Item) => address("content", { path: path || undefined, inline: true, session });
   const download = ({ path, folder }: Item) => {
-    startDownload(address(folder ? "zip" : "content", { path: path || undefined }), () => toastError(t("refused")));
+    startDownload(address(folder ? "zip" : "content", { path: path || undefined, session }), () => toastError(t("refused")));
     setTimeout(downloaded, 1000);
   };
   return {
@@ -108,7 +111,7 @@ export const linkTarget: Target = {
   async send(upload, signal) {
     const url = () => address("upload", { name: upload.file.name });
     const onProgress = (bytes: number) => (upload.sent = bytes);
-    const attempt = () => put({ url, body: upload.file, headers: sessionHeader, onProgress, signal });
+    const attempt = () => put({ url, body: upload.file, headers: sessionHeader(), onProgress, signal });
     await retrying([upload], signal, attempt).catch(rethrow);
   },
 };

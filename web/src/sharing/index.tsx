@@ -1,5 +1,6 @@
 // The route links: the share links of one disk.
-import { Link as LinkIcon } from "lucide";
+import { Link as LinkIcon, ShieldCheck } from "lucide";
+import { useState } from "preact/hooks";
 import { session } from "../api/session";
 import { chosenDisk, DiskChoice } from "../files/disk_choice";
 import { type DiskStore, listDisks } from "../files/disk_store";
@@ -16,11 +17,13 @@ import {
   formatDateTime,
   Loaded,
   Name,
+  openDialog,
   Page,
   Table,
   useLoad,
 } from "../kit";
 import { KindIcon } from "../preview/thumbnail";
+import { RulesDialog } from "./rules";
 import { t } from "./texts";
 import "./sharing.css";
 
@@ -42,8 +45,19 @@ function usage({ access, downloads, max_downloads, uploaded_files = 0, uploaded_
   return max_downloads ? t("downloadsOf", { used: downloads, count: max_downloads }) : t("downloads", { count: downloads });
 }
 
-function LinksOf({ disk }: { disk: DiskStore }) {
-  const links = useLoad((signal) => listLinks(disk, signal), [disk]);
+function state({ dead, depends_on_address }: Disk.Link) {
+  if (!dead && !depends_on_address) return <Badge tone="good">{t("live")}</Badge>;
+  return (
+    <span class="link-state">
+      <Badge tone={dead ? "bad" : "warning"}>{t(dead ? "dead" : "byAddress")}</Badge>
+      <span class="muted small">{t(dead ?? "byAddressHint")}</span>
+    </span>
+  );
+}
+
+/** The links are read again when `changes` does. */
+function LinksOf({ disk, changes }: { disk: DiskStore; changes: number }) {
+  const links = useLoad((signal) => listLinks(disk, signal), [disk, changes]);
   const nameOf = ({ path }: Disk.Link) => (path === undefined ? t("deletedItem") : baseName(path) || disk.title);
   const subject = (link: Disk.Link) => {
     const { path, kind } = link;
@@ -62,8 +76,7 @@ function LinksOf({ disk }: { disk: DiskStore }) {
       {!!link.wrong_codes && <Badge tone="warning">{t("wrongCodes", { count: link.wrong_codes })}</Badge>}
     </span>
   );
-  const expiry = ({ expired, expires }: Disk.Link) =>
-    expired ? <Badge tone="bad">{t("expired")}</Badge> : expires ? formatDateTime(expires) : common("never");
+  const expiry = ({ expires }: Disk.Link) => (expires ? formatDateTime(expires) : common("never"));
   const revocation = (link: Disk.Link) => {
     const action = () => disk.call("DELETE", "links", { query: { id: link.id } }).finally(links.reload);
     const title = t("revokeTitle", { name: nameOf(link) });
@@ -83,7 +96,8 @@ function LinksOf({ disk }: { disk: DiskStore }) {
           empty={<NoLinks />}
           columns={[
             { title: common("name"), cell: subject },
-            { title: t("allows"), cell: access },
+            { title: t("state"), cell: state },
+            { title: t("allows"), cell: access, optional: true },
             { title: t("used"), cell: usage, optional: true },
             { title: t("expires"), cell: expiry, optional: true },
             disk.managed && { title: t("creator"), cell: ({ creator }) => <Name>{creator}</Name>, optional: true },
@@ -98,10 +112,25 @@ function LinksOf({ disk }: { disk: DiskStore }) {
 export default function Links() {
   const disks = useLoad((signal) => listDisks(!!session.value?.root, signal), []);
   const disk = chosenDisk(disks.data ?? []);
+  const [changes, setChanges] = useState(0);
+  const editRules = async (of: DiskStore) => {
+    await openDialog((close) => <RulesDialog disk={of} onClose={close} />);
+    setChanges(changes + 1);
+  };
+  const actions = (
+    <>
+      <DiskChoice disks={disks.data ?? []} />
+      {disk?.managed && (
+        <Button icon={ShieldCheck} onClick={() => void editRules(disk)}>
+          {t("rules")}
+        </Button>
+      )}
+    </>
+  );
   return (
-    <Page title={t("links")} subtitle={t("linksHint")} actions={<DiskChoice disks={disks.data ?? []} />}>
+    <Page title={t("links")} subtitle={t("linksHint")} actions={actions}>
       <Card>
-        <Loaded of={disks}>{() => (disk ? <LinksOf disk={disk} /> : <NoLinks />)}</Loaded>
+        <Loaded of={disks}>{() => (disk ? <LinksOf {...{ disk, changes }} /> : <NoLinks />)}</Loaded>
       </Card>
     </Page>
   );

@@ -1,5 +1,8 @@
 import { useState } from "preact/hooks";
+import { disk as callDisk } from "../api/disk";
+import { ApiError } from "../api/http";
 import type { DiskStore } from "../files/disk_store";
+import { explained, hasCode } from "../files/errors";
 import type { Item } from "../files/store";
 import type * as Disk from "../generated/disk";
 import {
@@ -15,6 +18,7 @@ import {
   Select,
   TextField,
 } from "../kit";
+import { type Rules, WithRules } from "./rules";
 import { t } from "./texts";
 
 const DAYS = [1, 7, 30, 365];
@@ -27,9 +31,10 @@ const randomCode = () => [...crypto.getRandomValues(new Uint8Array(6))].map((byt
 interface Created {
   url: string;
   code: string | undefined;
+  byAddress: boolean | undefined;
 }
 
-function Result({ url, code, onClose }: Created & { onClose: () => void }) {
+function Result({ url, code, byAddress, onClose }: Created & { onClose: () => void }) {
   return (
     <>
       <div class="field">
@@ -43,6 +48,7 @@ function Result({ url, code, onClose }: Created & { onClose: () => void }) {
         </div>
       )}
       <Notice>{t("shownOnce")}</Notice>
+      {byAddress && <Notice tone="warning">{t("byAddressHint")}</Notice>}
       <div class="row buttons">
         <CopyButton kind="primary" text={code ? t("linkAndCode", { url, code }) : url}>
           {t(code ? "copyBoth" : "copyLink")}
@@ -53,17 +59,40 @@ function Result({ url, code, onClose }: Created & { onClose: () => void }) {
   );
 }
 
-export function ShareDialog({ disk, item, onClose }: { disk: DiskStore; item: Item; onClose: () => void }) {
-  const [access, setAccess] = useState<Disk.Access>("download");
-  const [days, setDays] = useState("7");
-  const [needCode, setNeedCode] = useState(true);
+function refusal(error: unknown): unknown {
+  if (!(error instanceof ApiError)) return error;
+  const { status, code, message } = error;
+  if (code === "LinkNotAllowed" || code === "LinkWouldNotWork") return new ApiError(status, code, t(code));
+  // Only the server's message says which policy or block it is.
+  return code === "AccessDenied" ? new ApiError(status, code, t("refused", { reason: message })) : explained(error);
+}
+
+/** In days; empty for no limit. */
+function lifetimes({ max_days: max }: Rules): string[] {
+  return max ? [...DAYS.filter((days) => days < max), max].map(String) : [...DAYS.map(String), ""];
+}
+
+interface Props {
+  disk: DiskStore;
+  item: Item;
+  onClose: () => void;
+}
+
+function ShareForm({ disk, item, onClose, title, rules, reload }: Props & { title: string; rules: Rules; reload: () => void }) {
+  const [chosenAccess, setAccess] = useState<Disk.Access>("download");
+  const [chosenDays, setDays] = useState("7");
+  const [wantCode, setWantCode] = useState(true);
   const [typedCode, setCode] = useState(randomCode);
   const [downloads, setDownloads] = useState("");
   const [files, setFiles] = useState("1000");
   const [bytes, setBytes] = useState("10 GiB");
   const [created, setCreated] = useState<Created | undefined>(undefined);
-  const title = t("shareTitle", { name: item.name || disk.title });
-  const choices: Disk.Access[] = item.folder && disk.writable ? ["download", "view", "upload"] : ["download", "view"];
+  const takesUploads = item.folder && disk.writable && rules.uploads;
+  const choices: Disk.Access[] = takesUploads ? ["download", "view", "upload"] : ["download", "view"];
+  // The rules can change while the dialog is open.
+  const access = choices.includes(chosenAccess) ? chosenAccess : "download";
+  const days = lifetimes(rules).includes(chosenDays) ? chosenDays : String(rules.max_days ?? "");
+  const needCode = wantCode || rules.code_required;
 
   const onSubmit = async () => {
     const code = needCode ? typedCode.trim() : undefined;
@@ -75,7 +104,11 @@ export function ShareDialog({ disk, item, onClose }: { disk: DiskStore; item: It
       ...(access === "download" && downloads && { max_downloads: Number(downloads) }),
       ...(access === "upload" && { max_files: Number(files), max_bytes: parseBytes(bytes) }),
     };
-    setCreated({ url: (await disk.call<Disk.NewLink>("POST", "links", { body })).url, code });
+    const link = await callDisk<Disk.NewLink>("POST", `${disk.name}/links`, { body }).catch((error: unknown) => {
+      if (hasCode(error, "LinkNotAllowed")) reload();
+      throw refusal(error);
+    });
+    setCreated({ url: link.url, code, byAddress: link.depends_on_address });
     return false;
   };
 
@@ -83,6 +116,19 @@ export function ShareDialog({ disk, item, onClose }: { disk: DiskStore; item: It
     return (
       <Dialog {...{ title, onClose }}>
         <Result {...created} onClose={onClose} />
+      </Dialog>
+    );
+  }
+  if (!rules.may_create) {
+    return (
+      <Dialog {...{ title, onClose }}>
+        <Notice
+          title={t(
+            rules.creators === "nobody" ? "noLinksAllowed" : rules.creators === "managers" ? "onlyManagers" : "onlyEditors",
+          )}
+        >
+          {t("askManager")}
+        </Notice>
       </Dialog>
     );
   }
@@ -98,8 +144,9 @@ export function ShareDialog({ disk, item, onClose }: { disk: DiskStore; item: It
       <div class="columns narrow">
         <Select
           label={t("expiry")}
+          hint={!!rules.max_days && t("maxDaysHint", { count: rules.max_days })}
           value={days}
-          options={[...DAYS.map((count) => [String(count), t("days", { count })] as const), ["", t("forever")]]}
+          options={lifetimes(rules).map((one) => [one, one ? t("days", { count: Number(one) }) : t("forever")])}
           onChange={setDays}
         />
         {access === "download" && (
@@ -119,8 +166,19 @@ export function ShareDialog({ disk, item, onClose }: { disk: DiskStore; item: It
           <TextField required label={t("maxBytes")} value={bytes} onChange={setBytes} />
         </div>
       )}
-      <Checkbox label={t("needCode")} value={needCode} onChange={setNeedCode} />
+      <Checkbox
+        label={t("needCode")}
+        hint={rules.code_required && t("codeRequiredHint")}
+        disabled={rules.code_required}
+        value={needCode}
+        onChange={setWantCode}
+      />
       {needCode && <TextField required label={t("code")} hint={t("codeHint")} value={typedCode} onChange={setCode} />}
     </FormDialog>
   );
+}
+
+export function ShareDialog({ disk, item, onClose }: Props) {
+  const props = { disk, onClose, title: t("shareTitle", { name: item.name || disk.title }) };
+  return <WithRules {...props}>{(rules, reload) => <ShareForm {...props} {...{ item, rules, reload }} />}</WithRules>;
 }
