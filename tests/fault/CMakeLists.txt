@@ -92,3 +92,6 @@ foreach(tool lossyfs blockdisk)
   target_link_libraries(${tool} PRIVATE PkgConfig::fuse3)
   add_dependencies(script_tests ${tool})
 endforeach()
+
+gabion_script_test(fault.link_upgrade fault ${PROJECT_SOURCE_DIR}/tests/upgrade/link_upgrade.py)
+set_tests_properties(fault.link_upgrade PROPERTIES TIMEOUT 5400 RUN_SERIAL TRUE)  # its first run builds a release
