@@ -116,6 +116,7 @@ std::optional<Credential> find_credential(const SignedRequest& request, std::str
 S3Result<void> accept(const SignedRequest& request, const Credential& credential, Authentication& out) {
   if (credential.expires_us && request.now >= *credential.expires_us) return S3Error(kExpiredToken);
   out.access_key = credential.access_key;
+  out.session_token = session_token(request);
   out.identity = credential.identity;
   if (credential.last_use) credential.last_use->note(request.now, request.service);
   return {};

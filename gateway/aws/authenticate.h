@@ -31,6 +31,7 @@ struct Authentication {
   Authentication() = default;
   bool anonymous = false;
   std::string access_key;
+  std::string session_token;   // of temporary credentials
   iam::IdentityPtr identity;   // nullptr: anonymous
   bool presigned = false;
   PayloadMode payload = PayloadMode::unsigned_payload;

@@ -84,8 +84,8 @@ task<Outcome<>> DiskHandler::identify(Request& request) const {
   if (request.route->scope == disk::Route::Scope::open) co_return Outcome<>();
   CO_TRY(request.authentication, s3::authenticate(request.head, layer.credentials(), options_.auth, layer.clock().wall()));
   if (!request.authentication.identity) co_return Failure(s3::kAccessDenied, "The request needs a SigV4 signature.");
-  request.identity = request.authentication.identity;
-  request.access_key = request.authentication.access_key;
+  const s3::Authentication& caller = request.authentication;
+  request.set_caller(caller.identity, caller.access_key, caller.session_token);
   request.set_tenant(request.identity->tenant);
   co_return Outcome<>();
 }

@@ -9,6 +9,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/policy/policy.h"
 #include "metadata/level.h"
 
@@ -106,7 +107,7 @@ task<Outcome<>> Buckets::set_document(const Call& call, metadata::DocumentKind k
                                       std::optional<std::uint64_t> revision) const {
   const std::string_view action = content.empty() ? actions_of(kind).remove : actions_of(kind).put;
   GABION_CHECK(!action.empty(), "the kind has no operation of its own");
-  CO_CHECK(require_of_bucket(backend_, call, action));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, action));
   // Its rules would remove versions without a second factor.
   if (kind == metadata::DOCUMENT_LIFECYCLE && !content.empty() && call.bucket.record.mfa_delete()) {
     co_return Failure(s3::kInvalidRequest, "Cannot put lifecycle configuration on a bucket that has MFA enabled");
@@ -123,7 +124,7 @@ task<Outcome<>> Buckets::set_document(const Call& call, metadata::DocumentKind k
 }
 
 task<Outcome<>> Buckets::set_policy(const Call& call, std::string text, iam::PolicyPtr policy, bool confirmed) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketPolicy"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketPolicy"));
   if (policy->repeats_sid() && !has_level(backend_, metadata::kLevelClients)) co_return needs_upgrade("A repeated Sid");
   if (!confirmed && !could_change_policy(backend_, call, policy)) {
     co_return Failure(kMalformedPolicy,
@@ -138,7 +139,7 @@ task<Outcome<>> Buckets::set_policy(const Call& call, std::string text, iam::Pol
 
 task<Outcome<>> Buckets::set_acl(const Call& call, const Acl& acl) const {
   const std::string& owner = call.bucket.record.owner();
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketAcl"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketAcl"));
   CO_CHECK(check_acl(call.bucket, owner, acl));
   const bool is_private = acl.is_private_to(owner);
   if (is_private && !call.bucket.acl) co_return Outcome<>();
@@ -147,7 +148,7 @@ task<Outcome<>> Buckets::set_acl(const Call& call, const Acl& acl) const {
 }
 
 task<Outcome<>> Buckets::set_ownership(const Call& call, Ownership ownership) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketOwnershipControls"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketOwnershipControls"));
   if (is_disk(call.bucket.record) && ownership != Ownership::bucket_owner_enforced) {
     co_return Failure(kNotOnDisks, "A disk has members instead of ACLs.");
   }
@@ -158,7 +159,7 @@ task<Outcome<>> Buckets::set_ownership(const Call& call, Ownership ownership) co
 }
 
 task<Outcome<>> Buckets::set_versioning(const Call& call, const VersioningChange& change) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketVersioning"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketVersioning"));
   const metadata::Bucket& bucket = call.bucket.record;
   if (is_disk(bucket) && change.versioning != metadata::VERSIONING_ENABLED) {
     co_return Failure(kNotOnDisks, "A disk always keeps versions.");
@@ -178,7 +179,7 @@ task<Outcome<>> Buckets::set_versioning(const Call& call, const VersioningChange
 }
 
 task<Outcome<>> Buckets::set_default_retention(const Call& call, const DefaultRetention& retention) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketObjectLockConfiguration"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketObjectLockConfiguration"));
   const metadata::Bucket& bucket = call.bucket.record;
   if (is_disk(bucket)) co_return Failure(kNotOnDisks, "A disk cannot have object lock.");
   // Object lock can be added to a bucket that keeps versions already, and is never removed.
@@ -192,7 +193,7 @@ task<Outcome<>> Buckets::set_default_retention(const Call& call, const DefaultRe
 }
 
 task<Outcome<>> Buckets::change_container(const Call& call, const ContainerEdit& edit) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketTagging"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketTagging"));
   for (int attempt = 1;; ++attempt) {
     CO_TRY(const auto document, co_await read_document(backend_, call, metadata::DOCUMENT_SWIFT));
     Container before;

@@ -10,6 +10,7 @@
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/rules/swift_quotas.h"
 #include "gateway/objects/rules/upload_lookup.h"
 #include "gateway/objects/versions.h"
@@ -117,19 +118,26 @@ Outcome<std::string> account_of(const Backend& backend, const Call& call, const 
 
 task<Outcome<>> Buckets::open(Call& call, const BucketRef& bucket, const Intent& intent) const {
   const WritingFacts facts(call, intent.write);
-  auto allowed = co_await authorize_intent(backend_, call, bucket, intent);
-  if (!allowed && !intent.upload_id.empty() && allowed.error().code == &s3::kAccessDenied) {
-    allowed = co_await authorize_as_begun(backend_, call, bucket, intent, allowed.error());
+  // A second time if the rights have changed while the call waited for its slot.
+  for (;;) {
+    auto allowed = co_await authorize_intent(backend_, call, bucket, intent);
+    if (!allowed && !intent.upload_id.empty() && allowed.error().code == &s3::kAccessDenied) {
+      allowed = co_await authorize_as_begun(backend_, call, bucket, intent, allowed.error());
+    }
+    CO_CHECK(allowed);
+    const bool was_admitted = call.state.began;
+    CO_CHECK(co_await begin_within_limits(backend_, call));
+    if (was_admitted || !have_rights_changed(call)) co_return Outcome<>();
   }
-  CO_CHECK(allowed);
-  co_return co_await begin_within_limits(backend_, call);
 }
 
 task<Outcome<>> Buckets::open_tenant(Call& call, const BucketRef& bucket, std::string_view action) const {
   const std::string& tenant = tenant_or_own(call, bucket.tenant);
   CO_CHECK(authorize_in_tenant(backend_, call, tenant, action, bucket.name));
   call.bucket.record.set_owner(tenant);  // whose limits apply
-  co_return co_await begin_within_limits(backend_, call);
+  CO_CHECK(co_await begin_within_limits(backend_, call));
+  co_return have_rights_changed(call) ? authorize_in_tenant(backend_, call, call.bucket.record.owner(), action, bucket.name)
+                                      : Outcome<>();
 }
 
 task<Outcome<>> Buckets::admit(Call& call) const { return begin_within_limits(backend_, call); }
@@ -149,6 +157,7 @@ task<Outcome<std::optional<KnownBucket>>> Buckets::peek(const Call& call, const 
 }
 
 task<Outcome<>> Buckets::create(Call& call, const NewBucket& bucket, metadata::Bucket* existing) const {
+  CO_CHECK(co_await renew_rights(backend_, call));
   const std::string& tenant = tenant_or_own(call, bucket.tenant);
   CO_CHECK(authorize_in_tenant(backend_, call, tenant, "s3:CreateBucket", bucket.name));
   const std::string& name = bucket.name;

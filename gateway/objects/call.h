@@ -105,6 +105,12 @@ struct CallState {
   std::string granted_key;
   KeyActions undecided;
 
+  // See rules/renewal.h.
+  TimePoint rights_read;
+  const iam::Identity* authenticated = nullptr;  // what Call::access_key stood for; nullptr: the caller has no credentials
+  std::string session_token;
+  std::vector<std::shared_ptr<const void>> superseded;  // identities and settings that an operation may still refer to
+
   // Facts for policies. An object's tags are read only after a policy has asked for them.
   const StatedFact* stated = nullptr;
   const WriteOptions* writing = nullptr;
@@ -152,8 +158,17 @@ class Call {
   virtual void set_tenant(std::string_view /*tenant*/) {}
   virtual task<void> wait_for_round() { co_return; }
 
+  // For a caller whom CredentialSource::find() knows by this key and token, and is asked for again if the call takes long.
+  void set_caller(iam::IdentityPtr who, std::string key, std::string session_token = {}) {
+    state.authenticated = who.get();
+    state.session_token = std::move(session_token);
+    identity = std::move(who);
+    access_key = std::move(key);
+  }
+
+  // The layer keeps `identity` and the access settings of `bucket` up to date.
   Context context;
-  iam::IdentityPtr identity;                 // nullptr: anonymous, or a service
+  mutable iam::IdentityPtr identity;         // nullptr: anonymous, or a service
   std::string access_key;                    // that the caller authenticated with, for the audit log and policies
   std::optional<ServiceCaller> service;      // absent: a client sent it
   std::optional<BucketRef> scope;            // all else is denied, also behind links. An empty name is the whole tenant
@@ -162,7 +177,7 @@ class Call {
   OpaqueIds version_ids;                     // how callers see version ids
   TimePoint received;                        // when everything needed for authorization had arrived
   std::string token;                         // on a disk: makes the call's change idempotent. See Disks::find_result()
-  KnownBucket bucket;                        // set by Buckets::open(); its owner is charged, and its limits and access log apply
+  mutable KnownBucket bucket;                // set by Buckets::open(); its owner is charged, and its limits and access log apply
   mutable CallState state;
 };
 

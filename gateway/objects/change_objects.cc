@@ -5,6 +5,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/versions.h"
 #include "metadata/level.h"
@@ -159,6 +160,7 @@ task<Outcome<Removed>> Objects::remove(const Call& call, const Removal& removal,
 task<Outcome<std::vector<Outcome<Removed>>>> Objects::remove(const Call& call, const std::vector<Removal>& removals,
                                                              const RemoveOptions& options) const {
   GABION_CHECK(call.state.began, "Buckets::open() has admitted the call");
+  CO_CHECK(co_await renew_rights(backend_, call));
   std::vector<Outcome<Removed>> out(removals.size());
   std::vector<std::size_t> sent;
   metadata::Command command;

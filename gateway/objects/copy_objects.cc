@@ -66,6 +66,18 @@ task<Outcome<StoredBody>> add_content(const Backend& backend, const Call& call, 
   co_return rewritten;
 }
 
+// While it lives, policies see the call as a write with the options and the source of the copy.
+class CopyFacts {
+ public:
+  CopyFacts(const Call& call, const Source& source, const CopyOptions& options) : writing_(call, &options.write) {
+    if (!call.supplies_all_facts()) named_.emplace(call, "s3:x-amz-copy-source", source.bucket.name + "/" + source.object.key);
+  }
+
+ private:
+  WritingFacts writing_;
+  std::optional<StatedFact> named_;
+};
+
 // One attempt. Absent: the source was replaced meanwhile.
 task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend, const Call& call, const Source& source,
                                                           const std::string& key, const CopyOptions& options, Destination& to) {
@@ -115,6 +127,10 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
     CO_TRY(*put.mutable_conditions(), co_await stored_conditions(backend, call, key, *options.write.conditions));
   }
   CO_TRY(const StoredBody written, co_await add_content(backend, call, object, range, to, put));
+  {
+    const CopyFacts facts(call, source, options);
+    CO_CHECK(co_await confirm_copy(backend, call, source, key));
+  }
   set_origin(call, metadata::CAUSE_COPY, command);
   CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), written.writer.get()));
   if (result.outcome() == metadata::SOURCE_GONE) co_return std::optional<metadata::Version>();
@@ -132,9 +148,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
 task<Outcome<Stored>> Objects::copy(const Call& call, const Source& source, const std::string& key,
                                     const CopyOptions& options) const {
   {
-    const WritingFacts facts(call, &options.write);
-    std::optional<StatedFact> named;
-    if (!call.supplies_all_facts()) named.emplace(call, "s3:x-amz-copy-source", source.bucket.name + "/" + source.object.key);
+    const CopyFacts facts(call, source, options);
     CO_CHECK(co_await require_write(backend_, call, key));
   }
   for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {

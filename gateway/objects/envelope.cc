@@ -48,7 +48,7 @@ Envelope::Envelope(const Layer& layer, http::Exchange& connection)
 void Envelope::attach(HttpCall& call) {
   call_ = &call;
   call.slow_ = &slow_;
-  call.received = start_;
+  call.received = call.state.rights_read = start_;
   call.version_ids = backend_.options.version_ids;
   call.state.permit = &permit_;
   audited_.follow(call);

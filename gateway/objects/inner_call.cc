@@ -36,6 +36,9 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
       permit_(backend_.companions.limiter) {
   identity = outer.identity;
   access_key = outer.access_key;
+  state.authenticated = outer.state.authenticated;
+  state.session_token = outer.state.session_token;
+  state.rights_read = outer.state.rights_read;
   service = outer.service;
   scope = outer.scope;
   upload_bytes_max = outer.upload_bytes_max;
@@ -59,7 +62,7 @@ InnerCall::InnerCall(const Backend& backend, Context ctx, ServiceCaller caller, 
       permit_(backend.companions.limiter) {
   service = std::move(caller);
   version_ids = backend.options.version_ids;
-  received = backend.clock.now();
+  received = state.rights_read = backend.clock.now();
   state.permit = &permit_;
 }
 

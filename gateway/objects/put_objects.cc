@@ -8,6 +8,7 @@
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/rules/replicas.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/swift_quotas.h"
@@ -106,6 +107,16 @@ task<Outcome<metadata::Version>> commit_append(const Backend& backend, const Cal
   co_return Failure(s3::kServiceUnavailable);
 }
 
+// The tags, ACL and lock need rights of their own.
+task<Outcome<>> confirm_put(const Backend& backend, const Call& call, const std::string& key, const WriteOptions& options) {
+  CO_CHECK(co_await confirm_write(backend, call, key));
+  if (!have_rights_changed(call)) co_return Outcome<>();
+  metadata::Version version;
+  CO_CHECK(fill_new_version(backend, call, key, options.attributes, options, version));
+  if (options.replica) CO_CHECK(mark_replica(backend, call, key, *options.replica, version));
+  co_return authorize_tags(backend, call, key, version.tags());
+}
+
 }  // namespace
 
 task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Body& body, const WriteOptions& options) const {
@@ -132,6 +143,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   }
 
   CO_TRY(StoredBody stored, co_await store_body(backend_, call, body, to));
+  if (are_rights_old(backend_, call) || have_rights_changed(call)) CO_CHECK(co_await confirm_put(backend_, call, key, options));
   if (!to.storage_class.empty()) version.set_storage_class(to.storage_class);
   version.set_size(stored.size);
   version.set_etag(stored.md5);
@@ -171,6 +183,7 @@ task<Outcome<Stored>> Objects::append(const Call& call, const std::string& key, 
   CO_TRY(to.encryption, co_await encryption_of_appended(backend_, call, existing, options.encryption));
   if (options.conditions) CO_CHECK(co_await check_conditions_early(backend_, call, key, *options.conditions));
   CO_TRY(const StoredBody stored, co_await store_body(backend_, call, body, to));
+  CO_CHECK(co_await confirm_write(backend_, call, key));
   if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend_, call, key, existing.size() + stored.size));
   Stored out;
   out.encryption = std::move(to.encryption);

@@ -123,6 +123,7 @@ task<Outcome<std::optional<metadata::Part>>> copy_part_once(const Backend& backe
     CO_TRY(rewritten, co_await store_copy(backend, call, object, range, to));
     rewritten.move_into(put);
   }
+  CO_CHECK(co_await confirm_copy(backend, call, source, upload.key()));
   CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), rewritten.writer.get()));
   if (result.outcome() == metadata::SOURCE_GONE) co_return std::optional<metadata::Part>();
   if (result.outcome() != metadata::APPLIED) co_return refusal(call, result, {upload.key(), upload.id()});
@@ -188,6 +189,7 @@ task<Outcome<StoredPart>> Uploads::put_part(const Call& call, const metadata::Up
   CO_CHECK(co_await require_write(backend_, call, upload.key()));
   CO_TRY(Destination to, destination_of(backend_, call, upload, options));
   CO_TRY(StoredBody stored, co_await store_body(backend_, call, body, to));
+  CO_CHECK(co_await confirm_write(backend_, call, upload.key()));
   CO_CHECK(check_part_checksum(upload, stored.checksum.algorithm()));
   call.state.object_size = stored.size;
   StoredPart out;

@@ -39,8 +39,8 @@ S3Error refuse_operation(const Request& request) {
 }
 
 void set_caller(Request& request) {
-  request.identity = std::move(request.authentication.identity);
-  request.access_key = request.authentication.access_key;
+  Authentication& caller = request.authentication;
+  request.set_caller(std::move(caller.identity), caller.access_key, std::move(caller.session_token));
 }
 
 }  // namespace

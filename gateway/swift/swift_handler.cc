@@ -70,13 +70,13 @@ task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) con
     co_return co_await service_.layer.catch_up(request.context);
   }
   auto caller = co_await service_.authenticator.authenticate(request.context, request.head);
+  if (caller && !caller->access_key.empty()) request.set_caller(caller->identity, caller->access_key);
   if (caller && caller->identity && request.target.account.starts_with(kServiceAccountPrefix)) {
     caller = co_await add_service_token(service_.authenticator, request, *std::move(caller));
   }
   if (!caller && caller.error().code == Errc::denied) co_return Failure(kUnauthorized);
   if (!caller) co_return Failure(s3::kServiceUnavailable, "The token cannot be checked at the moment. Please try again.");
   request.identity = std::move(caller->identity);
-  request.access_key = std::move(caller->access_key);
   request.has_token = request.identity != nullptr;
   if (request.has_token) request.set_tenant(request.identity->tenant);
   request.received = service_.layer.clock().now();

@@ -54,8 +54,7 @@ task<Outcome<>> Authenticator::identify(Request& request) {
   }
   throttle_.note_success(head.peer, sent->user);
   if (credential->last_use) credential->last_use->note(layer_.clock().wall(), iam::Service::s3);
-  request.identity = std::move(credential->identity);
-  request.access_key = std::move(credential->access_key);
+  request.set_caller(std::move(credential->identity), std::move(credential->access_key));
   request.set_tenant(request.identity->tenant);
   request.received = layer_.clock().now();
   co_return Outcome<>();

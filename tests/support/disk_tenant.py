@@ -42,9 +42,12 @@ class Tenant:
         self.iam("CreateLoginProfile", UserName=user, Password=password)
 
     def iam(self, action, **fields):
-        body = urllib.parse.urlencode({"Action": action, "Version": "2010-05-08", **fields}).encode()
+        return self.query("iam", self.root, Action=action, Version="2010-05-08", **fields)
+
+    def query(self, service, credentials, **fields):
+        body = urllib.parse.urlencode(fields).encode()
         headers = {"host": f"127.0.0.1:{self.server.port}", "content-type": "application/x-www-form-urlencoded"}
-        sign(self.root, "POST", "/", [], headers, hashlib.sha256(body).hexdigest(), service="iam")
+        sign(credentials, "POST", "/", [], headers, hashlib.sha256(body).hexdigest(), service=service)
         return succeeds(self.api.s3.send("POST", "/", {**headers, "content-length": str(len(body))}, body))
 
 

@@ -199,6 +199,7 @@ task<Outcome<std::optional<Disks::FoundFile>>> Disks::find_digest(const Call& ca
 
 task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   if (!call.identity) co_return Failure(s3::kAccessDenied);
+  CO_CHECK(co_await begin_within_limits(backend_, call));
   CO_CHECK(authorize_in_tenant(backend_, call, call.identity->tenant, "s3:CreateBucket", disk.name));
   if (!is_valid_bucket_name(disk.name)) {
     co_return Failure(s3::kInvalidBucketName,
@@ -206,7 +207,6 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   }
   const std::uint32_t days = disk.history_days.value_or(backend_.options.disk_history_days);
   CO_CHECK(check_history_days(days));
-  CO_CHECK(co_await begin_within_limits(backend_, call));
   metadata::Command command = creation(backend_, call, disk.name, days, writer_of(call));
   metadata::CreateBucket& create = *command.mutable_create_bucket();
   create.set_maker(writer_of(call));

@@ -9,6 +9,7 @@
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/renewal.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -56,6 +57,7 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
 }  // namespace
 
 task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait) const {
+  CO_CHECK(co_await renew_rights(backend_, call));
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
   ChangeWatcher* const watcher = backend_.companions.watcher;
   if (watcher == nullptr || wait == Duration::zero()) co_return co_await read_changes(backend_, call, cursor, limit);
@@ -69,6 +71,9 @@ task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cu
     const std::string reached = std::move(page.cursor);
     CO_TRY(page, co_await read_changes(backend_, call, reached, limit));
   }
+  if (page.changes.empty()) co_return page;
+  CO_CHECK(co_await renew_rights(backend_, call));
+  CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
   co_return page;
 }
 

@@ -6,6 +6,7 @@
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/renewal.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -44,6 +45,7 @@ bool may_list(const Backend& backend, const Call& call, std::string_view action,
 // A refusal names no path, and is the same whether or not the node exists.
 task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& call, const NodeRef& ref,
                                             metadata::TreeRequest request, std::string_view action) {
+  CO_CHECK(co_await renew_rights(backend, call));
   const bool only_finds = request.read() == metadata::TREE_FIND;
   if (ref.node) request.set_node(*ref.node);
   request.set_path(ref.path);

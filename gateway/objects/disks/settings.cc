@@ -6,6 +6,7 @@
 #include "gateway/objects/disks/retention.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/renewal.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -84,7 +85,7 @@ task<Outcome<Members>> Disks::members(const Call& call) const {
 }
 
 task<Outcome<>> Disks::change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketAcl"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketAcl"));
   const auto bounded = [&edit](Members& members) -> Outcome<> {
     TRY_OK(edit(members));
     if (members.members_size() <= kMembersMax) return {};
@@ -105,7 +106,7 @@ task<Outcome<std::optional<std::uint32_t>>> Disks::history_days(const Call& call
 }
 
 task<Outcome<>> Disks::set_history_days(const Call& call, std::uint32_t days) const {
-  CO_CHECK(require_of_bucket(backend_, call, "s3:PutLifecycleConfiguration"));
+  CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutLifecycleConfiguration"));
   CO_CHECK(check_history_days(days));
   if (call.bucket.record.mfa_delete()) co_return Failure(s3::kInvalidRequest, "With MFA delete, history does not expire.");
   const auto edit = [days](upkeep::Rules& rules) -> Outcome<> {

@@ -10,6 +10,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/owners_answer.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/policy/decide.h"
 
 namespace gabion::gateway::objects {
@@ -293,6 +294,7 @@ task<Outcome<KeyActions>> screen_stranger(const Backend& backend, const Call& ca
 
 task<Outcome<KeyActions>> require(const Backend& backend, const Call& call, KeyActions actions, std::string_view key,
                                   const VersionId& version) {
+  if (are_rights_old(backend, call)) CO_CHECK(co_await renew_rights(backend, call));
   if (is_granted(call, actions.front(), key)) co_return call.state.undecided;
   GABION_CHECK(call.state.began && call.bucket.record.id() != 0, "Buckets::open() has admitted the call");
   co_return co_await admit_to_key(backend, call, call.bucket, actions, key, version);

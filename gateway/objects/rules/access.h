@@ -66,7 +66,7 @@ inline void grant(const Call& call, std::string_view action, std::string_view ke
   call.state.granted_key = key;
   call.state.undecided = undecided;
 }
-// admit_to_key() for Call::bucket, unless that has been done.
+// admit_to_key() for Call::bucket, unless that has been done with the present rights.
 task<Outcome<KeyActions>> require(const Backend& backend, const Call& call, KeyActions actions, std::string_view key,
                                   const VersionId& version);
 // The same for an action on the bucket itself.

@@ -3,6 +3,7 @@
 #include "gateway/audit/trail.h"
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/serving/recording.h"
 
 namespace gabion::gateway::objects {
@@ -41,6 +42,7 @@ task<Outcome<>> begin_within_limits(const Backend& backend, Call& call) {
   // Turns become free many at once, when a commit is over.
   if (permit->has_waited()) co_await call.wait_for_round();
   call.state.began = true;
+  if (are_rights_old(backend, call)) CO_CHECK(co_await renew_rights(backend, call));
   co_return Outcome<>();
 }
 

@@ -8,8 +8,8 @@
 
 namespace gabion::gateway::objects {
 
-// Once for each call, before its operation runs: waits for an admission slot. Refuses changes that a strict audit log could not
-// record.
+// Once for each call, before its operation runs: waits for an admission slot, and then renews the call's rights. Refuses changes
+// that a strict audit log could not record.
 task<Outcome<>> begin_within_limits(const Backend& backend, Call& call);
 
 // Before bytes or objects are stored in Call::bucket, as often as more comes: the size that clients see, also where a copy

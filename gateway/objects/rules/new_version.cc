@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/versions.h"
 #include "metadata/level.h"
 
@@ -92,11 +93,17 @@ bool names_etag(const Tags& tags, const std::string& etag) {
 }  // namespace
 
 task<Outcome<>> require_write(const Backend& backend, const Call& call, const std::string& key) {
-  if (!is_granted(call, "s3:PutObject", key)) {
+  if (!is_granted(call, "s3:PutObject", key) || are_rights_old(backend, call)) {
     const VersionId current;
     CO_CHECK(co_await require(backend, call, {"s3:PutObject"}, key, current));
   }
   co_return check_new_key(key);
+}
+
+task<Outcome<>> confirm_write(const Backend& backend, const Call& call, const std::string& key) {
+  CO_CHECK(co_await renew_rights(backend, call));
+  if (have_rights_changed(call)) CO_CHECK(co_await require_write(backend, call, key));
+  co_return Outcome<>();
 }
 
 Outcome<> check_new_key(std::string_view key) {

@@ -7,6 +7,8 @@ namespace gabion::gateway::objects {
 
 // The checks of every write: a valid key, and s3:PutObject under the call's WritingFacts.
 task<Outcome<>> require_write(const Backend& backend, const Call& call, const std::string& key);
+// The same again before the commit of content that may have taken long to arrive, if the rights have changed meanwhile.
+task<Outcome<>> confirm_write(const Backend& backend, const Call& call, const std::string& key);
 
 Outcome<> check_new_key(std::string_view key);
 

@@ -2,6 +2,9 @@
 
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/key_choice.h"
+#include "gateway/objects/rules/links.h"
+#include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/renewal.h"
 
 namespace gabion::gateway::objects {
 
@@ -24,6 +27,17 @@ task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& cal
   if (!keys) co_return failure(call, keys.error());
   for (metadata::WrappedAnew& key : *keys) *out.Add() = std::move(key);
   co_return out;
+}
+
+task<Outcome<>> confirm_copy(const Backend& backend, const Call& call, const Source& source, const std::string& key) {
+  if (!are_rights_old(backend, call)) co_return Outcome<>();
+  CO_CHECK(co_await confirm_write(backend, call, key));
+  Source described = source;
+  described.options.with_content = false;
+  const auto opened = co_await open_source(backend, call, described);
+  // A source that was deleted or replaced meanwhile is copied as it was.
+  if (!opened && (opened.error().code == &s3::kAccessDenied || opened.error().code->status >= 500)) co_return opened.error();
+  co_return Outcome<>();
 }
 
 void note_copy(const Call& call, metadata::Bucket from, const Source& source, std::uint64_t size) {

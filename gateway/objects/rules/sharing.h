@@ -16,6 +16,8 @@ Outcome<> check_copied_size(const Call& call, std::uint64_t size);
 bool can_share(const Call& call, const OpenObject& source, const Destination& to);
 // For the command of a copy that shares these bytes of the source: without them it would be lost with the source bucket's key.
 task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range);
+// Before the commit of a copy that took long: whether the caller may still read the source and write the key.
+task<Outcome<>> confirm_copy(const Backend& backend, const Call& call, const Source& source, const std::string& key);
 // For the access logs, once the copy is made.
 void note_copy(const Call& call, metadata::Bucket from, const Source& source, std::uint64_t size);
 
