@@ -6,6 +6,7 @@
 #include <unordered_set>
 
 #include "gateway/files/steps.h"
+#include "gateway/objects/aside_names.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::files {
@@ -81,8 +82,8 @@ struct NodeRewind {
     if (!other) co_return Outcome<>();
     const NodeState& state = other->state();
     if (!planned.contains(state.node()) || !plan.is_displaced(state.node())) co_return Failure(objects::kNameTaken);
-    std::string aside =
-        fmt::format("{}.rewind-{}{}", objects::folder_of(path), objects::node_text(state.node()), state.is_folder() ? "/" : "");
+    const std::string name = objects::rewound_name(state.name(), state.node());
+    std::string aside = fmt::format("{}{}{}", objects::folder_of(path), name, state.is_folder() ? "/" : "");
     CO_CHECK(co_await move_to(*other, std::move(aside), std::move(parent)));
     co_return Outcome<>();
   }

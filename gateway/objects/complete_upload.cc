@@ -153,6 +153,10 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
     CO_CHECK(check_path(options.target));
     CO_CHECK(co_await require_write(backend_, call, options.target));
   }
+  // To complete at another path moves the parts, which may be another user's.
+  if (!options.target.empty() && options.target != upload.key) {
+    CO_CHECK(authorize(backend_, call, call.bucket, "s3:GetObject", upload.key));
+  }
   CO_CHECK(co_await make_room(call, upload.key, 0, 1));
   const std::vector<PartToComplete>& wanted = options.parts;
   if (wanted.empty()) co_return Failure(s3::kInvalidRequest, "An upload needs at least one part.");

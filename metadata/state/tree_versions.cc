@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/bytes.h"
+#include "metadata/level.h"
 #include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/tree.h"
@@ -148,7 +149,10 @@ Result<std::string> Tree::name_aside(const tree::Walk& walk, const std::string& 
   std::string_view stem = tree::without_slash(tree::name_in(walk.key));
   const std::size_t others = path.size() - stem.size() + folder.entry().longest() + kSuffixSize;
   if (others >= tree::kPathMax) return std::string();
-  std::size_t length = std::min({stem.size(), tree::kNameMax - kSuffixSize, tree::kPathMax - others});
+  std::size_t length = std::min(stem.size(), tree::kNameMax - kSuffixSize);
+  // Gateways apply the policies of the former name, and can tell that it was cut only if the new one has the greatest length.
+  if (length > tree::kPathMax - others && tx_.totals().level >= kLevelRights) return std::string();
+  length = std::min(length, tree::kPathMax - others);
   while (length != 0 && length < stem.size() && (static_cast<unsigned char>(stem[length]) & 0xc0) == 0x80) --length;
   stem = stem.substr(0, length);
   for (std::uint32_t mark = load_le<std::uint32_t>(folder.entry().node().data());; ++mark) {

@@ -74,7 +74,7 @@ task<Outcome<EntryPage>> page_of_node(const Backend& backend, const Call& call, 
   co_return out;
 }
 
-// The metadata looks at a bounded number of rows for each read.
+// The metadata looks at a bounded number of rows for each read. What is in a folder that the caller may not list is left out.
 task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, metadata::TreeRequest request,
                                    const PageQuery& query, std::string_view action) {
   CO_CHECK(require_whole_disk(backend, call, action));
@@ -85,10 +85,17 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
     CO_TRY(auto page, answered(call, co_await backend.metadata.tree(call.context, request)));
     const auto found = static_cast<std::uint32_t>(page.entries_size());
     add_page(call, page, out);
-    if (!page.has_next() || found >= request.limit() || backend.clock.now() >= until) co_return out;
+    if (!page.has_next() || found >= request.limit() || backend.clock.now() >= until) break;
     request.set_limit(request.limit() - found);
     *request.mutable_after() = page.next();
   }
+  CO_CHECK(co_await renew_rights(backend, call));
+  CO_CHECK(require_whole_disk(backend, call, action));
+  std::erase_if(out.entries, [&](const Entry& entry) {
+    const std::string folder(folder_of(entry.path()));
+    return !folder.empty() && !may_list(backend, call, action, folder);
+  });
+  co_return out;
 }
 
 }  // namespace

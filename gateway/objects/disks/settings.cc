@@ -2,8 +2,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <vector>
 
 #include "gateway/objects/disks/retention.h"
+#include "gateway/objects/disks/roles.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
@@ -21,6 +24,20 @@ bool expires_all_history(const upkeep::Rule& rule) {
   const upkeep::Filter& filter = rule.filter();
   return rule.enabled() && rule.noncurrent_days() != 0 && filter.prefix().empty() && filter.tags().empty() &&
          !filter.has_larger_than() && !filter.has_smaller_than();
+}
+
+// What the highest role that was given or raised may do to files.
+std::vector<std::string_view> granted_actions(const Members& before, const Members& after) {
+  std::map<std::string_view, Role> earlier;
+  for (const Member& member : before.members()) earlier[member.id()] = member.role();
+  Role raised = ROLE_NONE;
+  for (const Member& member : after.members()) {
+    if (member.role() > earlier[member.id()]) raised = std::max(raised, member.role());
+  }
+  std::vector<std::string_view> actions = {"s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject",
+                                           "s3:DeleteObjectVersion"};
+  std::erase_if(actions, [raised](std::string_view action) { return !is_granted_by(raised, action); });
+  return actions;
 }
 
 // Returns its revision; 0 if the disk has none.
@@ -86,8 +103,10 @@ task<Outcome<Members>> Disks::members(const Call& call) const {
 
 task<Outcome<>> Disks::change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const {
   CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutBucketAcl"));
-  const auto bounded = [&edit](Members& members) -> Outcome<> {
+  const auto bounded = [&](Members& members) -> Outcome<> {
+    const Members before = members;
     TRY_OK(edit(members));
+    TRY_OK(authorize_granting(backend_, call, granted_actions(before, members)));
     if (members.members_size() <= kMembersMax) return {};
     return Failure(s3::kInvalidRequest, fmt::format("A disk has at most {} members. Share it with a group.", kMembersMax));
   };

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "gateway/objects/container_acl.h"
+#include "gateway/objects/aside_names.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
@@ -91,7 +92,7 @@ policy::Answer ask_swift_acls(const Backend& backend, const Call& call, const As
   return stored && account.ParseFromString(stored->content) ? ask_account_acl(account, question) : policy::Answer::none;
 }
 
-policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
+policy::Decision decide_as_asked(const Backend& backend, const Call& call, const Asked& asked) {
   const policy::Caller caller = caller_of(call);
   policy::Rights rights;
   const Identity* who = call.identity.get();
@@ -110,7 +111,7 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
                          backend.credentials.traits(who->tenant).names == backend.credentials.traits(asked.owner).names;
   const std::string elsewhere = has_names ? std::string() : arn_elsewhere(asked);
   rights.resource = elsewhere;
-  const CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region);
+  const CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region, asked.bucket);
   const policy::Question question{asked.action, asked.resource, caller, facts, asked.extent};
   OwnersAnswer owners;
   if (asked.bucket) owners = ask_owner(*asked.bucket, asked.object, question);
@@ -126,6 +127,57 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
     call.state.needed_acl |= policy::decide(question, rights, owners.by_policy, owners.side) != policy::Decision::allowed;
   }
   return decision;
+}
+
+// Every role includes the actions on versions, and clients name the current version by its id. So a Deny of the plain action
+// covers them.
+policy::Decision decide_with_plain_action(const Backend& backend, const Call& call, const Asked& asked) {
+  const policy::Decision decision = decide_as_asked(backend, call, asked);
+  const auto* const versioned = std::ranges::find(kVersioned, asked.action, &Versioned::versioned);
+  if (decision != policy::Decision::allowed || versioned == std::end(kVersioned)) return decision;
+  Asked plain = asked;
+  plain.action = versioned->plain;
+  return decide_as_asked(backend, call, plain) == policy::Decision::denied ? policy::Decision::denied : decision;
+}
+
+// Whether a Deny or a permissions boundary keeps the caller from the action on some key of the disk. Tags do not count, as every
+// editor can change them.
+bool is_withheld_somewhere(const Backend& backend, const Call& call, const KnownBucket& disk, std::string_view action) {
+  const Asked asked{action, arn(name_in_tenant(disk.record.name()), {}) + "/", disk.record.owner(), &disk, nullptr,
+                    policy::Extent::all};
+  const policy::Decision decision = decide_with_plain_action(backend, call, asked);
+  call.state.asked_existing_tags = false;
+  return decision == policy::Decision::denied || decision == policy::Decision::no_boundary;
+}
+
+// What an allowed action on a disk needs besides.
+policy::Decision decide_on_disk(const Backend& backend, const Call& call, const Asked& asked) {
+  if (const std::size_t slash = asked.resource.find('/'); slash != std::string::npos) {
+    const auto former = former_path(std::string_view(asked.resource).substr(slash + 1));
+    if (!former) return policy::Decision::allowed;
+    Asked before = asked;
+    before.resource.resize(slash + 1);
+    before.resource.append(former->path);
+    if (former->is_prefix) before.extent = policy::Extent::all;
+    return decide_with_plain_action(backend, call, before);
+  }
+  if (asked.action == "s3:ListBucket" || asked.action == "s3:ListBucketVersions") {
+    const policy::Values prefix = CallFacts(call, backend.clock.wall(), asked.owner, backend.options.region).find("s3:prefix");
+    const auto former = prefix.empty() ? std::nullopt : former_path(prefix.front());
+    if (!former) return policy::Decision::allowed;
+    const StatedFact stated(call, "s3:prefix", former->path);
+    return decide_as_asked(backend, call, asked);
+  }
+  // Its rules erase files and history on the caller's behalf.
+  const bool erases = asked.action == "s3:PutLifecycleConfiguration" && !(call.identity && is_unlimited(*call.identity));
+  return erases && is_withheld_somewhere(backend, call, *asked.bucket, "s3:DeleteObjectVersion") ? policy::Decision::denied
+                                                                                                 : policy::Decision::allowed;
+}
+
+policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
+  if (!asked.bucket || !metadata::is_disk(asked.bucket->record.id())) return decide_as_asked(backend, call, asked);
+  const policy::Decision decision = decide_with_plain_action(backend, call, asked);
+  return decision == policy::Decision::allowed ? decide_on_disk(backend, call, asked) : decision;
 }
 
 // A caller of the same tenant is told what is missing; others learn nothing.
@@ -222,6 +274,31 @@ bool may_be_allowed_below(const Backend& backend, const Call& call, std::string_
   const bool may_be = decide(backend, call, asked) == policy::Decision::allowed || call.state.asked_existing_tags;
   forget_tags(call);
   return may_be;
+}
+
+Outcome<> authorize_granting(const Backend& backend, const Call& call, std::span<const std::string_view> actions) {
+  if (is_own(call, call.bucket.record) && is_unlimited(*call.identity)) return {};
+  KnownBucket disk = call.bucket;
+  const std::string resource = about(disk, {}, {}).resource + "/";
+  policy::Caller anybody;
+  anybody.account = disk.record.owner();
+  const policy::ListedFacts no_facts;
+  const auto binds_everybody = [&](std::string_view action) {
+    return disk.policy->evaluate({action, resource, anybody, no_facts, policy::Extent::all}) == policy::Answer::deny;
+  };
+  for (const std::string_view action : actions) {
+    disk.policy = call.bucket.policy;
+    const auto* const versioned = std::ranges::find(kVersioned, action, &Versioned::versioned);
+    // Such a Deny holds for the new member too.
+    if (disk.policy && (binds_everybody(action) || (versioned != std::end(kVersioned) && binds_everybody(versioned->plain)))) {
+      disk.policy = nullptr;
+    }
+    if (!is_withheld_somewhere(backend, call, disk, action)) continue;
+    return Failure(s3::kAccessDenied, fmt::format("A policy denies you {} on files of this disk, so you cannot give a role that "
+                                                  "includes it. Ask another manager or the tenant's root user.",
+                                                  action));
+  }
+  return {};
 }
 
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -35,6 +36,8 @@ Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownB
                           std::string_view prefix);
 // Whether the caller could be allowed the action on some key of Call::bucket that begins with `prefix`.
 bool may_be_allowed_below(const Backend& backend, const Call& call, std::string_view action, std::string_view prefix);
+// Whether the caller may give others these actions on all of the disk in Call::bucket: no policy withholds them from the caller.
+Outcome<> authorize_granting(const Backend& backend, const Call& call, std::span<const std::string_view> actions);
 // For what is about no bucket that exists: the list of all, or a new one. `bucket` is its name, or empty.
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
                               std::string_view bucket);

@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "gateway/iam/caller_facts.h"
+#include "gateway/objects/disks/roles.h"
 #include "gateway/objects/names.h"
 #include "gateway/objects/retention.h"
 #include "gateway/objects/write_options.h"
@@ -57,6 +58,13 @@ Values signature_age(const CallFacts& facts) {
   return signed_at ? number(since(*signed_at, facts.now) / 1000) : Values();
 }
 
+Values bucket_role(const CallFacts& facts) {
+  if (facts.bucket == nullptr || !is_own(facts.call, facts.bucket->record)) return {};
+  const iam::Identity& who = *facts.call.identity;
+  if (who.kind == iam::Identity::Kind::root && who.session.empty()) return fact_value("owner");
+  return member_role(*facts.bucket, who) == ROLE_NONE ? Values() : fact_value("member");
+}
+
 struct GeneralKey {
   std::string_view name;
   Values (*value)(const CallFacts& facts);
@@ -75,6 +83,7 @@ constexpr GeneralKey kGeneralKeys[] = {
     {"s3:tlsversion", [](const CallFacts& f) { return unless_empty(f.call.transport().tls_version); }},
     {"s3:object-lock-remaining-retention-days", retention_days},
     {"s3:signatureage", signature_age},
+    {"gabion:bucketrole", bucket_role},
 };
 
 Values encryption_method(const WriteOptions& options) {

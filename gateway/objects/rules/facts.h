@@ -8,14 +8,15 @@
 namespace gabion::gateway::objects {
 
 struct CallFacts final : policy::Facts {
-  CallFacts(const Call& of, WallMicros at, std::string_view tenant, std::string_view here)
-      : call(of), now(at), owner(tenant), region(here) {}
+  CallFacts(const Call& of, WallMicros at, std::string_view tenant, std::string_view here, const KnownBucket* in = nullptr)
+      : call(of), now(at), owner(tenant), region(here), bucket(in) {}
   policy::Values find(std::string_view key) const override;
 
   const Call& call;
   const WallMicros now;
   const std::string_view owner;  // the tenant of the resource
   const std::string_view region;
+  const KnownBucket* const bucket;  // of the resource; nullptr: none
 };
 
 // While it lives, policies see these options; nullptr changes nothing.

@@ -9,6 +9,7 @@
 #include "gateway/disk/operation.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/timestamps.h"
+#include "gateway/objects/aside_names.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -47,6 +48,7 @@ void check_values(std::string_view text) {
   if (const auto node = objects::parse_node(text))
     GABION_CHECK(objects::parse_node(objects::node_text(*node)) == node, "ids round-trip");
   if (objects::check_path(text)) GABION_CHECK(objects::folder_of(text).size() < text.size(), "a path is below its folder");
+  if (const auto former = objects::former_path(text)) GABION_CHECK(former->path.size() < text.size(), "a former path is shorter");
 }
 
 }  // namespace
