@@ -32,7 +32,6 @@ task<Result<std::string>> seal_container(const Services& services, std::string c
 }
 
 task<Result<metadata::Command>> creation(const Services& services, const metadata::Bucket& saved, std::string name) {
-  using gateway::objects::name_in_tenant;
   CO_TRY(const gateway::iam::TenantPtr tenant, co_await services.accounts.tenant(services.soon(), saved.owner()));
   metadata::Command command;
   metadata::CreateBucket& create = *command.mutable_create_bucket();
@@ -47,9 +46,7 @@ task<Result<metadata::Command>> creation(const Services& services, const metadat
   for (const metadata::Document& document : saved.documents()) {
     if (is_rule(document.kind())) continue;
     std::string content = document.content();
-    if (document.kind() == metadata::DOCUMENT_POLICY) {
-      content = rename_in_policy(std::move(content), name_in_tenant(saved.name()), name_in_tenant(name));
-    } else if (document.kind() == metadata::DOCUMENT_SWIFT) {
+    if (document.kind() == metadata::DOCUMENT_SWIFT) {
       CO_TRY(content, co_await seal_container(services, std::move(content), saved.owner(), name));
     }
     metadata::Document& added = *create.add_documents();

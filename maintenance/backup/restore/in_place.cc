@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "maintenance/backup/restore/pass.h"
+#include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/window.h"
 
 namespace gabion::backup::restore {
@@ -161,6 +162,10 @@ task<Result<Yield>> InPlace::write(repository::Entry entry) const {
   const metadata::Version& saved = entry.row.version();
   yield.count_passed(saved);
   CO_TRY(const auto live, co_await newest_version(entry.key));
+  if (live) {
+    const std::string& owner = saved.owner().empty() ? target_.owner() : saved.owner();
+    entry.row.mutable_version()->set_acl(common_acl(saved.acl(), live->acl(), owner));
+  }
   const bool is_same = live && appearance(*live) == appearance(saved), is_later = live && live->modified_us() >= began_;
   if (is_same && is_later) {
     yield.count_restored(saved);  // before an interruption

@@ -11,6 +11,7 @@
 #include "gateway/objects/names.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/accounts.h"
+#include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/run.h"
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/backup/restore/source.h"
@@ -221,6 +222,7 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   } else {
     CO_TRY(plan.question, prepare_in_place(saved, *live, job));
   }
+  job.mutable_progress()->add_notes(access_note(job, saved));
   plan.job = std::move(job);
   co_return plan;
 }

@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "common/exact_date.h"
+#include "gateway/iam/directory.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/snapshot.h"
 
 namespace gabion::backup::restore {
@@ -65,7 +67,38 @@ const metadata::Bucket* find_saved(const Snapshot& snapshot, const repository::B
   return found == snapshot.buckets().end() ? nullptr : &*found;
 }
 
-task<Result<void>> add_one_bucket(Source& source, const Job& job) {
+// Limits the rights of the job's bucket to those of the last snapshot that has it. Returns the time of that snapshot.
+task<Result<WallMicros>> apply_later_rights(Source& source, const Job& job, const repository::BucketInfo& info) {
+  std::optional<WallMicros> at;
+  if (info.deleted_us() != 0) at = info.deleted_us();
+  for (;;) {
+    CO_TRY(const repository::Config config, co_await source.repository.config(at));
+    if (config.time_us <= job.at_us() || (at && config.time_us > *at)) co_return config.time_us;
+    CO_TRY(const Snapshot later, parse_snapshot(config.content));
+    if (const metadata::Bucket* const saved = find_saved(later, info)) {
+      keep_common_rights(source.buckets.front().saved, *saved);
+      keep_common_links(source.then, later);
+      co_return config.time_us;
+    }
+    at = config.time_us - 1;
+  }
+}
+
+task<Result<void>> set_rights(const Services& services, Source& source, const Job& job, const repository::BucketInfo& info) {
+  CO_TRY(const WallMicros known_at, co_await apply_later_rights(source, job, info));
+  metadata::Bucket& saved = source.buckets.front().saved;
+  source.notes.push_back(access_note(job, saved));
+  if (job.target() != job.bucket()) {
+    close_as_copy(saved, job.target());
+    co_return Result<void>();
+  }
+  const gateway::iam::TenantPtr tenant = services.directory.tenant(saved.owner());
+  source.notes.push_back(fmt::format("its grants: {}. The backup does not know of any that was revoked after {}",
+                                     describe_grants(saved, source.then, tenant.get()), exact_date(known_at)));
+  co_return Result<void>();
+}
+
+task<Result<void>> add_one_bucket(const Services& services, Source& source, const Job& job) {
   CO_TRY(const repository::SavedBucket stored, co_await source.repository.bucket(job.source()));
   if (stored.purged_us != 0 || source.destroyed.covers(stored.info.bucket())) {
     co_return Error(Errc::denied, fmt::format("the bucket '{}' was destroyed, and is not restored", job.bucket()));
@@ -81,6 +114,7 @@ task<Result<void>> add_one_bucket(Source& source, const Job& job) {
     bucket.saved.clear_documents();
     if (job.kind() == KIND_COPY) source.damage.emplace_back("the bucket's configuration, such as its policy, is missing");
   }
+  if (job.kind() == KIND_COPY) CO_CHECK(co_await set_rights(services, source, job, stored.info));
   co_return Result<void>();
 }
 
@@ -157,10 +191,15 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     CO_TRY(const Snapshot orders, parse_snapshot(live));
     source.destroyed.add(orders);
   }
+  if (job.kind() == KIND_CLUSTER && source.then.SerializeAsString() != source.newest.SerializeAsString()) {
+    source.notes.emplace_back(
+        "the configuration has changed since that time: keys, users, policies, members and links that were "
+        "revoked later are valid again");
+  }
   if (job.source().empty()) {
     CO_CHECK(co_await add_all_buckets(source, job.at_us()));
   } else {
-    CO_CHECK(co_await add_one_bucket(source, job));
+    CO_CHECK(co_await add_one_bucket(services, source, job));
   }
   co_return source;
 }

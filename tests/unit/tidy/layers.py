@@ -82,6 +82,7 @@ LAYERS = {
     "maintenance/backup": DATA_PATH + ["gateway/objects/encryption.pb.h", "gateway/upkeep", "maintenance/backup/repository",
                                        "maintenance/health_records.h", "maintenance/remotes"],
     "maintenance/backup/restore": DATA_PATH + ["gateway/iam", "gateway/links", "gateway/objects", "gateway/upkeep/claims.h",
+                                               "gateway/policy/policy.h",
                                                "gateway/usage/books.h", "maintenance/backup", "maintenance/backup/repository",
                                                "maintenance/health_records.h", "maintenance/loader", "maintenance/remotes",
                                                "metadata/cluster"],

@@ -1,0 +1,31 @@
+// Who may use a bucket that a restore creates. A backup has the rights of an earlier time, and none that was taken away since may
+// come back. Buckets are those of snapshots, with the contents of their documents. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "gateway/iam/tenant_view.h"
+#include "maintenance/backup/restore/job.pb.h"
+#include "maintenance/backup/restore/snapshot.pb.h"
+
+namespace gabion::backup::restore {
+
+// The grants that two encoded ACLs of the same owner have in common. Empty is private.
+std::string common_acl(std::string_view one, std::string_view other, std::string_view owner);
+
+// Leaves `bucket` the grants that `later`, its own later state, has too, and the restrictions of both.
+void keep_common_rights(metadata::Bucket& bucket, const metadata::Bucket& later);
+// Leaves `snapshot` the share links that `later` has too, with their later counts.
+void keep_common_links(Snapshot& snapshot, const Snapshot& later);
+
+// Makes `bucket` the model of a copy `name`. IAM policies that name the original miss a copy, and its files may have had other
+// paths. So it grants nothing, and its policy denies everybody but the tenant's root and the members that it is given later.
+void close_as_copy(metadata::Bucket& bucket, std::string_view name);
+
+// For the operator: who can use the job's target, and how to change that. `saved` needs no documents.
+std::string access_note(const Job& job, const metadata::Bucket& saved);
+// What grants access to `bucket`, as a list. `tenant` has the names of members, and may be nullptr.
+std::string describe_grants(const metadata::Bucket& bucket, const Snapshot& snapshot, const gateway::iam::TenantView* tenant);
+
+}  // namespace gabion::backup::restore
