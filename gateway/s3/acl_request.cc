@@ -114,14 +114,12 @@ bool is_about_acl(const http::Header& header) {
 }  // namespace
 
 bool has_acl_headers(const Request& request) {
-  return std::any_of(request.head.headers.begin(), request.head.headers.end(), is_about_acl) ||
-         std::any_of(request.hoisted.begin(), request.hoisted.end(), is_about_acl);
+  return std::any_of(request.head.headers.begin(), request.head.headers.end(), is_about_acl);
 }
 
 S3Result<Acl> read_acl_headers(const Service& service, const Request& request, AclOf of, std::string_view owner,
                                std::string_view bucket_owner) {
-  std::vector<http::Header> headers = request.hoisted;
-  headers.insert(headers.end(), request.head.headers.begin(), request.head.headers.end());
+  std::vector<http::Header> headers = request.head.headers;
   std::erase_if(headers, [](const http::Header& header) { return !is_about_acl(header); });
   if (const std::string* name = request.find_header(kCannedHeader)) {
     if (headers.size() > 1) return S3Error(kInvalidRequest, "Specifying both Canned ACLs and Header Grants is not allowed");

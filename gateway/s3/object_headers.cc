@@ -54,7 +54,6 @@ void add_metadata(std::map<std::string, std::string>& out, const http::Header& h
 S3Result<> read_user_metadata(const Request& request, metadata::Version& version) {
   std::map<std::string, std::string> all;
   for (const auto& header : request.head.headers) add_metadata(all, header);
-  for (const auto& header : request.hoisted) add_metadata(all, header);
   if (!all.empty() && request.head.find(objects::kStampHeader)) all.erase(std::string(objects::kStampMetadata));
   std::size_t bytes = 0;
   for (const auto& [name, value] : all) {

@@ -7,18 +7,6 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-// The parts of a presigned query that are the signature's own.
-constexpr std::string_view kSignatureParameters[] = {
-    "x-amz-algorithm", "x-amz-credential",     "x-amz-date",          "x-amz-expires", "x-amz-signedheaders",
-    "x-amz-signature", "x-amz-security-token", "x-amz-content-sha256"};
-
-bool is_hoistable(std::string_view name) {
-  if (!name.starts_with("x-amz-") || name.starts_with("x-amz-checksum-")) return false;
-  if (name == "x-amz-sdk-checksum-algorithm" || name == "x-amz-trailer") return false;
-  return std::find(std::begin(kSignatureParameters), std::end(kSignatureParameters), name) ==
-         std::end(kSignatureParameters);
-}
-
 // Clients send these empty where their user has set nothing. Guards and sources, such as x-amz-expected-bucket-owner and
 // x-amz-copy-source, are not among them: an unset variable must not turn them off.
 constexpr std::string_view kOptionalSettings[] = {"x-amz-acl",
@@ -74,11 +62,8 @@ std::string_view Request::parameter(std::string_view name) const {
 }
 
 const std::string* Request::find_header(std::string_view name) const {
-  if (const std::string* sent = head.find(name)) return unless_unset(name, *sent);
-  for (const auto& header : hoisted) {
-    if (header.name == name) return unless_unset(name, header.value);
-  }
-  return nullptr;
+  const std::string* sent = head.find(name);
+  return sent ? unless_unset(name, *sent) : nullptr;
 }
 
 std::string_view Request::header(std::string_view name) const {
@@ -94,15 +79,6 @@ std::optional<std::string> Request::joined_header(std::string_view name) const {
     if (line.name == name && &line.value != first) out.append(out.empty() ? "" : ",").append(line.value);
   }
   return out;
-}
-
-void Request::hoist_headers() {
-  if (!authentication.presigned) return;
-  for (const QueryParameter& parameter : uri.query) {
-    std::string lower = to_lower(parameter.name);
-    if (authentication.scope.empty() && has_header(lower)) continue;  // SigV2 signs only the first of a name
-    if (is_hoistable(lower) && !head.find(lower)) hoisted.push_back({std::move(lower), parameter.value});
-  }
 }
 
 }  // namespace gabion::gateway::s3

@@ -42,22 +42,16 @@ struct Request final : objects::HttpCall {
   const std::string* find_parameter(std::string_view name) const;
   std::string_view parameter(std::string_view name) const;  // empty when absent
   bool has_parameter(std::string_view name) const { return find_parameter(name) != nullptr; }
-  // A header by its lower-case name. Presigned URLs may carry x-amz-* headers in their query, as SDKs put them
-  // there; they count as if they were sent as headers, because they are signed. An optional setting without a value, such as
-  // an empty x-amz-acl, counts as absent.
+  // A header by its lower-case name. An optional setting without a value, such as an empty x-amz-acl, counts as absent.
   const std::string* find_header(std::string_view name) const;
   std::string_view header(std::string_view name) const;  // empty when absent
   bool has_header(std::string_view name) const { return find_header(name) != nullptr; }
   // A header that is sent several times is the list of its values (RFC 9110, 5.3).
   std::optional<std::string> joined_header(std::string_view name) const;
-  // Moves the x-amz-* headers of a presigned query into `hoisted`. Checksums there are ignored: the JavaScript SDK
-  // presigns the checksum of an empty body.
-  void hoist_headers();
 
   RequestTarget uri;
   Target target;
   Authentication authentication;  // without its identity, which the call has
-  std::vector<http::Header> hoisted;
   const Route* route = nullptr;
   std::optional<TagSet> sent_tags;                    // in the body; others are in x-amz-tagging
   std::optional<S3Result<metadata::Lock>> sent_lock;  // in the body: see read_sent_lock() in locks.h

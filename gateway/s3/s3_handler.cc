@@ -6,6 +6,7 @@
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
 #include "gateway/s3/minio.h"
+#include "gateway/s3/presigned_exchange.h"
 #include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
 #include "gateway/s3/routes.h"
@@ -62,7 +63,7 @@ S3Result<> S3Handler::locate(Request& request) const {
   return {};
 }
 
-S3Result<> S3Handler::identify(Request& request, FormUpload* form) const {
+S3Result<> S3Handler::identify(Request& request, FormUpload* form, PresignedExchange* presigned) const {
   if (form) {
     request.route = &route_of(&post_object);
     TRY(request.authentication, form->authenticate(service_.credentials, auth_, service_.clock.wall()));
@@ -77,7 +78,7 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form) const {
   TRY(request.authentication, authenticate(request.head, service_.credentials, auth_, service_.clock.wall()));
   set_caller(request);
   if (request.identity) request.exchange.set_tenant(request.identity->tenant);
-  request.hoist_headers();
+  if (request.authentication.presigned) TRY_OK(presigned->hoist_headers(request.uri, request.authentication));
   const auto route = find_route(request);
   // Who has no credentials hears of nothing but what a policy could open to him.
   if (request.authentication.anonymous && (!route || !(*route)->run)) return S3Error(kAccessDenied);
@@ -86,7 +87,7 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form) const {
   return check_headers(request);
 }
 
-task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
+task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedExchange* presigned) {
   if (auto bucket = website_bucket(request.head.get("host"), options_.website_domains)) {
     co_return co_await answer_from_website(service_, request, *std::move(bucket));
   }
@@ -102,7 +103,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
   }
   CO_CHECK(locate(request));
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service_, request);
-  auto admitted = identify(request, form);
+  auto admitted = identify(request, form, presigned);
   if (admitted) admitted = co_await admit(service_, request);
   if (request.head.find("origin")) co_await allow_cross_origin(service_, request);
   CO_CHECK(admitted);
@@ -113,10 +114,13 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form) {
 task<void> S3Handler::handle(http::Exchange& exchange) {
   objects::Envelope envelope(service_.layer, exchange);
   const auto form = FormUpload::is_one(exchange.head()) ? std::make_unique<FormUpload>(envelope.exchange()) : nullptr;
-  Request request(form ? *form : envelope.exchange());
+  const auto presigned =
+      PresignedExchange::may_be_one(exchange.head()) ? std::make_unique<PresignedExchange>(envelope.exchange()) : nullptr;
+  http::Exchange& plain = presigned ? *presigned : envelope.exchange();
+  Request request(form ? *form : plain);
   request.early = &kSlowCopy;
   envelope.attach(request);
-  auto result = co_await serve(request, form.get());
+  auto result = co_await serve(request, form.get(), presigned.get());
   if (!result && form && form->failure()) result = *form->failure();
   const Duration latency = co_await envelope.finish(result);
   account(request, latency);

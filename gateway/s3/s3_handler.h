@@ -12,6 +12,7 @@
 namespace gabion::gateway::s3 {
 
 class FormUpload;
+class PresignedExchange;
 class S3Handler final : public http::Handler {
  public:
   S3Handler(Options options, const objects::Layer& layer, S3Metrics& metrics, Health health);
@@ -19,11 +20,12 @@ class S3Handler final : public http::Handler {
   task<void> handle(http::Exchange& exchange) override;
 
  private:
-  // `form`: what the request was made of, when it is an upload from one; else nullptr.
-  task<S3Result<>> serve(Request& request, FormUpload* form);
+  // `form`: what the request was made of, when it is an upload from one; else nullptr. `presigned` is set likewise
+  // for a request that may be presigned.
+  task<S3Result<>> serve(Request& request, FormUpload* form, PresignedExchange* presigned);
   // What it is about; who sent it and what it asks for: into `request`.
   S3Result<> locate(Request& request) const;
-  S3Result<> identify(Request& request, FormUpload* form) const;
+  S3Result<> identify(Request& request, FormUpload* form, PresignedExchange* presigned) const;
   void account(const Request& request, Duration latency) const;
 
   // Fixed after construction.

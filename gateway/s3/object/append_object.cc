@@ -22,10 +22,8 @@ S3Result<> check_append(const Request& request) {
     return std::any_of(std::begin(kOfWholeObjects), std::end(kOfWholeObjects),
                        [&](std::string_view name) { return header.name.starts_with(name); });
   };
-  for (const auto* headers : {&request.head.headers, &request.hoisted}) {
-    const auto found = std::find_if(headers->begin(), headers->end(), is_of_whole);
-    if (found != headers->end()) return S3Error(kInvalidRequest, "An append cannot set " + found->name + ".");
-  }
+  const auto found = std::ranges::find_if(request.head.headers, is_of_whole);
+  if (found != request.head.headers.end()) return S3Error(kInvalidRequest, "An append cannot set " + found->name + ".");
   return {};
 }
 
