@@ -84,8 +84,10 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   const metadata::Bucket& bucket = call.bucket.record;
   KnownBucket from;
   const auto opened = co_await open_source(backend, call, source, &from);
+  // A source with a named or customer-provided key changes to the bucket's default encryption.
+  const bool must_change = options.must_change && (!opened || opened->version().encryption().empty());
   // To copy an older version is how it becomes the current one again.
-  if (options.must_change && from.record.id() == bucket.id() && source.object.key == key && !source.object.version) {
+  if (must_change && from.record.id() == bucket.id() && source.object.key == key && !source.object.version) {
     co_return Failure(s3::kInvalidRequest,
                       "This copy request is illegal because it is trying to copy an object to itself without changing the "
                       "object's metadata, storage class, website redirect location or encryption attributes.");

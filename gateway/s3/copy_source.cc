@@ -9,12 +9,13 @@
 namespace gabion::gateway::s3 {
 namespace {
 
+constexpr std::string_view kCopySourceHeader = "x-amz-copy-source";
 constexpr std::string_view kVersionSuffix = "?versionId=";
 constexpr std::string_view kExpectedSourceOwner = "x-amz-source-expected-bucket-owner";
 
 S3Error invalid_source(std::string_view header, std::string text) {
   return S3Error(kInvalidArgument, std::move(text))
-      .with("ArgumentName", "x-amz-copy-source")
+      .with("ArgumentName", std::string(kCopySourceHeader))
       .with("ArgumentValue", is_valid_utf8(header) ? std::string(header) : std::string());
 }
 
@@ -28,23 +29,33 @@ S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds&
     if (!out.version) return invalid_source(header, "Invalid version id specified");
     path = path.substr(0, at);
   }
-  auto decoded = percent_decode(path, Plus::literal);
+  auto decoded = percent_decode(path, Plus::space);
   if (!decoded) return invalid_source(header, "Invalid copy source encoding");
   std::string_view rest = *decoded;
   if (rest.starts_with('/')) rest.remove_prefix(1);
   const auto slash = rest.find('/');
   if (slash == std::string_view::npos || slash + 1 == rest.size()) {
-    return invalid_source(header, "Invalid copy source object key");
+    return invalid_source(kCopySourceHeader, "Invalid copy source object key");
   }
   out.bucket = rest.substr(0, slash);
   out.key = rest.substr(slash + 1);
   if (!is_addressable_bucket_name(out.bucket)) return invalid_source(header, "Invalid copy source bucket name");
-  if (!check_key(out.key)) return invalid_source(header, "Invalid copy source object key");
+  if (!check_key(out.key)) return invalid_source(kCopySourceHeader, "Invalid copy source object key");
   return out;
 }
 
+S3Result<CopySource> named_copy_source(const Request& request) {
+  std::string_view header = request.header(kCopySourceHeader);
+  // The path of a URL begins with the bucket only if its host is known to name none.
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    const std::string origin = std::string(scheme).append(request.head.get("host")).append("/");
+    if (!request.target.virtual_host && header.starts_with(origin)) header.remove_prefix(origin.size() - 1);
+  }
+  return parse_copy_source(header, request.version_ids);
+}
+
 S3Result<objects::Source> read_copy_source(const Service& service, const Request& request) {
-  TRY(CopySource named, parse_copy_source(request.header("x-amz-copy-source"), request.version_ids));
+  TRY(CopySource named, named_copy_source(request));
   objects::Source out;
   out.bucket = objects::BucketRef::parse(named.bucket);
   if (const std::string* owner = request.find_header(kExpectedSourceOwner)) out.bucket.expected_owner = *owner;
@@ -55,7 +66,7 @@ S3Result<objects::Source> read_copy_source(const Service& service, const Request
 }
 
 S3Result<> accept_source(const Service& service, const Request& request, const objects::OpenObject& source) {
-  if (source.versioned) {
+  if (source.versioned && !source.version().version_id().empty()) {
     request.exchange.set_header("x-amz-copy-source-version-id", version_text(request.version_ids, source.version().version_id()));
   }
   return check_copy_conditions(request, source.version(), service.clock.wall());

@@ -19,9 +19,11 @@ struct CopySource {
 };
 
 // x-amz-copy-source: "bucket/key" or "/bucket/key", percent-encoded once, and "?versionId=" with an id behind it where a
-// version is meant. InvalidArgument for anything else.
+// version is meant. A '+' is a space. InvalidArgument for anything else.
 S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds& version_ids = {});
 
+// The same for the header of a request, which may also be a path-style URL of the request's own host.
+S3Result<CopySource> named_copy_source(const Request& request);
 // That header, x-amz-source-expected-bucket-owner, and the client's key for the source.
 S3Result<objects::Source> read_copy_source(const Service& service, const Request& request);
 

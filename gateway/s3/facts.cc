@@ -24,7 +24,7 @@ Values unless_null(const std::string* value) { return value ? fact_value(*value)
 Values header_value(const Request& request, std::string_view name) {
   const std::string* value = request.find_header(name);
   if (!value || name != "x-amz-copy-source") return unless_null(value);
-  const auto source = parse_copy_source(*value, request.version_ids);
+  const auto source = named_copy_source(request);
   return source ? fact_value(source->bucket + "/" + source->key) : Values();
 }
 

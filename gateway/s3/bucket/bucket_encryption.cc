@@ -1,5 +1,5 @@
 // Get, Put and DeleteBucketEncryption: https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketEncryption.html
-// Every bucket has a default; one that says no more than what is always done is not stored.
+// Every bucket has a default. Only one that a client has set is stored.
 #include "gateway/aws/xml.h"
 #include "gateway/aws/xml_fields.h"
 #include "gateway/s3/encryption.h"
@@ -10,6 +10,8 @@ namespace gabion::gateway::s3 {
 namespace {
 
 constexpr std::size_t kEncryptionBytesMax = 64 * KiB;
+// An ObjectEncryption with named_key = false written out. Plain AES256 serializes to nothing, which would remove the document.
+constexpr std::string_view kExplicitAes256("\x08\x00", 2);
 
 std::string text_of(const XmlElement& element) {
   const std::string text = element.text();
@@ -95,7 +97,8 @@ task<S3Result<>> put_bucket_encryption(const Service& service, Request& request)
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kEncryptionBytesMax));
   CO_TRY(const ObjectEncryption encryption, parse_bucket_encryption(std::move(body), request.bucket.record.owner()));
-  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_ENCRYPTION, encryption.SerializeAsString()));
+  std::string content = encryption.ByteSizeLong() == 0 ? std::string(kExplicitAes256) : encryption.SerializeAsString();
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_ENCRYPTION, std::move(content)));
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

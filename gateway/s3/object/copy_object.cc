@@ -26,12 +26,13 @@ S3Result<Directive> read_directive(const Request& request, std::string_view name
       .with("ArgumentValue", std::string(value));
 }
 
-// Whether the request changes anything about its source, as a copy onto itself has to.
+// Whether the request changes anything about its source, as a copy onto itself has to. Applying the bucket's default counts.
 bool changes_source(const Request& request, Directive directive) {
   return directive == Directive::replace || request.has_header("x-amz-storage-class") ||
          request.has_header("x-amz-server-side-encryption") ||
          request.has_header("x-amz-server-side-encryption-customer-algorithm") ||
-         request.has_header("x-amz-website-redirect-location");
+         request.has_header("x-amz-website-redirect-location") ||
+         document_revision(request.bucket.record, metadata::DOCUMENT_ENCRYPTION) != 0;
 }
 
 S3Result<bool> inherits_tags(const Request& request) {
@@ -92,7 +93,7 @@ task<S3Result<>> copy_object(const Service& service, Request& request) {
   };
   CO_TRY(const objects::Stored copied, co_await service.objects.copy(request, source, request.target.key, options));
 
-  if (!copied.version.version_id().empty()) set_version_headers(request, copied.version);
+  set_version_headers(request, copied.version);
   set_encryption_headers(request, copied.encryption);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, copied.version);
   co_return co_await respond_xml(request, to_xml(copied.version));

@@ -29,7 +29,7 @@ S3Error invalid_rename_header(const Request& request, std::string_view name) {
 }
 
 S3Result<std::string> read_renamed(const Request& request) {
-  const auto key = percent_decode(request.header(kRenameSource), Plus::literal);
+  const auto key = percent_decode(request.header(kRenameSource), Plus::space);
   if (!key || key->empty()) return invalid_rename_header(request, kRenameSource);
   return *key;
 }
