@@ -188,7 +188,7 @@ S3Result<Authentication> authenticate(const http::RequestHead& head, const Crede
 }
 
 S3Result<std::string_view> require_field(const SignedRequest& request, std::string_view name) {
-  if (const std::string* value = request.head.find(name)) return std::string_view(*value);
+  if (const std::string* value = request.head.find(to_lower(name))) return std::string_view(*value);
   return S3Error(kInvalidArgument, fmt::format("Bucket POST must contain a field named '{}'.  If it is specified, please "
                                                "check the order of the fields.", name))
       .with("ArgumentName", std::string(name))
@@ -201,9 +201,8 @@ S3Result<Authentication> authenticate_form(const http::RequestHead& fields, cons
   const SignedRequest request{fields, nothing, credentials, config, now};
   const auto has = [&](std::string_view name) { return fields.find(name) != nullptr; };
   if (has("x-amz-signature") || has("x-amz-algorithm") || has("x-amz-credential")) return authenticate_v4_form(request);
-  if (has("policy") || has("signature") || has("awsaccesskeyid")) {
-    return config.signature_v2 ? authenticate_v2_form(request) : v2_is_off();
-  }
+  if (has("signature") || has("awsaccesskeyid")) return config.signature_v2 ? authenticate_v2_form(request) : v2_is_off();
+  if (has("policy")) return S3Error(kAccessDenied);
   Authentication out;
   out.anonymous = true;
   return out;

@@ -146,8 +146,8 @@ S3Result<Authentication> authenticate_v2_query(const SignedRequest& request) {
 
 S3Result<Authentication> authenticate_v2_form(const SignedRequest& request) {
   TRY(const std::string_view policy, require_field(request, "policy"));
-  TRY(const std::string_view access_key, require_field(request, "awsaccesskeyid"));
-  TRY(const std::string_view signature, require_field(request, "signature"));
+  TRY(const std::string_view access_key, require_field(request, "AWSAccessKeyId"));
+  TRY(const std::string_view signature, require_field(request, "Signature"));
   const auto credential = find_credential(request, access_key);
   const std::string digest = hmac_sha1(credential ? std::string_view(credential->secret_key) : kSecretOfNobody, policy);
   const bool equal = equal_in_constant_time(base64_encode(as_bytes(digest)), signature);

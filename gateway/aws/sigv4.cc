@@ -306,11 +306,11 @@ S3Result<Authentication> authenticate_v4_query(const SignedRequest& request) {
 // The text that is signed is the policy document, as the form has it.
 S3Result<Authentication> authenticate_v4_form(const SignedRequest& request) {
   TRY(const std::string_view policy, require_field(request, "policy"));
-  TRY(const std::string_view algorithm, require_field(request, "x-amz-algorithm"));
-  TRY(const std::string_view credential, require_field(request, "x-amz-credential"));
-  TRY(const std::string_view date, require_field(request, "x-amz-date"));
+  TRY(const std::string_view algorithm, require_field(request, "X-Amz-Algorithm"));
+  TRY(const std::string_view credential, require_field(request, "X-Amz-Credential"));
+  TRY(const std::string_view date, require_field(request, "X-Amz-Date"));
   Claim claim;
-  TRY(claim.signature, require_field(request, "x-amz-signature"));
+  TRY(claim.signature, require_field(request, "X-Amz-Signature"));
   TRY_OK(check_algorithm(algorithm));
   TRY_OK(check_credential(credential, request, kInForm, claim));
   if (!parse_amz_date(date)) {

@@ -9,6 +9,8 @@
 #include "gateway/http/content_types.h"
 #include "gateway/objects/disks.h"
 #include "gateway/s3/conditions.h"
+#include "gateway/s3/operations.h"
+#include "gateway/s3/routes.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -57,7 +59,9 @@ S3Result<> read_user_metadata(const Request& request, metadata::Version& version
   if (!all.empty() && request.head.find(objects::kStampHeader)) all.erase(std::string(objects::kStampMetadata));
   std::size_t bytes = 0;
   for (const auto& [name, value] : all) {
-    std::string decoded = decode_metadata_value(value);
+    // The fields of a form can hold any text, so they are not encoded words.
+    const bool is_literal = request.route->run == &post_object && is_valid_utf8(value);
+    std::string decoded = is_literal ? value : decode_metadata_value(value);
     bytes += name.size() + decoded.size();
     auto* pair = version.add_user_metadata();
     pair->set_name(name);
@@ -138,7 +142,7 @@ void set_content_headers(Request& request, const metadata::Version& version) {
 void set_user_metadata(Request& request, const metadata::Version& version) {
   std::size_t missing = 0;
   for (const auto& pair : version.user_metadata()) {
-    if (has_control(pair.value()) || has_control(pair.name())) {
+    if (has_control(pair.name())) {
       ++missing;
       continue;
     }
@@ -155,6 +159,7 @@ std::string decode_metadata_value(std::string_view value) {
 }
 
 std::string encode_metadata_value(std::string_view value) {
+  if (has_control(value)) return "=?UTF-8?B?" + base64_encode(as_bytes(value)) + "?=";
   if (is_ascii(value)) return std::string(value);
   static constexpr char kHex[] = "0123456789ABCDEF";
   std::string out = "=?UTF-8?Q?";

@@ -104,9 +104,9 @@ task<S3Result<>> answer_preflight(const Service& service, Request& request) {
 task<void> allow_cross_origin(const Service& service, Request& request) {
   const CorsRulesPtr rules = co_await find_cors_rules(service, request);
   if (!rules) co_return;
-  // AWS lets this header stand for the method also where it is not a preflight request.
+  // AWS evaluates the Access-Control-Request-* headers also where it is not a preflight request.
   const std::string* method = request.head.find("access-control-request-method");
-  const CrossOriginRequest asked{request.head.get("origin"), method ? *method : request.head.method};
+  const CrossOriginRequest asked{request.head.get("origin"), method ? *method : request.head.method, requested_headers(request)};
   if (const CorsRule* rule = find_rule(*rules, asked)) set_cors_headers(request, *rule, asked);
 }
 

@@ -32,7 +32,7 @@ S3Result<> FormParser::read_head(ByteView& input) {
         .with("ArgumentValue", "0");
   }
   name_ = to_lower(reader_.part().name);
-  file_name_ = reader_.part().file_name.value_or("");
+  file_name_ = reader_.part().file_name.value_or(std::string(kFileNameVariable));
   file_name_.erase(0, file_name_.find_last_of("/\\") + 1);
   state_ = name_ == kFile ? State::file : State::value;
   return {};

@@ -17,6 +17,8 @@ namespace gabion::gateway::s3 {
 
 inline constexpr std::size_t kFormFieldsBytesMax = 20 * KiB;  // all that comes before the content of the file
 
+inline constexpr std::string_view kFileNameVariable = "${filename}";
+
 using http::form_boundary;
 
 class FormParser {
@@ -28,7 +30,7 @@ class FormParser {
   S3Result<bool> read_fields(ByteView& input);
   // Names in lower case, in the order sent.
   const http::RequestHead& fields() const { return fields_; }
-  // As the browser calls the file, without folders.
+  // As the browser calls the file, without folders. Without a name it is kFileNameVariable, which then stays as written.
   const std::string& file_name() const { return file_name_; }
 
   // Then: the next bytes of the file, as a view of `input` or of the parser. Empty when the input is used up, or at the end.

@@ -58,12 +58,19 @@ S3Result<> check_match(std::string_view operation, std::string_view name, std::s
   return {};
 }
 
+S3Error failed_condition(const json::array& list) {
+  return denied(fmt::format("Policy Condition failed: [{}, {}, {}]", json::serialize(list[0]), json::serialize(list[1]),
+                            json::serialize(list[2])));
+}
+
 // ["starts-with", "$key", "user/"] or ["content-length-range", 1, 1000].
 S3Result<> check_list(const json::array& list, const http::RequestHead& fields, Covered& covered) {
   if (list.size() != 3 || !list[0].is_string())
     return invalid_policy("Invalid Condition: it must have an operation and two arguments.");
   const std::string operation = to_lower(view(list[0].get_string()));
   if (operation == "content-length-range") {
+    const auto is_word = [](const json::value& bound) { return bound.is_string() && !parse_u64(view(bound.get_string())); };
+    if (is_word(list[1]) || is_word(list[2])) return failed_condition(list);
     TRY(const std::uint64_t least, parse_length(list[1]));
     TRY(const std::uint64_t most, parse_length(list[2]));
     covered.length.least = std::max(covered.length.least, least);
@@ -71,9 +78,10 @@ S3Result<> check_list(const json::array& list, const http::RequestHead& fields, 
     return {};
   }
   if (operation != "eq" && operation != "starts-with") return invalid_policy("Invalid Condition: unknown operation " + operation);
-  if (!list[1].is_string() || !list[2].is_string() || !view(list[1].get_string()).starts_with('$')) {
+  if (!list[1].is_string() || !list[2].is_string()) {
     return invalid_policy("Invalid Condition: it must compare a field, whose name begins with '$', with a text.");
   }
+  if (!view(list[1].get_string()).starts_with('$')) return failed_condition(list);
   return check_match(operation, view(list[1].get_string()).substr(1), view(list[2].get_string()), fields, covered);
 }
 
@@ -87,10 +95,20 @@ S3Result<> check_condition(const json::value& condition, const http::RequestHead
   return check_match("eq", {name.data(), name.size()}, view(simple->begin()->value().get_string()), fields, covered);
 }
 
+// AWS takes only "2026-01-31T12:00:00Z", with an optional fraction of a second.
+std::optional<WallMicros> parse_expiration(std::string_view text) {
+  constexpr std::string_view kShape = "0000-00-00T00:00:00";
+  const auto fits = [](char shape, char c) { return shape == '0' ? c >= '0' && c <= '9' : c == shape; };
+  if (!text.ends_with('Z') || !std::ranges::equal(kShape, text.substr(0, kShape.size()), fits)) return std::nullopt;
+  const std::string_view rest = text.substr(kShape.size());
+  const bool has_fraction = rest.starts_with('.') && rest.find_first_not_of("0123456789", 1) == rest.size() - 1;
+  return rest == "Z" || has_fraction ? parse_iso_date(text) : std::nullopt;
+}
+
 S3Result<> check_expiration(const json::object& policy, WallMicros now) {
   const json::value* expiration = policy.if_contains("expiration");
   if (!expiration || !expiration->is_string()) return invalid_policy("Policy missing expiration.");
-  const auto until = parse_iso_date(view(expiration->get_string()));
+  const auto until = parse_expiration(view(expiration->get_string()));
   if (!until) return invalid_policy(fmt::format("Invalid 'expiration' value: '{}'", view(expiration->get_string())));
   if (*until <= now) return denied("Policy expired.");
   return {};

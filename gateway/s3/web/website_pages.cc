@@ -35,11 +35,11 @@ WebsitePtr read_website(std::string_view text) {
 task<S3Result<WebsitePtr>> find_website(const Service& service, Request& request) {
   const auto named = objects::BucketRef::parse(request.target.bucket);
   CO_TRY(auto bucket, co_await service.buckets.peek(request, named));
-  if (!bucket) co_return S3Error(kNoWebsitePage);
+  if (!bucket) co_return S3Error(kNoWebsitePage).with("BucketName", named.name);
   request.bucket = *std::move(bucket);
   auto website = co_await service.buckets.setting(request, request.bucket.record, metadata::DOCUMENT_WEBSITE, &read_website);
   if (!website) co_return failure(request, website.error());
-  if (!*website) co_return S3Error(kNoWebsitePage);
+  if (!*website) co_return S3Error(kNoWebsitePage).with("BucketName", named.name);
   co_return *std::move(website);
 }
 
@@ -73,7 +73,7 @@ task<S3Result<>> send_page(const Service& service, Request& request) {
   co_return co_await request.route->run(service, request);
 }
 
-// Sends another object with the status of an error, and always the whole of it.
+// Sends another object with the status of an error, and always the whole of it. A redirect keeps its own status.
 class ErrorPage final : public http::RelayedExchange {
  public:
   ErrorPage(http::Exchange& inner, int status) : RelayedExchange(inner), status_(status), head_(inner.head()) {
@@ -81,7 +81,6 @@ class ErrorPage final : public http::RelayedExchange {
                   [](const http::Header& header) { return header.name == "range" || header.name.starts_with("if-"); });
   }
   const http::RequestHead& head() const override { return head_; }
-  task<Result<void>> respond(int, std::string body) override { return inner_.respond(status_, std::move(body)); }
   task<Result<void>> begin(int, std::uint64_t content_length) override { return inner_.begin(status_, content_length); }
 
  private:
@@ -89,17 +88,29 @@ class ErrorPage final : public http::RelayedExchange {
   http::RequestHead head_;
 };
 
-task<void> respond_html(Request& request, const S3Error& error) {
-  const std::string title = fmt::format("{} {}", error.code->status, http::reason_phrase(error.code->status));
-  std::string body = fmt::format("<html>\n<head><title>{0}</title></head>\n<body>\n<h1>{0}</h1>\n<ul>\n<li>Code: {1}</li>\n"
-                                 "<li>Message: ", title, error.code->name);
+void append_error_items(std::string& body, const S3Error& error) {
+  body.append("<li>Code: ").append(error.code->name).append("</li>\n<li>Message: ");
   append_xml_text(body, error.message);
   for (const auto& [name, value] : error.details) {
     body.append("</li>\n<li>").append(name).append(": ");
     append_xml_text(body, value);
   }
-  body += fmt::format("</li>\n<li>RequestId: {}</li>\n<li>HostId: {}</li>\n</ul>\n<hr/>\n</body>\n</html>\n",
-                      request.exchange.request_id(), request.exchange.host_id());
+  body.append("</li>\n");
+}
+
+// `of_document` is why the website's error document could not be sent, if it has one.
+task<void> respond_html(Request& request, const S3Error& error, const S3Error* of_document = nullptr) {
+  const std::string title = fmt::format("{} {}", error.code->status, http::reason_phrase(error.code->status));
+  std::string body = fmt::format("<html>\n<head><title>{0}</title></head>\n<body>\n<h1>{0}</h1>\n<ul>\n", title);
+  append_error_items(body, error);
+  body += fmt::format("<li>RequestId: {}</li>\n<li>HostId: {}</li>\n</ul>\n", request.exchange.request_id(),
+                      request.exchange.host_id());
+  if (of_document) {
+    body.append("<h3>An Error Occurred While Attempting to Retrieve a Custom Error Document</h3>\n<ul>\n");
+    append_error_items(body, *of_document);
+    body.append("</ul>\n");
+  }
+  body.append("<hr/>\n</body>\n</html>\n");
   request.exchange.set_header("Content-Type", "text/html; charset=utf-8");
   if (error.code->status == 503) request.exchange.set_header("Retry-After", "1");
   request.exchange.set_header("x-amz-error-code", error.code->name);
@@ -129,7 +140,11 @@ task<S3Result<>> answer_failure(const Service& service, Request& request, Websit
     page.target = request.target;
     page.target.key = website->error;
     page.authentication = request.authentication;
-    co_await send_page(service, page);
+    const auto sent = co_await send_page(service, page);
+    if (!sent && !request.exchange.responded()) {
+      co_await request.hold_refusal(service.clock);
+      co_await respond_html(request, error, &sent.error());
+    }
   }
   co_return error;
 }
@@ -140,7 +155,9 @@ task<S3Result<>> answer(const Service& service, Request& request) {
   request.authentication.anonymous = true;
   const std::string key = request.uri.path.substr(1);
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service, request);
-  if (request.head.method != "GET" && request.head.method != "HEAD") co_return method_not_allowed(request, {});
+  if (request.head.method != "GET" && request.head.method != "HEAD") {
+    co_return S3Error(kMethodNotAllowed).with("Method", request.head.method).with("ResourceType", "OBJECT");
+  }
   CO_TRY(const WebsitePtr website, co_await find_website(service, request));
   CO_CHECK(co_await service.buckets.admit(request));
   if (request.head.find("origin")) co_await allow_cross_origin(service, request);
