@@ -53,11 +53,11 @@ S3Result<void> read_checksum_header(const http::RequestHead& head, BodyPromise& 
     TRY(const ChecksumKind* kind, kind_of_header(header.name));
     if (promise.checksum) return several_checksums();
     promise.checksum = kind;
-    promise.checksum_value = parse_checksum(*kind, header.value);
-    if (promise.checksum_value) continue;
-    return S3Error(kInvalidRequest, fmt::format("Value for {} header is invalid.", header.name));
   }
-  return {};
+  if (!promise.checksum) return {};
+  promise.checksum_value = parse_checksum(*promise.checksum, head.get(promise.checksum->header));
+  if (promise.checksum_value) return {};
+  return S3Error(kInvalidRequest, fmt::format("Value for {} header is invalid.", promise.checksum->header));
 }
 
 S3Result<void> read_trailer_header(const http::RequestHead& head, PayloadMode mode, BodyPromise& promise) {

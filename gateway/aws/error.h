@@ -80,7 +80,7 @@ inline constexpr ErrorCode kInvalidArgument{"InvalidArgument", 400, "Invalid Arg
 inline constexpr ErrorCode kInvalidBucketName{"InvalidBucketName", 400, "The specified bucket is not valid."};
 inline constexpr ErrorCode kInvalidChunkSizeError{"InvalidChunkSizeError", 400,
     "Only the last chunk is allowed to have a size less than 8192 bytes"};
-inline constexpr ErrorCode kInvalidDigest{"InvalidDigest", 400, "The Content-MD5 you specified is not valid."};
+inline constexpr ErrorCode kInvalidDigest{"InvalidDigest", 400, "The Content-MD5 you specified was invalid."};
 inline constexpr ErrorCode kInvalidLocationConstraint{"InvalidLocationConstraint", 400,
     "The specified location-constraint is not valid"};
 inline constexpr ErrorCode kInvalidPart{"InvalidPart", 400,
@@ -110,7 +110,7 @@ inline constexpr ErrorCode kMissingRequestBodyError{"MissingRequestBodyError", 4
 inline constexpr ErrorCode kNoSuchBucket{"NoSuchBucket", 404, "The specified bucket does not exist"};
 inline constexpr ErrorCode kNoSuchKey{"NoSuchKey", 404, "The specified key does not exist."};
 inline constexpr ErrorCode kNoSuchUpload{"NoSuchUpload", 404,
-    "The specified multipart upload does not exist. The upload ID may be invalid, or the upload may have been aborted"
+    "The specified upload does not exist. The upload ID may be invalid, or the upload may have been aborted"
     " or completed."};
 inline constexpr ErrorCode kNoSuchVersion{"NoSuchVersion", 404, "The specified version does not exist."};
 inline constexpr ErrorCode kNotImplemented{"NotImplemented", 501,

@@ -101,12 +101,6 @@ void write_grant(XmlWriter& xml, const Grant& grant) {
   xml.close("Grant");
 }
 
-// Groups before tenants, these by name: the order has no meaning, but there are clients that compare lists.
-bool comes_first(const Grant& one, const Grant& other) {
-  const bool is_tenant = group_uri(one.grantee).empty(), other_is = group_uri(other.grantee).empty();
-  return is_tenant == other_is ? one.grantee < other.grantee : other_is;
-}
-
 bool is_about_acl(const http::Header& header) {
   return !header.value.empty() && (header.name.starts_with(kGrantPrefix) || header.name == kCannedHeader);
 }
@@ -139,7 +133,10 @@ S3Result<Acl> parse_acl(const CredentialSource& tenants, std::string body, std::
   const XmlElement list = root.child("AccessControlList");
   if (!root.child("Owner").child("ID").exists() || !list.exists()) return S3Error(kMalformedACLError);
   // An ACL gives nothing away but permissions.
-  if (trimmed_text(root.child("Owner").child("ID")) != owner) return S3Error(kAccessDenied);
+  if (const std::string named = trimmed_text(root.child("Owner").child("ID")); named != owner) {
+    TRY_OK(find_tenant(tenants, named, {"CanonicalUser/ID", {}}));
+    return S3Error(kAccessDenied);
+  }
   return parse_grants(tenants, list);
 }
 
@@ -154,8 +151,7 @@ S3Result<Acl> parse_grants(const CredentialSource& tenants, const XmlElement& li
   return out;
 }
 
-void write_grants(XmlWriter& xml, Acl acl) {
-  std::stable_sort(acl.grants.begin(), acl.grants.end(), &comes_first);
+void write_grants(XmlWriter& xml, const Acl& acl) {
   for (const Grant& grant : acl.grants) write_grant(xml, grant);
 }
 

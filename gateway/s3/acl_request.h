@@ -22,6 +22,6 @@ S3Result<Acl> parse_acl(const CredentialSource& tenants, std::string body, std::
 
 // A list of <Grant>, as bodies have it: AccessControlList, TargetGrants.
 S3Result<Acl> parse_grants(const CredentialSource& tenants, const XmlElement& list);
-void write_grants(XmlWriter& xml, Acl acl);
+void write_grants(XmlWriter& xml, const Acl& acl);
 
 }  // namespace gabion::gateway::s3

@@ -29,7 +29,7 @@ S3Result<> check_method(const Request& request, std::string_view method) {
 }
 
 constexpr ErrorCode kInvalidAlgorithm{"InvalidEncryptionAlgorithmError", 400,
-                                      "The encryption request you specified is not valid. The valid value is AES256."};
+                                      "The Encryption request you specified is not valid. Supported value: AES256."};
 
 struct Names {
   std::string_view algorithm, key, md5;
@@ -41,9 +41,13 @@ constexpr Names kOfSource{"x-amz-copy-source-server-side-encryption-customer-alg
                           "x-amz-copy-source-server-side-encryption-customer-key-md5"};
 
 // The value of a key's header is in no error.
-S3Error invalid_customer_key(std::string_view header, std::string text) {
-  return S3Error(kInvalidArgument, "Requests specifying Server Side Encryption with Customer provided keys must provide " +
-                                       std::move(text)).with("ArgumentName", std::string(header));
+S3Error invalid_customer_key(std::string message) {
+  return S3Error(kInvalidArgument, std::move(message)).with("ArgumentName", std::string(kMethod));
+}
+
+S3Error incomplete_customer_key(std::string_view missing) {
+  return invalid_customer_key(
+      std::string("Requests specifying Server Side Encryption with Customer provided keys must provide ").append(missing));
 }
 
 }  // namespace
@@ -58,24 +62,22 @@ S3Result<std::optional<CustomerKey>> read_customer_key(const Service& service, c
     return S3Error(kInvalidRequest, "Requests specifying Server Side Encryption with Customer provided keys must be made over a "
                                     "secure connection.");
   }
-  if (!algorithm) return invalid_customer_key(names.algorithm, "a valid encryption algorithm.");
+  if (!algorithm) return incomplete_customer_key("a valid encryption algorithm.");
   if (*algorithm != "AES256") {
     return S3Error(kInvalidAlgorithm)
-        .with("ArgumentName", std::string(names.algorithm))
+        .with("ArgumentName", std::string(kMethod))
         .with("ArgumentValue", *algorithm);
   }
-  if (!key) return invalid_customer_key(names.key, "an appropriate secret key.");
-  if (!md5) return invalid_customer_key(names.md5, "the client calculated MD5 of the secret key.");
+  if (!key) return incomplete_customer_key("an appropriate secret key.");
+  if (!md5) return incomplete_customer_key("the client calculated MD5 of the secret key.");
   const auto raw = base64_decode(*key);
   if (!raw || raw->size() != kKeyBytes) {
-    return S3Error(kInvalidArgument, "The secret key was invalid for the specified algorithm.")
-        .with("ArgumentName", std::string(names.key));
+    return invalid_customer_key("The secret key was invalid for the specified algorithm.");
   }
   Digest digest(DigestKind::md5);
   digest.update(as_bytes(*raw));
   if (base64_encode(as_bytes(digest.finish())) != *md5) {
-    return S3Error(kInvalidArgument, "The calculated MD5 hash of the key did not match the hash that was provided.")
-        .with("ArgumentName", std::string(names.md5));
+    return invalid_customer_key("The calculated MD5 hash of the key did not match the hash that was provided.");
   }
   CustomerKey out;
   out.key = *SecretKey::from_raw(*raw);
@@ -94,8 +96,13 @@ S3Result<std::optional<CustomerKey>> read_key_to_read(const Service& service, co
 S3Result<objects::EncryptionChoice> read_encryption(const Service& service, const Request& request) {
   using Method = objects::EncryptionChoice::Method;
   objects::EncryptionChoice out;
-  TRY(out.customer, read_customer_key(service, request, KeyOf::target));
   const std::string_view method = request.header(kMethod);
+  if (!method.empty() && request.has_header(kOfTarget.key)) {
+    return invalid_argument(
+        "Server Side Encryption with Customer provided key is incompatible with the encryption method specified", kMethod,
+        method);
+  }
+  TRY(out.customer, read_customer_key(service, request, KeyOf::target));
   TRY_OK(check_method(request, method));
   if (!method.empty()) out.method = method == "aws:kms" ? Method::named_key : Method::tenant_key;
   out.key_id = request.header(kKeyId);

@@ -64,7 +64,7 @@ Values asked_retention_date(const Request& request) {
   const metadata::Lock* const lock = lock_in_body(request);
   if (lock && lock->mode() != metadata::LOCK_NONE) return fact_value(iso_date(lock->until_us()));
   const std::string* const text = lock_header(request, "x-amz-object-lock-retain-until-date");
-  const auto until = text ? parse_iso_date(*text) : std::nullopt;
+  const auto until = text ? parse_iso_day_or_date(*text) : std::nullopt;
   return until ? fact_value(iso_date(*until)) : Values();
 }
 

@@ -47,7 +47,7 @@ S3Result<metadata::Lock> parse_retention(std::string body) {
   metadata::Lock out;
   if (document.root().children().empty()) return out;
   const auto mode = parse_lock_mode(document.root().child("Mode").text());
-  const auto until = parse_iso_date(trimmed_text(document.root().child("RetainUntilDate")));
+  const auto until = parse_iso_day_or_date(trimmed_text(document.root().child("RetainUntilDate")));
   if (!mode || !until) return S3Error(kMalformedXML);
   out.set_mode(*mode);
   out.set_until_us(*until);

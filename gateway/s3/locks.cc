@@ -19,13 +19,12 @@ S3Result<> read_retention(const Service& service, const Request& request, object
   const std::string* until = request.find_header(kLockUntil);
   if (!mode && !until) return {};
   if (!mode || !until) {
-    return invalid_argument(
-        "x-amz-object-lock-retain-until-date and x-amz-object-lock-mode must both be supplied",
-        mode ? kLockUntil : kLockMode, "");
+    return S3Error(kInvalidArgument, "x-amz-object-lock-retain-until-date and x-amz-object-lock-mode must both be supplied")
+        .with("ArgumentName", std::string(mode ? kLockUntil : kLockMode));
   }
   const auto known = parse_lock_mode(*mode);
   if (!known) return invalid_argument("Unknown wormMode directive.", kLockMode, *mode);
-  const auto time = parse_iso_date(*until);
+  const auto time = parse_iso_day_or_date(*until);
   if (!time) return invalid_argument("The retain until date must be provided in ISO 8601 format", kLockUntil, *until);
   if (*time <= service.clock.wall()) return invalid_argument("The retain until date must be in the future!", kLockUntil, *until);
   options.retention.emplace().set_mode(*known);

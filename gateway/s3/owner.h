@@ -1,4 +1,4 @@
-// The owner of things as listings and ACLs show it: a tenant, whose name is its canonical id. Pure functions.
+// How responses name buckets, and the owner of things: a tenant, whose name is its canonical id. Pure functions.
 #pragma once
 
 #include <string>
@@ -28,6 +28,8 @@ inline const std::string& owner_of(const Request& request, const metadata::Uploa
   const std::string& owner = upload.attributes().owner();
   return has_acls && !owner.empty() ? owner : request.bucket.record.owner();
 }
+
+inline std::string bucket_arn(std::string_view name) { return std::string("arn:aws:s3:::").append(name); }
 
 inline void write_owner(XmlWriter& xml, std::string_view tenant) { xml.raw(owner_markup(tenant)); }
 

@@ -28,7 +28,7 @@ S3Result<KeyToDelete> parse_key_to_delete(const XmlElement& element) {
     if (child.name() == "LastModifiedTime") {
       const std::string text = trimmed_text(child);
       out.modified = parse_http_date(text);
-      if (!out.modified) out.modified = parse_iso_date(text);
+      if (!out.modified) out.modified = parse_iso_day_or_date(text);
       if (!out.modified) return S3Error(kMalformedXML);
     }
   }
@@ -68,6 +68,8 @@ S3Result<DeleteBody> parse_delete(std::string body) {
 }
 
 S3Result<std::vector<PartToComplete>> parse_complete(std::string body) {
+  const auto no_parts = [] { return S3Error(kInvalidRequest, "You must specify at least one part"); };
+  if (body.empty()) return no_parts();
   TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "CompleteMultipartUpload"));
   std::vector<PartToComplete> out;
   for (const XmlElement& child : document.root().children()) {
@@ -75,7 +77,7 @@ S3Result<std::vector<PartToComplete>> parse_complete(std::string body) {
     TRY(auto part, parse_part(child));
     out.push_back(std::move(part));
   }
-  if (out.empty()) return S3Error(kInvalidRequest, "You must specify at least one part");
+  if (out.empty()) return no_parts();
   return out;
 }
 

@@ -40,7 +40,9 @@ S3Result<> add_tag(TagSet& tags, std::string key, std::string value, int tags_ma
         .with("TagValue", is_valid_utf8(value) ? value : "");
   }
   if (to_lower(key).starts_with("aws:")) {
-    return S3Error(kInvalidTag, "System tags cannot be added/updated by requester").with("TagKey", key);
+    const char* const message = tags_max == kObjectTagsMax ? "Your TagKey cannot be prefixed with aws:"
+                                                           : "System tags cannot be added/updated by requester";
+    return S3Error(kInvalidTag, message).with("TagKey", key);
   }
   if (has_key(tags, key)) return S3Error(kInvalidTag, "Cannot provide multiple Tags with the same key").with("TagKey", key);
   if (tags.size() == tags_max) {
@@ -73,6 +75,7 @@ S3Result<TagSet> parse_tags(const XmlElement& set, int tags_max) {
 
 S3Result<TagSet> parse_tagging(std::string body, int tags_max) {
   TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "Tagging"));
+  if (document.root().children().empty()) return TagSet();
   const XmlElement set = document.root().child("TagSet");
   if (!set.exists()) return S3Error(kMalformedXML);
   return parse_tags(set, tags_max);
@@ -82,10 +85,13 @@ S3Result<TagSet> parse_tag_header(std::string_view header) {
   TagSet out;
   if (header.empty()) return out;
   for (const std::string_view pair : split(header, '&')) {
+    if (pair.empty()) continue;
     const auto equals = pair.find('=');
     auto key = percent_decode(pair.substr(0, equals), Plus::space);
     auto value = percent_decode(equals == std::string_view::npos ? std::string_view() : pair.substr(equals + 1), Plus::space);
     if (!key || key->empty() || !value || has_key(out, *key)) return invalid_header(header);
+    // Pairs that are joined by another character than '&', as in "a=1,b=2".
+    if (equals != pair.rfind('=') && !is_tag_text(*value, kValueMax)) return invalid_header(header);
     TRY_OK(add_tag(out, *std::move(key), *std::move(value), kObjectTagsMax));
   }
   return out;

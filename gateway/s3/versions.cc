@@ -19,7 +19,7 @@ S3Error marker_is_named(const Request& request, const metadata::Version& marker)
 S3Error lookup_error(const Request& request, const std::optional<metadata::Version>& marker, const S3Error& error) {
   if (!marker) return error;
   const bool reads = request.head.method == "GET" || request.head.method == "HEAD";
-  if (error.code != &kNoSuchKey || !reads) return marker_is_named(request, *marker);
+  if (error.code != &kNoSuchKey || !reads || request.has_parameter("tagging")) return marker_is_named(request, *marker);
   set_version_headers(request, *marker);
   return error;
 }

@@ -119,7 +119,9 @@ Outcome<Encryption> encryption_to_read(const Backend& backend, std::string_view 
   const Complaints complaints{
       "The object was stored using a form of Server Side Encryption. The correct parameters must be provided to retrieve the "
       "object.",
-      "The encryption parameters are not applicable to this object.", Failure(s3::kAccessDenied)};
+      "The encryption parameters are not applicable to this object.",
+      Failure(s3::kAccessDenied,
+              "Requests specifying Server Side Encryption with Customer provided keys must provide the correct secret key.")};
   return with_customer_key(backend, owner, version.encryption(), customer, complaints);
 }
 

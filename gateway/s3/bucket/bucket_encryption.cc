@@ -26,7 +26,9 @@ S3Result<> read_default(const XmlElement& element, std::string_view owner, Objec
   if (algorithm != "aws:kms" && algorithm != "AES256") return S3Error(kMalformedXML);
   out.set_named_key(algorithm == "aws:kms");
   if (!out.named_key() && !key.empty()) {
-    return S3Error(kInvalidArgument, "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms");
+    return S3Error(kInvalidArgument,
+                   "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms or aws:kms:dsse")
+        .with("ArgumentName", "ApplyServerSideEncryptionByDefault");
   }
   TRY(*out.mutable_key(), parse_key_id(key, owner));
   out.set_key_id(key);

@@ -16,6 +16,7 @@ constexpr std::size_t kInventoryBodyMax = 64 * KiB;
 constexpr int kInventoriesMax = 100;  // they are one document
 constexpr int kChangeAttempts = 8;    // while others change them, too
 constexpr ErrorCode kNoInventory{"NoSuchConfiguration", 404, "The specified configuration does not exist."};
+constexpr ErrorCode kIdMismatch{"IdMismatch", 400, "Document ID does not match the specified configuration ID."};
 constexpr ErrorCode kTooManyInventories{"TooManyConfigurations", 400, "A bucket has 100 inventories at most."};
 constexpr ErrorCode kInvalidListTarget{"InvalidS3DestinationBucket", 400,
                                        "The destination bucket does not exist, is not owned by the specified account, or does "
@@ -107,9 +108,7 @@ task<S3Result<>> get_bucket_inventory(const Service& service, Request& request) 
 task<S3Result<>> put_bucket_inventory(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kInventoryBodyMax));
   CO_TRY(auto inventory, parse_inventory(std::move(body)));
-  if (request.parameter("id") != inventory.id()) {
-    co_return invalid_argument("The id in the URL and in the body must be the same", "id", std::string(request.parameter("id")));
-  }
+  if (request.parameter("id") != inventory.id()) co_return S3Error(kIdMismatch);
   CO_CHECK(co_await check_list_target(service, request, inventory));
   for (int attempt = 0; attempt < kChangeAttempts; ++attempt) {
     CO_TRY(auto known, co_await read_inventories(service, request));

@@ -25,7 +25,7 @@ S3Result<bool> wants_small_transitions(const Request& request) {
   const std::string* const given = request.find_header(kTransitionSize);
   if (!given || *given == kAllFrom128K) return false;
   if (*given == kByClass) return true;
-  return S3Error(kInvalidArgument).with("ArgumentName", std::string(kTransitionSize)).with("ArgumentValue", *given);
+  return S3Error(kInvalidRequest, "Invalid TransitionDefaultMinimumObjectSize found: " + *given);
 }
 
 // Rules that cannot be carried out are refused.

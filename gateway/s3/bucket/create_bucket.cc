@@ -20,12 +20,14 @@ constexpr std::string_view kLockHeader = "x-amz-bucket-object-lock-enabled";
 
 // Whether it has the form of a region: "eu-west-1".
 bool looks_like_region(std::string_view text) {
+  if (text == "EU") return true;
   return std::count(text.begin(), text.end(), '-') >= 2 && text.back() >= '0' && text.back() <= '9';
 }
 
 S3Result<> check_location(const std::string& constraint, const std::string& region) {
-  if (constraint.empty() || constraint == region) return {};
-  if (!looks_like_region(constraint) || constraint == "us-east-1") {
+  if (constraint.empty() || constraint == region || (constraint == "EU" && region == "eu-west-1")) return {};
+  // Only the endpoint of us-east-1 distinguishes an unknown region from another region.
+  if (region == "us-east-1" && !looks_like_region(constraint)) {
     return S3Error(kInvalidLocationConstraint).with("LocationConstraint", constraint);
   }
   return S3Error(kIllegalLocationConstraintException,
@@ -43,7 +45,10 @@ S3Result<bool> wants_locks(const Request& request) {
 S3Result<> read_bucket_access(const Service& service, const Request& request, objects::NewBucket& bucket) {
   if (const std::string* name = request.find_header(kOwnershipHeader)) {
     bucket.ownership = parse_ownership(*name);
-    if (!bucket.ownership) return invalid_argument("There is no such object ownership", kOwnershipHeader, *name);
+    if (!bucket.ownership) {
+      return S3Error(kInvalidArgument, "Invalid x-amz-object-ownership header: " + *name)
+          .with("ArgumentName", std::string(kOwnershipHeader));
+    }
   }
   if (!has_acl_headers(request)) return {};
   const std::string& tenant = bucket.tenant.empty() ? request.identity->tenant : bucket.tenant;
@@ -83,6 +88,7 @@ task<S3Result<>> create_bucket(const Service& service, Request& request) {
     if (!is_there || !service.options.create_again || !is_as_asked(bucket, existing)) co_return created.error();
     request.bucket.record = std::move(existing);
   }
+  request.exchange.set_header("x-amz-bucket-arn", bucket_arn(request.target.bucket));
   request.exchange.set_header("Location", "/" + name);
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "gateway/s3/operations.h"
+#include "gateway/s3/owner.h"
 
 namespace gabion::gateway::s3 {
 
@@ -15,6 +16,8 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
     request.exchange.set_header("x-gabion-objects", std::to_string(sizes.front().objects));
   }
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
+  request.exchange.set_header("x-amz-bucket-arn", bucket_arn(request.target.bucket));
+  request.exchange.set_header("x-amz-access-point-alias", "false");
   request.exchange.set_header("Content-Type", "application/xml");
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::string_view kInventoryRoot = "InventoryConfiguration";
 constexpr std::string_view kTargetArn = "arn:aws:s3:::";
+constexpr ErrorCode kInvalidTargetArn{"InvalidS3DestinationBucket", 400, "Invalid bucket ARN."};
 constexpr std::size_t kInventoryIdMax = 64;
 constexpr std::size_t kListPrefixMax = 512;  // so that there is room for what comes behind it
 
@@ -56,7 +57,7 @@ S3Result<> parse_destination(const XmlElement* element, Inventory& out) {
   if (kind != "CSV") return S3Error(kMalformedXML);
   const std::string arn = trimmed_text(*bucket);
   if (!arn.starts_with(kTargetArn) || !is_addressable_bucket_name(std::string_view(arn).substr(kTargetArn.size()))) {
-    return invalid_argument("Invalid bucket ARN", "Bucket", arn);
+    return S3Error(kInvalidTargetArn);
   }
   out.set_target(arn.substr(kTargetArn.size()));
   if (const XmlElement* const account = find_field(fields, "AccountId")) out.set_target_account(trimmed_text(*account));

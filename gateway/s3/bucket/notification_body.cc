@@ -32,7 +32,10 @@ S3Result<> add_target(const XmlElement& element, const std::vector<std::string>&
   const std::string arn = trimmed_text(element);
   const auto named = std::ranges::find_if(targets, [&](const auto& name) { return arn == arn_of(target_kind(out), name); });
   if (named == targets.end()) {
-    return invalid_argument("Unable to validate the following destination configurations", element.name(), arn);
+    if (!arn.starts_with("arn:")) return invalid_argument("The ARN could not be parsed", element.name(), arn);
+    return S3Error(kInvalidArgument, "Unable to validate the following destination configurations")
+        .with("ArgumentName1", arn)
+        .with("ArgumentValue1", fmt::format("The destination {} does not exist", out.topic() ? "topic" : "queue"));
   }
   out.set_target(*named);
   return {};

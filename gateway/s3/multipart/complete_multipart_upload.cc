@@ -27,30 +27,43 @@ S3Result<> check_object_size(const Request& request, std::uint64_t size) {
                                       " does not match what was computed: " + std::to_string(size));
 }
 
+S3Result<> check_checksum_type(const Request& request, bool composite) {
+  const std::string* type = request.find_header("x-amz-checksum-type");
+  if (!type || *type == checksum_type(composite)) return {};
+  return S3Error(kInvalidRequest, "The upload was created using the " + std::string(checksum_type(composite)) +
+                                      " checksum mode. The complete request must use the same checksum mode.");
+}
+
+S3Error wrong_object_checksum(const ChecksumKind& kind) {
+  return S3Error(kBadDigest, "The " + to_lower(kind.name) + " you specified did not match the calculated checksum.");
+}
+
 // The checksum of the object that the client may send along.
 S3Result<> check_object_checksum(const Request& request, const metadata::Version& version) {
-  const std::string* type = request.find_header("x-amz-checksum-type");
-  if (type && version.checksum().algorithm() != metadata::CHECKSUM_NONE &&
-      *type != checksum_type(version.checksum().composite())) {
-    return S3Error(kInvalidRequest, "The upload was created using the " +
-                                        std::string(checksum_type(version.checksum().composite())) +
-                                        " checksum mode. The complete request must use the same checksum mode.");
-  }
   const ChecksumKind* kind = checksum_kind(version.checksum().algorithm());
   if (!kind) return {};
+  TRY_OK(check_checksum_type(request, version.checksum().composite()));
   const std::string* sent = request.head.find(kind->header);
   // A composite value may come with or without its "-N".
   if (!sent || *sent == checksum_text(version.checksum(), version.etag_parts())) return {};
   if (*sent == checksum_text(version.checksum().value())) return {};
-  return S3Error(kBadDigest, std::string("The ")
-                                 .append(to_lower(kind->name))
-                                 .append(" you specified did not match the calculated checksum."));
+  return wrong_object_checksum(*kind);
 }
 
-// A completion needs no checksum, but one that it has must be of the kind that the upload has.
-S3Result<> check_as_begun(const Request& request, const metadata::Upload& upload) {
+// A completion needs no checksum, but those that it has must be of the kind that the upload has.
+S3Result<> check_as_begun(const Request& request, const metadata::Upload& upload, const std::vector<PartToComplete>& parts) {
+  const ChecksumKind* const begun = checksum_kind(upload.checksum_algorithm());
+  if (!begun) return {};
+  TRY_OK(check_checksum_type(request, upload.checksum_composite()));
   for (const http::Header& header : request.head.headers) {
-    if (const ChecksumKind* kind = checksum_of_header(header.name)) TRY_OK(objects::check_part_checksum(upload, kind->algorithm));
+    const ChecksumKind* const kind = checksum_of_header(header.name);
+    if (kind && kind != begun) return wrong_object_checksum(*begun);
+  }
+  for (const PartToComplete& part : parts) {
+    const ChecksumKind* const kind = checksum_kind(part.checksum.algorithm());
+    if (!kind || kind == begun) continue;
+    return S3Error(kBadDigest, "The " + to_lower(kind->name) + " you specified for part " + std::to_string(part.number) +
+                                   " did not match what we received.");
   }
   return {};
 }
@@ -75,11 +88,16 @@ std::string to_xml(const Request& request, const metadata::Version& version) {
   return std::move(xml).finish();
 }
 
-task<S3Result<std::vector<PartToComplete>>> read_request(Request& request) {
+task<S3Result<std::vector<PartToComplete>>> read_request(const Service& service, Request& request) {
   PayloadOptions options;
   options.checksum_is_of_object = true;
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, options));
   CO_TRY(auto body, co_await payload->read_all(kPartListBytesMax));
+  if (body.empty()) {
+    // There are no parts by which to recognize a repeated completion, so an unknown upload is reported first.
+    const objects::UploadRef upload = requested_upload(request);
+    CO_CHECK(co_await service.uploads.find(request, upload));
+  }
   co_return parse_complete(std::move(body));
 }
 
@@ -87,13 +105,13 @@ task<S3Result<std::vector<PartToComplete>>> read_request(Request& request) {
 
 task<S3Result<>> complete_multipart_upload(const Service& service, Request& request) {
   objects::CompleteOptions options;
-  CO_TRY(options.parts, co_await read_request(request));
+  CO_TRY(options.parts, co_await read_request(service, request));
   options.conditions = write_conditions(request);
   CO_CHECK(read_disk_completion(request, options));
   if (request.has_header("x-amz-server-side-encryption-customer-key")) {
     CO_TRY(options.customer_key, read_customer_key(service, request, KeyOf::target));
   }
-  options.check_upload = [&](const metadata::Upload& upload) { return check_as_begun(request, upload); };
+  options.check_upload = [&](const metadata::Upload& upload) { return check_as_begun(request, upload, options.parts); };
   options.check_object = [&](const metadata::Version& version) -> S3Result<> {
     TRY_OK(check_object_size(request, version.size()));
     return check_object_checksum(request, version);

@@ -1,4 +1,5 @@
 // CreateMultipartUpload: https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateMultipartUpload.html
+#include "common/text.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
@@ -33,7 +34,7 @@ S3Result<> read_checksum_plan(const Request& request, metadata::Upload& upload) 
     return S3Error(kInvalidRequest, std::string("The ")
                                         .append(checksum_type(composite))
                                         .append(" checksum type cannot be used with the ")
-                                        .append(kind->name)
+                                        .append(to_lower(kind->name))
                                         .append(" checksum algorithm."));
   }
   upload.set_checksum_algorithm(kind->algorithm);

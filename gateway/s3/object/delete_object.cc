@@ -27,7 +27,7 @@ S3Result<> read_conditions(const Request& request, objects::Removal& removal) {
   }
   if (const std::string* text = request.find_header("x-amz-if-match-last-modified-time")) {
     auto at = parse_http_date(*text);
-    if (!at) at = parse_iso_date(*text);
+    if (!at) at = parse_iso_day_or_date(*text);
     if (!at) return invalid_header("x-amz-if-match-last-modified-time", *text);
     removal.if_modified = *at;
   }

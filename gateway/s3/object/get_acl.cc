@@ -16,11 +16,11 @@ Acl in_effect(const KnownBucket& bucket, Acl acl) {
   return acl;
 }
 
-std::string to_xml(std::string_view owner, Acl acl) {
+std::string to_xml(std::string_view owner, const Acl& acl) {
   XmlWriter xml("AccessControlPolicy");
   write_owner(xml, owner);
   xml.open("AccessControlList");
-  write_grants(xml, std::move(acl));
+  write_grants(xml, acl);
   xml.close("AccessControlList");
   return std::move(xml).finish();
 }

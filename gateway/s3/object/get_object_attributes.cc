@@ -56,7 +56,7 @@ void write_parts(XmlWriter& xml, const metadata::Object& object, std::uint64_t m
     const std::uint64_t begin = std::min(marker, count);
     const std::uint64_t end = std::min(begin + limit, count);
     xml.number("PartNumberMarker", marker);
-    xml.number("NextPartNumberMarker", end);
+    xml.number("NextPartNumberMarker", begin == count ? 0 : end);
     xml.number("MaxParts", limit);
     xml.boolean("IsTruncated", end < count);
     for (std::uint64_t i = begin; i < end; ++i) {
@@ -74,7 +74,7 @@ void write_parts(XmlWriter& xml, const metadata::Object& object, std::uint64_t m
 void write_checksums(XmlWriter& xml, const metadata::Version& version) {
   if (version.checksum().algorithm() == metadata::CHECKSUM_NONE) return;
   xml.open("Checksum");
-  write_checksum(xml, version.checksum(), version.etag_parts());
+  write_checksum(xml, version.checksum(), 0);  // the only response that has no "-N" after a composite value
   write_checksum_type(xml, version.checksum());
   xml.close("Checksum");
 }

@@ -100,7 +100,7 @@ task<S3Result<>> list_objects(const Service& service, Request& request) {
   if (page.truncated && (!query.delimiter.empty() || page.broken_off)) {
     write_name(xml, "NextMarker", next_marker(query, page), query.encoding);
   }
-  write_objects(xml, page.objects, query.encoding, bucket.owner());
+  write_objects(xml, page.objects, query.encoding, request.identity ? std::string_view(bucket.owner()) : std::string_view());
   write_common_prefixes(xml, page.common_prefixes, query.encoding);
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
   co_return co_await respond_xml(request, std::move(xml).finish());

@@ -73,8 +73,8 @@ task<S3Result<>> get_object_legal_hold(const Service& service, Request& request)
 }
 
 task<S3Result<>> put_object_legal_hold(const Service& service, Request& request) {
-  CO_CHECK(objects::check_lockable(request.bucket.record));
   CO_TRY(const metadata::Lock sent, S3Result<metadata::Lock>(*request.sent_lock));
+  CO_CHECK(objects::check_lockable(request.bucket.record));
   objects::Change change;
   change.legal_hold = sent.legal_hold();
   co_return co_await respond_changed(service, request, change);
