@@ -11,12 +11,13 @@ task<Result<std::shared_ptr<void>>> BodyMemory::reserve(Context ctx, gateway::ht
     gateway::data::MemoryBudget::Lease text, budget;
   };
   // The budget serves waiters in order, so a request that may never fit would delay all others until its timeout.
-  if (bytes > budget_.capacity() / 2) {
-    co_return Error(Errc::exhausted,
-                    fmt::format("parsing the request needs {}, more than half of memory.budget", format_size(bytes)));
+  const bool is_text = use == gateway::http::BodyMemoryUse::text;
+  if (const std::size_t most = is_text ? texts_.capacity() : budget_.capacity() / 2; bytes > most) {
+    co_return Error(Errc::too_large, fmt::format("parsing the request needs {} of memory, and memory.budget allows {}",
+                                                 format_size(bytes), format_size(most)));
   }
   const auto leases = std::make_shared<Leases>();
-  if (use == gateway::http::BodyMemoryUse::text) {
+  if (is_text) {
     CO_TRY(leases->text, co_await texts_.acquire(ctx, bytes));
   }
   CO_TRY(leases->budget, co_await budget_.acquire(ctx, bytes));

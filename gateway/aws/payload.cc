@@ -20,6 +20,11 @@ S3Error read_error(const Error& error) {
   return to_s3(error);
 }
 
+S3Error parse_error(const Error& error) {
+  if (error.code != Errc::too_large) return to_s3(error);
+  return S3Error(kMaxMessageLengthExceeded, "Your request was too big: " + error.message + ".");
+}
+
 class VerifiedPayload final : public Payload {
  public:
   VerifiedPayload(http::Exchange& exchange, const Authentication& authentication, const PayloadOptions& options,
@@ -51,10 +56,10 @@ class VerifiedPayload final : public Payload {
       CO_TRY(const ByteView piece, co_await next());
       if (piece.empty()) break;
       const auto added = co_await body.append(piece);
-      if (!added) co_return added.error().code == Errc::too_large ? S3Error(kMaxMessageLengthExceeded) : to_s3(added.error());
+      if (!added) co_return parse_error(added.error());
     }
     auto text = co_await body.finish();
-    if (!text) co_return to_s3(text.error());
+    if (!text) co_return parse_error(text.error());
     co_return *std::move(text);
   }
 

@@ -99,7 +99,8 @@ TEST_CASE("resources: body texts take at most a quarter of the memory budget, wh
     const auto text = world.run(bodies.reserve({}, Use::text, 250));
     CHECK(text.has_value());
     CHECK(world.run(bodies.reserve({}, Use::text, 1)).error().code == Errc::exhausted);
-    CHECK(world.run(bodies.reserve({}, Use::tree, 501)).error().code == Errc::exhausted);
+    CHECK(world.run(bodies.reserve({}, Use::tree, 501)).error().code == Errc::too_large);
+    CHECK(world.run(bodies.reserve({}, Use::text, 251)).error().code == Errc::too_large);
     const auto tree = world.run(bodies.reserve({}, Use::tree, 500));
     CHECK(tree.has_value());
     CHECK(budget.used() == 750);
