@@ -28,11 +28,12 @@ struct Evaluation {
   std::optional<std::string> list(std::string_view name) const {
     return request.joined_header(std::string(names.prefix).append(name));
   }
-  // A date in whole seconds; malformed ones do not count.
+  // A date in whole seconds, in UTC unless it names a zone; malformed ones do not count.
   std::optional<std::uint64_t> date(std::string_view name) const {
     const std::string* value = request.find_header(std::string(names.prefix).append(name));
     if (!value) return std::nullopt;
-    const auto parsed = parse_http_date(*value);
+    auto parsed = parse_http_date(*value);
+    if (!parsed) parsed = parse_http_date(*value + " GMT");
     if (!parsed) return std::nullopt;
     return *parsed / kMicros;
   }

@@ -10,8 +10,8 @@ namespace {
 
 // The signature's own parameters, and headers that are evaluated before the signature is verified or that announce a checksum.
 constexpr std::string_view kNeverHoisted[] = {
-    "x-amz-algorithm",  "x-amz-credential",     "x-amz-date",           "x-amz-expires", "x-amz-signedheaders",
-    "x-amz-signature",  "x-amz-security-token", "x-amz-content-sha256", "x-amz-trailer", "x-amz-sdk-checksum-algorithm",
+    "x-amz-algorithm", "x-amz-credential",     "x-amz-date",           "x-amz-expires", "x-amz-signedheaders",
+    "x-amz-signature", "x-amz-security-token", "x-amz-content-sha256", "x-amz-trailer", "x-amz-sdk-checksum-algorithm",
     "x-amz-account-id"};
 constexpr std::string_view kHoistedGuards[] = {"if-match", "if-none-match", "if-modified-since", "if-unmodified-since",
                                                "if-range", "content-md5"};

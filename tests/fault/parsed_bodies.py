@@ -50,6 +50,15 @@ def send_at_once(server):
     check(growth < 2 * BUDGET, f"resident memory grew by {growth // MIB} MiB with a budget of {BUDGET // MIB} MiB")
 
 
+def send_too_much(server):
+    """No retry can help a body whose tree exceeds the limit, so the client must not be told to slow down."""
+    document = b"<Delete>" + b"<a/>" * 500_000 + b"</Delete>"
+    headers = {"content-md5": base64.b64encode(hashlib.md5(document).digest()).decode()}
+    answer = server.s3().request("POST", f"/{BUCKET}", [("delete", "")], headers, document)
+    check_equal((answer.status, answer.error_code()), (400, "MaxMessageLengthExceeded"), "a body that can never fit")
+    check(b"memory.budget" in answer.body, f"the message does not name the limit: {answer}")
+
+
 def stall_forms(server, ledger):
     """Unauthenticated IAM forms on both ports that announce far more than the budget and never finish."""
     head = f"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: {FORM}\r\nContent-Length: {500 * KIB}\r\n\r\n"
@@ -81,6 +90,7 @@ def body(directory):
     arguments = ["--memory", str(BUDGET), "--memory-wait", "3s", "--threads", "2"]
     server, ledger = filled(directory / "server", drives=1, count=1, sizes=(300,), arguments=arguments)
     send_at_once(server)
+    send_too_much(server)
     stall_forms(server, ledger)
     expand_form(server)
     server.stop()

@@ -1,6 +1,7 @@
 """Event notifications set with boto3: a webhook is told what changes in a bucket, also what changed while it was away or before the
 server was killed."""
 
+import hashlib
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -21,7 +22,7 @@ class Webhook(HTTPServer):
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Take)
-        self.away, self.told, self.tests = False, {}, []
+        self.away, self.told, self.tests, self.etags = False, {}, [], {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def events(self):
@@ -36,6 +37,7 @@ class Take(BaseHTTPRequestHandler):
         elif not self.server.away:
             for record in message["Records"]:
                 entry = record["s3"]["object"]
+                self.server.etags[record["eventName"]] = entry.get("eTag")
                 self.server.told[entry["sequencer"]] = (record["eventName"], entry["key"])
         self.send_response(503 if self.server.away else 204)
         self.send_header("Content-Length", "0")
@@ -99,6 +101,12 @@ def body(directory):
         wait_until(lambda: ("ObjectCreated:Put", "d.jpg") in hook.events(), PATIENCE, "the webhook is told of another bucket")
         check_equal({bucket for _, bucket in hook.tests}, {BUCKET}, "the buckets that it got a test of")
         say("no test where none is wanted")
+
+        s3.put_bucket_versioning(Bucket=BUCKET, VersioningConfiguration={"Status": "Enabled"})
+        s3.delete_object(Bucket=BUCKET, Key="a.jpg")
+        marker = "ObjectRemoved:DeleteMarkerCreated"
+        wait_until(lambda: marker in hook.etags, PATIENCE, "the event of a delete marker")
+        check_equal(hook.etags[marker], hashlib.md5(b"").hexdigest(), "a delete marker's ETag")
 
 
 run_test(body)

@@ -57,7 +57,7 @@ std::string to_xml(const Service& service, std::string_view owner, const BucketQ
     if (!is_addressable(bucket)) continue;
     xml.open("Bucket");
     xml.text("Name", name_of(bucket));
-    xml.date("CreationDate", bucket.created_us() / 1000000 * 1000000);
+    xml.date("CreationDate", bucket.created_us());
     xml.text("BucketRegion", service.options.region);
     xml.text("BucketArn", bucket_arn(name_of(bucket)));
     xml.close("Bucket");

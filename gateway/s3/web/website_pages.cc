@@ -99,7 +99,7 @@ void append_error_items(std::string& body, const S3Error& error) {
 }
 
 // `of_document` is why the website's error document could not be sent, if it has one.
-task<void> respond_html(Request& request, const S3Error& error, const S3Error* of_document = nullptr) {
+task<void> respond_html(Request& request, const S3Error& error, std::optional<S3Error> of_document = std::nullopt) {
   const std::string title = fmt::format("{} {}", error.code->status, http::reason_phrase(error.code->status));
   std::string body = fmt::format("<html>\n<head><title>{0}</title></head>\n<body>\n<h1>{0}</h1>\n<ul>\n", title);
   append_error_items(body, error);
@@ -143,7 +143,7 @@ task<S3Result<>> answer_failure(const Service& service, Request& request, Websit
     const auto sent = co_await send_page(service, page);
     if (!sent && !request.exchange.responded()) {
       co_await request.hold_refusal(service.clock);
-      co_await respond_html(request, error, &sent.error());
+      co_await respond_html(request, error, sent.error());
     }
   }
   co_return error;

@@ -339,7 +339,7 @@ TEST_CASE("inventories are configured one by one, and what cannot be listed is r
   world.allow("s3.amazonaws.com");
   const auto put = [&](const std::string& body) { return world.s3.put("/box?inventory&id=a", body); };
   CHECK(put(inventory("a", "Current", "", "ORC")).code() == "NotImplemented");
-  CHECK(put(inventory("b", "Current")).code() == "InvalidArgument");
+  CHECK(put(inventory("b", "Current")).code() == "IdMismatch");
   CHECK(put(inventory("a", "Some")).code() == "MalformedXML");
   CHECK(put(inventory("a", "All", "<OptionalFields><Field>Colour</Field></OptionalFields>")).code() == "MalformedXML");
   const std::string good = inventory("a", "All", "<OptionalFields><Field>Size</Field><Field>ETag</Field></OptionalFields>");

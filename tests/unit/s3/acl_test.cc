@@ -61,12 +61,12 @@ TEST_CASE("canned ACLs are shown as the grants that they stand for") {
   };
   const std::vector<Case> cases = {
       {"private", {"FULL_CONTROL"}, {"FULL_CONTROL"}},
-      {"public-read", {"READ", "FULL_CONTROL"}, {"READ", "FULL_CONTROL"}},
-      {"public-read-write", {"READ", "WRITE", "FULL_CONTROL"}, {"READ", "WRITE", "FULL_CONTROL"}},
-      {"authenticated-read", {"READ", "FULL_CONTROL"}, {"READ", "FULL_CONTROL"}},
+      {"public-read", {"FULL_CONTROL", "READ"}, {"FULL_CONTROL", "READ"}},
+      {"public-read-write", {"FULL_CONTROL", "READ", "WRITE"}, {"FULL_CONTROL", "READ", "WRITE"}},
+      {"authenticated-read", {"FULL_CONTROL", "READ"}, {"FULL_CONTROL", "READ"}},
       {"aws-exec-read", {"FULL_CONTROL"}, {"FULL_CONTROL"}},
       {"bucket-owner-read", {"FULL_CONTROL"}, {"FULL_CONTROL"}},
-      {"log-delivery-write", {"WRITE", "READ_ACP", "FULL_CONTROL"}, {}},
+      {"log-delivery-write", {"FULL_CONTROL", "WRITE", "READ_ACP"}, {}},
       {"unknown", {}, {}},
   };
   for (const Case& c : cases) {
@@ -89,7 +89,7 @@ TEST_CASE("an ACL that was read can be written back, with everything in it") {
     INFO(target);
     REQUIRE(world.put(target, policy(all)).status == 200);
     const Answer acl = world.get(target);
-    CHECK(acl.elements("Permission") == std::vector<std::string>{"READ", "FULL_CONTROL", "READ_ACP"});
+    CHECK(acl.elements("Permission") == std::vector<std::string>{"FULL_CONTROL", "READ_ACP", "READ"});
     CHECK(acl.elements("ID") == std::vector<std::string>{"acme", "acme", "other"});
     CHECK(acl.element("URI") == "http://acs.amazonaws.com/groups/global/AuthenticatedUsers");
     CHECK(acl.body.find("xsi:type=\"Group\"") != std::string::npos);
@@ -196,7 +196,7 @@ TEST_CASE("a bucket is made with the ownership and the ACL that its maker asks f
   };
   REQUIRE(world.put("/usual", "", {{"x-amz-acl", "public-read"}}).status == 200);
   CHECK(ownership("/usual") == "ObjectWriter");
-  CHECK(world.get("/usual?acl").elements("Permission") == std::vector<std::string>{"READ", "FULL_CONTROL"});
+  CHECK(world.get("/usual?acl").elements("Permission") == std::vector<std::string>{"FULL_CONTROL", "READ"});
   REQUIRE(world.put("/strict", "", {{"x-amz-object-ownership", "BucketOwnerEnforced"}}).status == 200);
   CHECK(ownership("/strict") == "BucketOwnerEnforced");
   REQUIRE(world.put("/preferred", "", {{"x-amz-object-ownership", "BucketOwnerPreferred"}}).status == 200);

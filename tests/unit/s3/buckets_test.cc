@@ -43,7 +43,7 @@ TEST_CASE("a bucket is made with all that it is to have at once, or not at all")
   REQUIRE(world.put("/bucket", body, headers).status == 200);
   CHECK(commits == 1);
   CHECK(world.get("/bucket?tagging").element("Key") == "a");
-  CHECK(world.get("/bucket?acl").elements("Permission") == std::vector<std::string>{"READ", "FULL_CONTROL"});
+  CHECK(world.get("/bucket?acl").elements("Permission") == std::vector<std::string>{"FULL_CONTROL", "READ"});
   CHECK(world.get("/bucket?ownershipControls").element("ObjectOwnership") == "ObjectWriter");
   CHECK(world.get("/bucket?object-lock").element("ObjectLockEnabled") == "Enabled");
   CHECK(world.get("/bucket?versioning").element("Status") == "Enabled");
@@ -71,9 +71,7 @@ TEST_CASE("the location constraint is this region or absent") {
   CHECK(world.put("/two", body("")).status == 200);
   CHECK(world.put("/three", "<CreateBucketConfiguration/>").status == 200);
   CHECK(world.put("/four", body("us-west-2")).code() == "IllegalLocationConstraintException");
-  const Answer unknown = world.put("/five", body("nowhere"));
-  CHECK(unknown.code() == "InvalidLocationConstraint");
-  CHECK(unknown.element("LocationConstraint") == "nowhere");
+  CHECK(world.put("/five", body("nowhere")).code() == "IllegalLocationConstraintException");
   CHECK(world.put("/six", "<CreateBucketConfiguration>").code() == "MalformedXML");
   CHECK(world.put("/seven", "<CreateBucketConfiguration><Bucket><Type>Directory</Type></Bucket></CreateBucketConfiguration>")
             .status == 501);

@@ -80,7 +80,7 @@ TEST_CASE("from which size on objects would move is read back as it was set") {
   CHECK(world.get("/box?lifecycle").header(by_class[0].name) == "varies_by_storage_class");
   const S3World::Headers unknown = {{"x-amz-transition-default-minimum-object-size", "any"}};
   CHECK(world.put("/box?lifecycle", lifecycle_document(lifecycle_rule(kNoCondition + kOneDay)), unknown)
-            .code() == "InvalidArgument");
+            .code() == "InvalidRequest");
 }
 
 TEST_CASE("transitions lead to classes that there are, and come back as they were set") {

@@ -132,7 +132,7 @@ TEST_CASE("a copy source is decoded once and may name the null version") {
   for (const Case& c : std::vector<Case>{
            {"bucket/key", "bucket", "key"},
            {"/bucket/key", "bucket", "key"},
-           {"bucket/a%20b+c", "bucket", "a b+c"},
+           {"bucket/a%20b+c%2Bd", "bucket", "a b c+d"},
            {"bucket/file%252Fname", "bucket", "file%2Fname"},
            {"bucket//key", "bucket", "/key"},
            {"bucket/key?versionId=null", "bucket", "key"},

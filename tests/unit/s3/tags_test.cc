@@ -75,13 +75,13 @@ TEST_CASE("tags keep to AWS's limits") {
            {tagging({{umlauts + "x", "1"}}), "InvalidTag"},
            {tagging({{"a", repeated(257, "v")}}), "InvalidTag"},
            {"<Tagging><TagSet><Tag><Key>a</Key></Tag></TagSet></Tagging>", "MalformedXML"},
-           {"<Tagging/>", "MalformedXML"},
+           {"<Tagging><Tag/></Tagging>", "MalformedXML"},
            {"", "MalformedXML"}}) {
     INFO(body);
     CHECK(world.put("/box/key?tagging", body).code() == code);
   }
   CHECK(world.put("/box/key?tagging", tagging({{umlauts, repeated(256, "v")}})).status == 200);
-  for (const char* header : {"a=1&a=2", "a=%zz", "=1", "&"}) {
+  for (const char* header : {"a=1&a=2", "a=%zz", "=1", "a=1,b=2"}) {
     INFO(header);
     CHECK(world.put("/box/key", "text", {{"x-amz-tagging", header}}).code() == "InvalidArgument");
   }
