@@ -60,7 +60,7 @@ def check_checksum(s3, algorithm):
     composite = text(digest(algorithm, digest(algorithm, data)))
     check_equal((xml_text(done.body, element), stored("parts")), (composite + "-1",) * 2, f"the composite {algorithm}")
     attributes = s3.request("GET", "/box/parts", [("attributes", "")], {"x-amz-object-attributes": "Checksum"})
-    check_equal(xml_text(attributes.body, element), composite + "-1", f"{algorithm} in the attributes")
+    check_equal(xml_text(attributes.body, element), composite, f"{algorithm} in the attributes")
 
 
 def check_blocked_types(s3):

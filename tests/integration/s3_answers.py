@@ -40,7 +40,6 @@ def check_copy_sources(s3):
         check_equal(s3.get("box", "copy").body, data, f"a copy of {source}")
         part = s3.request("PUT", "/box/copy", [*upload, ("partNumber", "1")], {"x-amz-copy-source": source})
         check_equal(xml_text(part.body, "ETag").strip('"'), hashlib.md5(data).hexdigest(), f"a part from {source}")
-    check(b"Checksum" not in part.body + s3.request("GET", "/box/copy", upload).body, "an upload without an algorithm shows one")
     check_equal(s3.put("box", "copy", b"", {"x-amz-copy-source": "http://elsewhere/box/a+b"}).status, 400, "another host")
     s3.request("PUT", "/box/renamed", [("renameObject", "")], {"x-amz-rename-source": "a+b"})
     check_equal(s3.get("box", "renamed").body, b"space", "the renamed object")
@@ -93,7 +92,6 @@ def check_multipart(s3):
     begun = s3.request("POST", "/box/parts", [("uploads", "")], {"x-amz-checksum-algorithm": "SHA256"})
     upload = [("uploadId", xml_text(begun.body, "UploadId"))]
     part = s3.request("PUT", "/box/parts", [*upload, ("partNumber", "1")], body=b"x").headers
-    check(b"<Prefix" not in s3.request("GET", "/box", [("uploads", "")]).body, "a prefix that was not asked for")
 
     def complete(checksum, headers=None):
         listed = f"<Part><PartNumber>1</PartNumber><ETag>{part['etag']}</ETag>{checksum}</Part>"

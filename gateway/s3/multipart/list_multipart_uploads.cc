@@ -40,7 +40,7 @@ std::string to_xml(const Service& service, const Request& request, const Listing
   xml.text("UploadIdMarker", markers.upload_id);
   write_name(xml, "NextKeyMarker", page.next_key_marker, query.encoding);
   xml.text("NextUploadIdMarker", page.next_upload_id_marker);
-  if (!query.prefix.empty()) write_name(xml, "Prefix", query.prefix, query.encoding);
+  write_name(xml, "Prefix", query.prefix, query.encoding);
   if (!query.delimiter.empty()) write_name(xml, "Delimiter", query.delimiter, query.encoding);
   xml.number("MaxUploads", query.limit);
   xml.boolean("IsTruncated", page.truncated);

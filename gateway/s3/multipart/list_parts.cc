@@ -40,13 +40,13 @@ S3Result<PartsQuery> read_parts_query(const Request& request) {
   return out;
 }
 
-void write_part(XmlWriter& xml, const metadata::Upload& upload, const metadata::Part& part) {
+void write_part(XmlWriter& xml, const metadata::Part& part) {
   xml.open("Part");
   xml.number("PartNumber", part.number());
   xml.date("LastModified", part.modified_us() / 1000000 * 1000000);
   xml.text("ETag", quoted_etag(etag_text(part.md5(), 0)));
   xml.number("Size", part.size());
-  if (upload.checksum_algorithm() != metadata::CHECKSUM_NONE) write_checksum(xml, part.checksum(), 0);
+  write_checksum(xml, part.checksum(), 0);
   xml.close("Part");
 }
 
@@ -69,7 +69,7 @@ std::string to_xml(const Service& service, const Request& request, const PartsQu
     xml.text("ChecksumAlgorithm", kind->name);
     xml.text("ChecksumType", checksum_type(page.upload.checksum_composite()));
   }
-  for (const auto& part : page.parts) write_part(xml, page.upload, part);
+  for (const auto& part : page.parts) write_part(xml, part);
   return std::move(xml).finish();
 }
 

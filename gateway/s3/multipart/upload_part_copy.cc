@@ -19,11 +19,11 @@ S3Result<ByteRange> copied_range(const Request& request, const metadata::Version
   return header ? parse_copy_range(*header, source.size()) : ByteRange(0, source.size());
 }
 
-std::string to_xml(const metadata::Upload& upload, const metadata::Part& part, WallMicros now) {
+std::string to_xml(const metadata::Part& part, WallMicros now) {
   XmlWriter xml("CopyPartResult");
   xml.text("ETag", quoted_etag(etag_text(part.md5(), 0)));
   xml.date("LastModified", now / 1000000 * 1000000);
-  if (upload.checksum_algorithm() != metadata::CHECKSUM_NONE) write_checksum(xml, part.checksum(), 0);
+  write_checksum(xml, part.checksum(), 0);
   return std::move(xml).finish();
 }
 
@@ -42,7 +42,7 @@ task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
   };
   CO_TRY(const objects::StoredPart copied, co_await service.uploads.copy_part(request, upload, source, select, options));
   set_encryption_headers(request, copied.encryption);
-  co_return co_await respond_xml(request, to_xml(upload, copied.part, service.clock.wall()));
+  co_return co_await respond_xml(request, to_xml(copied.part, service.clock.wall()));
 }
 
 }  // namespace gabion::gateway::s3
