@@ -123,6 +123,10 @@ task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code) const
   provider.reach = kProviderReach;
   std::string id_token = text_in(tokens, "id_token");
   CO_TRY(const iam::api::WebToken token, co_await providers_.check(std::move(id_token), std::move(provider)));
+  // STS takes `azp` in place of `aud`, as AWS does. A sign-in needs both: OpenID Connect Core, section 3.1.3.7.
+  if (std::ranges::count(token.audiences, settings_.client_id) == 0) {
+    co_return Error(Errc::denied, "the ID token is for another audience");
+  }
   json::object claims = parse_json_object(token.claims).value_or(json::object());
   if (text_in(claims, "nonce") != nonce_of(flow)) co_return Error(Errc::denied, "the ID token belongs to another sign-in");
   endpoint = text_in(document, "userinfo_endpoint");

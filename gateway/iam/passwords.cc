@@ -103,7 +103,8 @@ task<Result<std::string>> Passwords::make_verifier(std::string tenant, std::stri
 }
 
 task<Result<bool>> Passwords::check(std::string tenant, std::string user, std::string password, std::string verifier) {
-  const std::string whose = sha256(as_bytes(tenant + "/" + to_lower(user)));  // strangers choose how long names are
+  // Callers choose how long names are. A new password has a new verifier, which ends a lockout on every node.
+  const std::string whose = sha256(as_bytes(sha256(as_bytes(verifier)) + tenant + "/" + to_lower(user)));
   const Error guessing(Errc::exhausted, "too many failed password attempts; please wait a few minutes");
   if (must_wait(whose)) co_return guessing;
   const bool known = verifier.size() == kVerifierBytes && static_cast<unsigned char>(verifier.front()) <= kCostMax;

@@ -33,7 +33,7 @@ class Passwords {
       : worker_(std::move(worker)), clock_(clock), rng_(rng), cost_(cost) {}
 
   task<Result<std::string>> make_verifier(std::string tenant, std::string password);
-  // Wrong ones are counted for each user, also for one who does not exist: then `verifier` is empty, and it takes as
+  // Wrong ones are counted for each user and verifier, also for one who does not exist: then `verifier` is empty, and it takes as
   // long. exhausted: there were too many, or too much is to be done.
   task<Result<bool>> check(std::string tenant, std::string user, std::string password, std::string verifier);
 

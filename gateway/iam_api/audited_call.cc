@@ -1,6 +1,5 @@
 #include "gateway/iam_api/audited_call.h"
 
-#include "gateway/aws/claimed_key.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -39,7 +38,7 @@ task<bool> AuditedCall::record(audit::Trail* trail, http::Exchange& exchange, in
                                std::size_t bytes_out) const {
   if (trail == nullptr) co_return true;
   const http::RequestHead& head = exchange.head();
-  const std::string access_key = caller.access_key.empty() ? s3::claimed_access_key(head) : caller.access_key;
+  const std::string access_key = caller.access_key.empty() ? claimed_key : caller.access_key;
   audit::Event event;
   event.type = action != nullptr && action->service == Service::sts ? "sts" : "iam";
   event.request_id = exchange.request_id();

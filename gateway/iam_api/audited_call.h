@@ -25,6 +25,7 @@ struct AuditedCall {
 
   const Action* action = nullptr;
   s3::Authentication caller;
+  std::string claimed_key;  // recorded if the caller is not authenticated
   std::string detail;
 };
 

@@ -5,6 +5,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/log.h"
+#include "gateway/aws/claimed_key.h"
 #include "gateway/http/parsed_body.h"
 #include "gateway/iam_api/account_spelling.h"
 #include "gateway/iam_api/authorize.h"
@@ -133,6 +134,7 @@ task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Actio
 }
 
 task<ApiResult<std::string>> QueryApi::serve(http::Exchange& exchange, AuditedCall& audited) {
+  audited.claimed_key = s3::loggable_access_key(s3::claimed_access_key(exchange.head()), &backend_.sessions);
   std::string body;
   const bool posted = exchange.head().method == "POST";
   if (posted) {

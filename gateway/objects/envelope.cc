@@ -1,5 +1,6 @@
 #include "gateway/objects/envelope.h"
 
+#include "gateway/aws/claimed_key.h"
 #include "gateway/objects/access_log.h"
 #include "gateway/objects/rules/backend.h"
 #include "gateway/objects/serving/recording.h"
@@ -61,7 +62,8 @@ task<Duration> Envelope::finish(const Outcome<>& result) {
     permit_.rest();
     co_await call_->write_error(result.error());
   }
-  const Summary summary = call_->summary();
+  Summary summary = call_->summary();
+  summary.claimed_key = s3::loggable_access_key(std::move(summary.claimed_key), &backend_.credentials);
   const Completion completion{slow_.status(), result ? std::string_view() : result.error().code->name, slow_.bytes_in(),
                               slow_.bytes_out()};
   const bool charged = companions.meter != nullptr && count_charged(*companions.meter, *call_, summary, completion);

@@ -136,7 +136,9 @@ task<Result<void>> AdminFront::record(gateway::http::Exchange& exchange, const g
                                       const std::string& body, const AdminAnswer& answer) {
   if (audit_ == nullptr) co_return Result<void>();
   const auto& head = exchange.head();
-  const std::string access_key = who.access_key.empty() ? gateway::s3::claimed_access_key(head) : who.access_key;
+  const std::string access_key = who.access_key.empty()
+                                     ? gateway::s3::loggable_access_key(gateway::s3::claimed_access_key(head), &credentials_)
+                                     : who.access_key;
   const std::string path = recorded_path(head.path()), detail = recorded_part(body);
   gateway::audit::Event event;
   event.type = "admin";

@@ -41,7 +41,8 @@ task<void> RedirectHandler::handle(gateway::http::Exchange& exchange) {
     exchange.set_header("Location", location);
   }
   if (status == 403 && refusals_ != nullptr) {
-    const std::string access_key = gateway::s3::claimed_access_key(head);  // which has been sent in the clear
+    // It has been sent in the clear.
+    const std::string access_key = gateway::s3::loggable_access_key(gateway::s3::claimed_access_key(head), nullptr);
     gateway::audit::Event event;
     event.type = "redirect";
     event.source = head.peer;

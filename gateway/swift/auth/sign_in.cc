@@ -31,6 +31,13 @@ std::string_view account_in_path(std::string_view path) {
 
 bool is_get_or_head(const http::RequestHead& head) { return head.method == "GET" || head.method == "HEAD"; }
 
+// Also one that has no active key.
+bool names_user(const iam::Directory& directory, std::string_view user) {
+  const auto colon = user.find(':');
+  const iam::TenantPtr tenant = colon == std::string_view::npos ? nullptr : directory.tenant(user.substr(0, colon));
+  return tenant && (user.substr(colon + 1) == "root" || tenant->data().users.find(user.substr(colon + 1)) != nullptr);
+}
+
 Error wrong_credentials() { return {Errc::denied, "The user or the secret key is wrong."}; }
 
 int sign_in_status(Errc code) {
@@ -72,20 +79,25 @@ task<void> SignIn::handle(http::Exchange& exchange) {
 // conflict: the caller is throttled.
 task<Result<Token>> SignIn::check_secret(front::Responder& responder, std::string user, std::string secret) {
   const std::string& peer = responder.exchange.head().peer;
-  responder.detail = "user=" + user.substr(0, 256);
+  const std::vector<std::string> keys = tokens_.keys_of(user);
+  // An unknown name stays out of the audit log, as it may be a secret that was typed into the wrong field.
+  if (!keys.empty() || names_user(tokens_.directory(), user)) responder.detail = "user=" + user.substr(0, 256);
+  // A new access key ends a lockout.
+  std::string guessed = user;
+  for (const std::string& key : keys) guessed.append(" ").append(key);
   const Error throttled(Errc::conflict, "Too many failed sign-ins. Try again in five minutes.");
-  if (throttle_.is_blocked(peer, user)) co_return throttled;
+  if (throttle_.is_blocked(peer, guessed)) co_return throttled;
   // The key may have been created or disabled at another node just now.
   if (!co_await tokens_.directory().catch_up(site_.with_deadline(responder.exchange.context()))) {
     co_return Error(Errc::unavailable, "Account data is temporarily unavailable. Please try again.");
   }
-  if (throttle_.is_blocked(peer, user)) co_return throttled;  // by guesses that were sent in parallel
+  if (throttle_.is_blocked(peer, guessed)) co_return throttled;  // by guesses that were sent in parallel
   auto token = tokens_.sign_in(user, secret);
   if (!token) {
-    throttle_.note_failure(peer, user, secret);
+    throttle_.note_failure(peer, guessed, secret);
     co_return wrong_credentials();
   }
-  throttle_.note_success(peer, user);
+  throttle_.note_success(peer, guessed);
   responder.set_caller(token->identity, token->access_key);
   co_return *std::move(token);
 }

@@ -30,22 +30,26 @@ std::string_view user_name(const iam::Identity& identity) {
   return std::string_view(identity.arn).substr(identity.arn.find_last_of("/:") + 1);
 }
 
-std::optional<iam::Credential> Tokens::find_credential(std::string_view user, std::string_view secret) const {
-  const auto check = [&](std::string_view access_key) {
-    auto credential = directory_.find(access_key, {});
-    return credential && equal_in_constant_time(credential->secret_key, secret) ? credential : std::nullopt;
-  };
-  if (auto credential = check(user)) return credential;
+std::vector<std::string> Tokens::keys_of(std::string_view user) const {
+  std::vector<std::string> keys;
+  if (directory_.find(user, {})) keys.emplace_back(user);
   const auto colon = user.find(':');
   const iam::TenantPtr tenant = colon == std::string_view::npos ? nullptr : directory_.tenant(user.substr(0, colon));
-  if (!tenant) return std::nullopt;
+  if (!tenant) return keys;
   const std::string_view name = user.substr(colon + 1);
   for (const iam::TenantView::Key& key : tenant->keys()) {
-    if (!equals_ignoring_case(user_name(*key.identity), name) && key.id != name) continue;
-    if (auto credential = check(key.id)) return credential;
+    if (equals_ignoring_case(user_name(*key.identity), name) || key.id == name) keys.push_back(key.id);
   }
-  const bool names_root = tenant->name() == iam::kDefaultTenant && (name == "root" || name == options_.root_key);
-  return names_root ? check(options_.root_key) : std::nullopt;
+  if (tenant->name() == iam::kDefaultTenant && (name == "root" || name == options_.root_key)) keys.push_back(options_.root_key);
+  return keys;
+}
+
+std::optional<iam::Credential> Tokens::find_credential(std::string_view user, std::string_view secret) const {
+  for (const std::string& key : keys_of(user)) {
+    auto credential = directory_.find(key, {});
+    if (credential && equal_in_constant_time(credential->secret_key, secret)) return credential;
+  }
+  return std::nullopt;
 }
 
 std::optional<Token> Tokens::sign_in(std::string_view user, std::string_view secret) const {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/crypto/master_keys.h"
 #include "gateway/iam/directory.h"
@@ -33,7 +34,9 @@ class Tokens {
   Tokens(iam::Directory& directory, Clock& clock, Options options)
       : directory_(directory), clock_(clock), options_(std::move(options)) {}
 
-  // `user` is TENANT:USER or an access key id. nullopt unless `secret` is the secret of one of its active keys.
+  // The ids of the active keys of `user`, which is TENANT:USER or an access key id.
+  std::vector<std::string> keys_of(std::string_view user) const;
+  // nullopt unless `secret` is the secret of one of its active keys.
   std::optional<Token> sign_in(std::string_view user, std::string_view secret) const;
   // nullopt if the token's key is gone.
   std::optional<std::string> encode(const Token& token) const;
