@@ -96,6 +96,7 @@ task<Outcome<>> DiskHandler::serve(Request& request) const {
   if (!options_.level_reached()) co_return Failure(kUpgradeUnfinished);
   CO_CHECK(co_await identify(request));
   CO_CHECK(check_parameters(request));
+  CO_CHECK(request.refuse_s3_protection_headers());
   if (request.route->scope == disk::Route::Scope::disk) {
     if (!objects::is_addressable_bucket_name(request.disk)) co_return Failure(objects::kNoSuchDisk);
     const auto disk = objects::BucketRef::parse(request.disk);

@@ -61,6 +61,7 @@ task<Outcome<>> serve_visit(Visit& visit) {
   visit.id = id_of_token(visit.token).value_or("");
   CO_TRY(visit.route, find_visitor_route(visit.head, rest.substr(std::min(slash + 1, rest.size()))));
   CO_TRY(visit.target, s3::RequestTarget::parse(visit.head.target));
+  CO_CHECK(visit.refuse_s3_protection_headers());
   for (int attempt = 1;; ++attempt) {
     CO_CHECK(co_await visit.admit());
     if (attempt == 1) visit.find_session();

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -98,6 +99,15 @@ class Buckets {
   // Whether the caller may do an action to a tenant as a whole, by its own policies or the account ACL. Swift's account settings
   // use the actions "s3:PutAccountPublicAccessBlock" (kAccountAdminAction) and "s3:ListAllMyBuckets".
   bool allows(const Call& call, std::string_view tenant, std::string_view action) const;
+  // Whether the caller has all that the account ACL can grant, in every bucket and under every condition. The policies of the
+  // buckets are not considered.
+  Outcome<> authorize_account_owner(const Call& call, std::string_view tenant) const;
+  // The same, and no bucket's policy could deny the caller what it would not deny others: see rules/delegation.h.
+  task<Outcome<>> authorize_account_delegation(const Call& call, const std::string& tenant) const;
+  // Whether the caller may pass these rights in Call::bucket on to others.
+  Outcome<> authorize_delegation(const Call& call, std::span<const std::string_view> actions) const;
+  // Whether the caller may have every version below a prefix of Call::bucket sent elsewhere.
+  Outcome<> authorize_export(const Call& call, std::string_view prefix) const;
   bool has_storage_class(std::string_view name) const;
 
   // --- The configuration of Call::bucket. ---
@@ -116,7 +126,7 @@ class Buckets {
   // Enables object lock, if it is not yet.
   task<Outcome<>> set_default_retention(const Call& call, const DefaultRetention& retention) const;
   // Applies `edit` to the newest settings, again if another change came first. Needs s3:PutBucketTagging, and s3:PutBucketAcl for
-  // a change of the ACLs, secrets, quotas or archive. Public access blocks apply.
+  // a change of the ACLs, secrets, quotas or archive. Public access blocks apply, and an ACL grants only what the caller has.
   using ContainerEdit = std::function<Outcome<>(Container& container)>;
   task<Outcome<>> change_container(const Call& call, const ContainerEdit& edit) const;
   // The bucket, as the caller names it, into which `sender` is to write keys that begin with `prefix`, if it may.

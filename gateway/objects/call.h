@@ -154,6 +154,11 @@ class Call {
   virtual void note_policy_use(std::string_view /*condition_key*/) const {}
   // Called again and again during a long operation. Fails when the client is gone.
   virtual task<Result<void>> keep_alive() const { co_return Result<void>(); }
+  // Called for each target of a symlink, each segment and each source of a copy, after it was authorized.
+  virtual Outcome<> check_source(const metadata::Bucket& /*bucket*/, std::string_view /*key*/,
+                                 const metadata::Version& /*version*/) const {
+    return {};
+  }
   // The tenant whose share of the server the call uses, and a pause for other tenants after it has waited for admission.
   virtual void set_tenant(std::string_view /*tenant*/) {}
   virtual task<void> wait_for_round() { co_return; }
@@ -170,6 +175,7 @@ class Call {
   Context context;
   mutable iam::IdentityPtr identity;         // nullptr: anonymous, or a service
   std::string access_key;                    // that the caller authenticated with, for the audit log and policies
+  std::vector<iam::IdentityPtr> limited_by;  // each of these must be allowed what `identity` does
   std::optional<ServiceCaller> service;      // absent: a client sent it
   std::optional<BucketRef> scope;            // all else is denied, also behind links. An empty name is the whole tenant
   std::uint64_t upload_bytes_max = 5 * GiB;  // of one upload, copy or part

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "gateway/objects/retention.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
@@ -31,6 +32,41 @@ Outcome<> set_lock_change(const Backend& backend, const Call& call, const Change
   }
   *command.mutable_retention() = *change.retention;
   command.set_bypass_governance(bypasses_governance(backend, call, change.bypass_governance, command.key()));
+  return {};
+}
+
+// Refuses to lock a link, and binds the command to the version that was checked.
+task<Outcome<>> check_lock_target(const Backend& backend, const Call& call, const VersionId& version,
+                                  metadata::ChangeVersion& command) {
+  const bool locks = command.legal_hold() || command.retention().mode() != metadata::LOCK_NONE;
+  if (!locks || !has_level(backend, metadata::kLevelSwift)) co_return Outcome<>();
+  const auto found = co_await read_version(backend, call, command.bucket(), command.key(), version, With::version);
+  if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
+  if (found && found->version.has_link()) co_return cannot_lock_link();
+  if (found && !found->version.delete_marker()) {
+    command.set_version_id(found->version.version_id());
+  } else {
+    command.set_if_sequence(0);  // the metadata says what is missing, or that the key has been written since
+  }
+  co_return Outcome<>();
+}
+
+Outcome<> set_attributes_change(const Backend& backend, const Call& call, const Change& change,
+                                metadata::ChangeVersion& command) {
+  metadata::ChangeVersion::Attributes& attributes = *command.mutable_attributes();
+  attributes = *change.attributes;
+  if (change.seen) command.set_if_sequence(change.seen->sequence());
+  if (change.seen && is_disk(call.bucket.record) && has_level(backend, metadata::kLevelRights)) {
+    command.set_if_posted_us(change.seen->posted_us());
+  }
+  // Another request may be locking the version, and has found that it has no link.
+  if (attributes.has_link() && call.bucket.record.object_lock() && !(change.seen && change.seen->has_link())) {
+    return cannot_lock_link();
+  }
+  // Other links cannot be changed, so they keep their creator.
+  if (!attributes.has_link() || attributes.link().kind() == metadata::LINK_DYNAMIC) {
+    set_link_creator(backend, call, attributes.has_link(), *attributes.mutable_headers());
+  }
   return {};
 }
 
@@ -123,14 +159,11 @@ task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const
     if (delete_at != 0 && (!change.seen || change.seen->delete_at_us() != delete_at)) {
       CO_CHECK(co_await admit_to_key(backend_, call, call.bucket, {"s3:DeleteObject"}, object.key, version));
     }
-    *changed.mutable_attributes() = *change.attributes;
-    if (change.seen) changed.set_if_sequence(change.seen->sequence());
-    if (change.seen && is_disk(call.bucket.record) && has_level(backend_, metadata::kLevelRights)) {
-      changed.set_if_posted_us(change.seen->posted_us());
-    }
+    CO_CHECK(set_attributes_change(backend_, call, change, changed));
     set_origin(call, metadata::CAUSE_PUT_ATTRIBUTES, command);
   } else {
     CO_CHECK(set_lock_change(backend_, call, change, changed));
+    CO_CHECK(co_await check_lock_target(backend_, call, version, changed));
   }
   CO_CHECK(co_await commit(backend_, call, std::move(command), {object.key}));
   co_return Outcome<>();

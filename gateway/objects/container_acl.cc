@@ -121,6 +121,28 @@ bool is_public_container_acl(std::string_view acl) {
   });
 }
 
+std::vector<std::string_view> newly_granted_actions(std::string_view before, std::string_view after, bool for_writing) {
+  const auto old = split(before, ','), elements = split(after, ',');
+  const bool had_exception = before.find(".r:-") != std::string_view::npos;
+  const auto is_old = [&](std::string_view element) { return is_among(old, element); };
+  if (after.empty() || after == before || (!had_exception && std::ranges::all_of(elements, is_old))) return {};
+  if (for_writing) return {"s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"};
+  const auto is_referrer = [](std::string_view element) { return element.starts_with(kReferrer); };
+  if (std::ranges::all_of(elements, is_referrer)) return {"s3:GetObject"};
+  return {"s3:GetObject", "s3:ListBucket", "s3:ListBucketVersions"};
+}
+
+std::vector<std::string_view> account_admin_actions() {
+  using Actions = std::span<const std::string_view>;
+  std::vector<std::string_view> out;
+  for (const Actions actions : {Actions(kObjectReads), Actions(kListingReads), Actions(kObjectWrites), Actions(kContainerWrites),
+                                Actions(kAdministration)}) {
+    out.insert(out.end(), actions.begin(), actions.end());
+  }
+  out.emplace_back("s3:ListAllMyBuckets");
+  return out;
+}
+
 policy::Answer ask_container_acl(const Container& container, const AclQuestion& question) {
   // As in Swift, older versions are for those who have access to the account.
   if (question.action.ends_with("ObjectVersion")) return policy::Answer::none;

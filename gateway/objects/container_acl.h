@@ -8,6 +8,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "gateway/iam/identity.h"
 #include "gateway/objects/container.pb.h"
@@ -20,6 +21,11 @@ namespace gabion::gateway::objects {
 Outcome<std::string> clean_container_acl(std::string_view text, bool for_writing);
 // Whether it grants anything to callers without credentials or to every tenant.
 bool is_public_container_acl(std::string_view acl);
+
+// The actions that a change of a container's ACL may grant to somebody who did not have them.
+std::vector<std::string_view> newly_granted_actions(std::string_view before, std::string_view after, bool for_writing);
+// All that the account ACL can grant.
+std::vector<std::string_view> account_admin_actions();
 
 struct AclQuestion {
   std::string_view action;

@@ -1,5 +1,7 @@
 #include "gateway/objects/envelope.h"
 
+#include <algorithm>
+
 #include "gateway/aws/claimed_key.h"
 #include "gateway/objects/access_log.h"
 #include "gateway/objects/rules/backend.h"
@@ -33,6 +35,16 @@ task<void> HttpCall::hold_refusal(Clock& clock) const {
   if (state.permit) state.permit->rest();
   co_await clock.sleep(kRefusalTime - (clock.now() - received) % kRefusalTime);
   if (state.permit) state.permit->go_on();
+}
+
+Outcome<> HttpCall::refuse_s3_protection_headers() const {
+  constexpr std::string_view kPrefixes[] = {"x-amz-server-side-encryption", "x-amz-object-lock-", "x-amz-bucket-object-lock-"};
+  if (head.method == "GET" || head.method == "HEAD") return {};
+  for (const http::Header& header : head.headers) {
+    if (std::ranges::none_of(kPrefixes, [&](std::string_view prefix) { return header.name.starts_with(prefix); })) continue;
+    return Failure(s3::kInvalidRequest, "The header " + header.name + " works only with the S3 API. Nothing was changed.");
+  }
+  return {};
 }
 
 Envelope::Envelope(const Layer& layer, http::Exchange& connection)

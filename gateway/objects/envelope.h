@@ -38,6 +38,8 @@ class HttpCall : public Call {
   task<void> wait_for_round() override { return exchange.wait_for_round(); }
   // Waits for the time of a refusal. Envelope::finish() does so for the 403 that it sends.
   task<void> hold_refusal(Clock& clock) const;
+  // For the dialects other than S3: a write that asks for encryption or a lock with S3's headers must not succeed without it.
+  Outcome<> refuse_s3_protection_headers() const;
 
   http::Exchange& exchange;
   const http::RequestHead& head;

@@ -39,6 +39,7 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   state.authenticated = outer.state.authenticated;
   state.session_token = outer.state.session_token;
   state.rights_read = outer.state.rights_read;
+  limited_by = outer.limited_by;
   service = outer.service;
   scope = outer.scope;
   upload_bytes_max = outer.upload_bytes_max;

@@ -1,6 +1,8 @@
 #include "gateway/objects/layer.h"
 
 #include "gateway/objects/rules/backend.h"
+#include "gateway/objects/rules/catalog.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 
@@ -20,6 +22,7 @@ Clock& Layer::clock() const { return backend_->clock; }
 Rng& Layer::rng() const { return backend_->rng; }
 iam::CredentialSource& Layer::credentials() const { return backend_->credentials; }
 s3::Md5Lanes* Layer::md5_lanes() const { return backend_->md5_lanes(); }
+bool Layer::stores_creators() const { return has_level(*backend_, metadata::kLevelRights); }
 
 task<Outcome<>> Layer::catch_up(Context ctx) const {
   if (backend_->credentials.current()) co_return Outcome<>();

@@ -73,6 +73,7 @@ class Layer {
   Rng& rng() const;
   iam::CredentialSource& credentials() const;
   s3::Md5Lanes* md5_lanes() const;
+  bool stores_creators() const;  // the cluster's feature level allows the records of creator.h
   // Before authentication: ServiceUnavailable if a revocation may be unknown to this node.
   task<Outcome<>> catch_up(Context ctx) const;
 

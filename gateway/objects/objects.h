@@ -154,6 +154,10 @@ class Objects {
   // Whether the caller may do an action to the key, or to the bucket if the key is empty. For what a response shows only to some
   // callers; `version` supplies the object's tags to policies.
   bool allows(const Call& call, std::string_view action, std::string_view key, const metadata::Version* version = nullptr) const;
+  // The same for a key of any bucket. denies_in() is true only for a Deny statement.
+  bool allows_in(const Call& call, const KnownBucket& bucket, std::string_view action, std::string_view key,
+                 const TagSet& tags) const;
+  bool denies_in(const Call& call, const KnownBucket& bucket, std::string_view action, std::string_view key) const;
   // Authorizes an action on an object ahead of the operation.
   task<Outcome<>> authorize(const Call& call, std::string_view action, const ObjectRef& object) const;
 
@@ -171,6 +175,8 @@ class Objects {
   task<Outcome<>> open_into(OpenObject& out, const Call& call, const ObjectRef& object, const ReadOptions& options,
                             std::string_view action = {}) const;
   task<Outcome<OpenObject>> open(const Call& call, const Source& source) const;
+  // Opens the content of a link of `bucket` that another call has opened as it is stored. Only its targets are authorized.
+  task<Outcome<OpenObject>> resolve(const Call& call, const KnownBucket& bucket, metadata::Object link) const;
   // The range must lie inside the object. May be called repeatedly; `call` and `object` must outlive the reader.
   // kReplacedMeanwhile: open the object again.
   task<Outcome<std::unique_ptr<Reader>>> read(const Call& call, const OpenObject& object, ByteRange range) const;

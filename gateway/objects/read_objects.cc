@@ -77,6 +77,15 @@ bool Objects::allows(const Call& call, std::string_view action, std::string_view
   return objects::authorize(backend_, call, call.bucket, action, key).has_value();
 }
 
+bool Objects::allows_in(const Call& call, const KnownBucket& bucket, std::string_view action, std::string_view key,
+                        const TagSet& tags) const {
+  return authorize_tagged(backend_, call, bucket, action, key, tags).has_value();
+}
+
+bool Objects::denies_in(const Call& call, const KnownBucket& bucket, std::string_view action, std::string_view key) const {
+  return is_explicitly_denied(backend_, call, bucket, action, key);
+}
+
 task<Outcome<>> Objects::authorize(const Call& call, std::string_view action, const ObjectRef& object) const {
   CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
   const StatedFact named(call, "s3:versionid", object.version);
@@ -122,6 +131,11 @@ task<Outcome<OpenObject>> Objects::open(const Call& call, const ObjectRef& objec
 
 task<Outcome<OpenObject>> Objects::open(const Call& call, const Source& source) const {
   return open_source(backend_, call, source);
+}
+
+task<Outcome<OpenObject>> Objects::resolve(const Call& call, const KnownBucket& bucket, metadata::Object link) const {
+  const ReadOptions options;
+  co_return co_await open_found(backend_, call, bucket, std::move(link), options);
 }
 
 task<Outcome<std::unique_ptr<Reader>>> Objects::read(const Call& call, const OpenObject& object, ByteRange range) const {

@@ -63,6 +63,16 @@ std::string_view lock_mode_name(metadata::LockMode mode) {
   return mode == metadata::LOCK_COMPLIANCE ? "COMPLIANCE" : "GOVERNANCE";
 }
 
+bool is_locked(const metadata::Lock& lock, WallMicros now) {
+  return lock.legal_hold() || (lock.mode() != metadata::LOCK_NONE && lock.until_us() > now);
+}
+
+Failure cannot_lock_link() {
+  return {s3::kInvalidRequest,
+          "Object lock cannot protect a Swift large object or symlink, because its content is in other objects. Upload the "
+          "content in one request or as an S3 multipart upload, or copy the large object, which joins its segments."};
+}
+
 Outcome<> check_lockable(const metadata::Bucket& bucket) {
   if (bucket.object_lock()) return {};
   return Failure(s3::kInvalidRequest, "Bucket is missing Object Lock Configuration");

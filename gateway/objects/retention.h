@@ -28,5 +28,8 @@ std::string_view lock_mode_name(metadata::LockMode mode);
 
 // InvalidRequest unless the bucket has object lock.
 Outcome<> check_lockable(const metadata::Bucket& bucket);
+bool is_locked(const metadata::Lock& lock, WallMicros now);
+// The content of a symlink or large object is in other objects, which its lock would not protect.
+Failure cannot_lock_link();
 
 }  // namespace gabion::gateway::objects

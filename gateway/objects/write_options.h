@@ -24,8 +24,9 @@ struct WriteOptions {
   std::optional<bool> legal_hold;
   std::optional<std::string> storage_class;
   EncryptionChoice encryption;
-  std::optional<Stamp> replica;                   // of a PUT or a new upload: see rules/replicas.h
-  bool appendable = false;                        // the first piece of an object that will be appended to; the key must be free
+  std::optional<Stamp> replica;  // of a PUT or a new upload: see rules/replicas.h
+  bool appendable = false;       // the first piece of an object that will be appended to; the key must be free
+  bool keeps_writer = false;     // the server moves the object: the writer and the link's creator are those of `attributes`
   metadata::Cause cause = metadata::CAUSE_PLAIN;  // CAUSE_POST for the upload of a form
 };
 

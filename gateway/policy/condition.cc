@@ -218,6 +218,13 @@ bool Condition::holds(const Facts& facts, bool denies) const {
   return all ? std::all_of(values.begin(), values.end(), passes) : std::any_of(values.begin(), values.end(), passes);
 }
 
+bool Condition::depends_on_caller() const {
+  constexpr std::string_view kRequestKeys[] = {"aws:currenttime",     "aws:epochtime", "aws:referer",
+                                               "aws:securetransport", "aws:sourceip",  "aws:useragent"};
+  const bool is_about_request = key_.starts_with("s3:") || std::ranges::count(kRequestKeys, key_) != 0;
+  return !is_about_request || std::ranges::any_of(patterns_, &Pattern::has_variables);
+}
+
 bool Condition::narrows() const {
   if (operator_->negated || if_exists_ || quantifier_ == Quantifier::all) return false;
   if (operator_->type == Type::address) {

@@ -26,6 +26,8 @@ class Condition {
   bool holds(const Facts& facts, bool denies) const;
   // Whether it lets only known callers or networks pass, so that a permission for everybody is not public.
   bool narrows() const;
+  // Whether it can come out differently for two callers that send the same request.
+  bool depends_on_caller() const;
   const std::string& key() const { return key_; }  // in lower case
 
  private:

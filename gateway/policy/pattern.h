@@ -43,6 +43,7 @@ class Pattern {
   const std::string* literal() const { return is_literal_ ? &text_ : nullptr; }
   // Only such a pattern is compared with an account's number, so that a wildcard meant for names matches no number by chance.
   bool has_account_number() const { return has_account_number_; }
+  bool has_variables() const { return !variables_.empty(); }
 
  private:
   struct Variable {

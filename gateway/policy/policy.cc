@@ -114,6 +114,12 @@ bool Statement::is_public() const {
          std::none_of(conditions.begin(), conditions.end(), [](const Condition& condition) { return condition.narrows(); });
 }
 
+bool Statement::treats_callers_alike() const {
+  return !principals_inverted && std::ranges::count(principals, Principal::Type::everybody, &Principal::type) != 0 &&
+         std::ranges::none_of(resources.patterns, &Pattern::has_variables) &&
+         std::ranges::none_of(conditions, &Condition::depends_on_caller);
+}
+
 Policy::Policy(std::vector<Statement> statements, bool repeats_sid)
     : statements_(denials_first(std::move(statements))), repeats_sid_(repeats_sid) {
   for (const Statement& statement : statements_) {
@@ -127,6 +133,15 @@ std::shared_ptr<const Policy> Policy::unite(std::span<const std::shared_ptr<cons
   std::vector<Statement> all;
   for (const auto& policy : policies) all.insert(all.end(), policy->statements_.begin(), policy->statements_.end());
   return std::make_shared<const Policy>(std::move(all));
+}
+
+std::shared_ptr<const Policy> Policy::for_delegation() const {
+  std::vector<Statement> kept;
+  for (const Statement& statement : statements_) {
+    if (statement.denies ? statement.treats_callers_alike() : !statement.conditions.empty()) continue;
+    kept.emplace_back(statement).conditions.clear();
+  }
+  return std::make_shared<const Policy>(std::move(kept));
 }
 
 Answer Policy::evaluate(const Question& question) const {

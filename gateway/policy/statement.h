@@ -50,6 +50,8 @@ struct Statement {
   Answer evaluate(const Question& question) const;
   bool may_allow(std::string_view action, const Caller& caller) const;
   bool is_public() const;
+  // Whether it says the same to every caller that sends the same request.
+  bool treats_callers_alike() const;
 
  private:
   Answer match_principals(const Caller& caller) const;

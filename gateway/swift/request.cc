@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "gateway/policy/policy.h"
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
@@ -45,7 +44,7 @@ objects::Summary Request::summary() const {
   out.bucket = target.container;
   out.key = target.object;
   out.version = target.get("version-id");
-  out.detail = copy_source;
+  out.detail = limited_by.empty() ? std::string_view(copy_source) : "signed with a TempURL key";
   out.path = head.path();
   return out;
 }
@@ -143,23 +142,6 @@ Outcome<std::string> tenant_of(const Service& service, std::string_view account)
   std::string tenant = service.authenticator.tenant_of(account);
   if (tenant.empty()) return Failure(s3::kAccessDenied);
   return tenant;
-}
-
-bool owns_account(const Service& service, const Request& request) {
-  // Tenants that share their names find each other's containers.
-  const std::string& owner = request.bucket.record.owner();
-  if (!request.has_token || (!owner.empty() && owner != request.tenant)) return false;
-  const iam::Identity& who = *request.identity;
-  const auto denies = [](const iam::PolicyPtr& policy) { return policy && policy->has_deny(); };
-  if (std::ranges::any_of(who.policies, denies) || std::ranges::any_of(who.session, denies) || denies(who.boundary)) return false;
-  constexpr std::string_view kActions[] = {objects::kAccountAdminAction, "s3:ListBucket", "s3:GetObject", "s3:PutObject",
-                                           "s3:DeleteObject"};
-  return std::ranges::all_of(
-      kActions, [&](std::string_view action) { return service.layer.buckets.allows(request, request.tenant, action); });
-}
-
-bool opens_expired(const Service& service, const Request& request) {
-  return service.keeps_expired && is_true(request.head.get("x-open-expired")) && owns_account(service, request);
 }
 
 task<Outcome<>> expect_no_body(Request& request, std::string_view message) {

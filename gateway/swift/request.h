@@ -56,13 +56,17 @@ class Request final : public objects::HttpCall {
   objects::EarlyResponse heartbeat_;
 };
 
+// Reads settings, or asks what a user may do. It is not recorded.
+class UnrecordedCall final : public objects::Call {
+ public:
+  using Call::Call;
+  objects::Transport transport() const override { return {}; }
+  objects::Summary summary() const override { return {}; }
+  objects::AccessDetails access_details() const override { return {}; }
+};
+
 // The tenant of an account name. A name that no tenant can have is denied like an account that does not exist.
 Outcome<std::string> tenant_of(const Service& service, std::string_view account);
-// Whether the caller has the rights of the account's owner, such as to see and set its TempURL keys. These open all of
-// the account's objects, so a caller with any Deny statement is no owner.
-bool owns_account(const Service& service, const Request& request);
-// Whether an owner asks with X-Open-Expired for objects that have expired but are still kept.
-bool opens_expired(const Service& service, const Request& request);
 // Fails unless the request has no body. `message` names what needs none.
 task<Outcome<>> expect_no_body(Request& request, std::string_view message);
 // The failure for an error of Exchange::read_body().

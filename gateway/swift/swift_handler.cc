@@ -8,6 +8,7 @@
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/container/container_settings.h"
 #include "gateway/swift/formats.h"
+#include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
 
 namespace gabion::gateway::swift {
@@ -25,20 +26,12 @@ void set_transaction_id(Request& request, WallMicros now) {
   request.exchange.set_header("X-Openstack-Request-Id", id);
 }
 
-// Reads settings for no caller. It is neither authorized nor recorded.
-class SettingsCall final : public objects::Call {
- public:
-  using Call::Call;
-  objects::Transport transport() const override { return {}; }
-  objects::Summary summary() const override { return {}; }
-  objects::AccessDetails access_details() const override { return {}; }
-};
-
 task<Outcome<StoredSettings>> read_stored_settings(const Service& service, const objects::Call& call,
                                                    const objects::BucketRef& container) {
   StoredSettings out;
   CO_TRY(const AccountSettings account, read_account_settings(service, call, container.tenant));
   for (const metadata::Pair& pair : account.stored.metadata()) out.account[pair.name()] = pair.value();
+  for (const metadata::Pair& pair : account.stored.creators()) out.account_creators[pair.name()] = pair.value();
   if (!is_container_name(container.name)) co_return out;
   CO_TRY(const auto bucket, co_await service.layer.buckets.peek(call, container));
   out.container_exists = bucket.has_value();
@@ -46,6 +39,7 @@ task<Outcome<StoredSettings>> read_stored_settings(const Service& service, const
   CO_TRY(const Pairs secrets, co_await open_container_secrets(service, call, *bucket));
   for (const metadata::Pair& pair : bucket->container->metadata()) out.container[pair.name()] = pair.value();
   for (const metadata::Pair& pair : secrets) out.container[pair.name()] = pair.value();
+  for (const metadata::Pair& pair : bucket->container->creators()) out.container_creators[pair.name()] = pair.value();
   co_return out;
 }
 
@@ -65,9 +59,8 @@ task<Result<Authenticator::Caller>> add_service_token(const Authenticator& authe
 
 task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) const {
   if (grant.identity) {
-    request.identity = grant.identity;
-    request.scope.emplace(grant.identity->tenant, grant.container);
-    co_return co_await service_.layer.catch_up(request.context);
+    CO_CHECK(co_await service_.layer.catch_up(request.context));
+    co_return act_for_key(service_, grant, request);
   }
   auto caller = co_await service_.authenticator.authenticate(request.context, request.head);
   if (caller && !caller->access_key.empty()) request.set_caller(caller->identity, caller->access_key);
@@ -90,6 +83,7 @@ task<Outcome<>> SwiftHandler::serve(Request& request, const Grant& grant) const 
   if (request.route->resource != Resource::info) {
     CO_CHECK(co_await identify(request, grant));
     CO_TRY(request.tenant, tenant_of(service_, request.target.account));
+    CO_CHECK(request.refuse_s3_protection_headers());
   }
   co_return co_await request.route->run(service_, request);
 }
@@ -113,7 +107,7 @@ task<void> SwiftHandler::handle_granted(http::Exchange& connection, Grant grant)
 task<Result<StoredSettings>> SwiftHandler::settings(Context ctx, std::string account, std::string container) {
   const objects::BucketRef bucket(service_.authenticator.tenant_of(account), std::move(container));
   if (bucket.tenant.empty()) co_return StoredSettings();
-  const SettingsCall call(ctx);
+  const UnrecordedCall call(ctx);
   auto stored = co_await read_stored_settings(service_, call, bucket);
   if (stored) co_return *std::move(stored);
   if (is_missing(stored.error())) co_return StoredSettings();

@@ -44,6 +44,7 @@ task<Outcome<>> WebDavHandler::serve(Request& request) {
   if (location) request.location = *location;
   CO_CHECK(co_await authenticator_.identify(request));
   CO_CHECK(location);
+  CO_CHECK(request.refuse_s3_protection_headers());
   if (request.method == nullptr) co_return not_allowed(request, "WebDAV has no such method.");
   CO_TRY(request.if_lists, parse_if(head.get("if")));
   if (request.location.disk.empty()) {

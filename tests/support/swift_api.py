@@ -58,3 +58,10 @@ class Account:
 
     def names(self, container=""):
         return self.must("GET", container).body.decode().splitlines()
+
+
+def temp_url(account, key, method, name, body=None):
+    """A request without a token, signed with a TempURL key."""
+    expires = 4_000_000_000
+    query = f"temp_url_sig={signature(key, method, expires, f'{account.path}/{name}')}&temp_url_expires={expires}"
+    return account.anonymous().request(method, name, body=body, query=query)

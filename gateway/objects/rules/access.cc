@@ -37,8 +37,6 @@ constexpr Versioned kVersioned[] = {
     {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"},
 };
 
-bool is_unlimited(const Identity& who) { return who.kind == Identity::Kind::root && who.session.empty(); }
-
 std::string arn(std::string_view bucket, std::string_view key) {
   std::string out;
   out.reserve(kBucketArn.size() + bucket.size() + 1 + key.size());
@@ -64,38 +62,37 @@ std::string arn_elsewhere(const Asked& asked) {
   return out.insert(kBucketArn.size(), std::string(asked.owner).append(":"));
 }
 
-policy::Caller caller_of(const Call& call) {
+policy::Caller caller_of(const Call& call, const Identity* who) {
   policy::Caller out;
   if (call.service) out.service = call.service->name;
-  if (const Identity* who = call.identity.get()) {
+  if (who) {
     out.account = out.canonical_id = who->tenant;
     out.names = who->principals;
   }
   return out;
 }
 
-AclQuestion acl_question(const Call& call, std::string_view action, const KnownBucket* bucket) {
+AclQuestion acl_question(const Call& call, const Identity* who, std::string_view action, const KnownBucket* bucket) {
   const std::string* const referer = call.transport().referer;
-  return {action, call.identity.get(), referer ? std::string_view(*referer) : std::string_view(),
+  return {action, who, referer ? std::string_view(*referer) : std::string_view(),
           bucket != nullptr && bucket->block.ignore_public_acls};
 }
 
 // What the Swift ACLs of the container and its account grant. Like a bucket's policy, they grant nothing about others' objects.
-policy::Answer ask_swift_acls(const Backend& backend, const Call& call, const Asked& asked) {
+policy::Answer ask_swift_acls(const Backend& backend, const Call& call, const Identity* who, const Asked& asked) {
   if (asked.bucket && owner_of(*asked.bucket, asked.object) != asked.owner) return policy::Answer::none;
-  const AclQuestion question = acl_question(call, asked.action, asked.bucket);
+  const AclQuestion question = acl_question(call, who, asked.action, asked.bucket);
   const Container* const container = asked.bucket ? asked.bucket->container.get() : nullptr;
   if (container && ask_container_acl(*container, question) == policy::Answer::allow) return policy::Answer::allow;
-  if (!call.identity) return policy::Answer::none;
+  if (!who) return policy::Answer::none;
   const auto stored = backend.credentials.swift_account(asked.owner);
   Account account;
   return stored && account.ParseFromString(stored->content) ? ask_account_acl(account, question) : policy::Answer::none;
 }
 
-policy::Decision decide_as_asked(const Backend& backend, const Call& call, const Asked& asked) {
-  const policy::Caller caller = caller_of(call);
+policy::Decision decide_for(const Backend& backend, const Call& call, const Identity* who, const Asked& asked) {
+  const policy::Caller caller = caller_of(call, who);
   policy::Rights rights;
-  const Identity* who = call.identity.get();
   if (who) {
     const bool on_disk = asked.bucket && metadata::is_disk(asked.bucket->record.id());
     // A device's policy cannot tell disks from other buckets.
@@ -111,20 +108,29 @@ policy::Decision decide_as_asked(const Backend& backend, const Call& call, const
                          backend.credentials.traits(who->tenant).names == backend.credentials.traits(asked.owner).names;
   const std::string elsewhere = has_names ? std::string() : arn_elsewhere(asked);
   rights.resource = elsewhere;
-  const CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region, asked.bucket);
+  CallFacts facts(call, backend.clock.wall(), asked.owner, backend.options.region, asked.bucket);
+  facts.who = who;
   const policy::Question question{asked.action, asked.resource, caller, facts, asked.extent};
   OwnersAnswer owners;
   if (asked.bucket) owners = ask_owner(*asked.bucket, asked.object, question);
   else if (caller.account == asked.owner) owners.side = policy::Side::own_account;
   policy::Decision decision = policy::decide(question, rights, owners.answer, owners.side);
   const bool lacks_grant = decision != policy::Decision::allowed && decision != policy::Decision::denied;
-  if (lacks_grant && ask_swift_acls(backend, call, asked) == policy::Answer::allow) {
+  if (lacks_grant && ask_swift_acls(backend, call, who, asked) == policy::Answer::allow) {
     owners.answer = policy::Answer::allow;
     decision = policy::decide(question, rights, owners.answer, owners.side);
   }
   // The access log of a bucket records it, so that its owner knows whether ACLs are still needed.
   if (decision == policy::Decision::allowed && owners.answer != owners.by_policy) {
     call.state.needed_acl |= policy::decide(question, rights, owners.by_policy, owners.side) != policy::Decision::allowed;
+  }
+  return decision;
+}
+
+policy::Decision decide_as_asked(const Backend& backend, const Call& call, const Asked& asked) {
+  policy::Decision decision = decide_for(backend, call, call.identity.get(), asked);
+  for (const iam::IdentityPtr& other : call.limited_by) {
+    if (decision == policy::Decision::allowed) decision = decide_for(backend, call, other.get(), asked);
   }
   return decision;
 }
@@ -169,7 +175,7 @@ policy::Decision decide_on_disk(const Backend& backend, const Call& call, const 
     return decide_as_asked(backend, call, asked);
   }
   // Its rules erase files and history on the caller's behalf.
-  const bool erases = asked.action == "s3:PutLifecycleConfiguration" && !(call.identity && is_unlimited(*call.identity));
+  const bool erases = asked.action == "s3:PutLifecycleConfiguration" && !is_unlimited(call);
   return erases && is_withheld_somewhere(backend, call, *asked.bucket, "s3:DeleteObjectVersion") ? policy::Decision::denied
                                                                                                  : policy::Decision::allowed;
 }
@@ -231,14 +237,24 @@ Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket&
                      std::string_view key) {
   if (is_own(call, bucket.record)) {
     // Most requests come from here: nothing could refuse them, so nothing is asked.
-    const bool unlimited = is_unlimited(*call.identity);
+    const bool unlimited = is_unlimited(call);
     if (unlimited && (!bucket.policy || is_about_policy(action))) return {};
   }
   return authorize(backend, call, about(bucket, action, key));
 }
 
+bool is_unlimited(const Call& call) {
+  const Identity* const who = call.identity.get();
+  return who && who->kind == Identity::Kind::root && who->session.empty() && call.limited_by.empty();
+}
+
+bool is_explicitly_denied(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                          std::string_view key) {
+  return decide(backend, call, about(bucket, action, key)) == policy::Decision::denied;
+}
+
 bool is_unrestricted(const Call& call, const KnownBucket& bucket) {
-  return is_own(call, bucket.record) && is_unlimited(*call.identity) && !bucket.policy &&
+  return is_own(call, bucket.record) && is_unlimited(call) && !bucket.policy &&
          bucket.ownership == Ownership::bucket_owner_enforced;
 }
 
@@ -309,6 +325,15 @@ Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::str
   return authorize(backend, call, Asked{action, arn(bucket.empty() ? "*" : bucket, {}), tenant});
 }
 
+Outcome<> authorize_in_all_buckets(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action) {
+  Asked asked{action, std::string(kBucketArn), tenant};
+  asked.extent = policy::Extent::all;
+  const auto decision = decide(backend, call, asked);
+  if (decision == policy::Decision::allowed) return {};
+  asked.resource.append("*");
+  return denial(call, asked, decision);
+}
+
 task<Outcome<KeyActions>> admit_to_key(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions actions,
                                        std::string_view key, const VersionId& version) {
   if (is_decided_by_object(bucket, actions.front())) co_return actions;
@@ -330,7 +355,7 @@ Outcome<> authorize_object(const Backend& backend, const Call& call, const Known
   const bool is_bucket_owners = object.owner().empty() || object.owner() == bucket.record.owner();
   if (is_bucket_owners && !bucket.policy && is_own(call, bucket.record)) {
     // As in authorize(): nothing could refuse them.
-    if (is_unlimited(*call.identity)) return {};
+    if (is_unlimited(call)) return {};
   }
   call.state.existing_tags = object.tags();
   for (const std::string_view action : actions) {
@@ -347,8 +372,8 @@ Outcome<> authorize_absence(const Backend& backend, const Call& call, const Know
   auto allowed = authorize(backend, call, bucket, "s3:ListBucket", {});
   if (allowed || !bucket.container) return allowed;
   // Swift tells the readers of a container which objects are missing, also without ".rlistings".
-  const bool is_reader =
-      ask_container_acl(*bucket.container, acl_question(call, "s3:GetObject", &bucket)) == policy::Answer::allow;
+  const AclQuestion as_reader = acl_question(call, call.identity.get(), "s3:GetObject", &bucket);
+  const bool is_reader = ask_container_acl(*bucket.container, as_reader) == policy::Answer::allow;
   return is_reader && authorize(backend, call, bucket, "s3:GetObject", key) ? Outcome<>() : allowed;
 }
 
@@ -384,18 +409,18 @@ Outcome<> require_of_bucket(const Backend& backend, const Call& call, std::strin
 
 bool may_hope(const Backend& backend, const Call& call, std::string_view action) {
   const KnownBucket& bucket = call.bucket;
-  const policy::Caller caller = caller_of(call);
+  const policy::Caller caller = caller_of(call, call.identity.get());
   if (bucket.policy && (bucket.policy->may_allow(action, caller) || bucket.policy->may_allow(of_version(action), caller))) {
     return true;
   }
   if (bucket.acl && bucket.acl->answer(Permission::write, caller, bucket.block.ignore_public_acls) != policy::Answer::none) {
     return true;
   }
-  return ask_swift_acls(backend, call, about(bucket, action, {})) == policy::Answer::allow;
+  return ask_swift_acls(backend, call, call.identity.get(), about(bucket, action, {})) == policy::Answer::allow;
 }
 
 bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPtr policy) {
-  if (is_own(call, call.bucket.record) && is_unlimited(*call.identity)) return true;
+  if (is_own(call, call.bucket.record) && is_unlimited(call)) return true;
   KnownBucket changed = call.bucket;
   changed.policy = std::move(policy);
   return decide(backend, call, about(changed, "s3:PutBucketPolicy", {})) == policy::Decision::allowed;

@@ -22,6 +22,11 @@ bool is_about_policy(std::string_view action);
 // See Call::scope. An empty `bucket` is the tenant as a whole.
 bool is_in_scope(const Call& call, std::string_view tenant, std::string_view bucket);
 
+// Whether the caller is the root user of its tenant, without a session policy or another limit.
+bool is_unlimited(const Call& call);
+// Whether a Deny statement matches, as opposed to the lack of an Allow.
+bool is_explicitly_denied(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                          std::string_view key);
 // Whether nothing could refuse the caller anything in the bucket, so that nothing has to be evaluated. Most requests are such.
 bool is_unrestricted(const Call& call, const KnownBucket& bucket);
 
@@ -41,6 +46,9 @@ Outcome<> authorize_granting(const Backend& backend, const Call& call, std::span
 // For what is about no bucket that exists: the list of all, or a new one. `bucket` is its name, or empty.
 Outcome<> authorize_in_tenant(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action,
                               std::string_view bucket);
+
+// For every bucket and key that the tenant could have. The policies of the buckets are not considered.
+Outcome<> authorize_in_all_buckets(const Backend& backend, const Call& call, std::string_view tenant, std::string_view action);
 
 // Lets the caller do `actions` to a key of the bucket, or refuses; reads the object's tags if a policy asks for them. Where
 // objects have owners and ACLs of their own, these decide about some actions. Those are returned, and must be passed to

@@ -2,6 +2,7 @@
 
 #include "gateway/objects/container_acl.h"
 #include "gateway/objects/rules/access.h"
+#include "gateway/objects/rules/delegation.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -34,6 +35,8 @@ Outcome<> authorize_container(const Backend& backend, const Call& call, const Kn
   if (metadata::is_disk(bucket.record.id()) && !(after.read_acl().empty() && after.write_acl().empty())) {
     return Failure(kNotOnDisks, "A disk has members instead of ACLs.");
   }
+  TRY_OK(authorize_delegation(backend, call, bucket, newly_granted_actions(before.read_acl(), after.read_acl(), false)));
+  TRY_OK(authorize_delegation(backend, call, bucket, newly_granted_actions(before.write_acl(), after.write_acl(), true)));
   const bool opens = becomes_public(before.read_acl(), after.read_acl()) || becomes_public(before.write_acl(), after.write_acl());
   if (!opens || !bucket.block.block_public_acls) return {};
   return Failure(s3::kAccessDenied, "The ACL is public, which the public access block of the bucket does not allow.");

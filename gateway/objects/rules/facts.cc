@@ -140,11 +140,11 @@ Values service_fact(const Call& call, std::string_view key) {
   return key == "aws:principalisawsservice" ? truth(true) : Values();
 }
 
-Values caller_fact(const Call& call, std::string_view key, WallMicros now) {
+Values caller_fact(const Call& call, const iam::Identity* who, std::string_view key, WallMicros now) {
   if (call.service) return service_fact(call, key);
-  if (!call.identity) return key == "aws:principaltype" ? fact_value("Anonymous") : Values();
+  if (who == nullptr) return key == "aws:principaltype" ? fact_value("Anonymous") : Values();
   if (key == "aws:principalisawsservice" || key == "aws:viaawsservice") return truth(false);
-  return iam::find_caller_fact(*call.identity, call.access_key, key, now);
+  return iam::find_caller_fact(*who, call.access_key, key, now);
 }
 
 }  // namespace
@@ -179,7 +179,7 @@ policy::Values CallFacts::find(std::string_view key) const {
   for (const GeneralKey& known : kGeneralKeys) {
     if (known.name == key) return known.value(*this);
   }
-  if (!key.starts_with("s3:")) return caller_fact(call, key, now);
+  if (!key.starts_with("s3:")) return caller_fact(call, who, key, now);
   Values values = call.find_fact(key);
   return values.empty() && state.writing ? option_fact(*state.writing, key) : values;
 }

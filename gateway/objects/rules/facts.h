@@ -9,10 +9,11 @@ namespace gabion::gateway::objects {
 
 struct CallFacts final : policy::Facts {
   CallFacts(const Call& of, WallMicros at, std::string_view tenant, std::string_view here, const KnownBucket* in = nullptr)
-      : call(of), now(at), owner(tenant), region(here), bucket(in) {}
+      : call(of), who(of.identity.get()), now(at), owner(tenant), region(here), bucket(in) {}
   policy::Values find(std::string_view key) const override;
 
   const Call& call;
+  const iam::Identity* who;  // the caller, or one of Call::limited_by
   const WallMicros now;
   const std::string_view owner;  // the tenant of the resource
   const std::string_view region;

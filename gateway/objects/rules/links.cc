@@ -57,7 +57,7 @@ task<Outcome<>> locate(const Backend& backend, const Call& call, const BucketRef
                       "The source of a copy request may not specifically refer to a delete marker by version id.");
   }
   if (options.hide_expired && is_expired(backend, out.object.version)) co_return no_such_key(object.key);
-  co_return Outcome<>();
+  co_return call.check_source(out.bucket.record, object.key, out.object.version);
 }
 
 // "CONTAINER/REST"

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "gateway/objects/creator.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
@@ -134,7 +135,10 @@ Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string
   *out.mutable_user_metadata() = attributes.user_metadata();
   out.set_delete_at_us(attributes.delete_at_us());
   if (attributes.has_link()) *out.mutable_link() = attributes.link();
-  if (std::string writer = writer_of(call); !writer.empty()) out.set_writer(std::move(writer));
+  if (std::string writer = options.keeps_writer ? attributes.writer() : writer_of(call); !writer.empty()) {
+    out.set_writer(std::move(writer));
+  }
+  if (!options.keeps_writer) set_link_creator(backend, call, out.has_link(), *out.mutable_headers());
   TRY_OK(set_lock(backend, call, key, options, out));
   TRY_OK(set_owner_and_acl(backend, call, key, options, out));
   // An expiry time deletes the object.
@@ -144,16 +148,28 @@ Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string
   return {};
 }
 
+void set_link_creator(const Backend& backend, const Call& call, bool has_link, TagSet& headers) {
+  const auto is_record = [](const metadata::Pair& header) { return header.name() == kLinkCreatorHeader; };
+  headers.erase(std::remove_if(headers.begin(), headers.end(), is_record), headers.end());
+  if (!has_link || !has_level(backend, metadata::kLevelRights)) return;
+  metadata::Pair& record = *headers.Add();
+  record.set_name(std::string(kLinkCreatorHeader));
+  record.set_value(creator_record(call, call.bucket.record.owner()));
+}
+
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags) {
   return tags.empty() ? Outcome<>() : authorize(backend, call, call.bucket, "s3:PutObjectTagging", key);
 }
 
 task<Outcome<>> retain_by_default(const Backend& backend, const Call& call, metadata::Version& version) {
-  if (version.lock().mode() != metadata::LOCK_NONE) co_return Outcome<>();
-  CO_TRY(const DefaultRetention retention, co_await default_retention(backend, call));
-  if (retention.mode == metadata::LOCK_NONE) co_return Outcome<>();
-  version.mutable_lock()->set_mode(retention.mode);
-  version.mutable_lock()->set_until_us(retention.until(backend.clock.wall()));
+  if (version.lock().mode() == metadata::LOCK_NONE) {
+    CO_TRY(const DefaultRetention retention, co_await default_retention(backend, call));
+    if (retention.mode != metadata::LOCK_NONE) {
+      version.mutable_lock()->set_mode(retention.mode);
+      version.mutable_lock()->set_until_us(retention.until(backend.clock.wall()));
+    }
+  }
+  if (version.has_link() && is_locked(version.lock(), backend.clock.wall())) co_return cannot_lock_link();
   co_return Outcome<>();
 }
 

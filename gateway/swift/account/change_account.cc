@@ -6,30 +6,36 @@
 #include "gateway/swift/account/account_acl.h"
 #include "gateway/swift/account/account_quotas.h"
 #include "gateway/swift/account/account_settings.h"
+#include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
 #include "gateway/swift/user_metadata.h"
 
 namespace gabion::gateway::swift {
 namespace {
 
+bool changes_access(const Request& request, const MetadataChanges& changes) {
+  return changed_setting(request.head, "account-access-control") ||
+         std::ranges::any_of(changes, [](const auto& change) { return is_temp_url_key(change.first); });
+}
+
 // Changes the metadata, the ACL and the quotas of an account that is open.
 task<Outcome<>> change_account(const Service& service, Request& request, MetadataChanges changes, const AccountQuotas& quotas) {
   changes.erase("quota-bytes");
   const auto acl = changed_setting(request.head, "account-access-control");
-  const bool sets_key = std::ranges::any_of(changes, [](const auto& change) { return is_temp_url_key(change.first); });
-  if ((acl || sets_key) && !owns_account(service, request)) {
-    co_return Failure(s3::kAccessDenied, "TempURL keys and the account ACL need full access to the account, without any Deny");
-  }
+  if (changes_access(request, changes)) CO_CHECK(co_await require_account_control(service, request));
+  Outcome<> applied;
   const iam::Accounts::SwiftEdit edit = [&](std::string& content) -> Result<void> {
     objects::Account account;
     if (!account.ParseFromString(content)) return Error(Errc::corrupt, "the settings of a Swift account cannot be decoded");
-    Outcome<> applied = merge_metadata(*account.mutable_metadata(), changes);
+    applied = merge_metadata(*account.mutable_metadata(), changes);
+    if (applied) applied = note_key_creators(service, request, changes, *account.mutable_creators());
     if (applied && acl) applied = parse_account_acl(*acl, account);
     if (!applied) return Error(Errc::invalid, applied.error().message);
     content = account.SerializeAsString();
     return {};
   };
   const auto changed = co_await service.accounts.change_swift(request.context, request.tenant, edit);
+  CO_CHECK(applied);
   if (!changed) co_return account_failure(request, changed.error());
   co_return co_await change_account_quotas(service, request, quotas);
 }
@@ -78,6 +84,7 @@ task<Outcome<>> put_account(const Service& service, Request& request) {
     objects::Account parsed;
     CO_CHECK(parse_account_acl(*acl, parsed));
   }
+  if (changes_access(request, changes)) CO_CHECK(co_await require_account_control(service, request));
   CO_TRY(const bool created, co_await create_tenant(service, request));
   CO_CHECK(co_await change_account(service, request, std::move(changes), quotas));
   co_return co_await request.respond_empty(created ? 201 : 202);

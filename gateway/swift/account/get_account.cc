@@ -13,6 +13,7 @@
 #include "gateway/swift/container/container_settings.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/listing.h"
+#include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
 
 namespace gabion::gateway::swift {
@@ -70,15 +71,18 @@ void set_account_totals(Request& request, const std::vector<ListedContainer>& co
   }
 }
 
-void set_account_headers(Request& request, AccountSettings settings, const iam::Limits& limits, bool is_owner) {
+task<Outcome<>> set_account_headers(const Service& service, Request& request, AccountSettings settings) {
   request.set_header("X-Timestamp", timestamp_text(settings.created));
   Pairs& items = *settings.stored.mutable_metadata();
-  const auto is_hidden = [&](const metadata::Pair& pair) { return !is_owner && is_temp_url_key(pair.name()); };
-  items.erase(std::remove_if(items.begin(), items.end(), is_hidden), items.end());
+  if (std::ranges::any_of(items, is_temp_url_key, &metadata::Pair::name)) {
+    const auto control = co_await require_account_control(service, request);
+    if (!control && control.error().code != &s3::kAccessDenied) co_return control;
+    hide_foreign_keys(service, request, control.has_value(), settings.stored.creators(), items);
+  }
   set_metadata_headers(request, MetadataOf::account, items);
   const std::string acl = format_account_acl(settings.stored);
-  if (is_owner && !acl.empty()) request.set_header("X-Account-Access-Control", acl);
-  set_quota_headers(request, limits);
+  if (!acl.empty() && owns_account(service, request)) request.set_header("X-Account-Access-Control", acl);
+  co_return Outcome<>();
 }
 
 void write_containers(ListingWriter& writer, std::vector<ListedContainer> containers, const ListingQuery& query) {
@@ -115,8 +119,9 @@ task<Outcome<>> get_account(const Service& service, Request& request) {
   const bool lists = request.head.method == "GET";
   const bool with_settings = (lists && query.type != kPlainType) || storage_policies(service).size() > 1;
   CO_TRY(auto containers, co_await read_containers(service, request, with_settings));
+  CO_CHECK(co_await set_account_headers(service, request, std::move(settings)));
   set_account_totals(request, containers);
-  set_account_headers(request, std::move(settings), (*tenant)->data().tenant.limits(), owns_account(service, request));
+  set_quota_headers(request, (*tenant)->data().tenant.limits());
   ListingWriter writer(query.type, "account", request.target.account);
   if (lists) write_containers(writer, std::move(containers), query);
   co_return co_await writer.respond(request);

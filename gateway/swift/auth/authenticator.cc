@@ -54,6 +54,8 @@ task<Result<iam::IdentityPtr>> Authenticator::with_service_token(iam::IdentityPt
   co_return iam::IdentityPtr(std::move(member));
 }
 
+const iam::Directory& Authenticator::directory() const { return tokens_.directory(); }
+
 std::string Authenticator::tenant_of(std::string_view account) const {
   const bool is_service_account = account.starts_with(kServiceAccountPrefix);
   if (!is_service_account && !account.starts_with(kAccountPrefix)) return {};

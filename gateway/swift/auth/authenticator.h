@@ -10,6 +10,10 @@
 #include "gateway/http/exchange.h"
 #include "gateway/iam/identity.h"
 
+namespace gabion::gateway::iam {
+class Directory;
+}
+
 namespace gabion::gateway::swift {
 
 class ExternalKeystone;
@@ -45,6 +49,7 @@ class Authenticator {
   // The tenant of an account name, which need not exist; empty for an unknown prefix. After the prefix comes a tenant's name or a
   // mapped Keystone project.
   std::string tenant_of(std::string_view account) const;
+  const iam::Directory& directory() const;
 
  private:
   task<Result<bool>> is_service(std::string token) const;

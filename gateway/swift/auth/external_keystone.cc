@@ -56,7 +56,7 @@ task<Result<iam::IdentityPtr>> ExternalKeystone::identify(std::string token) {
   if (validated.project_id.empty()) co_return Error(Errc::denied, "The token is not scoped to a project.");
   std::string_view tenant = tenant_of(validated.project_id);
   if (tenant.empty() && is_generated_id(validated.project_id)) tenant = validated.project_id;
-  iam::IdentityPtr identity = make_stand_in(directory_, tenant, validated.user_id, validated.rights);
+  iam::IdentityPtr identity = iam::make_stand_in(directory_, tenant, validated.user_id, validated.rights);
   if (!identity) co_return Error(Errc::denied, "The token's project is not mapped to an active tenant.");
   co_return identity;
 }
@@ -124,10 +124,10 @@ task<Result<ExternalKeystone::Validated>> ExternalKeystone::validate(std::string
                       parsed.expires_us};
 }
 
-StandInRights ExternalKeystone::rights_of(const std::vector<std::string>& roles) const {
-  if (has_role(roles, options_.reseller_roles)) return StandInRights::reseller;
-  if (has_role(roles, options_.operator_roles)) return StandInRights::full;
-  return has_role(roles, options_.reader_roles) ? StandInRights::read : StandInRights::none;
+iam::StandInRights ExternalKeystone::rights_of(const std::vector<std::string>& roles) const {
+  if (has_role(roles, options_.reseller_roles)) return iam::StandInRights::reseller;
+  if (has_role(roles, options_.operator_roles)) return iam::StandInRights::full;
+  return has_role(roles, options_.reader_roles) ? iam::StandInRights::read : iam::StandInRights::none;
 }
 
 }  // namespace gabion::gateway::swift

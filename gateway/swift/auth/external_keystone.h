@@ -14,7 +14,7 @@
 #include "common/async.h"
 #include "common/curl/transport.h"
 #include "gateway/http/address.h"
-#include "gateway/swift/auth/stand_in.h"
+#include "gateway/iam/stand_in.h"
 
 namespace gabion::gateway::swift {
 
@@ -44,7 +44,7 @@ class ExternalKeystone {
  private:
   struct Validated {
     std::string user_id, project_id;
-    StandInRights rights = StandInRights::none;
+    iam::StandInRights rights = iam::StandInRights::none;
     bool is_service = false;
     WallMicros expires_us = 0;
   };
@@ -60,7 +60,7 @@ class ExternalKeystone {
   task<Result<Validated>> find_or_validate(std::string token);
   task<Result<Validated>> validate(std::string token);
   void remember(const std::string& key, const Result<Validated>& result);
-  StandInRights rights_of(const std::vector<std::string>& roles) const;
+  iam::StandInRights rights_of(const std::vector<std::string>& roles) const;
 
   Options options_;
   const Send send_;

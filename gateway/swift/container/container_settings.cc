@@ -13,6 +13,7 @@
 #include "gateway/swift/account/account_settings.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
+#include "gateway/swift/ownership.h"
 
 namespace gabion::gateway::swift {
 namespace {
@@ -20,7 +21,6 @@ namespace {
 // X-Container-Sync-Key among the secrets. Clients expect it back, but nothing uses it.
 constexpr std::string_view kSyncKey = "sync-key";
 
-// Binds a sealed TempURL key to its container. Part of the stored format.
 Outcome<std::optional<std::string>> take_container_quota(MetadataChanges& metadata, std::string_view kind) {
   auto item = metadata.extract(fmt::format("quota-{}", kind));
   if (!item) return std::optional<std::string>();
@@ -64,18 +64,18 @@ Outcome<> apply_container_changes(const ContainerChanges& changes, objects::Cont
   return {};
 }
 
-// Objects are archived with the owner's rights, so only an owner may choose where.
-Outcome<> check_versioning_choice(const Request& request, const ContainerChanges& changes, bool is_owner) {
+// Objects are archived with the root user's rights, so only a caller with all of them may choose where.
+task<Outcome<>> check_versioning_choice(const Service& service, const Request& request, const ContainerChanges& changes) {
   const std::string_view stored = request.bucket.container ? request.bucket.container->archive() : std::string_view();
   const std::string_view archive = changes.archive ? *changes.archive : stored;
-  if (archive.empty()) return {};
-  if (archive != stored && !is_owner) return Failure(s3::kAccessDenied, "Only the account's owner may set an archive location");
-  if (archive == request.target.container) return bad_request("A container cannot be its own archive location");
+  if (archive.empty()) co_return Outcome<>();
+  if (archive != stored) CO_CHECK(co_await require_account_control(service, request));
+  if (archive == request.target.container) co_return bad_request("A container cannot be its own archive location");
   const bool was_enabled = request.bucket.record.versioning() == metadata::VERSIONING_ENABLED;
   if ((changes.archive || changes.versions_enabled) && changes.versions_enabled.value_or(was_enabled)) {
-    return bad_request("X-Versions-Enabled cannot be combined with X-Versions-Location or X-History-Location");
+    co_return bad_request("X-Versions-Enabled cannot be combined with X-Versions-Location or X-History-Location");
   }
-  return {};
+  co_return Outcome<>();
 }
 
 task<Outcome<>> change_versioning(const Service& service, const Request& request, bool enabled) {
@@ -115,10 +115,12 @@ Outcome<ContainerChanges> read_container_changes(const http::RequestHead& head) 
 
 task<Outcome<>> change_container(const Service& service, Request& request, ContainerChanges changes) {
   const objects::Layer& layer = service.layer;
-  const bool is_owner = owns_account(service, request);
-  if (!is_owner) changes.secrets.clear();
-  if (!layer.objects.allows(request, "s3:PutBucketAcl", {})) changes.read_acl = changes.write_acl = std::nullopt;
-  CO_CHECK(check_versioning_choice(request, changes, is_owner));
+  if (!layer.objects.allows(request, "s3:PutBucketAcl", {})) {
+    changes.secrets.clear();
+    changes.read_acl = changes.write_acl = std::nullopt;
+  }
+  if (!changes.secrets.empty()) CO_CHECK(require_container_control(service, request));
+  CO_CHECK(co_await check_versioning_choice(service, request, changes));
   for (auto& [name, value] : changes.secrets) {
     if (!value) continue;
     const std::string purpose = objects::container_secret_purpose(request.bucket.record.name(), name);
@@ -126,8 +128,9 @@ task<Outcome<>> change_container(const Service& service, Request& request, Conta
     if (!sealed) co_return account_failure(request, sealed.error());
     value = *std::move(sealed);
   }
-  const objects::Buckets::ContainerEdit edit = [&](objects::Container& container) {
+  const objects::Buckets::ContainerEdit edit = [&](objects::Container& container) -> Outcome<> {
     container.set_changed_us(layer.clock().wall());
+    TRY_OK(note_key_creators(service, request, changes.secrets, *container.mutable_creators()));
     return apply_container_changes(changes, container);
   };
   CO_CHECK(co_await layer.buckets.change_container(request, edit));
@@ -138,12 +141,13 @@ task<Outcome<>> change_container(const Service& service, Request& request, Conta
 task<Outcome<>> set_container_headers(const Service& service, Request& request) {
   const metadata::Bucket& bucket = request.bucket.record;
   const objects::Container* const settings = request.bucket.container.get();
-  if (settings && !settings->secrets().empty() && owns_account(service, request)) {
+  if (settings && !settings->secrets().empty() && require_container_control(service, request)) {
     CO_TRY(Pairs secrets, co_await open_container_secrets(service, request, request.bucket));
     if (const auto key = std::ranges::find(secrets, kSyncKey, &metadata::Pair::name); key != secrets.end()) {
-      request.set_header("X-Container-Sync-Key", key->value());
+      if (owns_account(service, request)) request.set_header("X-Container-Sync-Key", key->value());
       secrets.erase(key);
     }
+    hide_foreign_keys(service, request, true, settings->creators(), secrets);
     set_metadata_headers(request, MetadataOf::container, secrets);
   }
   request.set_header("X-Timestamp", timestamp_text(bucket.created_us()));

@@ -27,9 +27,10 @@ struct ContainerChanges {
 };
 
 Outcome<ContainerChanges> read_container_changes(const http::RequestHead& head);
-// Applies them to Request::bucket. As in Swift, ACLs and TempURL keys are left out if the caller may not set them.
+// Applies them to Request::bucket. As in Swift, ACLs and TempURL keys are left out if the caller lacks s3:PutBucketAcl.
+// They are refused if they would grant more than the caller has.
 task<Outcome<>> change_container(const Service& service, Request& request, ContainerChanges changes);
-// Shows Request::bucket's ACLs and TempURL keys only to callers that may set them.
+// Shows Request::bucket's ACLs only to callers that may set them, and no TempURL key that has more rights than the caller.
 task<Outcome<>> set_container_headers(const Service& service, Request& request);
 // Without authorization.
 task<Outcome<Pairs>> open_container_secrets(const Service& service, const objects::Call& call,

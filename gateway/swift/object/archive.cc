@@ -22,6 +22,7 @@ task<Outcome<>> as_owner(const Service& service, const objects::Call& call, obje
   const std::string key = step.key;
   objects::InnerCall inner(service.layer, call, std::move(step));
   inner.identity = iam::root_of(bucket.tenant);
+  inner.limited_by.clear();
   inner.scope.reset();
   const objects::Intent intent(action, key);
   Outcome<> result = co_await service.layer.buckets.open(inner, bucket, intent);
@@ -49,6 +50,7 @@ task<Outcome<>> copy_as_owner(const Service& service, const objects::Call& call,
                               std::optional<std::uint64_t> sequence) {
   const objects::Source source = stored_source({call.bucket.record.owner(), from.container}, objects::ObjectRef(from.object));
   objects::CopyOptions options;
+  options.write.keeps_writer = true;
   options.describe = [sequence](const objects::OpenObject& object) -> Outcome<metadata::Version> {
     if (sequence && object.version().sequence() != *sequence) return Failure(objects::kChangedMeanwhile);
     return object.version();
@@ -72,6 +74,34 @@ task<Outcome<>> remove_archived(const Service& service, const objects::Call& cal
   co_return co_await as_owner(service, call, std::move(step), "s3:DeleteObject", remove);
 }
 
+// Absent if the container does not exist.
+task<Outcome<std::optional<objects::KnownBucket>>> peek_archive(const Service& service, const objects::Call& call) {
+  const objects::BucketRef archive(call.bucket.record.owner(), call.bucket.container->archive());
+  co_return co_await service.layer.buckets.peek(call, archive);
+}
+
+// The caller must not get an object that it may not read into a place where it may.
+task<Outcome<>> check_archiving(const Service& service, const objects::Call& call, const std::string& key,
+                                const metadata::Version& current, const std::string& name) {
+  const objects::Objects& objects = service.layer.objects;
+  if (objects.allows_in(call, call.bucket, "s3:GetObject", key, current.tags())) co_return Outcome<>();
+  CO_TRY(const auto archive, co_await peek_archive(service, call));
+  if (!archive || !objects.allows_in(call, *archive, "s3:GetObject", name, current.tags())) co_return Outcome<>();
+  co_return Failure(s3::kAccessDenied, "The caller may not read this object, but could read its copy in the archive container");
+}
+
+// A deletion that moves the archived object `name` back to `key` needs no Allow for that, but a Deny holds.
+task<Outcome<>> check_unarchiving(const Service& service, const objects::Call& call, const std::string& key,
+                                  const std::string& name) {
+  const objects::Objects& objects = service.layer.objects;
+  CO_TRY(const auto archive, co_await peek_archive(service, call));
+  const auto is_denied = [&](std::string_view action) { return archive && objects.denies_in(call, *archive, action, name); };
+  if (is_denied("s3:GetObject") || is_denied("s3:DeleteObject") || objects.denies_in(call, call.bucket, "s3:PutObject", key)) {
+    co_return Failure(s3::kAccessDenied, "The deletion would move an archived object back, which a policy denies to the caller");
+  }
+  co_return Outcome<>();
+}
+
 // Returns the timestamp in the archived name, or 0 if there was no object.
 task<Outcome<WallMicros>> archive_current(const Service& service, const objects::Call& call, std::string_view action,
                                           const std::string& key, Conditions& conditions) {
@@ -83,6 +113,7 @@ task<Outcome<WallMicros>> archive_current(const Service& service, const objects:
     if (!current) co_return WallMicros{0};
     const WallMicros modified = object_modified(*current);
     const ObjectPath to = archived_path(call, archive_prefix(key) + timestamp_text(modified));
+    CO_CHECK(co_await check_archiving(service, call, key, *current, to.object));
     const auto copied =
         explain_archive_failure(co_await copy_as_owner(service, call, own_path(call, key), to, current->sequence()));
     if (copied) co_return modified;
@@ -139,6 +170,9 @@ task<Outcome<bool>> pop_archive(const Service& service, const objects::Call& cal
     if (current) co_return false;
   }
   const std::size_t previous = is_marker ? 1 : 0;
+  for (std::size_t i = 0; i <= previous && i < archived.size(); ++i) {
+    CO_CHECK(co_await check_unarchiving(service, call, key, archived[i].key));
+  }
   if (previous < archived.size() && archived[previous].content_type != kDeleteMarkerType) {
     const std::string& name = archived[previous].key;
     CO_CHECK(co_await copy_as_owner(service, call, archived_path(call, name), own_path(call, key), std::nullopt));

@@ -1,5 +1,6 @@
 // The older kind of versioning: X-Versions-Location and X-History-Location name a container that receives replaced objects as
 // "LENGTH NAME/TIMESTAMP". The caller needs no rights there: each step acts as the account's owner, and is audited by itself.
+// An archived object still counts for the quota of the user who wrote it.
 // All functions work on Call::bucket, which must have an archive, and to which the caller has been admitted.
 // Source: https://docs.openstack.org/swift/latest/overview_object_versioning.html
 #pragma once

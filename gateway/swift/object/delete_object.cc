@@ -3,6 +3,7 @@
 
 #include "common/text.h"
 #include "gateway/objects/inner_call.h"
+#include "gateway/objects/retention.h"
 #include "gateway/objects/versions.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/object/archive.h"
@@ -98,6 +99,11 @@ class LargeObjectDeletion {
   task<Outcome<std::vector<objects::Segment>>> segments_of(const objects::Source& source, int depth) {
     if (depth > objects::kLargeObjectDepthMax) co_return Failure(kConflict, "The manifests are nested too deeply");
     CO_TRY(const objects::OpenObject object, co_await service_.layer.objects.open(request_, source));
+    // Release 0.2.0 could lock a manifest, which does not protect its segments.
+    if (is_link(object.version(), metadata::LINK_STATIC) &&
+        objects::is_locked(object.version().lock(), service_.layer.clock().wall())) {
+      co_return Failure(kForbidden, "The large object is locked, so its segments are kept");
+    }
     // Clients take these for large objects too, but they have no segments of their own.
     const bool stands_alone = is_multipart(object.version()) || is_link(object.version(), metadata::LINK_SYMLINK);
     if (depth == 0 && !stands_alone && !is_link(object.version(), metadata::LINK_STATIC))

@@ -8,6 +8,7 @@
 #include "gateway/swift/object/large_objects.h"
 #include "gateway/swift/object/object_headers.h"
 #include "gateway/swift/object/selection.h"
+#include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
 
 namespace gabion::gateway::swift {

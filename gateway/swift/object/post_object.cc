@@ -1,5 +1,6 @@
 // POST of an object, which replaces its metadata.
 #include "gateway/swift/object/object_headers.h"
+#include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
 
 namespace gabion::gateway::swift {

@@ -18,12 +18,14 @@ namespace gabion::gateway::swift {
 struct Grant {
   iam::IdentityPtr identity;  // a stand-in with full access to the buckets of the account's tenant
   std::string container;      // if not empty, the scope is this container instead of the account
+  std::string creator = {};   // the record of who set the key, whose rights also apply; empty: there is none
 };
 
 // User metadata by lower-case name without its prefix: "temp-url-key", "web-index". Secrets are decrypted.
 struct StoredSettings {
   using Values = std::map<std::string, std::string, std::less<>>;
   Values account, container;
+  Values account_creators, container_creators;  // for Grant::creator, by the name of the key
   bool container_exists = false;
 };
 

@@ -95,6 +95,9 @@ task<Result<void>> FormUpload::read_field(std::string name) {
     CO_CHECK(count_form_bytes(piece.size()));
     value += as_text(piece);
   }
+  if (name.starts_with("x-amz-server-side-encryption") || name.starts_with("x-amz-object-lock-")) {
+    co_return Error(Errc::invalid, "S3's fields for encryption and object lock work only in a form of S3");
+  }
   if (std::ranges::count(kFormFields, name) == 0) co_return Result<void>();
   if (value.size() > kFormValueMax) co_return Error(Errc::invalid, name + " is longer than 4096 bytes");
   value.erase(value.find_last_not_of("\r\n") + 1);

@@ -27,7 +27,9 @@ http::RequestHead derive_head(const http::RequestHead& parent, std::string metho
   head.target = std::move(target);
   head.content_length.reset();
   head.chunked = false;
-  std::erase_if(head.headers, [](const http::Header& header) { return std::ranges::count(kKept, header.name) == 0; });
+  std::erase_if(head.headers, [](const http::Header& header) {
+    return std::ranges::count(kKept, header.name) == 0 && !header.name.starts_with("x-amz-");
+  });
   return head;
 }
 

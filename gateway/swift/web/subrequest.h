@@ -24,7 +24,7 @@ struct Reply {
   std::string body;                     // if captured
 };
 
-// A request without a body that keeps only the parent's client, host and token.
+// A request without a body that keeps only the parent's client, host and token, and S3's headers, which the core may refuse.
 http::RequestHead derive_head(const http::RequestHead& parent, std::string method, std::string target);
 // Sends a captured reply.
 task<void> send_reply(http::Exchange& exchange, Reply reply);

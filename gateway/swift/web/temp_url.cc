@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "gateway/swift/auth/stand_in.h"
+#include "gateway/iam/stand_in.h"
 #include "gateway/swift/web/static_web.h"
 #include "gateway/swift/web/subrequest.h"
 
@@ -70,17 +70,20 @@ task<Result<Grant>> verify_signature(const Request& request, Signature signature
   if (!services.directory.current() && !co_await services.directory.catch_up(ctx)) co_return unavailable;
   const auto settings = co_await request.settings();
   if (!settings) co_return unavailable;
-  const auto signed_with = [&](const StoredSettings::Values& values) {
-    return std::ranges::any_of(messages, [&](const std::string& message) {
-      return signature.signs(message, setting(values, "temp-url-key")) ||
-             signature.signs(message, setting(values, "temp-url-key-2"));
-    });
-  };
-  const bool for_account = signed_with(settings->account);
   Grant grant;
-  if (for_account || signed_with(settings->container)) {
+  const auto signed_with = [&](const StoredSettings::Values& values, const StoredSettings::Values& creators) {
+    for (const std::string_view name : {"temp-url-key", "temp-url-key-2"}) {
+      const auto is_signed = [&](const std::string& message) { return signature.signs(message, setting(values, name)); };
+      if (std::ranges::none_of(messages, is_signed)) continue;
+      grant.creator = setting(creators, name);
+      return true;
+    }
+    return false;
+  };
+  const bool for_account = signed_with(settings->account, settings->account_creators);
+  if (for_account || signed_with(settings->container, settings->container_creators)) {
     const std::string tenant = services.authenticator.tenant_of(request.path.account);
-    grant.identity = make_stand_in(services.directory, tenant, "tempurl", StandInRights::full);
+    grant.identity = iam::make_stand_in(services.directory, tenant, "tempurl", iam::StandInRights::full);
   }
   if (!grant.identity) co_return Error(Errc::denied, "the signature does not match");
   if (!for_account) grant.container = request.path.container;

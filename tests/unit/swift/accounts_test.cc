@@ -1,4 +1,5 @@
 // Swift accounts, and what the handler does for every request.
+#include "gateway/iam/stand_in.h"
 #include "gateway/swift/request.h"
 #include "tests/unit/swift/swift_world.h"
 
@@ -173,6 +174,72 @@ TEST_CASE("swift: a user with a Deny statement neither sees nor sets TempURL key
   CHECK(world.post("", {{"x-account-meta-temp-url-key-2", "mine"}}).status == 403);
   CHECK(world.post("", {{"x-account-access-control", R"({"admin":["other"]})"}}).status == 403);
   CHECK(world.post("", {{"x-account-meta-color", "red"}}).status == 204);
+}
+
+TEST_CASE("swift: a key without a creator allows only what all who could have seen it may do") {
+  SwiftWorld world;
+  world.level = metadata::kLevelSwift;
+  for (const std::string container : {"/open", "/payroll"}) {
+    world.put(container);
+    world.put(container + "/a", "text");
+  }
+  const auto set_key = [&] {
+    world.grant = {};
+    REQUIRE(world.post("", {{"x-account-meta-temp-url-key", "secret"}}).status == 204);
+    auto settings = world.sim.run(world.handler.settings(Context(), "AUTH_acme", "")).value();
+    world.grant.identity = iam::make_stand_in(world.directory, "acme", "tempurl", iam::StandInRights::full);
+    world.grant.creator = settings.account_creators["temp-url-key"];
+  };
+  const auto add_user = [&](const std::string& name, const std::string& resources) {
+    world.add_user(name);
+    const iam::Actor actor(iam::root_of("default"), "acme");
+    const std::string policy = R"({"Statement":{"Effect":"Allow","Action":"s3:*",)" + resources + "}}";
+    REQUIRE(world.sim.run(world.accounts.put_inline_policy(Context(), actor, {iam::Holder::Kind::user, name}, "p", policy)));
+  };
+  set_key();
+  CHECK(world.grant.creator.empty());
+  add_user("ann", R"("Resource":"arn:aws:s3:::open/*")");
+  CHECK(world.get("/payroll/a").body == "text");
+  add_user("dev", R"("NotResource":"arn:aws:s3:::payroll/*")");
+  CHECK(world.get("/open/a").body == "text");
+  CHECK(world.get("/payroll/a").status == 401);
+  world.level = metadata::kLevelRights;
+  set_key();
+  CHECK(world.get("/payroll/a").body == "text");
+}
+
+TEST_CASE("swift: a user with a quota sets a TempURL key only after the upgrade is finished") {
+  SwiftWorld world;
+  world.token = world.add_user("ann");
+  const iam::Accounts::Edit edit = [](iam::TenantData& data) {
+    iam::User& ann = *data.users.edit("ann");
+    ann.add_attached("arn:aws:iam::aws:policy/AmazonS3FullAccess");
+    ann.mutable_limits()->set_bytes(1000);
+    return Result<void>();
+  };
+  REQUIRE(world.sim.run(world.accounts.change(Context(), iam::Actor(iam::root_of("default"), "acme"), edit)));
+  world.level = metadata::kLevelSwift;
+  const Answer refused = world.post("", {{"x-account-meta-temp-url-key", "secret"}});
+  CHECK(refused.status == 403);
+  CHECK(refused.body.find("gabion admin upgrade finish") != std::string::npos);
+  world.level = metadata::kLevelRights;
+  CHECK(world.post("", {{"x-account-meta-temp-url-key", "secret"}}).status == 204);
+}
+
+TEST_CASE("swift: the segments of a manifest that an earlier release locked are not deleted with it") {
+  SwiftWorld world;
+  world.use_default_tenant();
+  REQUIRE(world.s3("PUT", "/vault", {{"x-amz-bucket-object-lock-enabled", "true"}}).status == 200);
+  world.put("/parts");
+  world.put("/parts/1", "text");
+  REQUIRE(world.put("/vault/big?multipart-manifest=put", R"([{"path":"/parts/1"}])").status == 201);
+  metadata::Command hold;
+  hold.mutable_change_version()->set_bucket(world.sim.run(world.metadata.bucket(Context(), "vault"))->id());
+  hold.mutable_change_version()->set_key("big");
+  hold.mutable_change_version()->set_legal_hold(true);
+  world.metadata.apply(hold);
+  CHECK(world.remove("/vault/big?multipart-manifest=delete&async=on").status == 403);
+  CHECK(world.get("/vault/big").body == "text");
 }
 
 TEST_CASE("swift: a tenant that shares its names does not see the other's TempURL keys") {

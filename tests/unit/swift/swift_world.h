@@ -92,6 +92,7 @@ class SwiftWorld {
   std::string owner_token, operator_token;
   swift::Grant grant;
   bool level_reached = true;
+  metadata::Level level = metadata::kNewestLevel;  // as the object layer sees it
 
   sim::SimWorld sim{1};
   MemoryMetadata metadata{sim.clock()};
@@ -100,7 +101,7 @@ class SwiftWorld {
   SecretKey master = SecretKey::random(sim.rng());
   iam::Directory directory{directory_options()};
   iam::Accounts accounts{accounts_options()};
-  gateway::objects::Layer layer{s3_options(), metadata, data, directory, sim.clock(), sim.rng(), {&trail}};
+  gateway::objects::Layer layer{s3_options(), metadata, data, directory, sim.clock(), sim.rng(), companions()};
   swift::Tokens tokens{directory, sim.clock(), {master, std::string(kAccessKey), kTokenLifetime}};
   swift::Authenticator authenticator{tokens, nullptr, {"acme:glance"}};
   swift::SwiftMetrics metrics;
@@ -114,6 +115,12 @@ class SwiftWorld {
   std::string token_of(const std::string& key, const std::string& secret) {
     REQUIRE(sim.run(directory.catch_up(Context())).has_value());
     return tokens.encode(tokens.sign_in(key, secret).value()).value();
+  }
+  gateway::objects::Companions companions() {
+    gateway::objects::Companions out;
+    out.audit = &trail;
+    out.level = [this] { return level; };
+    return out;
   }
   static gateway::s3::Options s3_options() {
     gateway::s3::Options options;
