@@ -16,7 +16,8 @@ struct NodeReplication::Parts final : gateway::s3::Replication {
   Parts(Storage& storage, const gateway::objects::Layer& layer, Clock& clock, Rng& rng, MetricsRegistry& registry)
       : remotes(storage.metadata(), storage.secrets().master_key, clock, rng),
         overview(storage.metadata(), clock),
-        replicator({{storage.metadata(), storage.data(), layer, storage.blocks().core().work_limit, clock},
+        replicator({{storage.metadata(), storage.data(), layer, storage.tenancy().directory(), storage.blocks().core().work_limit,
+                     clock},
                     remotes,
                     registry,
                     storage.version_ids(),

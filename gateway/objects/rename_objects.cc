@@ -29,6 +29,13 @@ task<Outcome<metadata::Object>> plan_rename(const Backend& backend, const Call& 
                                             const RenameOptions& options, metadata::RenameObject& rename) {
   const VersionId current;
   CO_TRY(auto source, co_await look_up(backend, call, call.bucket, undecided, rename.source(), current, With::version));
+  // Replication would send the link's content with the rights of its creator, to a name that the caller has chosen.
+  if (source.version.has_link() && document_revision(call.bucket.record, metadata::DOCUMENT_REPLICATION) != 0 &&
+      !(is_own(call, call.bucket.record) && is_unlimited(call))) {
+    co_return Failure(s3::kAccessDenied,
+                      "In a bucket with replication rules, only the root user may rename a Swift large object "
+                      "or symlink. Copy it instead.");
+  }
   if (options.check_source) CO_CHECK(options.check_source(source.version));
   rename.clear_conditions();
   if (options.conditions) {

@@ -105,11 +105,11 @@ gateway::upkeep::VersionFeed feed_of(metadata::Metadata& metadata, metadata::Buc
   return {metadata, bucket, "replication/" + hex_encode(as_bytes(sha256(as_bytes(destination)).substr(0, 16)))};
 }
 
-BucketSource::BucketSource(const Cluster& cluster, gateway::objects::ChangeWatcher& watcher, metadata::Bucket bucket,
-                           const std::string& destination)
+BucketSource::BucketSource(const Cluster& cluster, gateway::objects::ChangeWatcher& watcher, metadata::Bucket bucket, Route route)
     : cluster_(cluster),
       bucket_(std::move(bucket)),
-      feed_(feed_of(cluster.metadata, bucket_.id(), destination)),
+      route_(std::move(route)),
+      feed_(feed_of(cluster.metadata, bucket_.id(), route_.destination())),
       watch_(watcher.watch(bucket_.id())) {}
 
 task<Result<Batch>> BucketSource::next(std::string cursor) {
@@ -159,7 +159,7 @@ task<Result<std::vector<Item>>> BucketSource::history(std::string key, std::opti
 }
 
 task<Result<std::unique_ptr<Content>>> BucketSource::open(const Item& item) {
-  if (item.version.has_link()) co_return co_await open_link(cluster_.layer, bucket_, item);
+  if (item.version.has_link()) co_return co_await open_link(cluster_, route_, bucket_, item);
   auto content = std::make_unique<StoredContent>(cluster_, bucket_.id(), item);
   CO_CHECK(co_await content->open());
   co_return std::unique_ptr<Content>(std::move(content));

@@ -7,8 +7,12 @@
 #include "gateway/data/data_store.h"
 #include "gateway/objects/change_watcher.h"
 #include "gateway/upkeep/version_feed.h"
+#include "maintenance/replication/rules.h"
 #include "maintenance/replication/source.h"
 
+namespace gabion::gateway::iam {
+class Directory;
+}
 namespace gabion::gateway::objects {
 class Layer;
 }
@@ -22,6 +26,7 @@ struct Cluster {
   metadata::Metadata& metadata;
   gateway::data::DataStore& data;
   const gateway::objects::Layer& layer;
+  const gateway::iam::Directory& directory;
   gateway::data::RateLimit& work_limit;  // paces existing versions. Changes are sent as fast as clients make them
   Clock& clock;
 };
@@ -31,8 +36,7 @@ gateway::upkeep::VersionFeed feed_of(metadata::Metadata& metadata, metadata::Buc
 
 class BucketSource final : public Source {
  public:
-  BucketSource(const Cluster& cluster, gateway::objects::ChangeWatcher& watcher, metadata::Bucket bucket,
-               const std::string& destination);
+  BucketSource(const Cluster& cluster, gateway::objects::ChangeWatcher& watcher, metadata::Bucket bucket, Route route);
 
   task<Result<Batch>> next(std::string cursor) override;
   task<Result<void>> release(std::string cursor) override;
@@ -43,6 +47,7 @@ class BucketSource final : public Source {
  private:
   const Cluster cluster_;
   const metadata::Bucket bucket_;
+  const Route route_;
   const gateway::upkeep::VersionFeed feed_;
   gateway::objects::ChangeWatcher::Watch watch_;
 };

@@ -1,20 +1,16 @@
 // The content of a Swift symlink or large object, which is replicated as an ordinary object.
 //
-// It is read with the rights of the tenant's root, so a link must not lead further than its writer could read. The segments of a
-// static large object were checked when it was written. A symlink is followed only within its bucket, and a dynamic large object
-// also into BUCKET_segments and BUCKET+segments.
+// It is read with the present rights of the link's creator. The rules must select whatever it reads in the link's own bucket.
+// Only segments may be in another one: any of the tenant for a static large object, and BUCKET_segments or BUCKET+segments for a
+// dynamic one.
 #pragma once
 
-#include "maintenance/replication/source.h"
-
-namespace gabion::gateway::objects {
-class Layer;
-}
+#include "maintenance/replication/bucket_source.h"
 
 namespace gabion::replication {
 
-// As Source::open(). `layer` outlives the content; `bucket` and `item` outlive the task.
-task<Result<std::unique_ptr<Content>>> open_link(const gateway::objects::Layer& layer, const metadata::Bucket& bucket,
+// As Source::open(). `cluster`, `route` and `bucket` outlive the content; `item` outlives the task.
+task<Result<std::unique_ptr<Content>>> open_link(const Cluster& cluster, const Route& route, const metadata::Bucket& bucket,
                                                  const Item& item);
 
 }  // namespace gabion::replication

@@ -64,7 +64,7 @@ struct Replicator::Running {
       : name(std::move(stream_name)),
         wanted(what),
         link(to),
-        source(owner.needs_.cluster, owner.watcher_, what.bucket, what.route.destination()),
+        source(owner.needs_.cluster, owner.watcher_, what.bucket, what.route),
         metrics(owner.needs_.registry, what.bucket, what.route) {}
   void stop() {
     *stopping = true;

@@ -58,6 +58,9 @@ task<S3Result<>> get_bucket_replication(const Service& service, Request& request
 task<S3Result<>> put_bucket_replication(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kReplicationBytesMax));
   CO_TRY(auto rules, parse_replication(std::move(body), service.rng));
+  for (const upkeep::ReplicationRule& rule : rules.rules()) {
+    if (rule.enabled()) CO_CHECK(service.buckets.authorize_export(request, rule.prefix()));
+  }
   CO_CHECK(co_await check_remotes(service, request, rules));
   CO_TRY(const auto before, co_await read_replication(service, request));
   set_rule_beginnings(rules, before, service.clock.wall());
