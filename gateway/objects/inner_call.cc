@@ -38,6 +38,7 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   access_key = outer.access_key;
   state.authenticated = outer.state.authenticated;
   state.session_token = outer.state.session_token;
+  state.find_caller = outer.state.find_caller;
   state.rights_read = outer.state.rights_read;
   limited_by = outer.limited_by;
   service = outer.service;

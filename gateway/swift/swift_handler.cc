@@ -2,14 +2,18 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/log.h"
 #include "common/text.h"
+#include "gateway/objects/creator.h"
 #include "gateway/swift/account/account_settings.h"
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/container/container_settings.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
+#include "gateway/swift/user_metadata.h"
 
 namespace gabion::gateway::swift {
 namespace {
@@ -43,6 +47,19 @@ task<Outcome<StoredSettings>> read_stored_settings(const Service& service, const
   co_return out;
 }
 
+// Who a temporary URL or form acts as at present.
+task<Outcome<iam::IdentityPtr>> find_key_user(const Service& service, const Grant& grant, Context ctx) {
+  const std::string& tenant = grant.identity->tenant;
+  const UnrecordedCall call(ctx);
+  const objects::BucketRef container(tenant, grant.container);
+  CO_TRY(const StoredSettings stored, co_await read_stored_settings(service, call, container));
+  const auto is_the_key = [&](const auto& item) { return is_temp_url_key(item.first) && item.second == grant.key; };
+  iam::IdentityPtr user =
+      grant.creator.empty() ? grant.identity : objects::find_creator(service.authenticator.directory(), grant.creator, tenant);
+  if (user && std::ranges::any_of(grant.container.empty() ? stored.account : stored.container, is_the_key)) co_return user;
+  co_return Failure(kUnauthorized, "The TempURL key was replaced, or its user lost access, while the request was running");
+}
+
 task<Result<Authenticator::Caller>> add_service_token(const Authenticator& authenticator, Request& request,
                                                       Authenticator::Caller caller) {
   std::string token(request.head.get("x-service-token"));
@@ -60,6 +77,7 @@ task<Result<Authenticator::Caller>> add_service_token(const Authenticator& authe
 task<Outcome<>> SwiftHandler::identify(Request& request, const Grant& grant) const {
   if (grant.identity) {
     CO_CHECK(co_await service_.layer.catch_up(request.context));
+    request.state.find_caller = [this, &grant, &request] { return find_key_user(service_, grant, request.context); };
     co_return act_for_key(service_, grant, request);
   }
   auto caller = co_await service_.authenticator.authenticate(request.context, request.head);

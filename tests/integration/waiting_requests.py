@@ -13,7 +13,7 @@ from disk_tenant import Tenant, allow, succeeds
 from outcome import check, check_equal, run_test, say
 from s3 import S3, Credentials, Response, xml_text
 from server import Server
-from swift_api import Account
+from swift_api import Account, signature
 
 RIGHTS_LIFETIME = 0.01  # seconds for which the server uses the rights that it has read
 
@@ -166,13 +166,35 @@ def public_bucket(tenant):
     check_equal((held.finish().status, list(s3.list("inbox"))), (403, []), "an anonymous upload after the policy was deleted")
 
 
+def temporary_urls(tenant):
+    root = Account.of(tenant.server, tenant.api.s3.credentials)
+    user = Account.of(tenant.server, tenant.user("signer", allow("s3:*", "drop", "drop/*")).s3.credentials)
+    root.must("PUT", "drop")
+
+    def set_key(key, slot=""):
+        user.must("POST", "drop", {f"X-Container-Meta-Temp-Url-Key{slot}": key})
+
+    def upload(name, meanwhile):
+        set_key("first")
+        path, expires = f"{root.path}/drop/{name}", 4_000_000_000
+        query = f"temp_url_sig={signature('first', 'PUT', expires, path)}&temp_url_expires={expires}"
+        held = Held(tenant.api.s3, "PUT", f"{path}?{query}", {}, b"x")
+        meanwhile()
+        time.sleep(RIGHTS_LIFETIME)
+        return held.finish().status
+
+    statuses = [upload("kept", lambda: set_key("second", "-2")), upload("replaced", lambda: set_key("another")),
+                upload("disabled", lambda: tenant.admin("user", "disable", "signer"))]
+    check_equal((statuses, root.names("drop")), ([201, 401, 401], ["kept"]), "uploads by temporary URLs, and what they stored")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         tenant = Tenant(server, "acme")
         for revoke in (removed, disabled, key_disabled, user_denied, bucket_denies):
             say(revoke.__name__)
             revoked(tenant, revoke)
-        for case in (unrelated_change, session, public_bucket):
+        for case in (unrelated_change, session, public_bucket, temporary_urls):
             say(case.__name__)
             case(tenant)
 

@@ -293,7 +293,7 @@ bool may_be_allowed_below(const Backend& backend, const Call& call, std::string_
 }
 
 Outcome<> authorize_granting(const Backend& backend, const Call& call, std::span<const std::string_view> actions) {
-  if (is_own(call, call.bucket.record) && is_unlimited(*call.identity)) return {};
+  if (is_own(call, call.bucket.record) && is_unlimited(call)) return {};
   KnownBucket disk = call.bucket;
   const std::string resource = about(disk, {}, {}).resource + "/";
   policy::Caller anybody;

@@ -60,7 +60,7 @@ Values signature_age(const CallFacts& facts) {
 
 Values bucket_role(const CallFacts& facts) {
   if (facts.bucket == nullptr || !is_own(facts.call, facts.bucket->record)) return {};
-  const iam::Identity& who = *facts.call.identity;
+  const iam::Identity& who = *facts.who;
   if (who.kind == iam::Identity::Kind::root && who.session.empty()) return fact_value("owner");
   return member_role(*facts.bucket, who) == ROLE_NONE ? Values() : fact_value("member");
 }

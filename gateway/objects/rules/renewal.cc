@@ -18,6 +18,11 @@ task<Outcome<>> renew_caller(const Backend& backend, const Call& call) {
     const auto caught_up = co_await backend.credentials.catch_up(call.context);
     if (!caught_up) co_return Failure(s3::kServiceUnavailable, "Account data is temporarily unavailable. Please try again.");
   }
+  if (call.state.find_caller) {
+    CO_TRY(iam::IdentityPtr found, co_await call.state.find_caller());
+    if (found != call.identity) supersede(call, std::exchange(call.identity, std::move(found)));
+    co_return Outcome<>();
+  }
   auto credential = backend.credentials.find(call.access_key, call.state.session_token);
   if (!credential) co_return Failure(s3::kAccessDenied, "The credentials were revoked while the request was running.");
   // A dialect may act with an identity that it has derived from that of the credentials.
@@ -54,7 +59,7 @@ task<Outcome<>> renew_bucket_access(const Backend& backend, const Call& call) {
 
 task<Outcome<>> renew_rights(const Backend& backend, const Call& call) {
   if (!are_rights_old(backend, call)) co_return Outcome<>();
-  if (call.state.authenticated != nullptr) CO_CHECK(co_await renew_caller(backend, call));
+  if (call.state.authenticated != nullptr || call.state.find_caller) CO_CHECK(co_await renew_caller(backend, call));
   if (call.bucket.record.id() != 0) CO_CHECK(co_await renew_bucket_access(backend, call));
   call.state.rights_read = backend.clock.now();
   co_return Outcome<>();

@@ -19,6 +19,7 @@ struct Grant {
   iam::IdentityPtr identity;  // a stand-in with full access to the buckets of the account's tenant
   std::string container;      // if not empty, the scope is this container instead of the account
   std::string creator = {};   // the record of who set the key, whose rights also apply; empty: there is none
+  std::string key = {};       // that made the signature. A request that has waited continues only if it is still set
 };
 
 // User metadata by lower-case name without its prefix: "temp-url-key", "web-index". Secrets are decrypted.

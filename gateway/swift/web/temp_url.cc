@@ -76,6 +76,7 @@ task<Result<Grant>> verify_signature(const Request& request, Signature signature
       const auto is_signed = [&](const std::string& message) { return signature.signs(message, setting(values, name)); };
       if (std::ranges::none_of(messages, is_signed)) continue;
       grant.creator = setting(creators, name);
+      grant.key = setting(values, name);
       return true;
     }
     return false;
