@@ -38,16 +38,16 @@ Outcome<> set_lock_change(const Backend& backend, const Call& call, const Change
 // Refuses to lock a link, and binds the command to the version that was checked.
 task<Outcome<>> check_lock_target(const Backend& backend, const Call& call, const VersionId& version,
                                   metadata::ChangeVersion& command) {
-  const bool locks = command.legal_hold() || command.retention().mode() != metadata::LOCK_NONE;
-  if (!locks || !has_level(backend, metadata::kLevelSwift)) co_return Outcome<>();
+  if (!command.legal_hold() && command.retention().mode() == metadata::LOCK_NONE) co_return Outcome<>();
   const auto found = co_await read_version(backend, call, command.bucket(), command.key(), version, With::version);
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
-  if (found && found->version.has_link()) co_return cannot_lock_link();
-  if (found && !found->version.delete_marker()) {
-    command.set_version_id(found->version.version_id());
-  } else {
-    command.set_if_sequence(0);  // the metadata says what is missing, or that the key has been written since
+  if (!found && version) co_return Failure(s3::kNoSuchVersion).with("Key", command.key());
+  if (!found) {
+    const auto marker = co_await find_delete_marker(backend, call, command.key());
+    co_return marker ? is_delete_marker(call) : no_such_key(command.key());
   }
+  if (found->version.has_link()) co_return cannot_lock_link();
+  command.set_version_id(found->version.version_id());
   co_return Outcome<>();
 }
 

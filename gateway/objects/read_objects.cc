@@ -8,23 +8,6 @@
 namespace gabion::gateway::objects {
 namespace {
 
-// Of a key that is not there: whether it was deleted, which costs another read.
-task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key) {
-  metadata::ListVersionsRequest list;
-  list.bucket = call.bucket.record.id();
-  list.prefix = key;
-  list.limit = 1;
-  const auto page = co_await backend.metadata.list_versions(call.context, std::move(list));
-  if (!page || page->versions.empty()) co_return std::nullopt;
-  const metadata::ListedVersion& newest = page->versions.front();
-  if (newest.key != key || !newest.delete_marker) co_return std::nullopt;
-  metadata::Version marker;
-  marker.set_version_id(newest.version_id);
-  marker.set_delete_marker(true);
-  marker.set_modified_us(newest.modified);
-  co_return marker;
-}
-
 task<Outcome<>> find_requested(const Backend& backend, const Call& call, KeyActions actions, const ObjectRef& object,
                                const ReadOptions& options, metadata::Object& out) {
   CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));

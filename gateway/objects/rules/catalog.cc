@@ -122,6 +122,22 @@ task<Result<metadata::Object>> read_version(const Backend& backend, const Call& 
   return backend.metadata.object(call.context, bucket, std::string(key), with);
 }
 
+task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key) {
+  metadata::ListVersionsRequest list;
+  list.bucket = call.bucket.record.id();
+  list.prefix = key;
+  list.limit = 1;
+  const auto page = co_await backend.metadata.list_versions(call.context, std::move(list));
+  if (!page || page->versions.empty()) co_return std::nullopt;
+  const metadata::ListedVersion& newest = page->versions.front();
+  if (newest.key != key || !newest.delete_marker) co_return std::nullopt;
+  metadata::Version marker;
+  marker.set_version_id(newest.version_id);
+  marker.set_delete_marker(true);
+  marker.set_modified_us(newest.modified);
+  co_return marker;
+}
+
 Outcome<> admit_to_found(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions undecided,
                          std::string_view key, const VersionId& version, const Result<metadata::Object>& found) {
   if (!found && found.error().code != Errc::not_found) return failure(call, found.error());

@@ -28,6 +28,8 @@ Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& buc
 // Reads a version as it is, which may be a delete marker.
 task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, metadata::BucketId bucket,
                                             std::string_view key, const VersionId& version, With with);
+// Of a key that is not there: whether it was deleted, which costs another read.
+task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key);
 // Authorizes what read_version() has found, with the `undecided` actions of admit_to_key(). NoSuchKey or NoSuchVersion, but
 // AccessDenied for a caller who may not list the key. A delete marker passes only if it was named.
 Outcome<> admit_to_found(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions undecided,
