@@ -111,7 +111,7 @@ struct CallState {
   const iam::Identity* authenticated = nullptr;  // what Call::access_key stood for; nullptr: the caller has no credentials
   std::string session_token;
   std::function<task<Outcome<iam::IdentityPtr>>()> find_caller;  // of a caller without an access key: who it is at present
-  std::vector<std::shared_ptr<const void>> superseded;  // identities and settings that an operation may still refer to
+  std::vector<std::shared_ptr<const void>> superseded;           // identities and settings that an operation may still refer to
 
   // Facts for policies. An object's tags are read only after a policy has asked for them.
   const StatedFact* stated = nullptr;
