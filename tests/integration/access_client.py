@@ -14,7 +14,7 @@ from disk_dav import Dav
 from s3 import S3, UNSIGNED, NotSent, Response, Unknown, canonical_query, object_path, signing_key
 from swift_api import Account
 
-NOT_SHOWN = ("x-amz-date", "x-amz-content-sha256", "x-auth-token")
+NOT_SHOWN = ("x-amz-date", "x-amz-content-sha256", "x-amz-checksum-sha256", "x-auth-token")
 CUT_OFF = 0  # the status of a response that the server aborted, as it does at a segment that the caller may not read
 
 
@@ -74,6 +74,11 @@ class Client(S3):
         digest = {"content-md5": base64.b64encode(hashlib.md5(body).digest()).decode()} if body else {}
         path = object_path(*place) if place.key else f"/{place.bucket}"
         return self.request(method, path, (query or {}).items(), {**digest, **(headers or {})}, body)
+
+    def upload(self, place, content, headers=None):
+        """With the checksum that gives a file a digest, so that instant uploads find it."""
+        checksum = base64.b64encode(hashlib.sha256(content).digest()).decode()
+        return self.object("PUT", place, headers={"x-amz-checksum-sha256": checksum, **(headers or {})}, body=content)
 
     def signing_fields(self):
         stamp = datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ")

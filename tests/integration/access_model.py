@@ -104,7 +104,7 @@ class Round:
 def fill(turn):
     for bucket in EVERYWHERE:
         for key in turn.rng.sample(KEYS, 5 if bucket in turn.buckets else 1):
-            must(turn.client.object("PUT", Place(bucket, key), body=turn.new_content()))
+            must(turn.client.upload(Place(bucket, key), turn.new_content()))
 
 
 def random_steps(played):

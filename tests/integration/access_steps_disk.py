@@ -19,7 +19,7 @@ def disks_and_copies(turn):
 
 
 def destination(turn, source, among):
-    return turn.folder(among) if source.key.endswith("/") else turn.place(among)
+    return turn.folder(among) if source.key.endswith("/") else turn.place(among, prefers_free=turn.chance(0.7))
 
 
 def path_of(place):
@@ -161,15 +161,15 @@ def disk_rewind(turn):
 @step("disk", [USER])
 def disk_instant_upload(turn):
     """Listings show digests, so the user may know that of a file which it may not read."""
-    content, place = turn.version(disks_and_copies(turn)).content, turn.place(DISKS)
-    body = {"path": place.key, "size": len(content), "digest": digest(content), **turn.choose([{}, {"if_revision": "*"}])}
+    content, place = turn.version(disks_and_copies(turn)).content, turn.place(DISKS, prefers_free=True)
+    body = {"path": place.key, "size": len(content), "digest": digest(content)}
     return turn.client.disk("POST", place.bucket, "instant", body)
 
 
 @step("disk", [USER])
 def disk_delta_upload(turn):
     base = turn.version(DISKS, current=False)
-    size, place = len(base.content), turn.place([base.bucket])
+    size, place = len(base.content), turn.place([base.bucket], prefers_free=turn.chance(0.5))
     query = {"base": turn.node(base.address), "base_revision": base.id, "size": size, "digest": digest(base.content),
              "path": place.key, "if_revision": turn.choose([None, "*"])}
     return turn.client.disk("PUT", base.bucket, "delta", copy_record(0, size), **query)

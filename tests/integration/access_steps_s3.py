@@ -45,7 +45,7 @@ def s3_get_version(turn):
 def s3_put(turn):
     place = turn.place()
     tags = {"x-amz-tagging": "class=secret"} if not turn.is_user and turn.chance(0.3) else {}
-    return write_directly(turn, place, turn.client.object("PUT", place, headers=tags, body=turn.new_content()))
+    return write_directly(turn, place, turn.client.upload(place, turn.new_content(), tags))
 
 
 @step("write")

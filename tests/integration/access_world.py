@@ -161,12 +161,13 @@ class Turn:
         recent = {place.bucket for place in self.world.recent}
         return self.choose(among, (0.8, self.buckets.__contains__), (0.4, recent.__contains__))
 
-    def place(self, among=EVERYWHERE):
+    def place(self, among=EVERYWHERE, prefers_free=False):
         """For a file, whether or not one is there."""
+        taken = {version.address for version in self.world.store.versions if version.is_current} if prefers_free else ()
         places = [Place(bucket, key) for bucket in among for key in KEYS]
         place = self.choose(places, (0.8, lambda place: place.bucket in self.buckets),
                             (0.6 * self.is_user, lambda place: self.world.rights.allows(PUT, *place)),
-                            (0.3, self.world.recent.__contains__))
+                            (0.8, lambda place: place not in taken), (0.3, self.world.recent.__contains__))
         self.world.recent.append(place)
         return place
 
