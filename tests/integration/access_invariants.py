@@ -178,7 +178,9 @@ class Judge:
         """A request that waits for changes gets them only if the user may list the disk when they happen."""
         for disk in [disk for disk in changed if disk in self.world.polls]:
             poll = self.world.polls.pop(disk)
-            if not self.world.rights.may_list(disk) and select.select([poll.sock], [], [], FEED_SECONDS)[0]:
+            if self.world.rights.may_list(disk):
+                self.world.wait_for_change(disk)
+            elif select.select([poll.sock], [], [], FEED_SECONDS)[0]:
                 if names := [change.get("name") for change in json.loads(poll.getresponse().read()).get("changes", [])]:
                     yield "feed", f"a waiting request received changes of {disk}: {names}"
             poll.close()

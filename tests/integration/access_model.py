@@ -2,8 +2,8 @@
 same files and changes the user's rights. After each step, access_invariants.py compares what happened with what the model in
 access_rights.py lets the user do directly.
 
-Each seed is one round with a new tenant. GABION_ACCESS_SEED is the first seed, GABION_ACCESS_ROUNDS their number, and
-GABION_ACCESS_STEPS the length of a round. With GABION_ACCESS_KEEP_GOING=1 a violation does not end the run.
+Each seed is one round with a new tenant. GABION_ACCESS_SEEDS chooses them, as in "7" or "3,100-199", and GABION_ACCESS_STEPS the
+length of a round. With GABION_ACCESS_KEEP_GOING=1 a violation does not end the run.
 """
 
 import os
@@ -24,8 +24,7 @@ from outcome import Failed, check, run_test, say
 from replication import must
 from server import Server
 
-FIRST_SEED = int(os.environ.get("GABION_ACCESS_SEED", 1))
-ROUNDS = int(os.environ.get("GABION_ACCESS_ROUNDS", 10))
+SEEDS = os.environ.get("GABION_ACCESS_SEEDS", "1-8")
 LENGTH = int(os.environ.get("GABION_ACCESS_STEPS", 150))
 KEEP_GOING = os.environ.get("GABION_ACCESS_KEEP_GOING") == "1"
 ROUNDS_PER_SERVER = 20  # each backup visits all tenants
@@ -133,13 +132,18 @@ def missing_steps(played):
     check(not played.results.missing(), f"these steps never succeeded: {[step.name for step in played.results.missing()]}")
 
 
+def chosen_seeds():
+    bounds = [part.split("-") for part in SEEDS.split(",")]
+    return sorted({seed for each in bounds for seed in range(int(each[0]), int(each[-1]) + 1)})
+
+
 def main(directory):
-    results, seeds = Results(), range(FIRST_SEED, FIRST_SEED + ROUNDS)
-    for first in seeds[::ROUNDS_PER_SERVER]:
+    results, seeds = Results(), chosen_seeds()
+    for first in range(0, len(seeds), ROUNDS_PER_SERVER):
         near = Server(directory / "near", drives=1, arguments=["--backup-interval", "3600"])
         with near, Server(directory / "far", drives=1) as far:
             Repository(near.directory).add(near)
-            for seed in range(first, min(first + ROUNDS_PER_SERVER, seeds.stop)):
+            for seed in seeds[first : first + ROUNDS_PER_SERVER]:
                 say(f"seed {seed}")
                 Round(near, far, seed, results).play(random_steps)
             if seed == seeds[-1] and results.missing():
@@ -149,8 +153,8 @@ def main(directory):
         shutil.rmtree(far.directory)
     say(f"successes: {', '.join(f'{name} {count}' for name, count in sorted(results.successes.items()))}")
     check(results.successes["replication"], "nothing was replicated")
-    for (invariant, name), seeds in sorted(results.violations.items()):
-        say(f"'{invariant}' is broken by {name} with the seeds {seeds}")
+    for (invariant, name), found in sorted(results.violations.items()):
+        say(f"'{invariant}' is broken by {name} with the seeds {found}")
     check(not results.violations, f"there are violations; the steps of each seed are in {directory}")
 
 

@@ -1,14 +1,13 @@
 """The steps of access_model.py that use WebDAV, the disk API, share links and gabion-sync."""
 
 import base64
-import http.client
 import urllib.parse
 
 from access_rights import USER
 from access_steps_s3 import read_directly
 from access_store import DISKS, KEYS, SET_ASIDE, Place, marks_in
 from access_world import Link, step
-from disk_api import PREFIX, copy_record, digest
+from disk_api import copy_record, digest
 from sync_client import Computer
 
 SYNC_EXITS = (0, 1, 3, 4, 5, 9)  # all but those for a wrong command line
@@ -175,9 +174,9 @@ def disk_delta_upload(turn):
     return turn.client.disk("PUT", base.bucket, "delta", copy_record(0, size), **query)
 
 
-@step("disk", [USER])
+@step("sharing", [USER], 1.5)
 def disk_feed(turn):
-    """Reads the feed, and leaves a request waiting for the next change."""
+    """Reads the feed, and from then on keeps a request waiting for the next change."""
     world, disk = turn.world, turn.bucket(DISKS)
     document = turn.client.disk("GET", disk, "changes", cursor=world.cursors[disk][0])
     if document is None:
@@ -185,10 +184,7 @@ def disk_feed(turn):
     if not world.rights.may_list(disk):
         turn.violations.append(("feed", f"received the changes of {disk}"))
     if disk not in world.polls:
-        query = {"cursor": world.cursors[disk][-1], "wait": "50"}
-        target, headers = turn.client.head_of("GET", f"{PREFIX}/{disk}/changes", query.items())
-        world.polls[disk] = http.client.HTTPConnection(turn.client.host, turn.client.port, timeout=60)
-        world.polls[disk].request("GET", target, headers=headers)
+        world.wait_for_change(disk)
     return True
 
 

@@ -1,5 +1,6 @@
 """The tenant of one round of access_model.py, and the random choices from which its steps are made."""
 
+import http.client
 import itertools
 import json
 from collections import deque, namedtuple
@@ -8,6 +9,7 @@ from dataclasses import dataclass
 from access_client import Client
 from access_rights import PUT, USER, Rights
 from access_store import DISKS, EVERYWHERE, KEYS, REPLICATED_BUCKET, REPLICATED_PREFIX, UNVERSIONED, Place, Store, mark
+from disk_api import PREFIX
 from disk_tenant import Tenant
 from replication import add_remote, must, put_document, put_rules, rule, versioned_bucket
 from s3 import Credentials, xml_text
@@ -117,6 +119,13 @@ class World:
             must(put_document(self.owner, f"/{bucket}", "policy", policy(named)))
         else:
             must(self.owner.request("DELETE", f"/{bucket}", [("policy", "")]))
+
+    def wait_for_change(self, disk):
+        """Sends the user's long poll, whose response the invariants read."""
+        query = [("cursor", self.cursors[disk][-1]), ("wait", "50")]
+        target, headers = self.user.head_of("GET", f"{PREFIX}/{disk}/changes", query)
+        self.polls[disk] = http.client.HTTPConnection(self.user.host, self.user.port, timeout=60)
+        self.polls[disk].request("GET", target, headers=headers)
 
     def lock_of(self, version):
         if version.identity not in self.locks:
