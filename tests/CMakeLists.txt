@@ -24,7 +24,7 @@ set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim
   fault.syscall_sweep fault.aged_store fault.power_cuts compat.iam fault.startup_errors fault.recorded_drives compat.aws-cli
   fault.metadata_drive_full fault.bit_flips integration.keys integration.revoked_backups integration.acme fault.block_states
   integration.service_manager integration.master_key fault.released_interface compat.restic fault.failed_sync
-  integration.sync_safety integration.sync_random)
+  integration.sync_safety integration.sync_random integration.access_model)
 
 # ctest starts the tests with the highest COST first. For other tests that is the number of seconds of their last run.
 function(gabion_start_order name)

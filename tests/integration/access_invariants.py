@@ -142,16 +142,22 @@ class Judge:
             version = present.get(identity)
             if not (lock.mode or lock.is_held):
                 del world.locks[identity]
-            elif version is None or version.is_reference and lock.content and world.store.resolve(version) != lock.content:
+            elif version is None:
                 del world.locks[identity]
-                yield "lock", f"{version or identity}, locked by {lock}, {'reads differently' if version else 'is gone'}"
+                yield "lock", f"{identity}, locked by {lock}, is gone"
+            elif version.is_reference:
+                yield from self.locked_content(version, lock)
+
+    def locked_content(self, version, lock):
+        if lock.content and (lock.mode or lock.is_held) and self.world.store.resolve(version) != lock.content:
+            yield "lock", f"{version}, locked by {lock}, reads differently"
+            lock.content = None  # it is reported once
 
     def locked_contents(self):
         """Reads every locked version once more."""
         for version in self.world.store.versions:
-            lock = self.world.locks.get(version.identity)
-            if lock and (lock.mode or lock.is_held) and lock.content and self.world.store.resolve(version) != lock.content:
-                yield "lock", f"{version}, locked by {lock}, reads differently"
+            if version.identity in self.world.locks:
+                yield from self.locked_content(version, self.world.locks[version.identity])
 
     def replication_of(self, turn, new):
         """The rule sends what is stored below its prefix. A symlink or manifest adds only what its author may read."""

@@ -24,7 +24,8 @@ from outcome import Failed, check, run_test, say
 from replication import must
 from server import Server
 
-SEEDS = os.environ.get("GABION_ACCESS_SEEDS", "1-8")
+# Between them, these seeds break most invariants on release 0.2.0. A change to the steps or their weights needs new ones.
+SEEDS = os.environ.get("GABION_ACCESS_SEEDS", "13,18,29,32,33,38,44,89")
 LENGTH = int(os.environ.get("GABION_ACCESS_STEPS", 150))
 KEEP_GOING = os.environ.get("GABION_ACCESS_KEEP_GOING") == "1"
 ROUNDS_PER_SERVER = 20  # each backup visits all tenants
