@@ -60,7 +60,7 @@ S3Result<> read_user_metadata(const Request& request, metadata::Version& version
   std::size_t bytes = 0;
   for (const auto& [name, value] : all) {
     // The fields of a form can hold any text, so they are not encoded words.
-    const bool is_literal = request.route->run == &post_object && is_valid_utf8(value);
+    const bool is_literal = request.route && request.route->run == &post_object && is_valid_utf8(value);
     std::string decoded = is_literal ? value : decode_metadata_value(value);
     bytes += name.size() + decoded.size();
     auto* pair = version.add_user_metadata();

@@ -109,6 +109,8 @@ def check_multipart(s3):
     check_equal(xml_text(attributes, "ChecksumSHA256") + "-1", composite, "the composite checksum among the attributes")
     check_equal(xml_text(attributes, "NextPartNumberMarker"), "0", "the marker after the last part")
     check_equal(s3.request("POST", "/box/parts", upload).error_code(), "NoSuchUpload", "no body for a finished upload")
+    check(b"The specified upload does not" in s3.request("GET", "/box/parts", upload).body, "the message for an unknown upload")
+    check(b"you specified was invalid." in s3.put("box", "key", b"", {"content-md5": "?"}).body, "the message for a bad digest")
     several = s3.put("box", "key", b"", {"x-amz-checksum-crc32": "?", "x-amz-checksum-sha1": "?"})
     check(b"Expecting a single" in several.body, f"two checksums: {several}")
 
@@ -148,6 +150,10 @@ def check_buckets(s3):
         check_equal(s3.request("PUT", "/abroad", body=document.encode()).error_code(), code, constraint)
     size = s3.request("PUT", "/fresh", [("lifecycle", "")], {"x-amz-transition-default-minimum-object-size": "1"})
     check_equal(size.error_code(), "InvalidRequest", "an unknown minimum size")
+    place = "<S3BucketDestination><Bucket>box</Bucket><Format>CSV</Format></S3BucketDestination>"
+    inventory = f"<Id>a</Id><IsEnabled>true</IsEnabled><IncludedObjectVersions>All</IncludedObjectVersions><Destination>{place}"
+    refused = configure(s3, "/fresh", "inventory", f"<InventoryConfiguration>{inventory}</Destination></InventoryConfiguration>")
+    check_equal(refused.error_code(), "InvalidS3DestinationBucket", "a destination that is no ARN")
     for target, member in (("queue", "ArgumentValue"), ("arn:gabion:sqs::missing:webhook", "ArgumentName1")):
         queue = f"<QueueConfiguration><Queue>{target}</Queue><Event>s3:ObjectCreated:*</Event></QueueConfiguration>"
         refused = configure(s3, "/fresh", "notification", f"<NotificationConfiguration>{queue}</NotificationConfiguration>")
