@@ -10,7 +10,7 @@ namespace gabion::admin {
 namespace {
 
 // As people write it: "photos/2026/a.jpg". Control characters must not reach a terminal.
-std::string printable(std::string_view text) {
+std::string escaped_key(std::string_view text) {
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
@@ -22,7 +22,7 @@ std::string printable(std::string_view text) {
 std::string boundary_text(const boost::json::object& at) {
   const std::string bucket = text_of(at, "bucket");
   const std::string name = bucket.empty() ? fmt::format("deleted-bucket-{}", number_of(at, "bucketId")) : bucket;
-  return name + "/" + printable(text_of(at, "key"));
+  return name + "/" + escaped_key(text_of(at, "key"));
 }
 
 std::string bound(const boost::json::object& range, std::string_view name) {
