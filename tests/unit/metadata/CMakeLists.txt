@@ -1,3 +1,4 @@
+set(GABION_UNITY_FILES 12)  # in larger units, the names of these files collide
 gabion_test(metadata_test unit
   SOURCES adoption_test.cc ballast_test.cc begun_entry_test.cc buckets_test.cc cluster_metadata_test.cc contract_test.cc
     changes_test.cc contract_swift_test.cc contract_uploads_test.cc

@@ -1,3 +1,4 @@
+set(GABION_UNITY_FILES 12)  # in larger units, the names of these files collide
 gabion_test(s3_test unit
   SOURCES access_matrix_test.cc audit_test.cc bucket_policy_test.cc buckets_test.cc compatibility_test.cc
   conditions_test.cc copy_test.cc delete_objects_test.cc errors_test.cc facts_test.cc listing_test.cc
