@@ -53,12 +53,14 @@ void become_role_session(Identity& identity, const SessionClaims& claims) {
 void become_federated(Identity& identity, const SessionClaims& claims, const PolicyPtr& narrowing) {
   if (identity.kind == Identity::Kind::root && narrowing) identity.policies = {narrowing};
   if (!narrowing) identity.policies.clear();
+  const std::string user = identity.kind == Identity::Kind::root ? "" : identity.principals.front();
   identity.groups.clear();  // it is a principal of its own, and a member of no disk
   identity.kind = Identity::Kind::federated;
   identity.id = identity.account + ":" + claims.name();
   identity.arn = session_arn(identity.tenant, "federated-user", claims.name());
   identity.name = claims.name();
   identity.principals = {identity.arn};
+  if (!user.empty()) identity.principals.push_back(user);  // a bucket's Deny for the user holds for the session too
 }
 
 bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {

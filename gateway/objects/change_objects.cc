@@ -51,23 +51,34 @@ task<Outcome<>> check_lock_target(const Backend& backend, const Call& call, cons
   co_return Outcome<>();
 }
 
-Outcome<> set_attributes_change(const Backend& backend, const Call& call, const Change& change,
-                                metadata::ChangeVersion& command) {
+// To give an object a link, or another one, replaces its content in place.
+task<Outcome<>> check_link_change(const Backend& backend, const Call& call, const metadata::Version* seen,
+                                  metadata::ChangeVersion::Attributes& attributes) {
+  const bool had_link = seen != nullptr && seen->has_link();
+  const bool keeps_replaced =
+      keeps_versions(call.bucket.record) || (call.bucket.container && !call.bucket.container->archive().empty());
+  if (had_link && !attributes.has_link() && keeps_replaced) *attributes.mutable_link() = seen->link();
+  if (!attributes.has_link() || (had_link && attributes.link().target() == seen->link().target())) co_return Outcome<>();
+  if (keeps_replaced) {
+    co_return Failure(s3::kInvalidRequest, "In a container that keeps versions, only a PUT can set X-Object-Manifest.");
+  }
+  co_return co_await authorize_link(backend, call, attributes.link());
+}
+
+task<Outcome<>> set_attributes_change(const Backend& backend, const Call& call, const Change& change,
+                                      metadata::ChangeVersion& command) {
   metadata::ChangeVersion::Attributes& attributes = *command.mutable_attributes();
   attributes = *change.attributes;
   if (change.seen) command.set_if_sequence(change.seen->sequence());
   if (change.seen && is_disk(call.bucket.record) && has_level(backend, metadata::kLevelRights)) {
     command.set_if_posted_us(change.seen->posted_us());
   }
-  // Another request may be locking the version, and has found that it has no link.
-  if (attributes.has_link() && call.bucket.record.object_lock() && !(change.seen && change.seen->has_link())) {
-    return cannot_lock_link();
-  }
+  CO_CHECK(co_await check_link_change(backend, call, change.seen, attributes));
   // Other links cannot be changed, so they keep their creator.
   if (!attributes.has_link() || attributes.link().kind() == metadata::LINK_DYNAMIC) {
     set_link_creator(backend, call, attributes.has_link(), *attributes.mutable_headers());
   }
-  return {};
+  co_return Outcome<>();
 }
 
 metadata::DeleteObject delete_command(const Backend& backend, const Call& call, const Removal& removal, const VersionId& version,
@@ -159,7 +170,7 @@ task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const
     if (delete_at != 0 && (!change.seen || change.seen->delete_at_us() != delete_at)) {
       CO_CHECK(co_await admit_to_key(backend_, call, call.bucket, {"s3:DeleteObject"}, object.key, version));
     }
-    CO_CHECK(set_attributes_change(backend_, call, change, changed));
+    CO_CHECK(co_await set_attributes_change(backend_, call, change, changed));
     set_origin(call, metadata::CAUSE_PUT_ATTRIBUTES, command);
   } else {
     CO_CHECK(set_lock_change(backend_, call, change, changed));

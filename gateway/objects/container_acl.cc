@@ -7,6 +7,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/objects/acl_users.h"
 #include "gateway/objects/buckets.h"
 
 namespace gabion::gateway::objects {
@@ -62,9 +63,23 @@ bool names_caller(std::string_view element, const AclQuestion& question) {
   return is_user && equals_ignoring_case(user, std::string_view(who->arn).substr(who->arn.rfind('/') + 1));
 }
 
+using Records = google::protobuf::RepeatedPtrField<metadata::Pair>;
+
+// Whether the element was set for an earlier user of the caller's name.
+bool is_for_namesake(std::string_view element, const Records& records, const iam::Identity& who) {
+  return std::ranges::any_of(records, [&](const metadata::Pair& record) {
+    Creator named;
+    return record.name().starts_with(kAclUserPrefix) &&
+           std::string_view(record.name()).substr(kAclUserPrefix.size()) == element &&
+           !(named.ParseFromString(record.value()) && named.id() == who.id);
+  });
+}
+
 template <class Elements>
-bool any_names_caller(const Elements& elements, const AclQuestion& question) {
-  return std::ranges::any_of(elements, [&](std::string_view element) { return names_caller(element, question); });
+bool any_names_caller(const Elements& elements, const Records& records, const AclQuestion& question) {
+  return std::ranges::any_of(elements, [&](std::string_view element) {
+    return names_caller(element, question) && !is_for_namesake(element, records, *question.identity);
+  });
 }
 
 std::string host_of_url(std::string_view url) {
@@ -146,11 +161,13 @@ std::vector<std::string_view> account_admin_actions() {
 policy::Answer ask_container_acl(const Container& container, const AclQuestion& question) {
   // As in Swift, older versions are for those who have access to the account.
   if (question.action.ends_with("ObjectVersion")) return policy::Answer::none;
-  if (is_among(kObjectWrites, question.action)) return answer_of(any_names_caller(split(container.write_acl(), ','), question));
+  if (is_among(kObjectWrites, question.action)) {
+    return answer_of(any_names_caller(split(container.write_acl(), ','), container.creators(), question));
+  }
   const bool lists = is_among(kListingReads, question.action);
   if (!lists && !is_among(kObjectReads, question.action)) return policy::Answer::none;
   const auto elements = split(container.read_acl(), ',');
-  if (any_names_caller(elements, question)) return policy::Answer::allow;
+  if (any_names_caller(elements, container.creators(), question)) return policy::Answer::allow;
   return answer_of(!question.ignore_public && allows_referrer(elements, question.referer) &&
                    (!lists || is_among(elements, kListings)));
 }
@@ -162,9 +179,10 @@ policy::Answer ask_account_acl(const Account& account, const AclQuestion& questi
   // An account is never opened to everybody.
   AclQuestion named = question;
   named.ignore_public = true;
-  if (reads && any_names_caller(account.readers(), named)) return policy::Answer::allow;
-  if ((reads || writes) && any_names_caller(account.writers(), named)) return policy::Answer::allow;
-  return answer_of((reads || writes || is_among(kAdministration, action)) && any_names_caller(account.admins(), named));
+  if (reads && any_names_caller(account.readers(), account.creators(), named)) return policy::Answer::allow;
+  if ((reads || writes) && any_names_caller(account.writers(), account.creators(), named)) return policy::Answer::allow;
+  return answer_of((reads || writes || is_among(kAdministration, action)) &&
+                   any_names_caller(account.admins(), account.creators(), named));
 }
 
 }  // namespace gabion::gateway::objects

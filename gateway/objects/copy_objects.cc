@@ -107,6 +107,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   metadata::Version version;
   CO_CHECK(fill_new_version(backend, call, key, attributes, options.write, version));
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend, call, version));
+  if (version.has_link()) CO_CHECK(co_await authorize_link(backend, call, version.link()));
   if (options.inherits_tags) {
     // Those of the key that was named: the right to read a link's target does not include its tags.
     *version.mutable_tags() = object.symlink ? object.symlink->tags() : object.version().tags();

@@ -137,6 +137,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
   keep_encryption(to.encryption, version);
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend_, call, version));
+  if (version.has_link()) CO_CHECK(co_await authorize_link(backend_, call, version.link()));
   if (options.conditions) {
     CO_TRY(*put.mutable_conditions(), co_await stored_conditions(backend_, call, key, *options.conditions));
     CO_CHECK(co_await check_conditions_early(backend_, call, key, put.conditions()));

@@ -36,6 +36,11 @@ task<Outcome<metadata::Object>> plan_rename(const Backend& backend, const Call& 
                       "In a bucket with replication rules, only the root user may rename a Swift large object "
                       "or symlink. Copy it instead.");
   }
+  if (source.version.has_link()) CO_CHECK(co_await authorize_link(backend, call, source.version.link()));
+  // An expiry time deletes the object under its new name.
+  if (source.version.delete_at_us() != 0) {
+    CO_CHECK(authorize_tagged(backend, call, call.bucket, "s3:DeleteObject", rename.key(), source.version.tags()));
+  }
   if (options.check_source) CO_CHECK(options.check_source(source.version));
   rename.clear_conditions();
   if (options.conditions) {

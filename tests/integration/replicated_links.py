@@ -36,11 +36,11 @@ def links(tenant, target):
         root.must("PUT", name, body=b"salaries" if name != "docs/public/secret" else b"selected")
     root.must("PUT", "docs_segments/own/1", body=b"own")
     own = [allow(READ_WRITE, "docs/public/*", "docs_segments/own/*"), LIST]
-    writer_key = tenant.user("writer", *own, {**allow("s3:*", "docs/public/secret"), "Effect": "Deny"}).s3.credentials
-    writer = Account.of(server, writer_key)
+    writer = Account.of(server, tenant.user("writer", allow("s3:*", "*")).s3.credentials)
     leaver = Account.of(server, tenant.user("leaver", *own).s3.credentials)
     tenant.user("full", allow("s3:*", "*"))
-    narrowed = Account.of(server, Admin(server).key("key", "create", "--tenant", tenant.name, "full", "--policy", json.dumps({"Statement": own})))
+    write_only = json.dumps({"Statement": [*own, allow("s3:PutObject", "docs_segments/hr/*")]})
+    narrowed = Account.of(server, Admin(server).key("key", "create", "--tenant", tenant.name, "full", "--policy", write_only))
 
     def link(account, name, header, value):
         account.must("PUT", f"docs/public/{name}", {header: value}, b"")
@@ -51,8 +51,8 @@ def links(tenant, target):
     link(writer, "segments", "X-Object-Manifest", "docs_segments/hr/")
     store_manifest(writer, "nested", "/docs/public/segments")
     link(narrowed, "narrowed", "X-Object-Manifest", "docs_segments/hr/")
-    root.must("PUT", "docs/public/posted", body=b"")
-    writer.must("POST", "docs/public/posted", {"X-Object-Manifest": "docs_segments/hr/"})
+    restricted = [*own, {**allow("s3:*", "docs/public/secret"), "Effect": "Deny"}]
+    tenant.admin("policy", "put-inline", "test", json.dumps({"Statement": restricted}), "--user", "writer")
     link(root, "unselected", "X-Symlink-Target", "docs/hr/pay")
     link(writer, "early", "X-Object-Manifest", "docs_segments/own/late")
     link(writer, "good", "X-Object-Manifest", "docs_segments/own/1")
@@ -63,7 +63,7 @@ def links(tenant, target):
     root.must("PUT", "docs/hr/manifest", body='[{"path": "/private/pay"}]', query="multipart-manifest=put")
     must(put_rules(s3, "docs", PUBLIC))
     mover = tenant.user("mover", allow(READ_WRITE, "docs/*")).s3
-    renamed = mover.request("PUT", "/docs/public/moved", [("renameObject", "")], {"x-amz-rename-source": "/docs/hr/manifest"})
+    renamed = mover.request("PUT", "/docs/public/moved", [("renameObject", "")], {"x-amz-rename-source": "hr/manifest"})
     check_equal(renamed.status, 403, "renaming the link of somebody else into a rule")
     check_equal(mover.copy("docs", "public/moved", "docs", "hr/manifest").error_code(), "AccessDenied", "a copy of unreadable segments")
     must(mover.copy("docs", "hr/copy", "docs", "public/unselected"))
@@ -74,7 +74,7 @@ def links(tenant, target):
 
     sent = {"secret": b"selected", "good": b"own", "of-root": b"own"}
     check_equal(replicas("status"), sent, "the replicas")
-    failed = ("symlink", "denied", "dynamic", "segments", "nested", "narrowed", "posted", "unselected", "early", "left")
+    failed = ("symlink", "denied", "dynamic", "segments", "nested", "narrowed", "unselected", "early", "left")
     wait_until(lambda: {status_of(s3, "docs", f"public/{name}") for name in failed} == {"FAILED"}, 30, "the other links have failed")
 
     say("remedies")

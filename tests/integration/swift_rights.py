@@ -179,7 +179,7 @@ def links_and_copies_keep_a_deny(company):
                    s3.request("PUT", "/open/parts", [("partNumber", "1"), ("uploadId", upload)], {"x-amz-copy-source": name})]
         check(not any(each.ok and not each.error_code() for each in answers), f"reading {name}: {[each.status for each in answers]}")
     check(b"salaries" not in dev.anonymous().request("GET", "open/").body, "the index page of a site is a denied object")
-    check_equal(s3.request("PUT", "/payroll/moved", [("renameObject", "")], {"x-amz-rename-source": "/payroll/pay"}).status, 403, "a rename")
+    check_equal(s3.request("PUT", "/payroll/moved", [("renameObject", "")], {"x-amz-rename-source": "pay"}).status, 403, "a rename")
     dev.request("DELETE", "open/static", query="multipart-manifest=delete")
     dev.request("POST", body="payroll/pay\n", query="bulk-delete")
     check_equal(dev.request("POST", "payroll/pay", {"X-Delete-After": "1"}).status, 403, "an expiry")

@@ -27,6 +27,14 @@ task<Outcome<>> authorize_replacing(const Backend& backend, const Call& call, co
   co_return found ? allowed : Outcome<>();
 }
 
+// An expiry time deletes the file under its new name.
+task<Outcome<>> authorize_moved_expiry(const Backend& backend, const Call& call, const Move& move) {
+  const auto may_delete = co_await authorize_node(backend, call, "s3:DeleteObject", move.to);
+  if (may_delete) co_return may_delete;
+  CO_TRY(const auto file, co_await current_version(backend, call, move.from));
+  co_return file && file->delete_at_us() != 0 ? may_delete : Outcome<>();
+}
+
 task<Outcome<>> authorize_move(const Backend& backend, const Call& call, const Move& move) {
   CO_CHECK(check_path(move.from));
   CO_CHECK(check_path(move.to));
@@ -37,6 +45,7 @@ task<Outcome<>> authorize_move(const Backend& backend, const Call& call, const M
   CO_CHECK(co_await authorize_node(backend, call, "s3:PutObject", move.to));
   CO_CHECK(authorize_history_move(backend, call, move.from, move.to));
   if (is_folder) CO_CHECK(co_await authorize_replacing(backend, call, move.to));
+  if (!is_folder) CO_CHECK(co_await authorize_moved_expiry(backend, call, move));
   if (move.from == move.to) co_return Failure(kNameTaken, "The file or folder has this name already.");
   if (is_folder && move.to.starts_with(move.from)) co_return Failure(kMoveIntoItself);
   co_return Outcome<>();

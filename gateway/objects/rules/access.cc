@@ -62,12 +62,27 @@ std::string arn_elsewhere(const Asked& asked) {
   return out.insert(kBucketArn.size(), std::string(asked.owner).append(":"));
 }
 
+// The second of such a session's principals is the user who asked for it.
+bool is_federated_by_user(const Identity& who) { return who.kind == Identity::Kind::federated && who.principals.size() == 2; }
+
+// That user, as the policy of a bucket sees it.
+Identity asking_user(const Identity& session) {
+  Identity user = session;
+  user.kind = Identity::Kind::user;
+  user.id = session.asker;
+  user.arn = session.principals.back();
+  user.name = user.arn.substr(user.arn.rfind('/') + 1);
+  user.principals = {user.arn};
+  return user;
+}
+
 policy::Caller caller_of(const Call& call, const Identity* who) {
   policy::Caller out;
   if (call.service) out.service = call.service->name;
   if (who) {
     out.account = out.canonical_id = who->tenant;
     out.names = who->principals;
+    if (is_federated_by_user(*who)) out.names = out.names.first(1);
   }
   return out;
 }
@@ -118,6 +133,7 @@ policy::Decision decide_for(const Backend& backend, const Call& call, const Iden
   const bool lacks_grant = decision != policy::Decision::allowed && decision != policy::Decision::denied;
   if (lacks_grant && ask_swift_acls(backend, call, who, asked) == policy::Answer::allow) {
     owners.answer = policy::Answer::allow;
+    rights.role = true;  // as for a role, the grant does not pass a permissions boundary
     decision = policy::decide(question, rights, owners.answer, owners.side);
   }
   // The access log of a bucket records it, so that its owner knows whether ACLs are still needed.
@@ -132,7 +148,9 @@ policy::Decision decide_as_asked(const Backend& backend, const Call& call, const
   for (const iam::IdentityPtr& other : call.limited_by) {
     if (decision == policy::Decision::allowed) decision = decide_for(backend, call, other.get(), asked);
   }
-  return decision;
+  if (decision != policy::Decision::allowed || !call.identity || !is_federated_by_user(*call.identity)) return decision;
+  const Identity user = asking_user(*call.identity);
+  return decide_for(backend, call, &user, asked) == policy::Decision::denied ? policy::Decision::denied : decision;
 }
 
 // Every role includes the actions on versions, and clients name the current version by its id. So a Deny of the plain action

@@ -33,7 +33,7 @@ task<Outcome<>> begin_within_limits(const Backend& backend, Call& call) {
   limits::Claim claim;
   claim.sender = who ? std::string_view(who->tenant) : std::string_view(owner);
   claim.owner = owner.empty() ? claim.sender : std::string_view(owner);
-  if (who) claim.user = who->id;
+  if (who) claim.user = who->kind == iam::Identity::Kind::federated && !who->asker.empty() ? who->asker : who->id;
   claim.bucket = call.bucket.record.name();
   call.context.tenant = limits::tenant_number(claim.sender);
   call.set_tenant(claim.sender);  // also of those whom a bucket's owner lets in unnamed

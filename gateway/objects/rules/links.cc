@@ -276,6 +276,34 @@ Outcome<> open_in_place(const Backend& backend, const KnownBucket& bucket, const
   return {};
 }
 
+task<Outcome<>> authorize_link(const Backend& backend, const Call& call, const metadata::ObjectLink& link) {
+  const metadata::Bucket& holder = call.bucket.record;
+  if (link.kind() == metadata::LINK_STATIC || (is_own(call, holder) && is_unlimited(call))) co_return Outcome<>();
+  const auto [name, key] = split_target(link.target());
+  const BucketRef ref(link.account().empty() ? holder.owner() : link.account(), name);
+  KnownBucket target;
+  const auto found = co_await find_bucket(backend, call, ref, target);
+  if (!found && found.error().code->status >= 500) co_return found;
+  if (!found) {  // the container may be created later: the caller's policies for its name decide
+    target.record.set_name(name);
+    target.record.set_owner(ref.tenant);
+  }
+  if (link.kind() == metadata::LINK_DYNAMIC) {
+    // A client that may only write uploads its segments to such a container.
+    const std::string own(name_in_tenant(holder.name()));
+    const bool holds_segments = name == own + "_segments" || name == own + "+segments";
+    if (holds_segments && authorize_below(backend, call, target, "s3:PutObject", key)) co_return Outcome<>();
+    co_return authorize_below(backend, call, target, "s3:GetObject", key);
+  }
+  if (found) {
+    const KeyActions actions{"s3:GetObject"};
+    const VersionId current;
+    CO_TRY(const KeyActions undecided, co_await admit_to_key(backend, call, target, actions, key, current));
+    if (undecided.front().empty()) co_return Outcome<>();
+  }
+  co_return authorize(backend, call, target, "s3:GetObject", key);
+}
+
 bool is_expired(const Backend& backend, const metadata::Version& version) {
   return version.delete_at_us() != 0 && version.delete_at_us() <= backend.clock.wall();
 }

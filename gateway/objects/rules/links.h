@@ -18,6 +18,10 @@ task<Outcome<OpenObject>> open_source(const Backend& backend, const Call& call, 
 task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, const Call& call, const OpenObject& object,
                                                     ByteRange range);
 
+// Others read a link with their own rights, so the caller may store one in Call::bucket only if it may read the target itself.
+// The segments of a static large object are authorized when its list is checked.
+task<Outcome<>> authorize_link(const Backend& backend, const Call& call, const metadata::ObjectLink& link);
+
 // Callers know a link by the ETag of its content, but the metadata compares that of the link's own bytes. Returns conditions that
 // mean the same to the metadata, as long as the key's current version stays.
 task<Outcome<metadata::Preconditions>> stored_conditions(const Backend& backend, const Call& call, std::string_view key,

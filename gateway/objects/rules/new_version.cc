@@ -193,6 +193,7 @@ task<Outcome<>> check_conditions_early(const Backend& backend, const Call& call,
 
 std::string writer_of(const Call& call) {
   const iam::Identity* const who = call.identity.get();
+  if (who && who->kind == iam::Identity::Kind::federated && who->asker != who->account) return who->asker;
   const bool is_user = who && (who->kind == iam::Identity::Kind::user || who->kind == iam::Identity::Kind::service);
   return is_user ? who->id : std::string();
 }

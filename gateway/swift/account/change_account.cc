@@ -3,9 +3,11 @@
 
 #include "common/text.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/objects/acl_users.h"
 #include "gateway/swift/account/account_acl.h"
 #include "gateway/swift/account/account_quotas.h"
 #include "gateway/swift/account/account_settings.h"
+#include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/ownership.h"
 #include "gateway/swift/routes.h"
 #include "gateway/swift/user_metadata.h"
@@ -31,6 +33,13 @@ task<Outcome<>> change_account(const Service& service, Request& request, Metadat
     if (applied) applied = note_key_creators(service, request, changes, *account.mutable_creators());
     if (applied && acl) applied = parse_account_acl(*acl, account);
     if (!applied) return Error(Errc::invalid, applied.error().message);
+    if (acl && service.layer.stores_creators()) {
+      std::vector<std::string_view> entries;
+      for (const auto* level : {&account.admins(), &account.writers(), &account.readers()}) {
+        entries.insert(entries.end(), level->begin(), level->end());
+      }
+      objects::note_acl_users(service.authenticator.directory(), request.tenant, entries, entries, *account.mutable_creators());
+    }
     content = account.SerializeAsString();
     return {};
   };

@@ -7,10 +7,12 @@
 #include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/objects/acl_users.h"
 #include "gateway/objects/container_acl.h"
 #include "gateway/objects/container_secrets.h"
 #include "gateway/objects/versions.h"
 #include "gateway/swift/account/account_settings.h"
+#include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
 #include "gateway/swift/ownership.h"
@@ -85,6 +87,17 @@ task<Outcome<>> change_versioning(const Service& service, const Request& request
   co_return co_await service.layer.buckets.set_versioning(request, change);
 }
 
+void note_container_acl_users(const Service& service, const Request& request, const ContainerChanges& changes,
+                              objects::Container& container) {
+  if ((!changes.read_acl && !changes.write_acl) || !service.layer.stores_creators()) return;
+  const std::string all = container.read_acl() + "," + container.write_acl();
+  // A caller that may only remove entries grants nothing by keeping the others.
+  const bool grants = require_container_control(service, request).has_value();
+  const std::string granted = grants ? changes.read_acl.value_or("") + "," + changes.write_acl.value_or("") : "";
+  objects::note_acl_users(service.authenticator.directory(), request.tenant, split(all, ','), split(granted, ','),
+                          *container.mutable_creators());
+}
+
 }  // namespace
 
 bool ContainerChanges::changes_document() const {
@@ -131,7 +144,9 @@ task<Outcome<>> change_container(const Service& service, Request& request, Conta
   const objects::Buckets::ContainerEdit edit = [&](objects::Container& container) -> Outcome<> {
     container.set_changed_us(layer.clock().wall());
     TRY_OK(note_key_creators(service, request, changes.secrets, *container.mutable_creators()));
-    return apply_container_changes(changes, container);
+    TRY_OK(apply_container_changes(changes, container));
+    note_container_acl_users(service, request, changes, container);
+    return {};
   };
   CO_CHECK(co_await layer.buckets.change_container(request, edit));
   if (changes.versions_enabled) co_return co_await change_versioning(service, request, *changes.versions_enabled);

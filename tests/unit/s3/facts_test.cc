@@ -99,11 +99,12 @@ TEST_CASE("a session has its role's name, and nobody has none") {
   CHECK(value(facts, "aws:securetransport") == "false");
 
   request.identity = test::identity(iam::Identity::Kind::role, "acme", "backup");
-  CHECK(value(facts, "aws:principalarn") == "arn:aws:iam::acme:role/backup");
-  CHECK(value(facts, "aws:userid") == "AROAbackup:session");
-  CHECK(value(facts, "aws:username") == "-");
-  CHECK(value(facts, "aws:principaltype") == "AssumedRole");
-  CHECK(value(facts, "aws:multifactorauthpresent") == "false");
+  const RequestFacts of_role(request, test::kNow, "owner", "us-east-1");
+  CHECK(value(of_role, "aws:principalarn") == "arn:aws:iam::acme:role/backup");
+  CHECK(value(of_role, "aws:userid") == "AROAbackup:session");
+  CHECK(value(of_role, "aws:username") == "-");
+  CHECK(value(of_role, "aws:principaltype") == "AssumedRole");
+  CHECK(value(of_role, "aws:multifactorauthpresent") == "false");
 }
 
 TEST_CASE("a narrowed key is its user's, and the session of a user says whether he showed a second factor") {
