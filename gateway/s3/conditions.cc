@@ -80,6 +80,15 @@ S3Result<> check_all(const Request& request, const ConditionNames& names, const 
   return failed(names, verdict);
 }
 
+// A weak tag does not identify the bytes, so it never meets the If-Match of a write (RFC 9110, 13.1.1).
+std::string without_weak_tags(std::string_view list) {
+  std::string out;
+  for (const std::string_view item : split(list, ',')) {
+    if (!trim(item).starts_with("W/")) out.append(item).append(",");
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string_view unquoted(std::string_view etag) {
@@ -139,7 +148,7 @@ std::optional<metadata::Preconditions> write_conditions(const Request& request) 
   if (!match && !none_match) return std::nullopt;
   metadata::Preconditions out;
   if (match) {
-    EtagList list = EtagList::parse(*match);
+    EtagList list = EtagList::parse(without_weak_tags(*match));
     // A list that names nothing still is a condition: one that nothing meets.
     if (!list.any && list.tags.empty()) list.tags.emplace_back();
     out.set_if_match_any(list.any);

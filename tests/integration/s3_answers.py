@@ -160,7 +160,7 @@ def check_buckets(s3):
         check_equal(error_of(refused, member), (400, "InvalidArgument", target), "an unknown queue")
 
 
-def post_form(s3, fields, expiration=FAR + "Z", conditions=(), without=(), file_name='; filename="f"'):
+def post_form(s3, fields, expiration=FAR + "Z", conditions=(), without=(), file_name='; filename="f"', headers=None):
     covered = [{"bucket": "box"}, *(["starts-with", f"${name}", ""] for name in fields), *conditions]
     policy = base64.b64encode(json.dumps({"expiration": expiration, "conditions": covered}).encode())
     signature = base64.b64encode(hmac.digest(ROOT.secret_key.encode(), policy, "sha1"))
@@ -168,8 +168,27 @@ def post_form(s3, fields, expiration=FAR + "Z", conditions=(), without=(), file_
     start = "--b\r\nContent-Disposition: form-data; name="
     parts = [f'{start}"{name}"\r\n\r\n{value}\r\n' for name, value in fields.items() if name not in without]
     form = "".join([*parts, f'{start}"file"{file_name}\r\n\r\nx\r\n--b--\r\n']).encode()
-    headers = {"host": "localhost", "content-type": "multipart/form-data; boundary=b", "content-length": str(len(form))}
-    return s3.send("POST", "/box", headers, form)
+    framing = {"host": "localhost", "content-type": "multipart/form-data; boundary=b", "content-length": str(len(form))}
+    return s3.send("POST", "/box", framing | (headers or {}), form)
+
+
+def check_write_conditions(s3):
+    key, etag = {"key": "guarded"}, s3.put("box", "guarded", b"old").headers["etag"]
+    for name, value, status in (("If-None-Match", "*", 412), ("If-Match", '"other"', 412), ("If-Match", f"W/{etag}", 412),
+                                ("If-Unmodified-Since", "Sat, 01 Jan 2000 00:00:00 GMT", 501),
+                                ("x-gabion-if-revision", "1", 400)):
+        header = {name.lower(): value}
+        answers = [post_form(s3, key | {name: value}), post_form(s3, key, headers=header),
+                   post_form(s3, key | {name: value}, headers=header), s3.put("box", "guarded", b"x", header),
+                   s3.request("DELETE", "/box/guarded", headers=header)]
+        check_equal([answer.status for answer in answers], [status] * 5, f"writes with {header}")
+        if name.startswith("If-"):
+            begun = s3.request("POST", "/box/guarded", [("uploads", "")], header)
+            check_equal((begun.status, b"CompleteMultipartUpload" in begun.body), (501, True), f"a new upload with {header}")
+    check_equal(post_form(s3, key | {"If-Match": '"other"'}, headers={"if-match": etag}).status, 400, "a header against a field")
+    check_equal(s3.get("box", "guarded", {"if-match": f"W/{etag}"}).body, b"old", "a read with a weak tag, after the refusals")
+    check_equal(post_form(s3, key | {"If-Match": f'W/"other", {etag}'}).status, 204, "an If-Match that holds")
+    check_equal(post_form(s3, {"key": "unguarded", "If-None-Match": "*"}).status, 204, "an If-None-Match that holds")
 
 
 def check_forms(s3):
@@ -222,7 +241,7 @@ def body(directory):
         s3 = server.s3()
         s3.create_bucket("box")
         for part in (check_copy_sources, check_copies_onto_themselves, check_versions, check_grants, check_tags, check_multipart,
-                     check_customer_keys, check_locks, check_buckets, check_forms, check_browsers):
+                     check_customer_keys, check_locks, check_buckets, check_forms, check_write_conditions, check_browsers):
             part(s3)
 
 

@@ -17,8 +17,8 @@ constexpr std::size_t kFieldCopies = 4;  // as parsed, expanded, as headers, and
 constexpr ErrorCode kMalformedUploadForm{"MalformedPOSTRequest", 400,
                                    "The body of your POST request is not well-formed multipart/form-data."};
 
-// Of the request itself only what says where it comes from and goes to: all else about the object is in the form, which a policy
-// covers.
+// Of the request itself only its conditions, and what says where it comes from and goes to: all else about the object is in the
+// form, which a policy covers.
 constexpr std::string_view kKeptHeaders[] = {"host", "user-agent", "referer", "origin", "access-control-request-method"};
 // Fields that a PutObject has as headers, besides all that begin with x-amz- or x-minio-.
 constexpr std::string_view kHeaderFields[] = {"content-type", "content-md5"};
@@ -28,6 +28,10 @@ constexpr std::string_view kTextFields[] = {"content-encoding", "content-languag
 template <class Names>
 bool contains(const Names& names, std::string_view name) {
   return std::find(std::begin(names), std::end(names), name) != std::end(names);
+}
+
+bool is_write_condition(std::string_view name) {
+  return name == "if-match" || name == "if-none-match" || name == "if-unmodified-since" || name.starts_with("x-gabion-if-");
 }
 
 void put_in_file_name(std::string& value, std::string_view file_name) {
@@ -130,10 +134,19 @@ S3Result<> FormUpload::take_fields(const std::vector<std::string>& domains) {
 }
 
 S3Result<> FormUpload::add_headers() {
-  std::erase_if(head_.headers, [](const http::Header& header) { return !contains(kKeptHeaders, header.name); });
+  // A header must not widen a condition that the policy covers.
+  for (const http::Header& header : head_.headers) {
+    const std::string* field = is_write_condition(header.name) ? fields_.find(header.name) : nullptr;
+    if (field && *field != header.value) {
+      return S3Error(kInvalidRequest, "The form's field and the header of the same name differ: " + header.name);
+    }
+  }
+  std::erase_if(head_.headers, [&](const http::Header& header) {
+    return is_write_condition(header.name) ? fields_.find(header.name) != nullptr : !contains(kKeptHeaders, header.name);
+  });
   for (const http::Header& field : fields_.headers) {
     const bool is_prefixed = field.name.starts_with("x-amz-") || field.name.starts_with("x-minio-");
-    if (is_prefixed || contains(kHeaderFields, field.name)) head_.headers.push_back(field);
+    if (is_prefixed || is_write_condition(field.name) || contains(kHeaderFields, field.name)) head_.headers.push_back(field);
     if (contains(kTextFields, field.name)) head_.headers.push_back({field.name, to_latin1(field.value)});
   }
   if (const std::string* acl = fields_.find("acl")) head_.headers.push_back({"x-amz-acl", *acl});
