@@ -58,10 +58,9 @@ task<Outcome<bool>> matches(const Service& service, const Resource& resource, co
     if (condition.is_etag) co_return has_listed_etag(resource, condition.value, true);
     co_return is_near(resource, condition.value) || (destination != nullptr && is_near(*destination, condition.value));
   }
-  auto at = parse_location(list.url);
+  const auto at = parse_location(list.url);
   const Resource* side = at && at->disk == resource.at.disk ? &resource : destination;
   if (!at || side == nullptr || at->disk != side->at.disk) co_return false;
-  CO_CHECK(co_await skip_pasted_blank(service, side->call, *at));
   if (!condition.is_etag) co_return side->locks.find(at->path, condition.value) != nullptr;
   for (const Resource* known : {&resource, destination}) {
     if (known != nullptr && known->at == *at) co_return has_listed_etag(*known, condition.value, true);

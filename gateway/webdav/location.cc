@@ -101,6 +101,8 @@ Outcome<Location> parse_location(std::string_view url) {
 Outcome<Location> parse_destination(const http::RequestHead& head) {
   std::string_view url = head.get("destination");
   if (url.empty()) return bad_request("The request needs a Destination header.");
+  // Dropping the rest of a name that the client did not escape would replace another file.
+  if (url.find('?') != std::string_view::npos) return bad_request("The Destination has a query. Write ? in a name as %3F.");
   const std::string_view authority = take_authority(url);
   // A proxy may change the scheme, the port and the Host header, but leaves this header as the client wrote it.
   if (!authority.empty() && !is_forwarded(head) && !equals_ignoring_case(host_name(authority), host_name(head.get("host")))) {

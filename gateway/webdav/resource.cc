@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/typed.h"
 #include "gateway/webdav/properties.h"
 
 namespace gabion::gateway::webdav {
@@ -24,13 +23,15 @@ task<Outcome<std::optional<objects::Entry>>> find_entry(const Service& service, 
   co_return std::optional<objects::Entry>();
 }
 
-task<Outcome<>> skip_pasted_blank(const Service& service, const objects::Call& call, Location& at) {
-  const std::string first = at.path.substr(0, at.path.find('/'));
-  if (first.empty() || !strip(first).empty()) co_return Outcome<>();
-  const auto entry = co_await find_entry(service, call, first);
-  if (!entry && entry.error().code != &s3::kAccessDenied) co_return entry.error();
-  if (entry && !entry->has_value()) at.path.erase(0, first.size() + 1);
-  co_return Outcome<>();
+objects::EncryptionChoice same_named_key(const Service& service, const Resource& file) {
+  objects::EncryptionChoice choice;
+  if (!file.entry) return choice;
+  objects::Encryption encryption = service.layer.objects.encryption_of(file.call, file.entry->version());
+  if (encryption.stored.key().empty()) return choice;
+  choice.method = objects::EncryptionChoice::Method::named_key;
+  choice.key_id = std::move(encryption.key_arn);
+  choice.context = encryption.stored.context();
+  return choice;
 }
 
 task<Outcome<Resource>> look_up(const Service& service, const objects::Call& call, Location at) {

@@ -29,9 +29,8 @@ struct Resource {
 task<Outcome<>> open_disk(const Service& service, objects::Call& call, const std::string& disk);
 // Absent if nothing is there. Fails for a caller that may not know.
 task<Outcome<std::optional<objects::Entry>>> find_entry(const Service& service, const objects::Call& call, std::string path);
-// An address that was pasted with a blank after the disk's slash gives paths whose first name is blank. Removes that name, unless
-// the disk, which `call` has open, has such a file or folder.
-task<Outcome<>> skip_pasted_blank(const Service& service, const objects::Call& call, Location& at);
+// For a write that copies or replaces the file: its named key, or the disk's default if it has none.
+objects::EncryptionChoice same_named_key(const Service& service, const Resource& file);
 // The entry and the locks.
 task<Outcome<Resource>> look_up(const Service& service, const objects::Call& call, Location at);
 // The node id of the folder that the resource is or would be in. kNoParent.

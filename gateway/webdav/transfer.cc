@@ -26,7 +26,6 @@ class Transfer {
   task<Outcome<bool>> run(Location to) {
     CO_TRY(overwrites_, parse_overwrite(request_.head.get("overwrite")));
     CO_TRY(depth_, parse_depth(request_.head.get("depth")));
-    if (to.disk == source_.at.disk) CO_CHECK(co_await skip_pasted_blank(service_, request_, to));
     CO_CHECK(check_shape(to));
     if (moves_) CO_CHECK(co_await authorize(service_, request_, "s3:DeleteObject", source_.key()));
     const bool is_within = to.disk == source_.at.disk;
@@ -59,9 +58,7 @@ class Transfer {
   task<Outcome<bool>> place_in_other_disk(Location to) {
     const objects::Step step("COPY", "COPY", to.disk, to.path);
     objects::InnerCall call(service_.layer, request_, step);
-    Outcome<> opened = co_await open_disk(service_, call, to.disk);
-    if (opened) opened = co_await skip_pasted_blank(service_, call, to);
-    if (opened) opened = check_shape(to);
+    const Outcome<> opened = co_await open_disk(service_, call, to.disk);
     Outcome<bool> replaced = false;
     if (opened) {
       replaced = co_await place(call, std::move(to));
@@ -181,6 +178,7 @@ class Transfer {
     if (source_.is_file()) {
       objects::WriteOptions write;
       write.conditions = conditions;
+      write.encryption = same_named_key(service_, source_);
       std::optional<std::string> version;
       if (checked_revision(request_, source_)) version = objects::version_text(call.version_ids, entry_.version().version_id());
       co_return co_await files::copy_file(layer, call, from, entry_, std::move(version), key, std::move(write));

@@ -55,7 +55,6 @@ task<Outcome<>> WebDavHandler::serve(Request& request) {
     if (request.location.path.empty()) co_return Failure(kForbidden, "Files and folders must be inside a disk.");
     co_return Failure(kNoParent, opened.error().message);
   }
-  CO_CHECK(co_await skip_pasted_blank(service_, request, request.location));
   co_return co_await request.method->run(service_, request);
 }
 

@@ -2,9 +2,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
+#include <map>
 #include <utility>
 
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/files/files.h"
@@ -15,9 +16,6 @@
 
 namespace gabion::gateway::webdav {
 namespace {
-
-// An upload that takes longer looks at the locks again before it commits.
-constexpr auto kLocksFreshFor = std::chrono::seconds(1);
 
 // macOS sends chunks, and their total in a header of its own. Some proxies then pass on an empty body.
 Outcome<std::optional<std::uint64_t>> upload_length(const http::RequestHead& head) {
@@ -47,15 +45,65 @@ Outcome<files::NewFile> describe_upload(const Request& request) {
   return file;
 }
 
-Outcome<objects::ByteSource> verified(objects::ByteSource source, const http::RequestHead& head) {
-  const std::string* text = head.find("content-md5");
-  if (text == nullptr) return source;
-  objects::PlainBodyOptions promise;
-  promise.md5 = base64_decode(*text);
-  if (!promise.md5 || promise.md5->size() != 16) return Failure(s3::kInvalidDigest);
-  const std::shared_ptr<objects::Body> body = objects::plain_body(std::move(source), promise);
-  return objects::ByteSource([body] { return body->next(); });
-}
+// The digests that Content-MD5 and OC-Checksum state for the body of a PUT.
+class StatedDigests {
+ public:
+  Outcome<> read(const http::RequestHead& head) {
+    for (const http::Header& header : head.headers) {
+      if (header.name == "oc-checksum") TRY_OK(read_checksums(header.value));
+      if (header.name != "content-md5") continue;
+      const auto md5 = base64_decode(header.value);
+      if (!md5 || md5->size() != 16) return Failure(s3::kInvalidDigest);
+      TRY_OK(add(DigestKind::md5, "Content-MD5", *md5));
+    }
+    return {};
+  }
+
+  void update(ByteView piece) {
+    for (auto& [kind, stated] : stated_) stated.digest.update(piece);
+  }
+
+  Outcome<> finish() {
+    for (auto& [kind, stated] : std::exchange(stated_, {})) {
+      if (stated.digest.finish() != stated.value) return mismatch(stated.header);
+    }
+    return {};
+  }
+
+ private:
+  struct Stated {
+    std::string_view header;
+    std::string value;  // raw
+    Digest digest;
+  };
+
+  static Failure mismatch(std::string_view header) {
+    return {s3::kBadDigest, fmt::format("The {} header does not match the content.", header)};
+  }
+
+  // "SHA1:HEX MD5:HEX". Other algorithms are skipped.
+  Outcome<> read_checksums(std::string_view list) {
+    constexpr std::pair<std::string_view, DigestKind> kKinds[] = {
+        {"MD5:", DigestKind::md5}, {"SHA1:", DigestKind::sha1}, {"SHA256:", DigestKind::sha256}};
+    for (const std::string_view item : split(list, ' ')) {
+      for (const auto& [prefix, kind] : kKinds) {
+        if (!equals_ignoring_case(item.substr(0, prefix.size()), prefix)) continue;
+        const auto value = hex_decode(item.substr(prefix.size()));
+        if (!value) return bad_request("OC-Checksum must have the form ALGORITHM:HEX.");
+        TRY_OK(add(kind, "OC-Checksum", *value));
+      }
+    }
+    return {};
+  }
+
+  Outcome<> add(DigestKind kind, std::string_view header, const std::string& value) {
+    const auto entry = stated_.try_emplace(kind, Stated{header, value, Digest(kind)}).first;
+    if (entry->second.value != value) return mismatch(header);
+    return {};
+  }
+
+  std::map<DigestKind, Stated> stated_;
+};
 
 std::string uploaded_type(const http::RequestHead& head, const Resource& target) {
   // Office labels all its requests as text/xml.
@@ -74,20 +122,26 @@ task<void> keep_late_properties(const Service& service, const Request& request, 
   co_await save_properties(service, request, request.location.path, written, latest);
 }
 
+bool holds_lock_of(const Request& request, const Resource& target) {
+  return std::ranges::any_of(target.locks.covering(target.at.path), [&](const Lock* lock) { return holds(request, *lock); });
+}
+
 // Explorer, Finder and davfs2 create a file empty, and send its content under a lock. `began` is the time of that request.
 bool fills_placeholder(const Request& request, const Resource& target, const metadata::Version& written, WallMicros began) {
   const metadata::Version& old = target.entry->version();
   const bool is_bare = old.size() == 0 && old.user_metadata().empty() && old.tags().empty();
   const WallMicros age = std::max<WallMicros>(began, old.modified_us()) - std::min<WallMicros>(began, old.modified_us());
-  return is_bare && old.writer() == written.writer() && age <= kLockSecondsMax * 1'000'000 &&
-         std::ranges::any_of(target.locks.covering(target.at.path), [&](const Lock* lock) { return holds(request, *lock); });
+  return is_bare && old.writer() == written.writer() && age <= kLockSecondsMax * 1'000'000 && holds_lock_of(request, target);
 }
 
 Effect effect_of_put(const Resource& target) { return target.entry ? Effect::change : Effect::create; }
 
-task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Resource& target, TimePoint locks_read) {
+// The file may have been locked while the body arrived, however short that was.
+task<Outcome<ByteView>> read_upload(const Service& service, Request& request, Resource& target, StatedDigests& digests) {
   CO_TRY(const ByteView piece, co_await request.read_piece());
-  if (piece.empty() && service.layer.clock().now() - locks_read > kLocksFreshFor) {
+  digests.update(piece);
+  if (piece.empty()) {
+    CO_CHECK(digests.finish());
     CO_TRY(target.locks, co_await service.locks.read(request));
     CO_CHECK(check_locks(request, target, effect_of_put(target)));
   }
@@ -106,18 +160,26 @@ task<Outcome<>> put(const Service& service, Request& request) {
   CO_TRY(*conditions.mutable_if_parent(), co_await find_parent(service, target));
   CO_CHECK(co_await check_conditions(service, request, target));
   CO_CHECK(check_locks(request, target, effect_of_put(target)));
-  if (const auto revision = checked_revision(request, target)) conditions.set_if_sequence(*revision);
+  // The commit cannot check locks, and another client can lock and save the file between the last check and the commit.
+  if (!holds_lock_of(request, target) || checked_revision(request, target)) {
+    conditions.set_if_sequence(target.entry ? target.entry->state().revision() : 0);
+  }
   if (target.entry) {
     set_stored_properties(file.options.attributes, stored_properties(target.entry->version()));
   } else if (request.head.find("if-none-match")) {
     conditions.set_if_none_match_any(true);
   }
-  const TimePoint now = service.layer.clock().now();
+  file.options.encryption = same_named_key(service, target);
   const WallMicros began = service.layer.clock().wall();
-  CO_TRY(objects::ByteSource source, verified([&] { return read_upload(service, request, target, now); }, request.head));
+  StatedDigests digests;
+  CO_CHECK(digests.read(request.head));
+  objects::ByteSource source = [&] { return read_upload(service, request, target, digests); };
   const bool must_be_new = conditions.if_none_match_any();
   const auto version = co_await files::store_file(service.layer, request, std::move(source), std::move(file));
   if (!version && must_be_new && version.error().code == &objects::kNameTaken) co_return Failure(s3::kPreconditionFailed);
+  if (!version && version.error().code == &objects::kStaleRevision) {
+    co_return Failure(objects::kStaleRevision, "Another request changed the file during the upload, so it was not replaced.");
+  }
   CO_CHECK(version);
   // The file is stored, whether or not these steps succeed.
   if (target.entry) co_await keep_late_properties(service, request, *version);

@@ -1,11 +1,14 @@
 """What real WebDAV clients and their users do: pasted and joined addresses, extensions and applications with an Origin, wrong
 content types, empty first uploads, and questions about free space and the times of folders."""
 
+import base64
+import hashlib
 import json
 import socket
 import time
 import xml.etree.ElementTree as ET
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from email.utils import parsedate_to_datetime
 
 from disk_api import DiskApi
@@ -27,10 +30,22 @@ def denial(action, resource):
     return {"Effect": "Deny", "Action": action, "Resource": f"arn:aws:s3:::{resource}"}
 
 
+@contextmanager
+def upload_in_progress(world, url, status, more_headers=""):
+    """A PUT that has begun before the block, and ends with `status` after it."""
+    with socket.create_connection(("127.0.0.1", world.server.port), 30) as slow:
+        slow.sendall(f"PUT {url} HTTP/1.1\r\nHost: x\r\nAuthorization: {basic(world.root)}\r\nContent-Length: 1\r\n"
+                     f"{more_headers}Expect: 100-continue\r\n\r\n".encode())
+        check_equal(slow.recv(100).split()[1], b"100", "the start of an upload")
+        yield
+        slow.sendall(b"y")
+        check_equal(int(slow.recv(100).split()[1]), status, "the end of the upload")
+
+
 def spellings(disk):
     """Of the disk's address, without the final slash."""
     return [f"/_dav//{disk}", f"//_dav/{disk}", f"/_dav/{disk}/", f"/_dav/{disk}//", f"/./_dav/./{disk}/.", f"/_DAV/{disk.title()}",
-            f"/_dav/{disk}%20", f"/_dav/%20{disk}%C2%A0", f"/_dav/{disk}/%20", f"/_dav%20/{disk}"]
+            f"/_dav/{disk}%20", f"/_dav/%20{disk}%C2%A0", f"/_dav%20/{disk}"]
 
 
 def addresses(world, disk, dav):
@@ -54,10 +69,31 @@ def addresses(world, disk, dav):
         dav.expect(204, "DELETE", "copy")
     dav.expect(502, "COPY", "a", host="files.test", destination=f"//other.test{dav.url('copy')}")
 
-    # A folder with a blank name is not taken for the disk.
-    disk.fill({" /a": b"blank"})
-    check_equal(dav.expect(200, "GET", " /a").body, b"blank", "a file in a folder with a blank name")
-    dav.expect(404, "DELETE", "docs/ ")
+
+def unusual_names(world, disk, dav):
+    """No name that a disk can hold stands for another."""
+    disk.fill({"a": b"top", "source": b"new"})
+    other = DiskApi.of(world.server, world.root).create("other-names")
+    other.fill({"source": b"new"})
+    before = disk.contents()
+    for blank in (" ", "  ", "\t", "\u00a0", "\u200b", "\\", ". "):
+        for method, status in (("GET", 404), ("DELETE", 404), ("PUT", 409), ("MKCOL", 409)):
+            dav.expect(status, method, f"{blank}/a")
+        dav.lock(f"{blank}/a", 409)
+        for source in ("source", f"/_dav/{other.name}/source"):
+            dav.transfer(409, "MOVE", source, f"{blank}/a")
+        dav.expect(201, "MKCOL", blank)
+        for name in (f"{blank}/a", f"a{blank}", f"{blank}a"):
+            dav.expect(201, "PUT", name, b"inner")
+            check_equal(disk.s3.get(disk.name, name).body, b"inner", f"the file {name!r}")
+            dav.expect(204, "DELETE", name)
+        dav.expect(204, "DELETE", blank)
+    for character, escape in (("?", "%3F"), ("#", "%23")):
+        refusal = dav.expect(400, "COPY", "source", destination=f"{dav.url('a')}{character}b")
+        check(escape.encode() in refusal.body, f"the refusal of {character} names no remedy")
+        dav.expect(201, "COPY", "source", destination=f"{dav.url('a')}{escape}b")
+        dav.expect(204, "DELETE", f"a{character}b")
+    check_equal(disk.contents(), before, "the disk afterwards")
 
 
 def roots(world, disk, dav):
@@ -177,6 +213,79 @@ def lock_tokens(world, disk, dav):
     dav.expect(204, "UNLOCK", "a", lock_token=f"(<{token}>)")
 
 
+def late_locks(world, disk, dav):
+    disk.share("editor", user="bob")
+    disk.fill({"old": b"x", "folder/file": b"x"})
+    bob = world.mount(disk.name, "bob")
+    for path, locked, status in (("old", "old", 200), ("new", "new", 201), ("folder/file", "folder", 200)):
+        with upload_in_progress(world, dav.url(path), 423):
+            bob.expect(204, "PUT", path, b"bob", If=f"({bob.lock(locked, status)})")
+        check_equal(dav.expect(200, "GET", path).body, b"bob", f"{path}, which was locked during an upload")
+    # Here no check of the locks can see the lock, as when it comes just before the commit.
+    path = "brief"
+    for status in (201, 200):
+        with upload_in_progress(world, dav.url(path), 412):
+            token = bob.lock(path, status)
+            bob.expect(204, "PUT", path, b"bob", If=f"({token})")
+            bob.expect(204, "UNLOCK", path, lock_token=token)
+        check_equal(dav.expect(200, "GET", path).body, b"bob", "a file that was saved during an upload")
+    dav.expect(204, "PUT", path, b"again")
+    with upload_in_progress(world, dav.url(path), 204, f"If: ({dav.lock(path)})\r\n"):
+        check(disk.s3.put(disk.name, path, b"s3").ok, "a write during the upload of the lock's holder")
+
+
+def checksums(world, disk, dav):
+    def stated(name, data):
+        return f"{name}:{hashlib.new(name.lower(), data).hexdigest()}"
+
+    for data in (b"", b"abc" * 400_000):
+        for name in ("SHA1", "SHA256", "MD5", "sha1"):
+            dav.expect(201, "PUT", "a", data, oc_checksum=f"ADLER32:1 {stated(name, data).upper()}")
+            for wrong in (stated(name, b"other"), f"{stated('MD5', data)} {stated(name, b'other')}", f"{name}:xyz", f"{name}:"):
+                dav.expect(400, "PUT", "a", data, oc_checksum=wrong)
+            check_equal(len(disk.history("a")), 1, f"the versions after uploads with a wrong {name}")
+            disk.delete("a")
+            disk.must("DELETE", "trash", all="true")
+    md5 = base64.b64encode(hashlib.md5(b"x").digest()).decode()
+    dav.expect(400, "PUT", "b", b"y", content_md5=md5, oc_checksum=stated("SHA1", b"y"))
+    dav.expect(201, "PUT", "b", b"x", content_md5=md5, oc_checksum=stated("SHA1", b"x"))
+    check_equal(disk.entry("b")["digest"], hashlib.sha256(b"x").hexdigest(), "the stored digest")
+
+
+def named_keys(world, disk, dav):
+    def key_of(bucket, name):
+        return disk.s3.head(bucket, name).headers.get("x-amz-server-side-encryption-aws-kms-key-id", "").rpartition("/")[2]
+
+    other = DiskApi.of(world.server, world.root).create("other-keys")
+    world.admin.run("kms", "create", "pay", "--tenant", "acme")
+    under_key = {"x-amz-server-side-encryption": "aws:kms", "x-amz-server-side-encryption-aws-kms-key-id": "pay"}
+    for name in ("a", "b", "folder/c"):
+        check(disk.s3.put(disk.name, name, b"payroll", under_key).ok, "a PUT under a named key")
+    dav.transfer(201, "COPY", "a", "copy")
+    dav.transfer(201, "MOVE", "b", f"/_dav/{other.name}/b")
+    dav.expect(204, "PUT", "a", b"saved")
+    dav.expect(201, "PUT", "plain", b"x")
+    got = [key_of(disk.name, "copy"), key_of(other.name, "b"), key_of(disk.name, "a"), key_of(disk.name, "plain")]
+    check_equal(got, ["pay", "pay", "pay", ""], "the keys after a copy, a move, a save and a new file")
+
+    rule = "<ApplyServerSideEncryptionByDefault><SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>pay</KMSMasterKeyID>"
+    document = f"<ServerSideEncryptionConfiguration><Rule>{rule}</ApplyServerSideEncryptionByDefault></Rule>"
+    document += "</ServerSideEncryptionConfiguration>"
+    check(disk.s3.request("PUT", f"/{other.name}", [("encryption", "")], body=document.encode()).ok, "setting a default key")
+    for source, name in (("folder", "folder/c"), ("plain", "plain")):
+        dav.transfer(201, "COPY", source, f"/_dav/{other.name}/{source}")
+        check_equal(key_of(other.name, name), "pay", f"the key of {name} in a disk with a default key")
+
+    world.admin.run("kms", "disable", "acme/pay")
+    wait_until(lambda: not dav.send("GET", "a").ok, 30, "the key is disabled")
+    before = sorted(dav.listing("")), len(disk.history("a"))
+    for method, destination in (("PUT", None), ("COPY", f"/_dav/{other.name}/refused"), ("MOVE", f"/_dav/{other.name}/refused")):
+        dav.expect(400, method, "a", destination=destination)
+    check_equal((sorted(dav.listing("")), len(disk.history("a"))), before, "the disk after the refusals")
+    dav.transfer(201, "COPY", "a", "unreadable")
+    dav.expect(400, "GET", "unreadable")
+
+
 def concurrent_properties(world, disk, dav):
     def patch(path, number):
         return statuses(world.mount(disk.name).expect(207, "PROPPATCH", path, update(setting(f"<x:p{number}/>"))))
@@ -191,13 +300,8 @@ def concurrent_properties(world, disk, dav):
         check_equal((len(accepted), names(path)), (24, sorted(accepted)), f"the properties of {path}")
 
     dav.expect(201, "PUT", "slow", b"x")
-    with socket.create_connection(("127.0.0.1", world.server.port), 30) as slow:
-        slow.sendall(f"PUT {dav.url('slow')} HTTP/1.1\r\nHost: x\r\nAuthorization: {basic(world.root)}\r\nContent-Length: 1\r\n"
-                     "Expect: 100-continue\r\n\r\n".encode())
-        check_equal(slow.recv(100).split()[1], b"100", "the start of an upload")
+    with upload_in_progress(world, dav.url("slow"), 204):
         patch("slow", 1)
-        slow.sendall(b"y")
-        check_equal(slow.recv(100).split()[1], b"204", "the end of the upload")
     check_equal(names("slow"), ["{urn:x}p1"], "a property that was set during an upload")
 
 
@@ -270,8 +374,8 @@ def free_space(world, disk, dav):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         world = World(server)
-        for case in (addresses, roots, denied_paths, origins, content_types, placeholders, lock_tokens, concurrent_properties,
-                     folder_times, free_space):
+        for case in (addresses, unusual_names, roots, denied_paths, origins, content_types, placeholders, lock_tokens, late_locks,
+                     checksums, named_keys, concurrent_properties, folder_times, free_space):
             name = case.__name__.replace("_", "-")
             case(world, DiskApi.of(server, world.root).create(name), world.mount(name))
             say(name)
