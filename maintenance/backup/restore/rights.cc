@@ -257,6 +257,7 @@ std::string describe_grants(const metadata::Bucket& bucket, const Snapshot& snap
   std::vector<std::string> grants;
   const auto members = parsed_content<Members>(bucket, metadata::DOCUMENT_MEMBERS);
   const int count = members.members_size();
+  grants.reserve(kMembersNamed);
   for (int i = 0; i < std::min(count, kMembersNamed); ++i) grants.push_back(describe_member(members.members(i), tenant));
   if (count > kMembersNamed) grants.push_back(fmt::format("{} more members", count - kMembersNamed));
   if (!bucket.home_of().empty()) grants.emplace_back("the user whose home it is");
