@@ -79,6 +79,8 @@ void limit_membership(objects::Call& call, objects::Role role) {
   member.set_id(call.identity->id);
   member.set_role(role);
   call.bucket.members = std::move(limited);
+  // The object layer would restore the disk's members when it renews the rights of a slow call. Visits renew theirs themselves.
+  call.state.rights_read = TimePoint::max();
 }
 
 // The part of act_as_creator() in the open disk.

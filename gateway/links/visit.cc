@@ -103,6 +103,7 @@ task<Outcome<>> Visit::renew_rights() {
   CO_CHECK(co_await authorize(trial));
   identity = trial.identity;
   static_cast<objects::BucketAccess&>(bucket) = trial.bucket;
+  state.rights_read = trial.state.rights_read;
   co_return Outcome<>();
 }
 
