@@ -7,7 +7,7 @@ gabion_component(serve FOLDERS . cluster config keys tls tls/acme
     maintenance serve_admin serve_records Boost::json tomlplusplus::tomlplusplus)
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
-gabion_component(serve_admin FOLDERS admin
+gabion_component(serve_admin FOLDERS admin admin/accounts admin/backup admin/cluster admin/disks admin/health admin/keys admin/traffic
   LINK backup backup_restore common gateway_data gateway_upkeep pki rpc ring metadata_cluster metadata_records gateway_audit gateway_http
   gateway_billing gateway_disk gateway_iam gateway_iam_api gateway_limits gateway_s3 gateway_usage importer maintenance replication Boost::json)
 target_compile_definitions(serve_admin PUBLIC GABION_VERSION="${PROJECT_VERSION}")

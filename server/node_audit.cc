@@ -11,7 +11,7 @@
 #include "common/net/udp.h"
 #include "common/text.h"
 #include "gateway/http/address.h"
-#include "server/admin/audit_documents.h"
+#include "server/admin/traffic/audit_documents.h"
 #include "server/admin/json_texts.h"
 #include "server/config/authorization_file.h"
 

@@ -5,7 +5,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "maintenance/backup/supervisor.h"
-#include "server/admin/backups_api.h"
+#include "server/admin/backup/backups_api.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
 

@@ -7,7 +7,7 @@
 #include "maintenance/import/imports.h"
 #include "maintenance/import/local_s3.h"
 #include "maintenance/remotes/remotes.h"
-#include "server/admin/imports_api.h"
+#include "server/admin/backup/imports_api.h"
 #include "server/config/threads.h"
 #include "server/storage.h"
 

@@ -5,8 +5,8 @@
 #include "maintenance/replication/overview.h"
 #include "maintenance/replication/replicator.h"
 #include "metadata/level.h"
-#include "server/admin/remotes_api.h"
-#include "server/admin/replication_api.h"
+#include "server/admin/backup/remotes_api.h"
+#include "server/admin/backup/replication_api.h"
 #include "server/config/threads.h"
 #include "server/storage.h"
 

@@ -4,7 +4,7 @@
 
 #include "common/async.h"
 #include "maintenance/backup/restore/restores.h"
-#include "server/admin/restore_api.h"
+#include "server/admin/backup/restore_api.h"
 #include "server/storage.h"
 
 namespace gabion::serve {

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "server/admin/doctor_documents.h"
+#include "server/admin/health/doctor_documents.h"
 #include "server/config/config.h"
 #include "server/keys/secrets.h"
 

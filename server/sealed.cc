@@ -13,7 +13,7 @@
 #include "gateway/s3/respond.h"
 #include "server/admin/admin_front.h"
 #include "server/admin/admin_handler.h"
-#include "server/admin/key_documents.h"
+#include "server/admin/keys/key_documents.h"
 #include "server/cluster/joining.h"
 #include "server/config/addresses.h"
 #include "server/config/http_options.h"

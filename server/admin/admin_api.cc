@@ -8,17 +8,17 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
-#include "server/admin/accounts_api.h"
-#include "server/admin/admin_json.h"
+#include "server/admin/accounts/accounts_api.h"
+#include "server/admin/cluster/admin_json.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/cluster_api.h"
-#include "server/admin/disks_api.h"
+#include "server/admin/cluster/cluster_api.h"
+#include "server/admin/disks/disks_api.h"
 #include "server/admin/json_texts.h"
-#include "server/admin/keys_api.h"
+#include "server/admin/keys/keys_api.h"
 #include "server/admin/openapi.h"
-#include "server/admin/traffic_api.h"
-#include "server/admin/upgrade_api.h"
-#include "server/admin/usage_api.h"
+#include "server/admin/traffic/traffic_api.h"
+#include "server/admin/cluster/upgrade_api.h"
+#include "server/admin/accounts/usage_api.h"
 
 namespace gabion::serve {
 namespace {

@@ -10,11 +10,11 @@
 #include "gateway/http/parsed_body.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
-#include "server/admin/accounts_api.h"
-#include "server/admin/admin_json.h"
-#include "server/admin/buckets_api.h"
-#include "server/admin/trace_api.h"
-#include "server/admin/usage_api.h"
+#include "server/admin/accounts/accounts_api.h"
+#include "server/admin/cluster/admin_json.h"
+#include "server/admin/accounts/buckets_api.h"
+#include "server/admin/traffic/trace_api.h"
+#include "server/admin/accounts/usage_api.h"
 
 namespace gabion::serve {
 namespace {

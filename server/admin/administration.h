@@ -4,15 +4,15 @@
 
 #include <optional>
 
-#include "server/admin/accounts_api.h"
+#include "server/admin/accounts/accounts_api.h"
 #include "server/admin/admin_front.h"
 #include "server/admin/admin_rpc.h"
-#include "server/admin/cluster_control.h"
-#include "server/admin/disks_api.h"
-#include "server/admin/keys_api.h"
-#include "server/admin/traffic_api.h"
-#include "server/admin/upgrade_api.h"
-#include "server/admin/usage_api.h"
+#include "server/admin/cluster/cluster_control.h"
+#include "server/admin/disks/disks_api.h"
+#include "server/admin/keys/keys_api.h"
+#include "server/admin/traffic/traffic_api.h"
+#include "server/admin/cluster/upgrade_api.h"
+#include "server/admin/accounts/usage_api.h"
 
 namespace gabion::serve {
 

@@ -6,9 +6,9 @@
 
 #include "common/encoding.h"
 #include "common/log.h"
-#include "server/admin/admin_json.h"
+#include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
-#include "server/admin/key_documents.h"
+#include "server/admin/keys/key_documents.h"
 #include "server/keys/master_key.h"
 #include "server/keys/vault.h"
 

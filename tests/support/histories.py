@@ -1,7 +1,7 @@
 """Histories of S3 objects as registers, from many clients on one clock, and the checker of linearizability over them.
 
 Each value is written once, so that bytes, and the ETag in a listing, tell which write they are of. A change that was not
-answered, or with 5xx, may have happened at any time since. tests/support/linear_check decides; selftest() shows that it would.
+answered, or with 5xx, may have happened at any time since. The program linear_check decides; selftest() shows that it would.
 """
 
 import os

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "gateway/audit/log.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 using namespace gabion;
 

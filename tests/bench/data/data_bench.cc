@@ -7,7 +7,7 @@
 #include "common/log.h"
 #include "gateway/data/block_store.h"
 #include "gateway/data/seal.h"
-#include "tests/support/data_rig.h"
+#include "tests/support/sim/data_rig.h"
 
 namespace gabion::bench {
 namespace {

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <fstream>
 
-#include "tests/support/posix_drive.h"
+#include "tests/support/helpers/posix_drive.h"
 
 namespace gabion::test {
 namespace {

@@ -8,8 +8,8 @@
 #include <cstdio>
 
 #include "metadata/local/local_metadata.h"
-#include "tests/support/run.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::metadata {
 namespace {

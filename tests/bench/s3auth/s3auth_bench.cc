@@ -10,8 +10,8 @@
 #include "common/rng.h"
 #include "gateway/aws/checksum.h"
 #include "gateway/aws/payload.h"
-#include "tests/support/run.h"
-#include "tests/support/s3_signer.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/helpers/s3_signer.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

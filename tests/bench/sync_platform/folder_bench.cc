@@ -11,7 +11,7 @@
 #include "client/sync/platform/marker.h"
 #include "common/check.h"
 #include "common/text.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace {
 

@@ -2,7 +2,7 @@
 #include <boost/json.hpp>
 
 #include "common/check.h"
-#include "tests/support/run.h"
+#include "tests/support/helpers/run.h"
 #include "tests/unit/admin/fake_control.h"
 
 namespace gabion::test {

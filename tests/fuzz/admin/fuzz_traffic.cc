@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "common/check.h"
-#include "server/admin/traffic_api.h"
+#include "server/admin/traffic/traffic_api.h"
 
 namespace gabion::test {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/check.h"
 #include "common/rng.h"
 #include "gateway/data/frame_codec.h"
-#include "tests/support/random_text.h"
+#include "tests/support/helpers/random_text.h"
 
 namespace gabion::gateway::data {
 namespace {

@@ -2,7 +2,7 @@
 #include "common/check.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
-#include "tests/support/memory_kv.h"
+#include "tests/support/fakes/memory_kv.h"
 
 using namespace gabion;
 using namespace gabion::metadata;

@@ -5,9 +5,9 @@
 #include "metadata/cluster/controller.h"
 #include "metadata/remote/metadata_service.h"
 #include "metadata/remote/remote_metadata.h"
-#include "tests/support/loopback_channel.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/loopback_channel.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 
 using namespace gabion;
 using namespace gabion::metadata;

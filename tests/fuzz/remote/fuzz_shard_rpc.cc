@@ -4,9 +4,9 @@
 #include "chunkserver/shard_service.h"
 #include "chunkserver/shard_wire.h"
 #include "common/check.h"
-#include "tests/support/fake_shard_store.h"
-#include "tests/support/loopback_channel.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/fake_shard_store.h"
+#include "tests/support/fakes/loopback_channel.h"
+#include "tests/support/sim/sim.h"
 
 using namespace gabion;
 using namespace gabion::chunkserver;

@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 #include "gateway/s3/routes.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gabion;

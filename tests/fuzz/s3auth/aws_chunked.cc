@@ -4,8 +4,8 @@
 #include <cstdlib>
 
 #include "gateway/aws/payload.h"
-#include "tests/support/fake_exchange.h"
-#include "tests/support/run.h"
+#include "tests/support/fakes/fake_exchange.h"
+#include "tests/support/helpers/run.h"
 
 using namespace gabion;
 using namespace gabion::gateway;

@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "gateway/swift/bulk/decompressor.h"
-#include "tests/support/describe_tar.h"
+#include "tests/support/helpers/describe_tar.h"
 
 namespace {
 

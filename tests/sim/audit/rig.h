@@ -9,7 +9,7 @@
 
 #include "common/text.h"
 #include "gateway/audit/log.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::gateway::audit::test {
 

@@ -5,7 +5,7 @@
 
 #include "common/text.h"
 #include "tests/sim/audit/rig.h"
-#include "tests/support/pipe_stream.h"
+#include "tests/support/fakes/pipe_stream.h"
 
 namespace gabion::gateway::audit {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "common/text.h"
 #include "tests/sim/backup_repository/rig.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::test {
 namespace {

@@ -9,7 +9,7 @@
 #include "maintenance/backup/repository/care.h"
 #include "maintenance/backup/repository/reader.h"
 #include "maintenance/backup/repository/writer.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 

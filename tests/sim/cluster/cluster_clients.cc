@@ -1,6 +1,6 @@
 #include "tests/sim/cluster/cluster_clients.h"
 
-#include "tests/support/data_tasks.h"
+#include "tests/support/sim/data_tasks.h"
 
 namespace gabion::test {
 

@@ -19,9 +19,9 @@
 #include "metadata/cluster/controller.h"
 #include "metadata/remote/cluster_metadata.h"
 #include "metadata/remote/metadata_service.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim_drive.h"
-#include "tests/support/sim_network.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim_drive.h"
+#include "tests/support/sim/sim_network.h"
 
 namespace gabion::test {
 

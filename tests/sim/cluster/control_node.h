@@ -19,8 +19,8 @@
 #include "metadata/raft/node.h"
 #include "metadata/remote/metadata_service.h"
 #include "metadata/remote/routed_metadata.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim_network.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim_network.h"
 
 namespace gabion::test {
 

@@ -9,8 +9,8 @@
 
 #include "gateway/data/layout.h"
 #include "ring/ring.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim_drive.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim_drive.h"
 
 namespace gabion::test {
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "maintenance/rebalance.h"
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/sim_drive.h"
+#include "tests/support/sim/sim_drive.h"
 
 namespace gabion::sim {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/sim_drive.h"
+#include "tests/support/sim/sim_drive.h"
 
 namespace gabion::sim {
 

@@ -8,8 +8,8 @@
 
 #include "common/planted_bugs.h"
 #include "tests/sim/metadata/quiet.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::metadata::test {

@@ -4,7 +4,7 @@
 
 #include "metadata/log/log.h"
 #include "tests/sim/metadata/quiet.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::metadata::test {
 namespace {

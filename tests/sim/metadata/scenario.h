@@ -8,8 +8,8 @@
 #include <string>
 
 #include "metadata/local/local_metadata.h"
-#include "tests/support/memory_kv.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_kv.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/random_commands.h"
 
 namespace gabion::metadata::test {

@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "tests/support/bare_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/bare_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 

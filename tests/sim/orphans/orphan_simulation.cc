@@ -8,7 +8,7 @@
 #include "metadata/cluster/fence.h"
 #include "tests/sim/orphans/model_metadata.h"
 #include "tests/sim/orphans/small_drives.h"
-#include "tests/support/data_tasks.h"
+#include "tests/support/sim/data_tasks.h"
 
 namespace gabion::test {
 namespace {

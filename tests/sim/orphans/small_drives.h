@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "ring/ring.h"
-#include "tests/support/sim_drive.h"
+#include "tests/support/sim/sim_drive.h"
 
 namespace gabion::test {
 

@@ -4,8 +4,8 @@
 
 #include "metadata/raft/node.h"
 #include "tests/sim/raft/kv_state.h"
-#include "tests/support/sim_network.h"
-#include "tests/support/sim_thread.h"
+#include "tests/support/sim/sim_network.h"
+#include "tests/support/sim/sim_thread.h"
 
 namespace gabion::metadata::raft::test {
 

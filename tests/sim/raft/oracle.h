@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "metadata/raft/raft.h"
-#include "tests/support/linear.h"
+#include "tests/support/linearizability/linear.h"
 
 namespace gabion::metadata::raft::test {
 

@@ -5,9 +5,9 @@
 #include "metadata/local/local_metadata.h"
 #include "metadata/local/range_gauge.h"
 #include "metadata/store/state_transfer.h"
-#include "tests/support/memory_kv.h"
-#include "tests/support/sim_network.h"
-#include "tests/support/sim_thread.h"
+#include "tests/support/fakes/memory_kv.h"
+#include "tests/support/sim/sim_network.h"
+#include "tests/support/sim/sim_thread.h"
 
 namespace gabion::metadata::test {
 

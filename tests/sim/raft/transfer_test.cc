@@ -6,8 +6,8 @@
 #include "metadata/local/local_metadata.h"
 #include "metadata/store/state_transfer.h"
 #include "tests/sim/metadata/quiet.h"
-#include "tests/support/sim_network.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/sim/sim_network.h"
+#include "tests/support/helpers/temp_dir.h"
 #include "tests/unit/metadata/random_commands.h"
 
 namespace gabion::metadata::test {

@@ -4,7 +4,7 @@
 
 #include "client/s3/http_client.h"
 #include "common/curl/transport.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::s3client {
 namespace {

@@ -9,7 +9,7 @@
 #include "common/crypto/digest.h"
 #include "common/text.h"
 #include "maintenance/replication/stream.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::replication::test {
 

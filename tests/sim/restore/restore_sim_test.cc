@@ -9,8 +9,8 @@
 #include "common/log.h"
 #include "maintenance/loader/loader.h"
 #include "tests/sim/restore/site.h"
-#include "tests/support/random_text.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/random_text.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::test {
 namespace {

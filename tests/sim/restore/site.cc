@@ -7,7 +7,7 @@
 #include "maintenance/backup/restore/capture.h"
 #include "metadata/level.h"
 #include "ring/ring.h"
-#include "tests/support/data_tasks.h"
+#include "tests/support/sim/data_tasks.h"
 
 namespace gabion::test {
 namespace {

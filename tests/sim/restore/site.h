@@ -14,8 +14,8 @@
 #include "maintenance/backup/restore/restores.h"
 #include "maintenance/backup/supervisor.h"
 #include "maintenance/remotes/remotes.h"
-#include "tests/support/fake_shard_store.h"
-#include "tests/support/memory_groups.h"
+#include "tests/support/fakes/fake_shard_store.h"
+#include "tests/support/fakes/memory_groups.h"
 
 namespace gabion::test {
 

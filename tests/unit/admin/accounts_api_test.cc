@@ -1,5 +1,5 @@
 // The admin API about accounts: what each request does and what is wrong with bad ones.
-#include "server/admin/accounts_api.h"
+#include "server/admin/accounts/accounts_api.h"
 
 #include "tests/unit/iam/iam_world.h"
 

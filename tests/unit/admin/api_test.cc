@@ -5,8 +5,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "fake_control.h"
-#include "server/admin/cluster_health.h"
-#include "tests/support/run.h"
+#include "server/admin/health/cluster_health.h"
+#include "tests/support/helpers/run.h"
 
 namespace gabion::test {
 namespace {

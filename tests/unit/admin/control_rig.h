@@ -7,9 +7,9 @@
 
 #include "common/bytes.h"
 #include "metadata/cluster/layout.h"
-#include "server/admin/cluster_control.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/run.h"
+#include "server/admin/cluster/cluster_control.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/helpers/run.h"
 
 namespace gabion::test {
 

@@ -1,5 +1,5 @@
 // What operators see of a cluster's state and change in it: over the real state machine, in memory.
-#include "server/admin/cluster_control.h"
+#include "server/admin/cluster/cluster_control.h"
 
 #include <catch2/catch_test_macros.hpp>
 
@@ -8,9 +8,9 @@
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/layout.h"
 #include "server/admin/admin_rpc.h"
-#include "server/admin/cluster_health.h"
-#include "server/admin/view_of_state.h"
-#include "tests/support/loopback.h"
+#include "server/admin/health/cluster_health.h"
+#include "server/admin/cluster/view_of_state.h"
+#include "tests/support/helpers/loopback.h"
 #include "tests/unit/admin/control_rig.h"
 
 namespace gabion::test {

@@ -5,9 +5,9 @@
 
 #include "fake_control.h"
 #include "gateway/policy/policy.h"
-#include "tests/support/fake_trail.h"
-#include "tests/support/run.h"
-#include "tests/support/s3_signer.h"
+#include "tests/support/fakes/fake_trail.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/helpers/s3_signer.h"
 
 namespace gabion::test {
 namespace {

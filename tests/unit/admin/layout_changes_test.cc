@@ -3,9 +3,9 @@
 
 #include "metadata/cluster/jobs.h"
 #include "server/admin/admin_rpc.h"
-#include "server/admin/cluster_health.h"
-#include "server/admin/view_of_state.h"
-#include "tests/support/loopback.h"
+#include "server/admin/health/cluster_health.h"
+#include "server/admin/cluster/view_of_state.h"
+#include "tests/support/helpers/loopback.h"
 #include "tests/unit/admin/control_rig.h"
 
 namespace gabion::test {

@@ -3,7 +3,7 @@
 
 #include "common/check.h"
 #include "metadata/cluster/jobs.h"
-#include "server/admin/layout_change.h"
+#include "server/admin/cluster/layout_change.h"
 
 namespace gabion::test {
 namespace {

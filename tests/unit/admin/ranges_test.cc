@@ -4,11 +4,11 @@
 
 #include "fake_control.h"
 #include "metadata/cluster/splits.h"
-#include "server/admin/cluster_health.h"
-#include "server/admin/cluster_ranges.h"
-#include "server/admin/group_views.h"
-#include "server/admin/layout_change.h"
-#include "tests/support/run.h"
+#include "server/admin/health/cluster_health.h"
+#include "server/admin/cluster/cluster_ranges.h"
+#include "server/admin/cluster/group_views.h"
+#include "server/admin/cluster/layout_change.h"
+#include "tests/support/helpers/run.h"
 
 namespace gabion::test {
 namespace {

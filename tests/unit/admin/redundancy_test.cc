@@ -1,5 +1,5 @@
 // What status says can be lost, over real rings and a real metadata state.
-#include "server/admin/redundancy.h"
+#include "server/admin/health/redundancy.h"
 
 #include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
@@ -7,8 +7,8 @@
 #include "control_rig.h"
 #include "maintenance/health_records.h"
 #include "metadata/level.h"
-#include "server/admin/cluster_health.h"
-#include "server/admin/lost_json.h"
+#include "server/admin/cluster/lost_json.h"
+#include "server/admin/health/cluster_health.h"
 
 namespace gabion::test {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "server/admin/traffic_api.h"
+#include "server/admin/traffic/traffic_api.h"
 
 namespace gabion::test {
 namespace {

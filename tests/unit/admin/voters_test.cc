@@ -1,11 +1,11 @@
 // The metadata's voters in plans, status and ok-to-stop; full drives and shared devices in status.
-#include "server/admin/voters.h"
+#include "server/admin/cluster/voters.h"
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "server/admin/admin_json.h"
-#include "server/admin/node_health.h"
-#include "server/admin/ok_to_stop.h"
+#include "server/admin/cluster/admin_json.h"
+#include "server/admin/health/node_health.h"
+#include "server/admin/health/ok_to_stop.h"
 #include "tests/unit/admin/control_rig.h"
 
 namespace gabion::test {

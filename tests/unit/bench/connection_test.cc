@@ -8,7 +8,7 @@
 #include <deque>
 
 #include "common/async.h"
-#include "tests/support/run.h"
+#include "tests/support/helpers/run.h"
 
 namespace gabion::bench {
 namespace {

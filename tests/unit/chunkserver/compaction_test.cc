@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <set>
 
-#include "tests/support/code_of.h"
+#include "tests/support/helpers/code_of.h"
 #include "tests/unit/chunkserver/drive_world.h"
 
 namespace gabion::chunkserver::test {

@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "chunkserver/recent_reads.h"
-#include "tests/support/posix_drive.h"
+#include "tests/support/helpers/posix_drive.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion {

@@ -2,9 +2,9 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/code_of.h"
-#include "tests/support/posix_drive.h"
-#include "tests/support/sim_drive.h"
+#include "tests/support/helpers/code_of.h"
+#include "tests/support/helpers/posix_drive.h"
+#include "tests/support/sim/sim_drive.h"
 #include "tests/unit/chunkserver/drive_world.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "chunkserver/drive_store.h"
-#include "tests/support/sim_drive.h"
+#include "tests/support/sim/sim_drive.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion::chunkserver::test {

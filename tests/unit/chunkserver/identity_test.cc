@@ -4,8 +4,8 @@
 
 #include "chunkserver/format.h"
 #include "common/crypto/crc.h"
-#include "tests/support/code_of.h"
-#include "tests/support/sim.h"
+#include "tests/support/helpers/code_of.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::chunkserver {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "chunkserver/shard_service.h"
 #include "chunkserver/shard_wire.h"
-#include "tests/support/fake_shard_store.h"
-#include "tests/support/loopback_channel.h"
-#include "tests/support/sim_drive.h"
+#include "tests/support/fakes/fake_shard_store.h"
+#include "tests/support/fakes/loopback_channel.h"
+#include "tests/support/sim/sim_drive.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion::chunkserver::test {

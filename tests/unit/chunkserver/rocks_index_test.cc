@@ -3,9 +3,9 @@
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>
 
-#include "tests/support/code_of.h"
-#include "tests/support/posix_drive.h"
-#include "tests/support/memory_index.h"
+#include "tests/support/helpers/code_of.h"
+#include "tests/support/helpers/posix_drive.h"
+#include "tests/support/fakes/memory_index.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion::chunkserver {

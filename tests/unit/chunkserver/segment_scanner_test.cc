@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion::chunkserver {

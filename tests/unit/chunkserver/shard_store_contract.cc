@@ -1,4 +1,4 @@
-#include "tests/support/code_of.h"
+#include "tests/support/helpers/code_of.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 #include <catch2/catch_test_macros.hpp>

@@ -12,7 +12,7 @@
 #include "chunkserver/rocks_index.h"
 #include "common/disk/disk.h"
 #include "common/rocks/retrying_env.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::test {
 namespace {

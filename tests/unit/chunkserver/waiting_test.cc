@@ -1,8 +1,8 @@
 // Who waits for a drive: not more than may (invariant O2).
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/code_of.h"
-#include "tests/support/sim_drive.h"
+#include "tests/support/helpers/code_of.h"
+#include "tests/support/sim/sim_drive.h"
 #include "tests/unit/chunkserver/shard_store_contract.h"
 
 namespace gabion::chunkserver::test {

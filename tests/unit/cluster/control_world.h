@@ -7,8 +7,8 @@
 #include "common/steered_clock.h"
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/controller.h"
-#include "tests/support/loopback_channel.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/loopback_channel.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/cluster/fake_groups.h"
 #include "tests/unit/cluster/states.h"
 

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "metadata/cluster/splits.h"
-#include "tests/support/memory_metadata.h"
+#include "tests/support/fakes/memory_metadata.h"
 
 namespace gabion::metadata::cluster::test {
 

@@ -6,7 +6,7 @@
 #include "common/log.h"
 #include "metadata/cluster/deletions.h"
 #include "metadata/cluster/edit_state.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/cluster/fake_groups.h"
 #include "tests/unit/metadata/commands.h"
 

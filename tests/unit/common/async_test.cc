@@ -8,8 +8,8 @@
 #include "common/async.h"
 #include "common/disk/drive_calls.h"
 #include "common/stop_flag.h"
-#include "tests/support/run.h"
-#include "tests/support/sim.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "common/disk/disk.h"
 #include "common/rng.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion {
 namespace {

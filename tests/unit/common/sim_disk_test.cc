@@ -1,7 +1,7 @@
 // The simulated disk must lose what a real one may lose, or the crash tests prove nothing.
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::sim {
 namespace {

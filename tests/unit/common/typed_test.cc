@@ -7,7 +7,7 @@
 #include "common/characters.h"
 #include "common/text.h"
 #include "common/text_file.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion {
 namespace {

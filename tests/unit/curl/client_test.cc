@@ -7,9 +7,9 @@
 #include <fstream>
 #include <iterator>
 
-#include "tests/support/certificate.h"
-#include "tests/support/run.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/certificate.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/helpers/temp_dir.h"
 #include "tests/unit/curl/peer.h"
 
 namespace gabion::test {

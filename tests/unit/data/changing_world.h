@@ -6,7 +6,7 @@
 #include "common/log.h"
 #include "maintenance/rebalance.h"
 #include "maintenance/scrub.h"
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 

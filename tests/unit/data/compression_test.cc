@@ -7,7 +7,7 @@
 
 #include "gateway/data/frame_codec.h"
 #include "metadata/state/state_machine.h"
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

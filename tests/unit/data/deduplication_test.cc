@@ -5,8 +5,8 @@
 
 #include "common/content_cutter.h"
 #include "gateway/data/deduplicating_writer.h"
-#include "tests/support/data_world.h"
-#include "tests/support/memory_metadata.h"
+#include "tests/support/sim/data_world.h"
+#include "tests/support/fakes/memory_metadata.h"
 
 namespace gabion::test {
 namespace {

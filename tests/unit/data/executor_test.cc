@@ -2,8 +2,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/alarms.h"
-#include "tests/support/data_rig.h"
-#include "tests/support/data_tasks.h"
+#include "tests/support/sim/data_rig.h"
+#include "tests/support/sim/data_tasks.h"
 
 namespace gabion::test {
 namespace {

@@ -1,7 +1,7 @@
 // What reads do when drives are gone, shards are missing or corrupt, or answers are late.
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

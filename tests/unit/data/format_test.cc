@@ -1,7 +1,7 @@
 // The stored bytes themselves, read by an independent reading of the format in layout.h.
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "common/log.h"
 #include "maintenance/rewrap.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/group_machine.h"
 
 namespace gabion::test {

@@ -11,10 +11,10 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/level.h"
-#include "tests/support/data_tasks.h"
-#include "tests/support/fake_shard_store.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/fake_shard_store.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/data_tasks.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/cluster/states.h"
 
 namespace gabion::test {

@@ -3,8 +3,8 @@
 #include "common/crypto/digest.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/data/keys/keys.h"
-#include "tests/support/fake_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/fake_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "common/log.h"
 #include "maintenance/orphans.h"
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

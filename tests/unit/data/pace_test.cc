@@ -3,7 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

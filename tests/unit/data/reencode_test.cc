@@ -3,7 +3,7 @@
 
 #include "common/log.h"
 #include "maintenance/reencode.h"
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/data/encode.h"
-#include "tests/support/data_world.h"
+#include "tests/support/sim/data_world.h"
 
 namespace gabion::test {
 namespace {

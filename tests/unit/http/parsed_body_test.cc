@@ -3,8 +3,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/fake_exchange.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/fake_exchange.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

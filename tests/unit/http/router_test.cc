@@ -3,7 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/fake_exchange.h"
+#include "tests/support/fakes/fake_exchange.h"
 #include "tests/unit/http/session_fixture.h"
 
 namespace gabion::test {

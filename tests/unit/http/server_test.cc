@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "common/async.h"
-#include "tests/support/blocking_client.h"
-#include "tests/support/certificate.h"
+#include "tests/support/helpers/blocking_client.h"
+#include "tests/support/helpers/certificate.h"
 
 namespace gabion::test {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "gateway/http/session.h"
-#include "tests/support/pipe_stream.h"
+#include "tests/support/fakes/pipe_stream.h"
 
 namespace gabion::test {
 

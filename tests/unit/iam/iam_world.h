@@ -6,8 +6,8 @@
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/passwords.h"
 #include "metadata/level.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 

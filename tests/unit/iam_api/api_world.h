@@ -9,8 +9,8 @@
 #include "common/encoding.h"
 #include "gateway/aws/signing.h"
 #include "gateway/iam_api/query_api.h"
-#include "tests/support/fake_exchange.h"
-#include "tests/support/fake_trail.h"
+#include "tests/support/fakes/fake_exchange.h"
+#include "tests/support/fakes/fake_trail.h"
 #include "tests/unit/iam/iam_world.h"
 #include "tests/unit/iam_api/documents.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "gateway/iam_api/totp.h"
-#include "tests/support/web_token_signer.h"
+#include "tests/support/helpers/web_token_signer.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {

@@ -2,8 +2,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/sim.h"
-#include "tests/support/web_token_signer.h"
+#include "tests/support/sim/sim.h"
+#include "tests/support/helpers/web_token_signer.h"
 #include "tests/unit/iam_api/documents.h"
 
 namespace gabion::gateway::iam::api {

@@ -4,7 +4,7 @@
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 #include "gateway/policy/account_number.h"
-#include "tests/support/web_token_signer.h"
+#include "tests/support/helpers/web_token_signer.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {

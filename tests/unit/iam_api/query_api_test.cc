@@ -1,6 +1,6 @@
 #include "gateway/iam_api/query_api.h"
 
-#include "tests/support/generated_page.h"
+#include "tests/support/helpers/generated_page.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {

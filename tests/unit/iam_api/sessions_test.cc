@@ -1,5 +1,5 @@
 // What STS grants: to whom, how much, and until when.
-#include "tests/support/web_token_signer.h"
+#include "tests/support/helpers/web_token_signer.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {

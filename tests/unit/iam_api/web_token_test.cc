@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/web_token_signer.h"
+#include "tests/support/helpers/web_token_signer.h"
 
 namespace gabion::gateway::iam::api {
 namespace {

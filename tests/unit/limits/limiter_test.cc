@@ -2,8 +2,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/limits/limiter.h"
-#include "tests/support/bare_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/bare_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

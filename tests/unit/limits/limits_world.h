@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/limits/limiter.h"
-#include "tests/support/bare_metadata.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/fakes/bare_metadata.h"
+#include "tests/support/sim/s3_world.h"
 
 namespace gabion::test {
 

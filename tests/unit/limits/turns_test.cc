@@ -5,7 +5,7 @@
 
 #include "gateway/limits/token_bucket.h"
 #include "gateway/limits/turns.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

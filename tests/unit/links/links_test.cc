@@ -16,9 +16,9 @@
 #include "gateway/links/tokens.h"
 #include "gateway/links/zip_download.h"
 #include "gateway/usage/books.h"
-#include "tests/support/memory_data.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_data.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

@@ -5,7 +5,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <string>
 
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 namespace gabion::test {
 namespace {

@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "metadata/store/ballast.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::metadata {
 namespace {

@@ -5,8 +5,8 @@
 #include "metadata/remote/metadata_service.h"
 #include "metadata/remote/remote_metadata.h"
 #include "metadata/remote/rpc_values.h"
-#include "tests/support/loopback_channel.h"
-#include "tests/support/memory_metadata.h"
+#include "tests/support/fakes/loopback_channel.h"
+#include "tests/support/fakes/memory_metadata.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

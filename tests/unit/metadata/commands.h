@@ -2,7 +2,7 @@
 #pragma once
 
 #include "metadata/state/group_range.h"
-#include "tests/support/memory_kv.h"
+#include "tests/support/fakes/memory_kv.h"
 
 namespace gabion::metadata::test {
 

@@ -10,8 +10,8 @@
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
 #include "metadata/store/rocks_kv.h"
-#include "tests/support/memory_kv.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/fakes/memory_kv.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::metadata {
 namespace {

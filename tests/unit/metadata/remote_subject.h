@@ -5,7 +5,7 @@
 #include "metadata/remote/metadata_service.h"
 #include "metadata/remote/remote_metadata.h"
 #include "metadata/remote/rpc.pb.h"
-#include "tests/support/loopback_channel.h"
+#include "tests/support/fakes/loopback_channel.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

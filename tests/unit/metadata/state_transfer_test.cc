@@ -6,9 +6,9 @@
 
 #include "metadata/remote/rpc.pb.h"
 #include "metadata/store/rocks_state.h"
-#include "tests/support/memory_kv.h"
-#include "tests/support/sim_network.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/fakes/memory_kv.h"
+#include "tests/support/sim/sim_network.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::metadata {
 namespace {

@@ -4,10 +4,10 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "metadata/local/local_metadata.h"
-#include "tests/support/memory_kv.h"
-#include "tests/support/run.h"
-#include "tests/support/sim.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/fakes/memory_kv.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/sim/sim.h"
+#include "tests/support/helpers/temp_dir.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::metadata::test {

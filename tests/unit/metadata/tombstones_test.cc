@@ -10,8 +10,8 @@
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
 #include "metadata/store/rocks_kv.h"
-#include "tests/support/sim.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/swift_commands.h"
 
 namespace gabion::metadata::test {

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "metadata/store/rocks_kv.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::metadata::test {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "common/async.h"
 #include "common/net/deadline_sweeper.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::net {
 namespace {

@@ -4,7 +4,7 @@
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/container_acl.h"
 #include "metadata/level.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
 namespace gabion::gateway::objects {

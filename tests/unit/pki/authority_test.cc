@@ -9,7 +9,7 @@
 
 #include "common/encoding.h"
 #include "common/pki/openssl.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::pki {
 namespace {

@@ -9,7 +9,7 @@
 #include "common/pki/account_key.h"
 #include "common/pki/authority.h"
 #include "common/pki/openssl.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::pki {
 

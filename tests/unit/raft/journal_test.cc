@@ -5,7 +5,7 @@
 #include "metadata/log/log_record.h"
 #include "metadata/raft/journal.h"
 #include "tests/sim/metadata/quiet.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::metadata::raft {
 namespace {

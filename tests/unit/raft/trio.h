@@ -6,7 +6,7 @@
 
 #include "metadata/store/state_transfer.h"
 #include "tests/sim/metadata/quiet.h"
-#include "tests/support/sim_network.h"
+#include "tests/support/sim/sim_network.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

@@ -9,7 +9,7 @@
 #include "gateway/reports/inventories.h"
 #include "gateway/reports/log_carrier.h"
 #include "gateway/reports/log_keeper.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 namespace gabion::test {
 namespace {

@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <list>
 
-#include "tests/support/bare_metadata.h"
-#include "tests/support/memory_groups.h"
+#include "tests/support/fakes/bare_metadata.h"
+#include "tests/support/fakes/memory_groups.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::test {

@@ -3,8 +3,8 @@
 
 #include "maintenance/collector.h"
 #include "ring/ring.h"
-#include "tests/support/data_tasks.h"
-#include "tests/support/fake_shard_store.h"
+#include "tests/support/sim/data_tasks.h"
+#include "tests/support/fakes/fake_shard_store.h"
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {

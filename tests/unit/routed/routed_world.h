@@ -3,7 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/memory_groups.h"
+#include "tests/support/fakes/memory_groups.h"
 #include "tests/unit/metadata/subject.h"
 
 namespace gabion::metadata::test {

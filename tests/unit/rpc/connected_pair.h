@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "common/rpc/connection.h"
-#include "tests/support/pipe_stream.h"
+#include "tests/support/fakes/pipe_stream.h"
 #include "tests/unit/rpc/scripted_handler.h"
 
 namespace gabion::test {

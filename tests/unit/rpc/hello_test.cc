@@ -6,7 +6,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/rpc/frame.h"
-#include "tests/support/pipe_stream.h"
+#include "tests/support/fakes/pipe_stream.h"
 
 namespace gabion::rpc {
 namespace {

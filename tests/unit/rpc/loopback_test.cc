@@ -1,10 +1,10 @@
 // The channel within one process behaves as one over a connection does, as far as it can; the router finds handlers.
-#include "tests/support/loopback.h"
+#include "tests/support/helpers/loopback.h"
 
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/rpc/router.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 #include "tests/unit/rpc/scripted_handler.h"
 
 namespace gabion::rpc {

@@ -3,7 +3,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include "tests/support/silent_proxy.h"
+#include "tests/support/fakes/silent_proxy.h"
 #include "tests/unit/rpc/test_node.h"
 
 namespace gabion::test {

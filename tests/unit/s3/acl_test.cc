@@ -6,7 +6,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/http/relayed_exchange.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
 using namespace gabion;

@@ -1,8 +1,8 @@
 // What the audit log is told of S3 requests, and what a strict one holds back.
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/fake_trail.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/fakes/fake_trail.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

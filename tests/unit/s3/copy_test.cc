@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/run.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

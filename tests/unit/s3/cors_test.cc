@@ -3,7 +3,7 @@
 
 #include "gateway/aws/xml.h"
 #include "gateway/s3/web/cors.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

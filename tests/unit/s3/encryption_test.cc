@@ -2,8 +2,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/encryption.h"
-#include "tests/support/run.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/request.h"
-#include "tests/support/s3_signer.h"
+#include "tests/support/helpers/s3_signer.h"
 #include "tests/unit/s3/identities.h"
 
 using namespace gabion;

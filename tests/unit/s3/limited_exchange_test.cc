@@ -2,8 +2,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/fake_exchange.h"
-#include "tests/support/run.h"
+#include "tests/support/fakes/fake_exchange.h"
+#include "tests/support/helpers/run.h"
 
 namespace gabion::test {
 namespace {

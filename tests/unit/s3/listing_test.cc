@@ -2,7 +2,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "metadata/state/keys.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

@@ -4,7 +4,7 @@
 
 #include "gateway/s3/bucket/notification_body.h"
 #include "gateway/upkeep/events.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

@@ -1,7 +1,7 @@
 // Object lock as clients see it. What a lock forbids is tested with the metadata.
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
 using namespace gabion;

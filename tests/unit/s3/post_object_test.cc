@@ -3,7 +3,7 @@
 
 #include "gateway/aws/signing.h"
 #include "gateway/s3/web/form_parser.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/tags.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
 using namespace gabion;

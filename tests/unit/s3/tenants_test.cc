@@ -4,8 +4,8 @@
 
 #include "common/crypto/digest.h"
 #include "gateway/s3/access.h"
-#include "tests/support/run.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/sim/s3_world.h"
 #include "tests/unit/s3/identities.h"
 
 using namespace gabion;

@@ -1,7 +1,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/routes.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using gateway::s3::Level;

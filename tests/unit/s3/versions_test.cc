@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/s3/versions.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

@@ -3,7 +3,7 @@
 
 #include "gateway/s3/access.h"
 #include "gateway/s3/web/website_pages.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 using namespace gabion;
 using test::Answer;

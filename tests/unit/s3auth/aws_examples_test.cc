@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "gateway/aws/payload.h"
-#include "tests/support/run.h"
-#include "tests/support/s3_signer.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/helpers/s3_signer.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

@@ -5,7 +5,7 @@
 #include "common/encoding.h"
 #include "common/rng.h"
 #include "gateway/aws/checksum.h"
-#include "tests/support/random_text.h"
+#include "tests/support/helpers/random_text.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

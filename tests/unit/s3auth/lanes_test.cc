@@ -3,8 +3,8 @@
 #include "common/crypto/digest.h"
 #include "common/crypto/md5_lanes.h"
 #include "common/rng.h"
-#include "tests/support/random_text.h"
-#include "tests/support/sim.h"
+#include "tests/support/helpers/random_text.h"
+#include "tests/support/sim/sim.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

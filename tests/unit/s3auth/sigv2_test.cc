@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/crypto/digest.h"
-#include "tests/support/s3_signer.h"
+#include "tests/support/helpers/s3_signer.h"
 
 using namespace gabion;
 using namespace gabion::gateway::s3;

@@ -10,8 +10,8 @@
 #include "common/text.h"
 #include "server/tls/acme/renewal.h"
 #include "server/tls/acme/signature.h"
-#include "tests/support/sim.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/sim/sim.h"
+#include "tests/support/helpers/temp_dir.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 

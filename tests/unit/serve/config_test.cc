@@ -6,7 +6,7 @@
 
 #include "server/config/config.h"
 #include "server/config/variables.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::serve {
 namespace {

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::serve {
 

@@ -6,7 +6,7 @@
 
 #include "server/cluster/drives.h"
 #include "server/keys/secrets.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::serve {
 namespace {

@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "server/cluster/cluster_port.h"
-#include "tests/support/run.h"
+#include "tests/support/helpers/run.h"
 
 namespace gabion::serve {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "common/pki/join_token.h"
 #include "server/cluster/joining.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/run.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/helpers/run.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::serve {
 namespace {

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <optional>
 
-#include "tests/support/bare_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/bare_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::serve {
 namespace {

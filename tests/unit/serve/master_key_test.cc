@@ -4,7 +4,7 @@
 #include <map>
 
 #include "server/keys/secrets.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::serve {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "server/cluster/membership.h"
 #include "server/config/addresses.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::serve {
 namespace {

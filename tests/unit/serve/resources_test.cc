@@ -7,7 +7,7 @@
 #include "server/body_memory.h"
 #include "server/config/cgroup.h"
 #include "server/config/descriptors.h"
-#include "tests/support/sim.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::serve {
 namespace {

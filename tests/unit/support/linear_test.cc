@@ -1,6 +1,6 @@
 // The checkers of linearizability say what a try of every order says, on histories known to be right or wrong and on
 // thousands of small random ones.
-#include "tests/support/linear.h"
+#include "tests/support/linearizability/linear.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -1,9 +1,9 @@
 // The simulated network does to messages what it is told to do, and nothing else.
-#include "tests/support/sim_network.h"
+#include "tests/support/sim/sim_network.h"
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "tests/support/sim_thread.h"
+#include "tests/support/sim/sim_thread.h"
 
 namespace gabion::sim {
 namespace {

@@ -12,8 +12,8 @@
 #include "gateway/swift/auth/tokens.h"
 #include "gateway/swift/swift_handler.h"
 #include "metadata/level.h"
-#include "tests/support/fake_trail.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/fakes/fake_trail.h"
+#include "tests/support/sim/s3_world.h"
 
 namespace gabion::test {
 

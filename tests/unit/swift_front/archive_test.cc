@@ -3,7 +3,7 @@
 
 #include "common/gzip.h"
 #include "gateway/swift/bulk/decompressor.h"
-#include "tests/support/describe_tar.h"
+#include "tests/support/helpers/describe_tar.h"
 #include "tests/unit/swift_front/front_world.h"
 
 namespace gabion::test {

@@ -5,8 +5,8 @@
 
 #include "gateway/swift/auth/sign_in.h"
 #include "gateway/swift/web/front.h"
-#include "tests/support/fake_exchange.h"
-#include "tests/support/fake_trail.h"
+#include "tests/support/fakes/fake_exchange.h"
+#include "tests/support/fakes/fake_trail.h"
 #include "tests/unit/iam/iam_world.h"
 
 namespace gabion::test {

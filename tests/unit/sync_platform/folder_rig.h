@@ -21,8 +21,8 @@
 #include "client/sync/platform/marker.h"
 #include "client/sync/platform/tree.h"
 #include "common/text.h"
-#include "tests/support/code_of.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/code_of.h"
+#include "tests/support/helpers/temp_dir.h"
 
 template <class T>
 struct Catch::StringMaker<gabion::Result<T>> {

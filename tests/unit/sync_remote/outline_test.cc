@@ -10,7 +10,7 @@
 #include "common/digest_parts.h"
 #include "common/encoding.h"
 #include "common/rng.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::sync::remote {
 namespace {

@@ -7,7 +7,7 @@
 #include "client/sync/state/item_codec.h"
 #include "client/sync/state/sqlite.h"
 #include "common/encoding.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/helpers/temp_dir.h"
 
 namespace gabion::sync {
 namespace {

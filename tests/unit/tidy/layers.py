@@ -26,7 +26,9 @@ S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", 
                              "gateway/upkeep/notifications.pb.h", "gateway/upkeep/replication.pb.h"]
 SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
 SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
-SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme"]
+ADMIN_FOLDERS = [f"server/admin/{part}" for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "traffic")]
+SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
+                  *ADMIN_FOLDERS]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
 LAYERS = {

@@ -4,9 +4,9 @@
 #include "common/log.h"
 #include "gateway/upkeep/lifecycle.h"
 #include "metadata/level.h"
-#include "tests/support/memory_data.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_data.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

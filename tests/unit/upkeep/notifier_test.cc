@@ -5,8 +5,8 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/notifier.h"
-#include "tests/support/memory_metadata.h"
-#include "tests/support/sim.h"
+#include "tests/support/fakes/memory_metadata.h"
+#include "tests/support/sim/sim.h"
 
 namespace gabion::test {
 namespace {

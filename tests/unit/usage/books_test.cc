@@ -5,7 +5,7 @@
 
 #include "gateway/usage/report.h"
 #include "gateway/usage/stock.h"
-#include "tests/support/s3_world.h"
+#include "tests/support/sim/s3_world.h"
 
 namespace gabion::test {
 namespace {

@@ -1,0 +1,48 @@
+#include "server/admin/accounts/bill_api.h"
+
+#include <utility>
+#include <vector>
+
+#include "common/storage_classes.h"
+#include "gateway/billing/bill.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+std::vector<gateway::billing::Use> billed_uses(const gateway::usage::Report& report) {
+  std::vector<gateway::billing::Use> out;
+  out.reserve(report.uses.size());
+  for (const gateway::usage::BucketUse& use : report.uses) {
+    const auto& traffic = use.traffic;
+    out.push_back(
+        {use.bucket, {}, traffic.reads(), traffic.writes(), traffic.deletes(), traffic.bytes_in(), traffic.bytes_out()});
+    for (const gateway::usage::UsedClass& used : use.classes) {
+      const double byte_hours = static_cast<double>(used.byte_us) / static_cast<double>(gateway::usage::kHour);
+      out.back().byte_hours.emplace_back(class_text(used.name), byte_hours);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, std::string tenant, boost::json::object body) {
+  namespace billing = gateway::billing;
+  CO_TRY(const std::string month_text, text_in(body, "month"));
+  CO_TRY(const billing::Month month, billing::parse_month(month_text));
+  const auto* const csv = body.if_contains("csv");
+  if (csv != nullptr && !csv->is_bool()) co_return Error(Errc::invalid, "\"csv\" must be true or false");
+  if (!sources.prices) co_return Error(Errc::not_found, "this node has no price list; set usage.prices");
+  gateway::usage::ReportQuestion question;
+  question.tenant = tenant;
+  question.from = month.begins;
+  question.to = month.ends;
+  CO_TRY(const auto report, co_await gateway::usage::report(sources.metadata, sources.books, ctx, question, sources.now));
+  CO_TRY(const billing::Bill bill, billing::make_bill(tenant, month, billed_uses(report), *sources.prices));
+  boost::json::object out = billing::bill_json(bill);
+  if (csv != nullptr && csv->get_bool()) out["csv"] = billing::focus_csv(bill);
+  co_return out;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,257 @@
+#include "server/admin/accounts/buckets_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "common/encoding.h"
+#include "gateway/iam/accounts.h"
+#include "gateway/objects/versions.h"
+#include "server/admin/accounts/account_documents.h"
+#include "server/admin/cluster/inspection_documents.h"
+#include "server/admin/cluster/locate.h"
+#include "server/admin/disks/disk_call.h"
+#include "server/admin/disks/disks_json.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace objects = gateway::objects;
+
+constexpr Duration kLocateTime = std::chrono::seconds(20);
+
+struct BucketsCall {
+  const BucketsApi::Needs& needs;
+  std::vector<std::string> names;  // the tenant, and the bucket or page
+  boost::json::object body;
+  objects::Call& call;
+
+  const std::string& tenant() const { return names.front(); }
+};
+
+// "DOCUMENT_PUBLIC_ACCESS" gives "public-access".
+std::string without_enum_prefix(const std::string& name) {
+  return doc::enumerator_name(to_lower(std::string_view(name).substr(name.find('_') + 1)));
+}
+
+doc::BucketInfo bucket_info(const metadata::Bucket& record) {
+  doc::BucketInfo out;
+  out.name = objects::name_in_tenant(record.name());
+  out.tenant = record.owner();
+  out.type = metadata::is_disk(record.id()) ? "disk" : "bucket";
+  out.created = doc::Time{record.created_us()};
+  const bool is_off = record.versioning() == metadata::VERSIONING_NEVER;
+  out.versioning = is_off ? "off" : without_enum_prefix(metadata::Versioning_Name(record.versioning()));
+  out.object_lock = record.object_lock();
+  for (const metadata::Document& document : record.documents()) {
+    out.settings.push_back(without_enum_prefix(metadata::DocumentKind_Name(document.kind())));
+  }
+  return out;
+}
+
+task<std::vector<doc::BucketInfo>> describe_buckets(BucketsCall& request, std::vector<metadata::Bucket> records) {
+  const auto sizes = co_await request.needs.layer.buckets.sizes(request.call, records);
+  std::vector<doc::BucketInfo> out;
+  out.reserve(records.size());
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    out.push_back(bucket_info(records[i]));
+    if (!sizes) continue;
+    out.back().objects = (*sizes)[i].objects;
+    out.back().bytes = (*sizes)[i].bytes;
+  }
+  co_return out;
+}
+
+task<Result<void>> open_named_bucket(BucketsCall& request, std::string name, objects::Intent intent) {
+  const objects::BucketRef bucket(request.tenant(), name);
+  const auto opened = co_await request.needs.layer.buckets.open(request.call, bucket, intent);
+  if (!opened && opened.error().code == &gateway::s3::kNoSuchBucket) {
+    co_return Error(Errc::not_found, fmt::format("tenant {} has no bucket named '{}'", request.tenant(), name));
+  }
+  co_return for_admin(opened);
+}
+
+task<Result<boost::json::object>> describe_named_bucket(BucketsCall& request, std::string name) {
+  const objects::BucketRef bucket(request.tenant(), name);
+  CO_TRY(const auto found, for_admin(co_await request.needs.layer.buckets.peek(request.call, bucket)));
+  if (!found) co_return Error(Errc::not_found, fmt::format("tenant {} has no bucket named '{}'", request.tenant(), name));
+  std::vector<metadata::Bucket> records(1, found->record);
+  const auto described = co_await describe_buckets(request, std::move(records));
+  co_return doc::write(described.front());
+}
+
+task<Result<boost::json::object>> list_tenant_buckets(BucketsCall& request) {
+  objects::BucketQuery query;
+  const auto after = hex_decode(request.names.size() > 1 ? request.names[1] : "");
+  if (!after) co_return Error(Errc::invalid, "the page must be \"next\" of the previous one");
+  query.after = *after;
+  CO_TRY(auto records, for_admin(co_await request.needs.layer.buckets.list(request.call, query)));
+  doc::BucketList out;
+  if (records.size() == query.limit) out.next = hex_encode(as_bytes(records.back().name()));
+  out.items = co_await describe_buckets(request, std::move(records));
+  co_return doc::write(out);
+}
+
+task<Result<boost::json::object>> show_tenant_bucket(BucketsCall& request) {
+  return describe_named_bucket(request, request.names[1]);
+}
+
+task<Result<boost::json::object>> create_tenant_bucket(BucketsCall& request) {
+  const objects::Buckets& buckets = request.needs.layer.buckets;
+  objects::NewBucket wanted;
+  CO_TRY(wanted.name, text_in(request.body, "name"));
+  CO_TRY(wanted.object_lock, flag_in(request.body, "objectLock"));
+  CO_TRY(const bool versioning, flag_in(request.body, "versioning"));
+  if (!objects::is_valid_bucket_name(wanted.name)) {
+    co_return Error(Errc::invalid,
+                    fmt::format("'{}' is not a valid bucket name: use 3 to 63 lower-case letters, digits, dots and "
+                                "hyphens, and no reserved name",
+                                wanted.name));
+  }
+  const objects::BucketRef bucket(request.tenant(), wanted.name);
+  CO_CHECK(for_admin(co_await buckets.open_tenant(request.call, bucket, "s3:CreateBucket")));
+  CO_CHECK(for_admin(co_await buckets.create(request.call, wanted)));
+  if (versioning && !wanted.object_lock) {
+    const objects::Intent intent("s3:PutBucketVersioning");
+    const objects::VersioningChange change;
+    CO_CHECK(co_await open_named_bucket(request, wanted.name, intent));
+    CO_CHECK(for_admin(co_await buckets.set_versioning(request.call, change)));
+  }
+  co_return co_await describe_named_bucket(request, wanted.name);
+}
+
+task<Result<boost::json::object>> delete_tenant_bucket(BucketsCall& request) {
+  const std::string& name = request.names[1];
+  const objects::Intent intent("s3:DeleteBucket");
+  CO_CHECK(co_await open_named_bucket(request, name, intent));
+  const auto removed = co_await request.needs.layer.buckets.remove(request.call);
+  if (!removed && removed.error().code == &gateway::s3::kBucketNotEmpty) {
+    co_return Error(Errc::denied, fmt::format("bucket {} has objects or old versions. To destroy it with them, run: gabion admin "
+                                              "destroy bucket --tenant {} {}",
+                                              name, request.tenant(), name));
+  }
+  CO_CHECK(for_admin(removed));
+  co_return doc::write(doc::Deleted{name});
+}
+
+task<Result<metadata::Object>> find_named_object(BucketsCall& request, bool with_content) {
+  objects::ObjectRef ref;
+  CO_TRY(ref.key, text_in(request.body, "key"));
+  CO_TRY(const std::string version, text_in(request.body, "version"));
+  if (ref.key.empty()) co_return Error(Errc::invalid, "\"key\" is missing");
+  CO_CHECK(for_admin(objects::check_key(ref.key)));
+  objects::Intent intent("s3:GetObject", ref.key);
+  if (!version.empty()) intent.version = *(ref.version = version);
+  CO_CHECK(co_await open_named_bucket(request, request.names[1], intent));
+  std::optional<metadata::Version> marker;
+  objects::ReadOptions options;
+  options.with_content = with_content;
+  options.marker = &marker;
+  auto found = co_await request.needs.layer.objects.inspect(request.call, "s3:GetObject", ref, options);
+  if (found || (!marker && found.error().code->status != 404)) co_return for_admin(std::move(found));
+  co_return Error(Errc::not_found,
+                  fmt::format("bucket {} has no object '{}'{}{}", request.names[1], ref.key,
+                              version.empty() ? "" : " with that version", marker ? ", only a delete marker" : ""));
+}
+
+std::vector<doc::NamedValue> named_values(const objects::TagSet& pairs) {
+  std::vector<doc::NamedValue> out;
+  for (const metadata::Pair& pair : pairs) out.push_back({pair.name(), pair.value()});
+  return out;
+}
+
+task<Result<boost::json::object>> stat_tenant_object(BucketsCall& request) {
+  CO_TRY(const metadata::Object found, co_await find_named_object(request, false));
+  const metadata::Version& version = found.version;
+  doc::ObjectInfo out;
+  out.bucket = request.names[1];
+  out.key = text_or_none(request.body, "key");
+  out.version = objects::version_text(request.call.version_ids, version.version_id());
+  out.bytes = version.size();
+  out.modified = doc::Time{version.modified_us()};
+  out.etag = hex_encode(as_bytes(version.etag())) + (version.etag_parts() == 0 ? "" : fmt::format("-{}", version.etag_parts()));
+  out.content_type = version.content_type();
+  out.storage_class = version.storage_class().empty() ? "STANDARD" : version.storage_class();
+  if (const auto& sum = version.checksum(); sum.algorithm() != metadata::CHECKSUM_NONE) {
+    out.checksum = metadata::ChecksumAlgorithm_Name(sum.algorithm()) + ":" + base64_encode(as_bytes(sum.value()));
+  }
+  if (version.has_link()) {
+    out.link = without_enum_prefix(metadata::LinkKind_Name(version.link().kind())) + ":" + version.link().target();
+  }
+  if (version.lock().mode() != metadata::LOCK_NONE) {
+    out.lock_mode = without_enum_prefix(metadata::LockMode_Name(version.lock().mode()));
+    out.retain_until = doc::Time{version.lock().until_us()};
+  }
+  if (version.delete_at_us() != 0) out.expires = doc::Time{version.delete_at_us()};
+  out.legal_hold = version.lock().legal_hold();
+  out.headers = named_values(version.headers());
+  out.metadata = named_values(version.user_metadata());
+  out.tags = named_values(version.tags());
+  co_return doc::write(out);
+}
+
+task<Result<boost::json::object>> locate_tenant_object(BucketsCall& request) {
+  CO_TRY(const std::uint64_t offset, unsigned_in(request.body, "offset", 0));
+  CO_TRY(const metadata::Object found, co_await find_named_object(request, true));
+  Context ctx = request.call.context;
+  ctx.deadline = std::min(ctx.deadline, request.needs.layer.clock().now() + kLocateTime);
+  CO_TRY(doc::ObjectLocation out, co_await locate_object(request.needs.metadata, request.needs.placement, ctx, found, offset));
+  out.version = objects::version_text(request.call.version_ids, found.version.version_id());
+  co_return doc::write(out);
+}
+
+struct BucketsRoute {
+  AdminOperation operation;
+  task<Result<boost::json::object>> (*run)(BucketsCall&);
+  bool changes = false;
+};
+
+constexpr std::array kBucketsRoutes = {
+    BucketsRoute{http_get<doc::BucketList>("tenants/{tenant}/buckets", "ListBuckets", "The first page of a tenant's buckets."),
+                 list_tenant_buckets},
+    BucketsRoute{http_get<doc::BucketList>("tenants/{tenant}/buckets/pages/{next}", "ListMoreBuckets", "A further page."),
+                 list_tenant_buckets},
+    BucketsRoute{http_get<doc::BucketInfo>("tenants/{tenant}/buckets/{bucket}", "GetBucket", "One bucket."), show_tenant_bucket},
+    BucketsRoute{http_post<doc::BucketInfo, doc::BucketRequest>("tenants/{tenant}/buckets", "CreateBucket", "Create a bucket."),
+                 create_tenant_bucket, true},
+    BucketsRoute{http_post<doc::Deleted>("tenants/{tenant}/buckets/{bucket}/delete", "DeleteBucket", "Delete an empty bucket."),
+                 delete_tenant_bucket, true},
+    BucketsRoute{http_post<doc::ObjectInfo, doc::ObjectName>("tenants/{tenant}/buckets/{bucket}/stat", "StatObject",
+                                                             "The attributes of an object."),
+                 stat_tenant_object},
+    BucketsRoute{
+        http_post<doc::ObjectLocation, doc::LocateRequest>("tenants/{tenant}/buckets/{bucket}/locate", "LocateObject",
+                                                           "A page of an object's blocks, with the drive of each shard."),
+        locate_tenant_object},
+};
+
+}  // namespace
+
+std::vector<AdminOperation> BucketsApi::operations() { return operations_of(kBucketsRoutes); }
+
+bool BucketsApi::only_reads(std::string_view path) {
+  const auto found = find_route(kBucketsRoutes, "POST", path);
+  return found && !found->route->changes;
+}
+
+bool BucketsApi::serves(std::string_view path) const {
+  return find_route(kBucketsRoutes, "GET", path).has_value() || find_route(kBucketsRoutes, "POST", path).has_value();
+}
+
+task<Result<boost::json::object>> BucketsApi::answer(Context ctx, std::string method, std::string path,
+                                                     boost::json::object body) {
+  CO_TRY(auto found, find_route(kBucketsRoutes, method, path));
+  const AdminOperation& operation = found.route->operation;
+  CO_CHECK(check_member_names(body, operation.body_members == nullptr ? std::vector<std::string>() : operation.body_members()));
+  CO_TRY(const gateway::iam::TenantPtr tenant, co_await needs_.accounts.tenant(ctx, found.names[0]));
+  CO_CHECK(check_not_suspended(*tenant));
+  found.names[0] = tenant->name();
+  DiskCall call(needs_.layer, ctx, root_of_view(*tenant), objects::Step("AdministerBuckets", operation.method, ""));
+  BucketsCall request{needs_, std::move(found.names), std::move(body), *call};
+  co_return co_await found.route->run(request);
+}
+
+}  // namespace gabion::serve

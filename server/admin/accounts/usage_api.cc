@@ -1,0 +1,108 @@
+#include "server/admin/accounts/usage_api.h"
+
+#include <array>
+#include <fmt/format.h>
+
+#include "common/calendar.h"
+#include "common/text.h"
+#include "server/admin/cluster/admin_json.h"
+#include "server/admin/accounts/bill_api.h"
+#include "server/admin/json_texts.h"
+#include "server/admin/paths.h"
+#include "server/admin/accounts/usage_documents.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace usage = gateway::usage;
+using boost::json::object;
+
+Result<WallMicros> time_in(const object& body, std::string_view name, WallMicros absent) {
+  TRY(const std::string text, text_in(body, name));
+  if (text.empty()) return absent;
+  const auto time = parse_iso_date(text);
+  if (!time) return Error(Errc::invalid, fmt::format("\"{}\" must be a time such as 2026-12-18T21:00:00Z", name));
+  return *time;
+}
+
+Result<usage::Span> span_in(const object& body) {
+  TRY(const std::string text, text_in(body, "by"));
+  if (text.empty() || text == "month") return usage::Span::month;
+  if (text == "day") return usage::Span::day;
+  if (text == "hour") return usage::Span::hour;
+  return Error(Errc::invalid, "\"by\" must be hour, day or month");
+}
+
+Result<usage::ReportQuestion> question_in(const object& body, WallMicros now) {
+  usage::ReportQuestion question;
+  TRY(question.bucket, text_in(body, "bucket"));
+  TRY(question.from, time_in(body, "from", beginning_of_month(now)));
+  TRY(question.to, time_in(body, "to", now));
+  TRY(question.by, span_in(body));
+  return question;
+}
+
+doc::BucketUse use_json(const usage::BucketUse& use) {
+  doc::BucketUse out;
+  out.from = doc::Time{use.begins};
+  out.to = doc::Time{use.ends};
+  out.tenant = use.traffic.tenant();
+  if (use.traffic.bucket() != 0) {
+    out.bucket = use.bucket;
+    out.bucket_id = use.traffic.bucket();
+  }
+  for (const usage::UsedClass& used : use.classes) {
+    doc::StoredUse& in = out.storage.emplace_back();
+    in.class_ = used.name.empty() ? "STANDARD" : used.name;
+    in.byte_hours = static_cast<double>(used.byte_us) / static_cast<double>(usage::kHour);
+    in.bytes = used.bytes;
+    in.objects = used.objects;
+  }
+  out.reads = use.traffic.reads();
+  out.writes = use.traffic.writes();
+  out.deletes = use.traffic.deletes();
+  out.bytes_in = use.traffic.bytes_in();
+  out.bytes_out = use.traffic.bytes_out();
+  return out;
+}
+
+constexpr std::array kUsageOperations = {
+    http_post<doc::UsageReport, doc::UsageQuery>("usage", "GetUsage", "What all tenants have used; by default in this month."),
+    http_post<doc::UsageReport, doc::UsageQuery>("tenants/{tenant}/usage", "GetTenantUsage", "What one tenant has used."),
+    http_post<doc::Bill, doc::BillQuery>("tenants/{tenant}/bill", "GetBill", "A tenant's bill for one month."),
+};
+
+}  // namespace
+
+std::vector<AdminOperation> UsageApi::operations() { return {kUsageOperations.begin(), kUsageOperations.end()}; }
+
+std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
+  if (!path.starts_with(kAdminPrefix)) return std::nullopt;
+  for (const AdminOperation& operation : kUsageOperations) {
+    const auto names = match_path(operation.path, path.substr(kAdminPrefix.size()));
+    if (names) return names->empty() ? std::string() : names->front();
+  }
+  return std::nullopt;
+}
+
+task<Result<object>> UsageApi::answer(Context ctx, std::string method, std::string path, object body) {
+  if (method != "POST") co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
+  usage::Books* const books = books_ ? books_() : nullptr;
+  if (books == nullptr) co_return Error(Errc::unavailable, "this node is still starting");
+  const WallMicros now = clock_.wall();
+  if (path.ends_with("/bill")) {
+    const BillSources sources{metadata_, *books, prices_, now};
+    co_return co_await answer_bill(sources, ctx, tenant_of(path).value_or(""), std::move(body));
+  }
+  CO_TRY(usage::ReportQuestion question, question_in(body, now));
+  question.tenant = tenant_of(path).value_or("");
+  doc::UsageReport out;
+  out.from = doc::Time{question.from};
+  out.to = doc::Time{question.to};
+  CO_TRY(const usage::Report report, co_await usage::report(metadata_, *books, ctx, std::move(question), now));
+  out.stored_until = doc::Time{report.stored_until};
+  for (const usage::BucketUse& use : report.uses) out.items.push_back(use_json(use));
+  co_return doc::write(out);
+}
+
+}  // namespace gabion::serve

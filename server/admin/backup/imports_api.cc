@@ -1,0 +1,229 @@
+#include "server/admin/backup/imports_api.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <boost/json.hpp>
+#include <utility>
+
+#include "common/text.h"
+#include "common/typed.h"
+#include "maintenance/import/accounts_import.h"
+#include "maintenance/import/imports.h"
+#include "server/admin/backup/import_documents.h"
+#include "server/admin/cluster_view.h"
+#include "server/admin/json_texts.h"
+#include "server/admin/operation.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::uint64_t kFollowSecondsMax = 7 * 24 * 3600;
+
+struct ImportCall {
+  importer::Imports& imports;
+  gateway::iam::Accounts& accounts;
+  Context ctx;
+  std::string remote;  // in the path
+  boost::json::object body;
+};
+using ImportAnswer = task<Result<boost::json::object>>;
+
+Result<std::vector<std::string>> names_in(const boost::json::object& body, std::string_view name) {
+  std::vector<std::string> names;
+  const boost::json::value* const list = body.if_contains(name);
+  if (list == nullptr) return names;
+  Error wrong(Errc::invalid, fmt::format("'{}' must be a list of texts", name));
+  if (!list->is_array()) return wrong;
+  for (const boost::json::value& item : list->get_array()) {
+    if (!item.is_string()) return wrong;
+    names.emplace_back(item.get_string());
+  }
+  return names;
+}
+
+// The source's names and messages need not be UTF-8.
+std::vector<doc::ImportFinding> shown_findings(const importer::Findings& findings) {
+  std::vector<doc::ImportFinding> out;
+  out.reserve(static_cast<std::size_t>(findings.named_size()));
+  for (const importer::Finding& it : findings.named()) {
+    out.push_back({printable(it.bucket()), doc::text_if_set(printable(it.key())), doc::text_if_set(printable(it.version())),
+                   printable(it.reason())});
+  }
+  return out;
+}
+
+doc::ImportPass shown_pass(const importer::Tally& tally) {
+  doc::ImportPass out{tally.versions(), tally.bytes(), tally.findings().count(), shown_findings(tally.findings()), {}};
+  if (tally.ended_us() != 0) out.ended = doc::Time{tally.ended_us()};
+  return out;
+}
+
+doc::ImportState state_of_import(const importer::Import& import) {
+  using State = doc::ImportState;
+  const importer::Step step = import.order.step();
+  if (import.is_busy())
+    return step == importer::STEP_COPY ? State::copying : step == importer::STEP_VERIFY ? State::verifying : State::finishing;
+  if (import.is_finished()) return State::finished;
+  return import.has_work() ? State::following : State::copied;
+}
+
+doc::Import shown_import(const importer::Import& import) {
+  const importer::Order& order = import.order;
+  const importer::Progress& progress = import.progress;
+  doc::Import out;
+  out.remote = order.remote();
+  out.tenant = order.tenant();
+  out.buckets.assign(order.buckets().begin(), order.buckets().end());
+  out.state = state_of_import(import);
+  out.busy = import.is_busy();
+  out.started = {order.started_us()};
+  out.follow_seconds = order.follow_seconds();
+  out.passes = progress.passes();
+  out.copied_versions = progress.copied_versions();
+  out.copied_bytes = progress.copied_bytes();
+  out.updated_versions = progress.updated_versions();
+  out.removed_versions = progress.removed_versions();
+  if (progress.has_last_copy()) out.last_copy = shown_pass(progress.last_copy());
+  if (progress.has_verification()) out.verification = shown_pass(progress.verification());
+  out.note_count = progress.notes().count();
+  out.notes = shown_findings(progress.notes());
+  if (progress.serial() != order.serial()) return out;
+  out.bucket = doc::text_if_set(printable(progress.bucket()));
+  if (out.bucket) out.pass = shown_pass(progress.pass());
+  out.error = doc::text_if_set(printable(progress.error()));
+  if (out.error) out.failing_since = doc::Time{progress.failing_since_us()};
+  return out;
+}
+
+ImportAnswer list_imports(ImportCall call) {
+  CO_TRY(const auto imports, co_await call.imports.list(call.ctx));
+  doc::ImportList out;
+  out.items.reserve(imports.size());
+  for (const importer::Import& import : imports) out.items.push_back(shown_import(import));
+  co_return doc::write(out);
+}
+
+ImportAnswer get_import(ImportCall call) {
+  CO_TRY(const auto import, co_await call.imports.find(call.ctx, call.remote));
+  co_return doc::write(shown_import(import));
+}
+
+ImportAnswer start_import(ImportCall call) {
+  importer::Order order;
+  CO_TRY(*order.mutable_remote(), text_in(call.body, "remote"));
+  CO_TRY(*order.mutable_tenant(), text_in(call.body, "tenant"));
+  CO_TRY(const auto buckets, names_in(call.body, "buckets"));
+  CO_TRY(const std::uint64_t seconds, unsigned_in(call.body, "followSeconds", 0));
+  if (order.remote().empty() || order.tenant().empty()) co_return Error(Errc::invalid, "an import needs a remote and a tenant");
+  if (seconds > kFollowSecondsMax) co_return Error(Errc::invalid, "the time between passes is at most 7 days");
+  order.mutable_buckets()->Assign(buckets.begin(), buckets.end());
+  order.set_follow_seconds(static_cast<std::uint32_t>(seconds));
+  CO_TRY(const auto import, co_await call.imports.begin(call.ctx, std::move(order)));
+  co_return doc::write(shown_import(import));
+}
+
+ImportAnswer order_import_step(ImportCall call, importer::Step step) {
+  importer::Order order;
+  order.set_remote(call.remote);
+  order.set_step(step);
+  CO_TRY(const bool reads, flag_in(call.body, "read"));
+  CO_TRY(const bool skips, flag_in(call.body, "skipAttributes"));
+  order.set_reads_content(reads && step == importer::STEP_VERIFY);
+  order.set_skips_attributes(skips);
+  CO_TRY(const auto import, co_await call.imports.order_step(call.ctx, std::move(order)));
+  co_return doc::write(shown_import(import));
+}
+
+ImportAnswer verify_import(ImportCall call) { return order_import_step(std::move(call), importer::STEP_VERIFY); }
+ImportAnswer finish_import(ImportCall call) { return order_import_step(std::move(call), importer::STEP_FINISH); }
+
+ImportAnswer cancel_import(ImportCall call) {
+  CO_TRY(const auto import, co_await call.imports.cancel(call.ctx, call.remote));
+  doc::Import out = shown_import(import);
+  out.state = doc::ImportState::cancelled;
+  out.busy = false;
+  co_return doc::write(out);
+}
+
+ImportAnswer import_account(ImportCall call) {
+  namespace iam = gateway::iam;
+  doc::ImportedAccount out;
+  importer::ImportedAccount account;
+  iam::GivenKey key;
+  CO_TRY(out.tenant, text_in(call.body, "tenant"));
+  CO_TRY(out.type, text_in(call.body, "type"));
+  CO_TRY(out.name, text_in(call.body, "name"));
+  CO_TRY(account.document, text_in(call.body, "document"));
+  CO_TRY(account.policies, names_in(call.body, "policies"));
+  CO_TRY(account.groups, names_in(call.body, "groups"));
+  CO_TRY(account.disabled, flag_in(call.body, "disabled"));
+  CO_TRY(key.user, text_in(call.body, "user"));
+  CO_TRY(key.secret, text_in(call.body, "secretKey"));
+  CO_TRY(key.description, text_in(call.body, "description"));
+  account.name = key.id = out.name;
+  key.policy = account.document;
+  key.inactive = account.disabled;
+  const iam::Actor actor(iam::root_of(std::string(iam::kDefaultTenant)), out.tenant);
+  if (out.type == "policy") {
+    CO_CHECK(co_await importer::import_policy(call.accounts, call.ctx, actor, std::move(account)));
+  } else if (out.type == "group") {
+    CO_CHECK(co_await importer::import_group(call.accounts, call.ctx, actor, std::move(account)));
+  } else if (out.type == "user") {
+    CO_CHECK(co_await importer::import_user(call.accounts, call.ctx, actor, std::move(account)));
+  } else if (out.type == "key" && !key.user.empty()) {
+    CO_CHECK(co_await call.accounts.import_key(call.ctx, actor, std::move(key)));
+  } else {
+    co_return Error(Errc::invalid, "'type' must be policy, group, user or key, and a key needs a user");
+  }
+  co_return doc::write(out);
+}
+
+struct ImportRoute {
+  AdminOperation operation;
+  ImportAnswer (*run)(ImportCall);
+};
+
+constexpr std::array<ImportRoute, 7> kImportRoutes = {{
+    {http_get<doc::ImportList>("imports", "ListImports", "All imports."), list_imports},
+    {http_post<doc::Import, doc::ImportRequest>("imports", "StartImport", "Start copying buckets from a remote."), start_import},
+    {http_get<doc::Import>("imports/{remote}", "GetImport", "The progress and the findings of an import."), get_import},
+    {http_post<doc::Import, doc::ImportVerifyRequest>("imports/{remote}/verify", "VerifyImport", "Start a comparison."),
+     verify_import},
+    {http_post<doc::Import, doc::ImportFinishRequest>("imports/{remote}/finish", "FinishImport", "Start the last pass."),
+     finish_import},
+    {http_post<doc::Import>("imports/{remote}/cancel", "CancelImport", "Stop and forget an import."), cancel_import},
+    {http_post<doc::ImportedAccount, doc::ImportedAccountRequest>(
+         "imported-accounts", "ImportAccount", "Create or update a policy, group, user or key of another server."),
+     import_account},
+}};
+
+}  // namespace
+
+std::vector<AdminOperation> ImportsApi::operations() { return operations_of(kImportRoutes); }
+
+bool ImportsApi::serves(std::string_view path) const {
+  return path == "/admin/v1/imports" || path.starts_with("/admin/v1/imports/") || path == "/admin/v1/imported-accounts";
+}
+
+task<Result<boost::json::object>> ImportsApi::answer(Context ctx, std::string method, std::string path,
+                                                     boost::json::object body) {
+  CO_TRY(const auto found, find_route(kImportRoutes, method, path));
+  ImportCall call{imports_, accounts_, ctx, found.names.empty() ? std::string() : found.names.front(), std::move(body)};
+  co_return co_await found.route->run(std::move(call));
+}
+
+task<Result<void>> ImportsApi::report(Context ctx, ClusterView& view) {
+  CO_TRY(const auto imports, co_await imports_.list(ctx));
+  for (const importer::Import& import : imports) {
+    const doc::Import shown = shown_import(import);
+    if (!shown.error) continue;
+    view.reported.push_back(
+        {Health::warn, "IMPORT_WAITING",
+         fmt::format("the import from {} waits since {}: {}", shown.remote, iso_date(shown.failing_since->micros), *shown.error),
+         fmt::format("it retries by itself; to give up, run: gabion admin import cancel {}", shown.remote)});
+  }
+  co_return Result<void>();
+}
+
+}  // namespace gabion::serve

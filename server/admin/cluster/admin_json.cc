@@ -1,0 +1,368 @@
+#include "server/admin/cluster/admin_json.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/json/value_to.hpp>
+
+#include "common/text.h"
+#include "server/admin/health/cluster_health.h"
+#include "server/admin/health/data_health.h"
+#include "server/admin/json_texts.h"
+#include "server/admin/health/node_health.h"
+#include "server/admin/cluster/voters.h"
+
+namespace gabion::serve {
+namespace {
+
+using boost::json::object;
+
+template <class Item>
+doc::Presence state_of(const Item& item) {
+  if (item.out) return doc::Presence::out;
+  if (!item.up) return doc::Presence::down;
+  return item.draining ? doc::Presence::draining : doc::Presence::up;
+}
+
+// What nobody has told yet is null, not 0.
+doc::Nullable<std::uint64_t> figure(bool known, std::uint64_t number) { return {known ? std::optional(number) : std::nullopt}; }
+
+struct Space {
+  std::uint64_t drives = 0, drives_up = 0, capacity = 0, used = 0, available = 0;
+  bool known = true;  // of every drive that counts as up
+};
+
+Space space_of(const ClusterView& view, NodeId node) {
+  Space space;
+  for (const DriveView& drive : view.drives) {
+    if (drive.out || (node != NodeId{} && drive.node != node)) continue;
+    ++space.drives;
+    space.drives_up += drive.up ? 1 : 0;
+    space.capacity += drive.capacity;
+    space.used += drive.used;
+    space.available += drive.available;
+    space.known = space.known && (drive.known() || !drive.up);
+  }
+  return space;
+}
+
+// What of raw space is left for objects when shards are added to them.
+std::uint64_t usable(const ClusterView& view, std::uint64_t raw) {
+  const unsigned width = view.data_shards + view.parity_shards;
+  return width == 0 ? raw : raw / width * view.data_shards;
+}
+
+doc::Space space_json(const ClusterView& view, const Space& space) {
+  doc::Space out;
+  out.raw_bytes = figure(space.known, space.capacity);
+  out.used_bytes = figure(space.known, space.used);
+  out.available_bytes = figure(space.known, space.available);
+  out.usable_bytes = figure(space.known, usable(view, space.capacity));
+  out.usable_available_bytes = figure(space.known, usable(view, space.available));
+  return out;
+}
+
+// What an operator should know, and what does not change the health.
+std::vector<doc::Notice> notices_json(const ClusterView& view) {
+  std::vector<doc::Notice> out;
+  for (const SharedDevice& shared : shared_devices(view)) {
+    doc::Notice item;
+    item.code = "SHARED_DEVICE";
+    item.message = fmt::format("{} drives are on the same device ({}) and fail together: {}", shared.drives.size(),
+                                  shared.device, fmt::join(shared.drives, ", "));
+    item.drives = shared.drives;
+    out.push_back(std::move(item));
+  }
+  return out;
+}
+
+doc::Layout layout_json(const LayoutView& layout) {
+  doc::Layout out;
+  out.drives = layout.drives;
+  out.capacity_bytes = layout.capacity;
+  out.imbalance = layout.imbalance;
+  out.crowded_rows = layout.crowded_rows;
+  return out;
+}
+
+Result<std::string> text_of(const object& request, std::string_view name) {
+  const auto* value = request.if_contains(name);
+  if (value == nullptr || !value->is_string() || value->get_string().empty()) {
+    return Error(Errc::invalid, fmt::format("\"{}\" must be a non-empty string", name));
+  }
+  return std::string(value->get_string());
+}
+
+bool names_node(ChangeKind kind) {
+  return kind == ChangeKind::drain_node || kind == ChangeKind::undrain_node || kind == ChangeKind::remove_node ||
+         kind == ChangeKind::give_up_node || kind == ChangeKind::add_drive;
+}
+bool names_drive(ChangeKind kind) {
+  return kind == ChangeKind::drain_drive || kind == ChangeKind::undrain_drive || kind == ChangeKind::remove_drive ||
+         kind == ChangeKind::replace_drive;
+}
+
+}  // namespace
+
+object cluster_json(const ClusterView& view) {
+  doc::ClusterStatus out;
+  out.cluster = view.id.to_hex();
+  out.version = view.version;
+  out.clustered = view.clustered;
+  out.leader = view.leader == NodeId{} ? "" : gabion::to_string(view.leader);
+  std::uint64_t nodes = 0, nodes_up = 0;
+  for (const NodeView& node : view.nodes) {
+    if (node.out) continue;
+    ++nodes;
+    nodes_up += node.up ? 1 : 0;
+  }
+  const Space space = space_of(view, NodeId{});
+  out.nodes = nodes;
+  out.nodes_up = nodes_up;
+  out.drives = space.drives;
+  out.drives_up = space.drives_up;
+  const VoterCount voters = count_voters(view);
+  out.metadata_members = voters.all;
+  out.metadata_members_up = voters.up;
+  out.groups = view.groups.size();
+  for (const RaftGroupView& group : view.groups) out.groups_led += group.leader != NodeId{} ? 1 : 0;
+  out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
+  out.ring_epoch = view.ring.epoch;
+  out.buckets = view.buckets;
+  out.objects = view.objects;
+  out.repair_waiting_blocks = view.repair.waiting_blocks;
+  out.capacity = space_json(view, space);
+  out.redundancy = redundancy_json(view);
+  if (view.authority.expires != 0) {
+    doc::Authority& authority = out.authority.emplace();
+    authority.expires = doc::Time{view.authority.expires};
+    authority.changing = view.authority.changing;
+    for (const NodeId node : view.authority.waits_for) authority.waits_for.push_back(gabion::to_string(node));
+  }
+  const auto found = problems(view);
+  out.health = health(found);
+  for (const Problem& problem : found) out.problems.push_back({problem.severity, problem.code, problem.message, problem.action});
+  out.notices = notices_json(view);
+  for (const JobView& job : view.jobs) {
+    if (job.state == JobState::running || job.state == JobState::paused) out.jobs.push_back(job_json(job));
+  }
+  for (const BackupView& backup : view.backups) {
+    if (!out.backups) out.backups.emplace();
+    doc::BackupSummary& summary = out.backups->emplace_back();
+    summary.name = backup.name;
+    summary.state = backup.state;
+    summary.lag_seconds = backup.lag_seconds;
+    if (backup.protected_until != 0) summary.protected_until = doc::Time{backup.protected_until};
+    if (backup.last_good_drill != 0) summary.last_good_drill = doc::Time{backup.last_good_drill};
+  }
+  return doc::write(out);
+}
+
+doc::Node node_json(const ClusterView& view, const NodeView& node) {
+  doc::Node out;
+  out.name = gabion::to_string(node.id);
+  out.state = state_of(node);
+  out.leader = node.id == view.leader;
+  if (node.gateway) out.roles.push_back(doc::NodeRole::gateway);
+  if (node.metadata) out.roles.push_back(doc::NodeRole::metadata);
+  if (node.chunkserver) out.roles.push_back(doc::NodeRole::chunkserver);
+  out.domain = node.domain;
+  out.address = node.address;
+  out.s3_endpoint = node.s3_endpoint;
+  out.admin_endpoint = node.admin_endpoint;
+  out.down_seconds = node.up ? 0 : node.down_seconds;
+  const Space space = space_of(view, node.id);
+  out.drives = space.drives;
+  out.drives_up = space.drives_up;
+  out.capacity_bytes = figure(space.known, space.capacity);
+  out.used_bytes = figure(space.known, space.used);
+  return out;
+}
+
+doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
+  doc::Drive out;
+  out.name = drive.name;
+  out.id = drive.id.to_hex();
+  out.state = state_of(drive);
+  out.node = gabion::to_string(drive.node);
+  out.path = drive.path;
+  out.capacity_bytes = figure(drive.known(), drive.capacity);
+  out.used_bytes = figure(drive.known(), drive.used);
+  out.available_bytes = figure(drive.known(), drive.available);
+  out.shards = figure(drive.known(), drive.shards);
+  if (drive.garbage_since != 0) {  // the oldest that was removed and is not erased yet
+    out.oldest_removed = doc::Time{drive.garbage_since};
+    out.erased_by = doc::Time{drive.erase_by};
+  }
+  out.weight = drive.weight;
+  out.places = drive.places;
+  out.full = drive.full;
+  out.device = drive.device;
+  out.shared_device = shares_device(view, drive);
+  return out;
+}
+
+object ring_json(const ClusterView& view) {
+  doc::Ring out;
+  out.epoch = view.ring.epoch;
+  out.partitions = view.ring.partitions;
+  out.width = view.ring.width;
+  out.imbalance = view.ring.imbalance;
+  out.crowded_rows = view.ring.crowded_rows;
+  out.previous_epochs = view.ring.previous_epochs;
+  for (const DriveView& drive : view.drives) {
+    if (!drive.out || drive.places != 0) out.drives.push_back(drive_json(view, drive));
+  }
+  return doc::write(out);
+}
+
+object capacity_json(const ClusterView& view) {
+  doc::Capacity out;
+  out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
+  out.total = space_json(view, space_of(view, NodeId{}));
+  for (const DeduplicatedView& of : view.deduplicated) {
+    out.deduplicated.push_back({of.tenant, of.stored, of.saved});
+  }
+  for (const DeduplicatedView& of : view.compressed) out.compressed.push_back({of.tenant, of.stored, of.saved});
+  for (const NodeView& node : view.nodes) {
+    if (node.out) continue;
+    const Space space = space_of(view, node.id);
+    out.nodes.push_back({space_json(view, space), gabion::to_string(node.id), space.drives});
+  }
+  return doc::write(out);
+}
+
+object classes_json(const std::vector<ClassView>& classes) {
+  doc::StorageClassList out;
+  for (const ClassView& known : classes) {
+    doc::StorageClass& item = out.items.emplace_back();
+    item.name = known.name;
+    item.code = fmt::format("{}+{}", known.data_shards, known.parity_shards);
+    item.objects = known.objects;
+    item.bytes = known.bytes;
+    item.available_bytes = known.available;
+  }
+  return doc::write(out);
+}
+
+object repair_json(const ClusterView& view) {
+  doc::RepairStatus out;
+  out.waiting_blocks = view.repair.waiting_blocks;
+  out.paused = view.repair.paused;
+  out.bytes_per_second = view.repair.bytes_per_second;
+  for (const JobView& job : view.jobs) {
+    const bool open = job.state == JobState::running || job.state == JobState::paused;
+    if (job.kind == JobKind::rebalance && open) out.jobs.push_back(job_json(job));
+  }
+  return doc::write(out);
+}
+
+doc::Job job_json(const JobView& job) {
+  doc::Job out;
+  out.name = fmt::format("J-{}", job.id);
+  out.type = job.kind;
+  out.state = job.state;
+  out.reason = job.reason;
+  if (job.next != 0) out.next = fmt::format("J-{}", job.next);
+  out.started = doc::Time{job.started};
+  if (job.finished != 0) out.finished = doc::Time{job.finished};
+  out.blocks_done = job.blocks_done;
+  out.blocks_total = job.blocks_total;
+  out.bytes_moved = job.bytes_moved;
+  out.failed_blocks = job.failed_blocks;
+  if (job.kind == JobKind::scrub) out.deep = job.deep;
+  if (job.findings) out.findings = findings_json(*job.findings);
+  out.bytes_per_second = job.bytes_per_second;
+  const bool done = job.state == JobState::done;
+  out.fraction = done ? 1.0 : job.fraction;
+  if (job.seconds_left && !done) out.seconds_left = *job.seconds_left;
+  for (const WorkerView& worker : job.workers) out.workers.push_back({gabion::to_string(worker.node), worker.finished});
+  return out;
+}
+
+doc::RaftGroup raft_json(const RaftGroupView& group) {
+  doc::RaftGroup out;
+  out.group = group.group;
+  out.leader = group.leader == NodeId{} ? "" : gabion::to_string(group.leader);
+  out.term = group.term;
+  out.last_index = group.last_index;
+  out.committed = group.committed;
+  out.applied = group.applied;
+  for (const RaftMemberView& member : group.members) {
+    doc::RaftMember& item = out.members.emplace_back();
+    item.node = gabion::to_string(member.node);
+    item.role = member.role;
+    item.leader = member.node == group.leader;
+    if (member.matched) {
+      item.matched = *member.matched;
+      item.behind = group.last_index - std::min(group.last_index, *member.matched);
+    }
+  }
+  return out;
+}
+
+object plan_json(const Plan& plan) {
+  doc::Plan out;
+  out.id = plan.id;
+  out.summary = plan.summary;
+  out.changes_nothing = plan.changes_nothing;
+  out.before = layout_json(plan.before);
+  out.after = layout_json(plan.after);
+  out.places_total = plan.places_total;
+  out.places_moved = plan.places_moved;
+  out.places_minimum = plan.places_minimum;
+  out.bytes_to_move = plan.bytes_to_move;
+  out.seconds = plan.seconds;
+  out.warnings = plan.warnings;
+  return doc::write(out);
+}
+
+Result<NodeId> node_of(std::string_view name) {
+  const auto number = name.starts_with('n') ? parse_u64(name.substr(1)) : std::nullopt;
+  if (!number || *number == 0 || *number > UINT32_MAX) {
+    return Error(Errc::invalid, fmt::format("'{}' is not a node name such as n3", name));
+  }
+  return NodeId{static_cast<std::uint32_t>(*number)};
+}
+
+Result<std::uint64_t> job_of(std::string_view name) {
+  const auto number = parse_u64(name.starts_with("J-") ? name.substr(2) : name);
+  if (!number || *number == 0) return Error(Errc::invalid, fmt::format("'{}' is not a job ID such as J-12", name));
+  return *number;
+}
+
+Result<Change> change_of(const object& request) {
+  TRY(const std::string kind, text_of(request, "kind"));
+  const auto known = doc::enumerator_named<ChangeKind>(kind);
+  if (!known) return Error(Errc::invalid, fmt::format("unknown change type '{}'", kind));
+  Change change;
+  change.kind = *known;
+  if (names_node(change.kind)) {
+    TRY(const std::string node, text_of(request, "node"));
+    TRY(change.node, node_of(node));
+  }
+  TRY(change.allow_fewer_voters, flag_in(request, "allowFewerVoters"));
+  if (const auto* const given = request.if_contains("partitions")) {
+    const auto partitions = boost::json::try_value_to<std::uint32_t>(*given);
+    if (!partitions || *partitions == 0 || change.kind != ChangeKind::rebalance) {
+      return Error(Errc::invalid, "'partitions' must be a positive number, and applies only to a rebalance");
+    }
+    change.partitions = *partitions;
+  }
+  if (names_drive(change.kind)) {
+    TRY(change.drive, text_of(request, "drive"));
+  }
+  if (change.kind == ChangeKind::add_drive || change.kind == ChangeKind::replace_drive) {
+    TRY(change.path, text_of(request, "path"));
+  }
+  if (change.kind == ChangeKind::set_class || change.kind == ChangeKind::remove_class) {
+    TRY(change.storage_class, text_of(request, "class"));
+  }
+  if (change.kind == ChangeKind::set_class) {
+    TRY(change.profile, text_of(request, "code"));
+  }
+  return change;
+}
+
+}  // namespace gabion::serve

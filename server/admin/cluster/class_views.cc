@@ -1,0 +1,39 @@
+#include "server/admin/cluster/class_views.h"
+
+#include <algorithm>
+
+#include "common/storage_classes.h"
+#include "metadata/cluster/classes.h"
+
+namespace gabion::serve {
+
+std::vector<ClassView> class_views(const metadata::ClusterState& state, const gateway::usage::StockPage& stock,
+                                   std::uint64_t available) {
+  std::vector<ClassView> out;
+  const auto add = [&](std::string_view name, erasure::Profile profile) -> ClassView& {
+    ClassView& view = out.emplace_back();
+    view.name = name;
+    view.data_shards = profile.data;
+    view.parity_shards = profile.parity;
+    view.available = profile.total() == 0 ? 0 : available / profile.total() * profile.data;
+    return view;
+  };
+  const erasure::Profile standard{state.data_shards(), state.parity_shards()};
+  add(kStandardClass, standard);
+  for (const auto& [name, profile] : metadata::cluster::classes_of(state)) add(name, profile);
+  for (const auto& bucket : stock.buckets()) {
+    for (const auto& stored : bucket.classes()) {
+      const std::string_view name = class_text(stored.name());
+      const auto known = std::find_if(out.begin(), out.end(), [&](const ClassView& view) { return view.name == name; });
+      // One that was removed while something came into it is as STANDARD.
+      ClassView& view = known != out.end() ? *known : add(name, standard);
+      view.objects += stored.objects();
+      view.bytes += stored.bytes();
+    }
+  }
+  std::sort(out.begin(), out.end(),
+            [](const ClassView& one, const ClassView& other) { return class_rank(one.name) < class_rank(other.name); });
+  return out;
+}
+
+}  // namespace gabion::serve

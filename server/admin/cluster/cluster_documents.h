@@ -1,0 +1,405 @@
+// The documents of the admin API about health, nodes, drives and jobs: see described.h. Sizes are bytes. A figure is null while
+// no node has reported it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/cluster_view.h"
+#include "server/admin/described.h"
+#include "server/admin/health/cluster_health.h"
+
+namespace gabion::serve {
+
+BOOST_DESCRIBE_ENUM(Health, ok, warn, error)
+BOOST_DESCRIBE_ENUM(JobKind, rebalance, scrub, reencode, orphans)
+BOOST_DESCRIBE_ENUM(JobState, running, paused, done, cancelled)
+BOOST_DESCRIBE_ENUM(ChangeKind, drain_node, undrain_node, give_up_node, remove_node, drain_drive, undrain_drive, remove_drive,
+                    add_drive, replace_drive, rebalance, set_class, remove_class)
+
+}  // namespace gabion::serve
+
+namespace gabion::serve::doc {
+
+struct ErrorDetail {
+  std::string code, message;
+};
+BOOST_DESCRIBE_STRUCT(ErrorDetail, (), (code, message))
+
+struct Error {
+  ErrorDetail error;
+};
+BOOST_DESCRIBE_STRUCT(Error, (), (error))
+
+// --- Jobs ---
+
+struct Findings {
+  std::string summary;
+  std::uint64_t bad_shards = 0, unread_shards = 0;
+  std::vector<std::string> unread_drives;
+  std::uint64_t verified_objects = 0, decrypted_objects = 0, destroyed_objects = 0, suspect_objects = 0, lost_objects = 0,
+                failed_listings = 0;
+};
+BOOST_DESCRIBE_STRUCT(Findings, (),
+                      (summary, bad_shards, unread_shards, unread_drives, verified_objects, decrypted_objects, destroyed_objects,
+                       suspect_objects, lost_objects, failed_listings))
+
+struct Worker {
+  std::string node;
+  bool finished = false;
+};
+BOOST_DESCRIBE_STRUCT(Worker, (), (node, finished))
+
+struct Job {
+  std::string name;
+  JobKind type{};
+  JobState state{};
+  std::string reason;
+  std::optional<std::string> next;  // the job that continues the same change
+  Time started;
+  std::optional<Time> finished;
+  std::uint64_t blocks_done = 0, blocks_total = 0, bytes_moved = 0, failed_blocks = 0;
+  std::optional<bool> deep;
+  std::optional<Findings> findings;
+  std::uint64_t bytes_per_second = 0;
+  double fraction = 0;
+  std::optional<std::uint64_t> seconds_left;
+  std::vector<Worker> workers;
+};
+BOOST_DESCRIBE_STRUCT(Job, (),
+                      (name, type, state, reason, next, started, finished, blocks_done, blocks_total, bytes_moved, failed_blocks,
+                       deep, findings, bytes_per_second, fraction, seconds_left, workers))
+
+struct JobList {
+  std::vector<Job> items;
+};
+BOOST_DESCRIBE_STRUCT(JobList, (), (items))
+
+struct ScrubStatus {
+  std::optional<Job> job;
+};
+BOOST_DESCRIBE_STRUCT(ScrubStatus, (), (job))
+
+struct OrphansStatus {
+  std::optional<Job> job;
+};
+BOOST_DESCRIBE_STRUCT(OrphansStatus, (), (job))
+
+struct RepairStatus {
+  std::uint64_t waiting_blocks = 0;
+  bool paused = false;
+  std::uint64_t bytes_per_second = 0;
+  std::vector<Job> jobs;
+};
+BOOST_DESCRIBE_STRUCT(RepairStatus, (), (waiting_blocks, paused, bytes_per_second, jobs))
+
+struct RepairChange {
+  std::optional<bool> paused;
+  std::optional<std::uint64_t> bytes_per_second;
+};
+BOOST_DESCRIBE_STRUCT(RepairChange, (), (paused, bytes_per_second))
+
+BOOST_DEFINE_ENUM_CLASS(Damage, unavailable, mismatch, suspect, corrupt)
+
+struct LostObject {
+  std::string tenant, bucket, key, version;
+  std::uint64_t bytes = 0;
+  Damage state{};
+  std::string reason;
+  Time found;
+};
+BOOST_DESCRIBE_STRUCT(LostObject, (), (tenant, bucket, key, version, bytes, state, reason, found))
+
+struct LostObjectList {
+  std::vector<LostObject> items;
+  bool complete = false;
+  std::optional<std::string> next;
+};
+BOOST_DESCRIBE_STRUCT(LostObjectList, (), (items, complete, next))
+
+BOOST_DEFINE_ENUM_CLASS(LifecycleState, waiting, running, done)
+
+struct LifecycleScan {
+  std::string bucket;
+  LifecycleState state{};
+  std::string node;
+  Time started;
+  std::optional<Time> finished;
+  std::uint64_t seen = 0, expired = 0, removed_versions = 0, aborted_uploads = 0, locked = 0, moved = 0, not_moved = 0;
+};
+BOOST_DESCRIBE_STRUCT(LifecycleScan, (),
+                      (bucket, state, node, started, finished, seen, expired, removed_versions, aborted_uploads, locked, moved,
+                       not_moved))
+
+struct LifecycleStatus {
+  std::vector<LifecycleScan> items;
+};
+BOOST_DESCRIBE_STRUCT(LifecycleStatus, (), (items))
+
+// --- Health ---
+
+struct Space {
+  Nullable<std::uint64_t> raw_bytes, used_bytes, available_bytes, usable_bytes, usable_available_bytes;
+};
+BOOST_DESCRIBE_STRUCT(Space, (), (raw_bytes, used_bytes, available_bytes, usable_bytes, usable_available_bytes))
+
+struct StoredCoding {
+  std::string class_, code;
+  std::uint64_t bytes = 0;
+  bool underprotected = false, readable = false;
+  int survives_nodes = 0, survives_drives = 0;
+};
+BOOST_DESCRIBE_STRUCT(StoredCoding, (), (class_, code, bytes, underprotected, readable, survives_nodes, survives_drives))
+
+struct Redundancy {
+  std::string summary;
+  bool known = false;
+  bool readable = false;  // false: some objects may be unreadable now
+  int survives_nodes = 0, survives_drives = 0;
+  std::uint64_t lost_objects = 0, underprotected_bytes = 0;
+  std::vector<StoredCoding> stored;
+};
+BOOST_DESCRIBE_STRUCT(Redundancy, (),
+                      (summary, known, readable, survives_nodes, survives_drives, lost_objects, underprotected_bytes, stored))
+
+struct Authority {
+  Time expires;
+  bool changing = false;
+  std::vector<std::string> waits_for;
+};
+BOOST_DESCRIBE_STRUCT(Authority, (), (expires, changing, waits_for))
+
+struct Problem {
+  Health severity{};
+  std::string code, message, action;
+};
+BOOST_DESCRIBE_STRUCT(Problem, (), (severity, code, message, action))
+
+struct Notice {
+  std::string code, message;
+  std::vector<std::string> drives;
+};
+BOOST_DESCRIBE_STRUCT(Notice, (), (code, message, drives))
+
+struct BackupSummary {
+  std::string name, state;
+  std::optional<Time> protected_until;  // absent until the first pass is complete
+  std::uint64_t lag_seconds = 0;
+  std::optional<Time> last_good_drill;
+};
+BOOST_DESCRIBE_STRUCT(BackupSummary, (), (name, state, protected_until, lag_seconds, last_good_drill))
+
+struct ClusterStatus {
+  std::string cluster;
+  std::uint64_t version = 0;
+  bool clustered = false;
+  std::string leader;
+  std::uint64_t nodes = 0, nodes_up = 0, drives = 0, drives_up = 0, metadata_members = 0, metadata_members_up = 0, groups = 0,
+                groups_led = 0;
+  std::string storage_class;
+  std::uint64_t ring_epoch = 0, buckets = 0, objects = 0, repair_waiting_blocks = 0;
+  Space capacity;
+  Redundancy redundancy;
+  std::optional<Authority> authority;
+  Health health{};
+  std::vector<Problem> problems;
+  std::vector<Notice> notices;
+  std::vector<Job> jobs;
+  std::optional<std::vector<BackupSummary>> backups;  // absent: there are none
+};
+BOOST_DESCRIBE_STRUCT(ClusterStatus, (),
+                      (cluster, version, clustered, leader, nodes, nodes_up, drives, drives_up, metadata_members,
+                       metadata_members_up, groups, groups_led, storage_class, ring_epoch, buckets, objects,
+                       repair_waiting_blocks, capacity, redundancy, authority, health, problems, notices, jobs, backups))
+
+// --- Nodes and drives ---
+
+BOOST_DEFINE_ENUM_CLASS(Presence, up, draining, down, out)
+
+BOOST_DEFINE_ENUM_CLASS(NodeRole, gateway, metadata, chunkserver)
+
+struct Node {
+  std::string name;
+  Presence state{};
+  bool leader = false;
+  std::vector<NodeRole> roles;
+  std::vector<std::string> domain;
+  std::string address, s3_endpoint, admin_endpoint;
+  std::uint64_t down_seconds = 0, drives = 0, drives_up = 0;
+  Nullable<std::uint64_t> capacity_bytes, used_bytes;
+};
+BOOST_DESCRIBE_STRUCT(Node, (),
+                      (name, state, leader, roles, domain, address, s3_endpoint, admin_endpoint, down_seconds, drives, drives_up,
+                       capacity_bytes, used_bytes))
+
+struct NodeList {
+  std::vector<Node> items;
+};
+BOOST_DESCRIBE_STRUCT(NodeList, (), (items))
+
+struct Drive {
+  std::string name, id;
+  Presence state{};
+  std::string node, path;
+  Nullable<std::uint64_t> capacity_bytes, used_bytes, available_bytes, shards;
+  std::optional<Time> oldest_removed, erased_by;  // of what was removed and is not erased yet
+  double weight = 0;
+  std::uint64_t places = 0;
+  bool full = false;
+  std::string device;
+  bool shared_device = false;
+};
+BOOST_DESCRIBE_STRUCT(Drive, (),
+                      (name, id, state, node, path, capacity_bytes, used_bytes, available_bytes, shards, oldest_removed,
+                       erased_by, weight, places, full, device, shared_device))
+
+struct DriveList {
+  std::vector<Drive> items;
+};
+BOOST_DESCRIBE_STRUCT(DriveList, (), (items))
+
+struct Ring {
+  std::uint64_t epoch = 0, partitions = 0, width = 0;
+  double imbalance = 0;
+  std::uint64_t crowded_rows = 0;
+  std::vector<std::uint64_t> previous_epochs;
+  std::vector<Drive> drives;
+};
+BOOST_DESCRIBE_STRUCT(Ring, (), (epoch, partitions, width, imbalance, crowded_rows, previous_epochs, drives))
+
+struct Deduplicated {
+  std::string tenant;
+  std::uint64_t stored_bytes = 0, saved_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(Deduplicated, (), (tenant, stored_bytes, saved_bytes))
+
+struct Compressed {
+  std::string tenant;
+  std::uint64_t stored_bytes = 0, saved_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(Compressed, (), (tenant, stored_bytes, saved_bytes))
+
+struct NodeCapacity : Space {
+  std::string name;
+  std::uint64_t drives = 0;
+};
+BOOST_DESCRIBE_STRUCT(NodeCapacity, (Space), (name, drives))
+
+struct Capacity {
+  std::string storage_class;
+  Space total;
+  std::vector<Deduplicated> deduplicated;
+  std::vector<Compressed> compressed;
+  std::vector<NodeCapacity> nodes;
+};
+BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes))
+
+struct StorageClass {
+  std::string name, code;
+  std::uint64_t objects = 0, bytes = 0, available_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(StorageClass, (), (name, code, objects, bytes, available_bytes))
+
+struct StorageClassList {
+  std::vector<StorageClass> items;
+};
+BOOST_DESCRIBE_STRUCT(StorageClassList, (), (items))
+
+struct StopQuery {
+  std::vector<std::string> nodes;
+};
+BOOST_DESCRIBE_STRUCT(StopQuery, (), (nodes))
+
+struct StopReason {
+  std::string code, message;
+};
+BOOST_DESCRIBE_STRUCT(StopReason, (), (code, message))
+
+struct StopCheck {
+  bool ok = false;
+  std::vector<std::string> nodes;
+  std::vector<StopReason> reasons;
+};
+BOOST_DESCRIBE_STRUCT(StopCheck, (), (ok, nodes, reasons))
+
+// --- Changes of the layout ---
+
+struct InitRequest {
+  std::optional<std::string> listen;
+};
+BOOST_DESCRIBE_STRUCT(InitRequest, (), (listen))
+
+struct JoinRequest {
+  std::optional<std::uint64_t> valid_seconds;
+};
+BOOST_DESCRIBE_STRUCT(JoinRequest, (), (valid_seconds))
+
+struct JoinGrant {
+  std::string join, token;
+  Time expires;
+};
+BOOST_DESCRIBE_STRUCT(JoinGrant, (), (join, token, expires))
+
+struct Change {
+  ChangeKind kind{};
+  std::optional<std::string> node, drive, path, class_, code;
+  std::optional<bool> allow_fewer_voters;
+  std::optional<std::uint64_t> partitions;
+};
+BOOST_DESCRIBE_STRUCT(Change, (), (kind, node, drive, path, class_, code, allow_fewer_voters, partitions))
+
+struct PlanRequest {
+  Change change;
+};
+BOOST_DESCRIBE_STRUCT(PlanRequest, (), (change))
+
+struct ApplyRequest : PlanRequest {
+  std::string plan_id;
+};
+BOOST_DESCRIBE_STRUCT(ApplyRequest, (PlanRequest), (plan_id))
+
+struct Layout {
+  std::uint64_t drives = 0, capacity_bytes = 0;
+  double imbalance = 0;
+  std::uint64_t crowded_rows = 0;
+};
+BOOST_DESCRIBE_STRUCT(Layout, (), (drives, capacity_bytes, imbalance, crowded_rows))
+
+struct Plan {
+  std::string id, summary;
+  bool changes_nothing = false;
+  Layout before, after;
+  std::uint64_t places_total = 0, places_moved = 0, places_minimum = 0, bytes_to_move = 0, seconds = 0;
+  std::vector<std::string> warnings;
+};
+BOOST_DESCRIBE_STRUCT(Plan, (),
+                      (id, summary, changes_nothing, before, after, places_total, places_moved, places_minimum, bytes_to_move,
+                       seconds, warnings))
+
+struct Applied {
+  std::uint64_t version = 0;
+  std::optional<std::string> job;
+};
+BOOST_DESCRIBE_STRUCT(Applied, (), (version, job))
+
+// --- Upgrades ---
+
+struct NodeProgram {
+  std::string name;
+  bool up = false;
+  Nullable<std::string> program;
+  Nullable<std::uint64_t> level_max;
+};
+BOOST_DESCRIBE_STRUCT(NodeProgram, (), (name, up, program, level_max))
+
+struct Upgrade {
+  std::uint64_t level = 0, newest_level = 0;
+  bool can_finish = false;
+  std::string blocked_by;
+  std::vector<NodeProgram> nodes;
+};
+BOOST_DESCRIBE_STRUCT(Upgrade, (), (level, newest_level, can_finish, blocked_by, nodes))
+
+}  // namespace gabion::serve::doc

@@ -1,0 +1,240 @@
+#include "server/admin/cluster/layout_change.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "common/check.h"
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "common/storage_classes.h"
+#include "common/text.h"
+#include "metadata/cluster/classes.h"
+#include "metadata/cluster/narrowing.h"
+#include "server/admin/cluster/view_of_state.h"
+#include "server/admin/cluster/voters.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace cluster = metadata::cluster;
+using metadata::ClusterState;
+
+// A drive keeps a reserve, and shards are not spread to the last byte.
+constexpr std::uint64_t kFillPercentMax = 90;
+constexpr std::uint64_t kFillPercentTold = 75;
+
+// A node that drains keeps the role, so that it takes it up again when it is taken back; what counts are the groups.
+Result<cluster::Change> without_node(ClusterState state, NodeId node, const PlanFacts& known) {
+  if (!known.unknown_groups.empty()) {
+    return Error(Errc::denied, fmt::format("cannot determine the members of group {}, and {} may be one of them; see: gabion "
+                                           "admin raft status", known.unknown_groups.front(), to_string(node)));
+  }
+  if (std::find(known.members.begin(), known.members.end(), node) != known.members.end()) {
+    const metadata::NodeInfo* info = cluster::find_node(state, node);
+    if (info != nullptr && (info->draining() || info->out())) {
+      return Error(Errc::denied, fmt::format("{} is still leaving the metadata groups; see: gabion admin raft status",
+                                             to_string(node)));
+    }
+  } else {
+    for (metadata::NodeInfo& info : *state.mutable_nodes()) {
+      if (NodeId{info.id()} == node) info.set_metadata(false);
+    }
+  }
+  return cluster::remove_node(std::move(state), node, known.facts);
+}
+
+// Its data is made anew by the others at once, and what it has is not looked at any more.
+Result<cluster::Change> give_up_node(const ClusterState& state, NodeId node, const PlanFacts& known) {
+  const metadata::NodeInfo* const info = cluster::find_node(state, node);
+  if ((info != nullptr && info->fenced()) || std::find(known.up.begin(), known.up.end(), node) == known.up.end()) {
+    return cluster::mark_node_out(state, node, known.facts);
+  }
+  return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago; drain it instead: gabion admin node drain {0}",
+                                         to_string(node)));
+}
+
+// A drive that is replaced is given up at once. What only it has of blocks that lost other shards would be gone.
+Result<void> check_replaceable(const ClusterState& state, const DriveId& id, const PlanFacts& known) {
+  const metadata::DriveInfo* const drive = cluster::find_drive(state, id);
+  if (drive == nullptr || drive->out()) return {};
+  if (std::find(known.working.begin(), known.working.end(), id) == known.working.end()) return {};
+  TRY(const bool empty, cluster::drained(state, id));
+  if (empty) return {};
+  const std::string name = cluster::drive_name(*drive);
+  return Error(Errc::denied,
+               fmt::format("{0} is healthy and holds data; drain it first: gabion admin drive drain {0}", name));
+}
+
+Result<cluster::Change> without_class(const ClusterState& state, const std::string& name, const PlanFacts& known) {
+  const auto& used = known.classes_in_use;
+  // What is in that one stays as it is, and new objects are as STANDARD says.
+  if (name == kReducedClass || std::find(used.begin(), used.end(), name) == used.end()) {
+    return cluster::remove_class(state, name, known.facts);
+  }
+  return Error(Errc::denied, fmt::format("{0} has objects or uploads in progress; see: gabion admin class ls", name));
+}
+
+Result<cluster::Change> changed(const ClusterState& state, const Change& change, std::optional<metadata::DriveInfo> fresh,
+                                const PlanFacts& known) {
+  const cluster::Facts& facts = known.facts;
+  switch (change.kind) {
+    case ChangeKind::drain_node: return cluster::drain_node(state, change.node, facts);
+    case ChangeKind::undrain_node: return cluster::undrain_node(state, change.node, facts);
+    case ChangeKind::give_up_node: return give_up_node(state, change.node, known);
+    case ChangeKind::remove_node: return without_node(state, change.node, known);
+    case ChangeKind::rebalance: {
+      cluster::Facts wanted = facts;
+      wanted.partitions = change.partitions;
+      return cluster::rebalance(state, wanted);
+    }
+    case ChangeKind::remove_class: return without_class(state, change.storage_class, known);
+    case ChangeKind::set_class: {
+      TRY(const erasure::Profile profile, erasure::parse_profile(change.profile));
+      return cluster::set_class(state, change.storage_class, profile, facts);
+    }
+    case ChangeKind::add_drive: {
+      GABION_CHECK(fresh.has_value(), "adding a drive requires its description");
+      std::vector<metadata::DriveInfo> drives;
+      drives.push_back(std::move(*fresh));
+      return cluster::add_drives(state, change.node, std::move(drives), facts);
+    }
+    default: break;
+  }
+  TRY(const DriveId drive, find_drive_named(state, change.drive));
+  switch (change.kind) {
+    case ChangeKind::drain_drive: return cluster::drain_drive(state, drive, facts);
+    case ChangeKind::undrain_drive: return cluster::undrain_drive(state, drive, facts);
+    case ChangeKind::remove_drive: return cluster::remove_drive(state, drive, facts);
+    case ChangeKind::replace_drive:
+      GABION_CHECK(fresh.has_value(), "replacing a drive requires the new drive's description");
+      TRY_OK(check_replaceable(state, drive, known));
+      return cluster::replace_drive(state, drive, std::move(*fresh), facts);
+    default: return Error(Errc::internal, "unknown change type");
+  }
+}
+
+std::string plan_id(const Change& change, std::uint64_t version) {
+  std::string text =
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", version, static_cast<int>(change.kind), to_string(change.node), change.drive,
+                  change.path, change.storage_class, change.profile);
+  if (change.partitions != 0) text += fmt::format("\n{}", change.partitions);
+  return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, 12);
+}
+
+// Where the loss of one node would be that of data, with the nodes and drives that take data in the end.
+void warn_of_few_nodes(const ClusterState& state, erasure::Profile profile, std::vector<std::string>& warnings) {
+  const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
+  const auto on_one = erasure::most_in_one(nodes, profile.total());
+  if (nodes.size() < 2 || !on_one || *on_one <= profile.parity) return;
+  warnings.push_back(fmt::format("{} nodes store data: one node holds {} of the {} shards of a block, and only {} may be lost",
+                                 nodes.size(), *on_one, profile.total(), profile.parity));
+}
+
+void warn_of_new_class(const ClusterState& state, const std::string& name, std::vector<std::string>& warnings) {
+  const erasure::Profile profile = cluster::classes_of(state).at(name);
+  warn_of_few_nodes(state, profile, warnings);
+  const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
+  if (std::accumulate(nodes.begin(), nodes.end(), std::size_t{0}) != profile.total()) return;
+  warnings.push_back(fmt::format("every block of {} needs all {} drives: a lost drive cannot be rebuilt until it is replaced",
+                                 name, profile.total()));
+}
+
+// What all that is stored takes when it is coded as the class is after the change.
+std::uint64_t stored_after(const cluster::Plan& plan, std::uint64_t stored) {
+  const auto overhead = [](erasure::Profile profile) { return static_cast<double>(profile.total()) / profile.data; };
+  if (plan.profile_after.total() >= plan.profile_before.total()) return stored;
+  return static_cast<std::uint64_t>(static_cast<double>(stored) * overhead(plan.profile_after) / overhead(plan.profile_before));
+}
+
+Result<void> check_room(const cluster::Plan& plan, const ClusterState& after, const PlanFacts& facts,
+                        std::vector<std::string>& warnings) {
+  const std::uint64_t capacity = facts.capacity_of(after);
+  const std::uint64_t stored = stored_after(plan, facts.facts.stored_bytes);
+  if (capacity == 0) return {};
+  if (stored > capacity / 100 * kFillPercentMax) {
+    return Error(Errc::denied, fmt::format("{} would be stored, but the remaining drives have {}: add drives first",
+                                           format_size(stored), format_size(capacity)));
+  }
+  if (stored > capacity / 100 * kFillPercentTold) {
+    const std::uint64_t percent = stored / std::max<std::uint64_t>(1, capacity / 100);
+    warnings.push_back(fmt::format("the remaining drives will be {}% full", percent));
+  }
+  return {};
+}
+
+void warn_of_class(const cluster::Plan& plan, const PlanFacts& facts, std::uint64_t capacity,
+                   std::vector<std::string>& warnings) {
+  const unsigned before = plan.profile_before.parity, after = plan.profile_after.parity;
+  if (after < before) warnings.push_back(fmt::format("a block will tolerate the loss of {} shards instead of {}", after, before));
+  if (plan.profile_after.total() >= plan.profile_before.total()) return;
+  // What was coded before goes when its grace period is over.
+  const std::uint64_t most = facts.facts.stored_bytes + stored_after(plan, facts.facts.stored_bytes);
+  if (most <= capacity / 100 * kFillPercentMax) return;
+  warnings.push_back(fmt::format("old and new blocks temporarily need up to {}, and the drives have {}: re-encoding continues as "
+                                 "space is freed",
+                                 format_size(most), format_size(capacity)));
+}
+
+// A node that is given up is lost already: the plan says what that means, and does not stand in the way of the recovery.
+Result<void> check_voters(const ClusterState& before, const ClusterState& after, const Change& change, const PlanFacts& facts,
+                          std::vector<std::string>& warnings) {
+  const std::size_t now = settled_voters(before, facts.groups, facts.up), left = settled_voters(after, facts.groups, facts.up);
+  if (left >= now) return {};
+  const std::string effect = fmt::format("the metadata would go from {} voters to {}, and could not survive the loss of {}", now,
+                                         left, left == 1 ? "that node" : "either");
+  if (change.kind == ChangeKind::drain_node && !change.allow_fewer_voters) {
+    return Error(Errc::denied, effect + ": first add a node with the metadata role, or pass --allow-fewer-voters");
+  }
+  warnings.push_back(effect);
+  return {};
+}
+
+bool shrinks(ChangeKind kind) { return kind == ChangeKind::drain_node || kind == ChangeKind::drain_drive; }
+
+}  // namespace
+
+std::uint64_t PlanFacts::capacity_of(const ClusterState& state) const {
+  std::uint64_t sum = 0;
+  for (const auto& [id, capacity] : capacities) {
+    const metadata::DriveInfo* drive = cluster::find_drive(state, id);
+    if (drive != nullptr && cluster::in_use(state, *drive)) sum += capacity;
+  }
+  return sum;
+}
+
+Result<PlannedChange> plan_change(const ClusterState& state, const Change& change, std::optional<metadata::DriveInfo> fresh,
+                                  const PlanFacts& facts) {
+  TRY(cluster::Change next, changed(state, change, std::move(fresh), facts));
+  PlannedChange out;
+  Plan& plan = out.plan;
+  const ClusterState after = cluster::when_narrow(next.state);
+  TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
+  if (shrinks(change.kind)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
+  if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
+  else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);
+  warn_of_class(next.plan, facts, facts.capacity_of(state), plan.warnings);
+  plan.id = plan_id(change, facts.version);
+  plan.summary = next.plan.summary;
+  plan.changes_nothing = next.state.SerializeAsString() == state.SerializeAsString();
+  plan.before.drives = static_cast<std::uint32_t>(next.plan.drives_before);
+  plan.before.capacity = facts.capacity_of(state);
+  plan.before.imbalance = next.plan.before.imbalance;
+  plan.before.crowded_rows = next.plan.before.crowded_rows;
+  plan.after.drives = static_cast<std::uint32_t>(next.plan.drives_after);
+  plan.after.capacity = facts.capacity_of(after);
+  plan.after.imbalance = next.plan.after.imbalance;
+  plan.after.crowded_rows = next.plan.after.crowded_rows;
+  plan.places_total = next.plan.places;
+  plan.places_moved = next.plan.movement.moved;
+  plan.places_minimum = next.plan.movement.minimum;
+  plan.bytes_to_move = next.plan.bytes_to_move;
+  const std::uint64_t rate = facts.bytes_per_second * std::max<std::size_t>(1, facts.facts.workers.size());
+  plan.seconds = rate == 0 ? 0 : plan.bytes_to_move / rate;
+  if (plan.changes_nothing && plan.summary.empty()) plan.summary = "already in the requested state";
+  out.state = std::move(next.state);
+  return out;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,155 @@
+#include "server/admin/cluster/upgrade_api.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <boost/json.hpp>
+
+#include "common/async.h"
+#include "common/log.h"
+#include "gateway/data/group_walk.h"
+#include "metadata/cluster/edit_state.h"
+#include "server/admin/cluster/admin_json.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::string_view kUpgradePath = "/admin/v1/upgrade";
+constexpr std::string_view kFinishPath = "/admin/v1/upgrade/finish";
+constexpr std::string_view kFirstRelease = "0.1.0";  // the only one that does not name itself
+constexpr Duration kSurveyTime = std::chrono::seconds(5);
+
+// A group that is split off during the walk is either found by it, or was cloned from a parent that already had the level.
+task<Result<void>> raise_level(metadata::Metadata& metadata, Context ctx, metadata::Level level) {
+  gateway::data::GroupWalk groups(metadata);
+  for (;;) {
+    CO_TRY(const auto group, co_await groups.next(ctx));
+    if (!group) break;
+    metadata::Command command;
+    command.set_group(*group);
+    command.mutable_raise_level()->set_level(level);
+    CO_CHECK(co_await metadata.commit(ctx, std::move(command)));
+  }
+  const auto announce = [level](metadata::ClusterState& state) -> Result<void> {
+    state.set_level(std::max(state.level(), level));
+    return {};
+  };
+  CO_CHECK(co_await metadata::cluster::edit_state(metadata, ctx, announce));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+void describe_program(boost::json::object& self) {
+  self["program"] = GABION_VERSION;
+  self["levelMax"] = metadata::kNewestLevel;
+}
+
+std::vector<AdminOperation> UpgradeApi::operations() {
+  return {http_get<doc::Upgrade>(kUpgradePath.substr(kAdminPrefix.size()), "GetUpgrade",
+                                 "The feature level and the program of each node."),
+          http_post<doc::Upgrade>(kFinishPath.substr(kAdminPrefix.size()), "FinishUpgrade", "Raise the feature level.")};
+}
+
+bool UpgradeApi::serves(std::string_view path) { return path == kUpgradePath || path == kFinishPath; }
+
+task<Result<boost::json::object>> UpgradeApi::answer(Context ctx, std::string method, std::string path,
+                                                     boost::json::object /*body*/) {
+  const bool finishing = path == kFinishPath;
+  const std::string_view needed = finishing ? "POST" : "GET";
+  if (method != needed) co_return Error(Errc::invalid, fmt::format("{} takes {} only", path, needed));
+  CO_TRY(Survey found, co_await survey(ctx));
+  if (!finishing) co_return status(found);
+  co_return co_await finish(ctx, std::move(found));
+}
+
+// A node that does not answer is reported as down.
+task<UpgradeApi::NodeProgram> UpgradeApi::program_of(Context ctx, NodeId node) {
+  NodeProgram out;
+  out.node = node;
+  boost::json::object self;
+  if (node == control_.self()) {
+    describe_program(self);
+  } else {
+    AdminRequest request;
+    request.method = "GET";
+    request.path = "/admin/v1/self";
+    const auto answered = co_await ask_(ctx, node, std::move(request));
+    if (!answered || answered->status != 200) co_return out;
+    boost::system::error_code code;
+    const auto parsed = boost::json::parse(answered->body, code);
+    if (code || !parsed.is_object()) co_return out;
+    self = parsed.get_object();
+  }
+  out.up = true;
+  out.program = self.contains("program") ? text_or_none(self, "program") : std::string(kFirstRelease);
+  if (const auto* level = self.if_contains("levelMax")) {
+    boost::system::error_code code;
+    out.level_max = level->to_number<metadata::Level>(code);
+  }
+  co_return out;
+}
+
+task<Result<UpgradeApi::Survey>> UpgradeApi::survey(Context ctx) {
+  CO_TRY(const auto current, co_await metadata_.cluster_state(ctx));
+  ctx.deadline = std::min(ctx.deadline, clock_.now() + kSurveyTime);
+  std::vector<task<NodeProgram>> asked;
+  for (const metadata::NodeInfo& node : current.state.nodes()) {
+    if (!node.out()) asked.push_back(program_of(ctx, NodeId{node.id()}));
+  }
+  Survey out;
+  out.level = current.state.level();
+  out.nodes = co_await gather(std::move(asked));
+  co_return out;
+}
+
+std::string UpgradeApi::obstacle(const Survey& survey) {
+  std::vector<std::string> reasons;
+  for (const NodeProgram& node : survey.nodes) {
+    if (!node.up) {
+      reasons.push_back(fmt::format("{} does not answer: start it, or mark it out", to_string(node.node)));
+    } else if (node.level_max < metadata::kNewestLevel) {
+      reasons.push_back(fmt::format("{} runs {}, which supports level {} at most: upgrade it", to_string(node.node), node.program,
+                                    node.level_max));
+    }
+  }
+  return fmt::format("{}", fmt::join(reasons, "; "));
+}
+
+boost::json::object UpgradeApi::status(const Survey& survey) {
+  const bool pending = survey.level < metadata::kNewestLevel;
+  const std::string blocked = pending ? obstacle(survey) : std::string();
+  doc::Upgrade out;
+  out.level = survey.level;
+  out.newest_level = metadata::kNewestLevel;
+  out.can_finish = pending && blocked.empty();
+  out.blocked_by = blocked;
+  for (const NodeProgram& node : survey.nodes) {
+    doc::NodeProgram& item = out.nodes.emplace_back();
+    item.name = to_string(node.node);
+    item.up = node.up;
+    if (!node.up) continue;
+    item.program.value = node.program;
+    item.level_max.value = node.level_max;
+  }
+  return doc::write(out);
+}
+
+task<Result<boost::json::object>> UpgradeApi::finish(Context ctx, Survey survey) {
+  if (survey.level >= metadata::kNewestLevel) co_return status(survey);
+  if (const std::string blocked = obstacle(survey); !blocked.empty()) {
+    co_return Error(Errc::denied, "the upgrade cannot be finished: " + blocked);
+  }
+  if (const auto raised = co_await raise_level(metadata_, ctx, metadata::kNewestLevel); !raised) {
+    co_return Error(raised.error().code,
+                    "some metadata groups may have the new level already, so do not go back to the old "
+                    "program; run this command again: " +
+                        raised.error().message);
+  }
+  LOG(info, "cluster", "the upgrade is finished", field("featureLevel", metadata::kNewestLevel));
+  survey.level = metadata::kNewestLevel;
+  co_return status(survey);
+}
+
+}  // namespace gabion::serve

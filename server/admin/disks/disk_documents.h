@@ -1,0 +1,191 @@
+// The documents of the admin API about disks, their members, trash and links, and devices: see described.h.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/accounts/account_documents.h"
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+struct Disk {
+  std::string name, tenant;
+  std::uint64_t history_days = 0;
+};
+BOOST_DESCRIBE_STRUCT(Disk, (), (name, tenant, history_days))
+
+struct DiskRequest {
+  std::string name;
+  std::optional<std::uint64_t> history_days;
+};
+BOOST_DESCRIBE_STRUCT(DiskRequest, (), (name, history_days))
+
+struct DiskChange {
+  std::uint64_t history_days = 0;
+};
+BOOST_DESCRIBE_STRUCT(DiskChange, (), (history_days))
+
+struct ListedDisk {
+  std::string name;
+  std::uint64_t bytes = 0, objects = 0;
+  std::optional<std::string> home_of_id, home_of;
+  std::optional<std::uint64_t> history_days;
+  Time created;
+};
+BOOST_DESCRIBE_STRUCT(ListedDisk, (), (name, bytes, objects, home_of_id, home_of, history_days, created))
+
+struct DiskList {
+  std::vector<ListedDisk> items;
+};
+BOOST_DESCRIBE_STRUCT(DiskList, (), (items))
+
+BOOST_DEFINE_ENUM_CLASS(MemberKind, user, group)
+
+BOOST_DEFINE_ENUM_CLASS(DiskRole, reader, editor, manager)
+
+struct Member {
+  std::string id;
+  MemberKind kind{};
+  std::optional<std::string> name;
+  DiskRole role{};
+};
+BOOST_DESCRIBE_STRUCT(Member, (), (id, kind, name, role))
+
+struct MemberList {
+  std::vector<Member> items;
+};
+BOOST_DESCRIBE_STRUCT(MemberList, (), (items))
+
+// Exactly one of them.
+struct MemberName {
+  std::optional<std::string> user, group, id;
+};
+BOOST_DESCRIBE_STRUCT(MemberName, (), (user, group, id))
+
+// Either `user` or `group`.
+struct MemberRequest {
+  std::optional<std::string> user, group;
+  DiskRole role{};
+};
+BOOST_DESCRIBE_STRUCT(MemberRequest, (), (user, group, role))
+
+BOOST_DEFINE_ENUM_CLASS(EntryType, file, folder)
+
+struct TrashItem {
+  std::string path;
+  EntryType type{};
+  std::optional<std::uint64_t> bytes;
+  Time deleted;
+  std::optional<std::string> deletion;
+};
+BOOST_DESCRIBE_STRUCT(TrashItem, (), (path, type, bytes, deleted, deletion))
+
+struct TrashList {
+  std::vector<TrashItem> items;
+  std::optional<std::string> next;
+};
+BOOST_DESCRIBE_STRUCT(TrashList, (), (items, next))
+
+struct RestoreRequest {
+  std::string path;
+  std::optional<std::string> deletion;
+};
+BOOST_DESCRIBE_STRUCT(RestoreRequest, (), (path, deletion))
+
+struct Restored {
+  std::string path;
+};
+BOOST_DESCRIBE_STRUCT(Restored, (), (path))
+
+// Either `path` or `all`.
+struct EraseRequest {
+  std::optional<std::string> path;
+  std::optional<bool> all;
+};
+BOOST_DESCRIBE_STRUCT(EraseRequest, (), (path, all))
+
+struct Erased {
+  std::uint64_t versions = 0;
+};
+BOOST_DESCRIBE_STRUCT(Erased, (), (versions))
+
+struct Link {
+  std::string id;
+  std::optional<std::string> path;
+  EntryType type{};
+  std::string access;
+  bool has_code = false;
+  std::string creator;
+  Time created;
+  std::optional<Time> expires;
+  bool expired = false;
+  std::optional<std::string> dead, reason;
+  std::optional<bool> depends_on_address;
+  std::uint64_t downloads = 0;
+  std::optional<std::uint64_t> max_downloads;
+  std::uint64_t uploaded_files = 0;
+  std::optional<std::uint64_t> max_files;
+  std::uint64_t uploaded_bytes = 0;
+  std::optional<std::uint64_t> max_bytes;
+  std::uint64_t wrong_codes = 0;
+};
+BOOST_DESCRIBE_STRUCT(Link, (),
+                      (id, path, type, access, has_code, creator, created, expires, expired, dead, reason, depends_on_address,
+                       downloads, max_downloads, uploaded_files, max_files, uploaded_bytes, max_bytes, wrong_codes))
+
+struct LinkList {
+  std::vector<Link> items;
+  std::optional<std::string> next;
+};
+BOOST_DESCRIBE_STRUCT(LinkList, (), (items, next))
+
+struct LinkRequest {
+  std::string path;
+  std::optional<std::string> access, access_code;
+  std::optional<std::string> expires;  // a time, or "never"
+  std::optional<std::uint64_t> max_downloads, max_files, max_bytes;
+};
+BOOST_DESCRIBE_STRUCT(LinkRequest, (), (path, access, access_code, expires, max_downloads, max_files, max_bytes))
+
+struct NewLink : Link {
+  std::string url;
+};
+BOOST_DESCRIBE_STRUCT(NewLink, (Link), (url))
+
+// In the order of objects::Role.
+BOOST_DEFINE_ENUM_CLASS(LinkCreators, nobody, readers, editors, managers)
+
+struct LinkRules {
+  LinkCreators creators{};
+  bool code_required = false;
+  std::uint64_t max_days = 0;  // 0: no limit
+  bool uploads = false;
+};
+BOOST_DESCRIBE_STRUCT(LinkRules, (), (creators, code_required, max_days, uploads))
+
+// What is absent stays as it is.
+struct LinkRulesChange {
+  std::optional<LinkCreators> creators;
+  std::optional<bool> code_required;
+  std::optional<std::uint64_t> max_days;
+  std::optional<bool> uploads;
+};
+BOOST_DESCRIBE_STRUCT(LinkRulesChange, (), (creators, code_required, max_days, uploads))
+
+struct Device {
+  std::string id, user, name;
+  Enablement state{};
+  Time created;
+  std::optional<Time> last_used;
+};
+BOOST_DESCRIBE_STRUCT(Device, (), (id, user, name, state, created, last_used))
+
+struct DeviceList {
+  std::vector<Device> items;
+};
+BOOST_DESCRIBE_STRUCT(DeviceList, (), (items))
+
+}  // namespace gabion::serve::doc

@@ -1,0 +1,350 @@
+#include "server/admin/disks/disks_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <unordered_map>
+
+#include "gateway/disk/sharing.h"
+#include "gateway/files/trash.h"
+#include "gateway/iam/accounts.h"
+#include "gateway/links/links.h"
+#include "metadata/level.h"
+#include "server/admin/cluster/admin_json.h"
+#include "server/admin/disks/disk_call.h"
+#include "server/admin/disks/disks_json.h"
+#include "server/admin/json_texts.h"
+#include "server/admin/paths.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace iam = gateway::iam;
+namespace objects = gateway::objects;
+using boost::json::object;
+
+constexpr std::size_t kDisksSizedAtOnce = 1000;
+
+struct DisksRequest {
+  const DisksApi::Parts& parts;
+  const objects::Layer& layer;
+  iam::TenantPtr tenant;
+  std::vector<std::string> names;  // the parts of the path that the route leaves open: the tenant, the disk or device, and more
+  object body;
+  objects::Call& call;
+
+  gateway::disk::Sharing sharing() const { return gateway::disk::Sharing(parts.links->service()); }
+  objects::PageQuery page() const { return objects::PageQuery(names.size() > 2 ? names[2] : std::string()); }
+};
+
+template <class List, class Items, class Write>
+object disk_page(const Items& items, const std::string& next, Write write) {
+  List out;
+  out.items.reserve(items.size());
+  for (const auto& item : items) out.items.push_back(write(item));
+  out.next = doc::text_if_set(next);
+  return doc::write(out);
+}
+
+// --- Disks ---
+
+task<Result<void>> open_disk(const objects::Layer& layer, objects::Call& call, std::string name) {
+  const objects::BucketRef disk(call.identity->tenant, name);
+  objects::Outcome<> opened = objects::Failure(objects::kNoSuchDisk);
+  if (objects::is_valid_bucket_name(name)) opened = co_await layer.disks.open(call, disk);
+  if (!opened && opened.error().code->status == 404) {
+    co_return Error(Errc::not_found, fmt::format("tenant {} has no disk named '{}'", disk.tenant, name));
+  }
+  co_return for_admin(std::move(opened));
+}
+
+object disk_json(const std::string& name, const iam::TenantView& tenant, std::uint32_t history_days) {
+  doc::Disk out;
+  out.name = name;
+  out.tenant = tenant.name();
+  out.history_days = history_days;
+  return doc::write(out);
+}
+
+// Absent also if the disk was deleted meanwhile, or its policy keeps the root from reading the rules.
+task<Result<std::optional<std::uint32_t>>> listed_history_days(DisksRequest& request, std::string name) {
+  objects::InnerCall call(request.layer, request.call, objects::Step("GetSettings", "GET", name));
+  const auto opened = co_await open_disk(request.layer, call, std::move(name));
+  Result<std::optional<std::uint32_t>> days = std::optional<std::uint32_t>();
+  if (opened)
+    days = for_admin(co_await request.layer.disks.history_days(call));
+  else
+    days = opened.error();
+  if (days || (days.error().code != Errc::not_found && days.error().code != Errc::denied)) co_return days;
+  co_return std::optional<std::uint32_t>();
+}
+
+task<Result<object>> list_tenant_disks(DisksRequest& request) {
+  CO_TRY(const auto disks, for_admin(co_await request.layer.disks.list(request.call)));
+  std::unordered_map<std::string_view, std::string_view> users;
+  for (const auto& [key, user] : request.tenant->data().users.all()) users.emplace(user->id(), user->name());
+  doc::DiskList out;
+  for (std::size_t first = 0; first < disks.size(); first += kDisksSizedAtOnce) {
+    const auto batch = std::span(disks).subspan(first, std::min(kDisksSizedAtOnce, disks.size() - first));
+    std::vector<metadata::Bucket> records;
+    for (const objects::VisibleDisk& disk : batch) records.push_back(disk.record);
+    CO_TRY(const auto sizes, for_admin(co_await request.layer.buckets.sizes(request.call, records)));
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      CO_TRY(const auto days, co_await listed_history_days(request, batch[i].name));
+      const std::string& home_of = records[i].home_of();
+      doc::ListedDisk& item = out.items.emplace_back();
+      item.name = batch[i].name;
+      item.bytes = sizes[i].bytes;
+      item.objects = sizes[i].objects;
+      if (!home_of.empty()) item.home_of_id = home_of;
+      if (const auto user = users.find(home_of); user != users.end()) item.home_of = user->second;
+      if (days) item.history_days = *days;
+      item.created = doc::Time{records[i].created_us()};
+    }
+  }
+  co_return doc::write(out);
+}
+
+task<Result<object>> create_tenant_disk(DisksRequest& request) {
+  objects::NewDisk wanted;
+  CO_TRY(const std::string name, text_in(request.body, "name"));
+  wanted.name = trim(name);
+  CO_TRY(wanted.history_days, read_history_days(request.body));
+  CO_CHECK(for_admin(co_await request.layer.disks.create(request.call, wanted)));
+  co_return disk_json(wanted.name, *request.tenant, wanted.history_days.value_or(request.layer.options().disk_history_days));
+}
+
+task<Result<object>> change_disk(DisksRequest& request) {
+  CO_TRY(const auto days, read_history_days(request.body));
+  if (!days) co_return Error(Errc::invalid, "\"historyDays\" is missing");
+  CO_CHECK(for_admin(co_await request.layer.disks.set_history_days(request.call, *days)));
+  co_return disk_json(request.names[1], *request.tenant, *days);
+}
+
+// --- Members ---
+
+object member_list(boost::json::array members) {
+  object out = doc::write(doc::MemberList());  // the disk API writes the items
+  out["items"] = std::move(members);
+  return out;
+}
+
+task<Result<object>> list_disk_members(DisksRequest& request) {
+  const gateway::disk::Sharing sharing = request.sharing();
+  CO_TRY(auto members, for_admin(co_await sharing.list(request.call)));
+  co_return member_list(std::move(members));
+}
+
+task<Result<object>> change_disk_member(DisksRequest& request, objects::Role role) {
+  gateway::disk::MemberRef member;
+  CO_TRY(member.user, text_in(request.body, "user"));
+  CO_TRY(member.group, text_in(request.body, "group"));
+  CO_TRY(member.id, text_in(request.body, "id"));
+  const gateway::disk::Sharing sharing = request.sharing();
+  CO_TRY(auto members, for_admin(co_await sharing.set(request.call, std::move(member), role)));
+  co_return member_list(std::move(members));
+}
+
+task<Result<object>> set_disk_member(DisksRequest& request) {
+  CO_TRY(const std::string text, text_in(request.body, "role"));
+  CO_TRY(const objects::Role role, for_admin(gateway::disk::parse_role(text)));
+  co_return co_await change_disk_member(request, role);
+}
+
+task<Result<object>> remove_disk_member(DisksRequest& request) { return change_disk_member(request, objects::ROLE_NONE); }
+
+// --- Trash ---
+
+Error trash_error(const objects::Failure& failure, const std::string& path) {
+  if (failure.code != &gateway::s3::kNoSuchKey) return admin_error_of(failure);
+  return {Errc::not_found, fmt::format("'{}' is not in the trash", path)};
+}
+
+task<Result<object>> list_disk_trash(DisksRequest& request) {
+  const objects::PageQuery query = request.page();
+  CO_TRY(const objects::EntryPage page, for_admin(co_await request.layer.trees.trash(request.call, query)));
+  co_return disk_page<doc::TrashList>(page.entries, page.next, trash_item_json);
+}
+
+task<Result<object>> restore_from_trash(DisksRequest& request) {
+  CO_TRY(const std::string path, read_disk_path(request.body));
+  if (path.empty()) co_return Error(Errc::invalid, "\"path\" must name a file or folder");
+  CO_TRY(const std::string hex, text_in(request.body, "deletion"));
+  const std::optional<std::string> deletion = hex.empty() ? std::nullopt : hex_decode(trim(hex));
+  if (!hex.empty() && !deletion) co_return Error(Errc::invalid, "\"deletion\" must be the hexadecimal id of a deletion");
+  const auto entry = co_await gateway::files::restore(request.layer, request.call, path, deletion);
+  if (!entry) co_return trash_error(entry.error(), path);
+  doc::Restored out;
+  out.path = entry->path();
+  co_return doc::write(out);
+}
+
+task<Result<object>> empty_disk_trash(DisksRequest& request) {
+  CO_TRY(const std::string path, read_disk_path(request.body));
+  CO_TRY(const bool is_all, flag_in(request.body, "all"));
+  if (path.empty() != is_all) co_return Error(Errc::invalid, R"(specify the "path" of a file or folder, or "all": true)");
+  const auto erased = co_await gateway::files::purge(request.layer, request.call, path);
+  if (!erased) co_return trash_error(erased.error(), path);
+  doc::Erased out;
+  out.versions = *erased;
+  co_return doc::write(out);
+}
+
+// --- Links ---
+
+task<Result<object>> list_disk_links(DisksRequest& request) {
+  const objects::PageQuery query = request.page();
+  CO_TRY(const auto page, for_admin(co_await request.parts.links->list(request.call, query)));
+  co_return disk_page<doc::LinkList>(page.links, page.next, share_link_json);
+}
+
+task<Result<object>> create_disk_link(DisksRequest& request) {
+  CO_TRY(const auto wanted, read_new_link(request.body));
+  const auto created = co_await request.parts.links->create(request.call, wanted);
+  if (!created && created.error().code == &gateway::s3::kNoSuchKey) {
+    co_return Error(Errc::not_found, fmt::format("there is no file or folder '{}'", wanted.node.path));
+  }
+  if (!created) co_return admin_error_of(created.error());
+  co_return doc::write(doc::NewLink{share_link_json(created->link), created->url});
+}
+
+object revoked_json(const std::string& id) { return doc::write(doc::Deleted{id}); }
+
+task<Result<object>> revoke_disk_link(DisksRequest& request) {
+  CO_CHECK(for_admin(co_await request.parts.links->revoke(request.call, request.names[2])));
+  co_return revoked_json(request.names[2]);
+}
+
+task<Result<object>> show_link_rules(DisksRequest& request) {
+  CO_TRY(const auto disk, for_admin(request.parts.links->rules(request.call)));
+  co_return doc::write(link_rules_json(disk.rules));
+}
+
+task<Result<object>> change_link_rules(DisksRequest& request) {
+  CO_TRY(const auto change, read_rule_change(request.body));
+  CO_TRY(const auto disk, for_admin(co_await request.parts.links->change_rules(request.call, change)));
+  co_return doc::write(link_rules_json(disk.rules));
+}
+
+// --- Devices ---
+
+task<Result<object>> list_tenant_devices(DisksRequest& request) {
+  const auto& users = request.tenant->data().users;
+  const iam::User* const only = request.names.size() > 1 ? users.find(request.names[1]) : nullptr;
+  if (request.names.size() > 1 && only == nullptr) {
+    co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", request.names[1]));
+  }
+  doc::DeviceList out;
+  for (const auto& [name, user] : users.all()) {
+    if (only != nullptr && user.get() != only) continue;
+    for (const iam::AccessKey& key : user->keys()) {
+      if (key.device()) out.items.push_back(device_json(key, *user, request.parts.directory->last_use(key.id()).us));
+    }
+  }
+  co_return doc::write(out);
+}
+
+task<Result<object>> revoke_tenant_device(DisksRequest& request) {
+  const iam::Actor root(request.call.identity);
+  CO_CHECK(co_await request.parts.accounts->delete_device(request.call.context, root, request.names[1], std::nullopt));
+  co_return revoked_json(request.names[1]);
+}
+
+// --- Which request is which operation ---
+
+struct DisksRoute {
+  enum class About { devices, disks, one_disk };
+
+  AdminOperation operation;
+  task<Result<object>> (*run)(DisksRequest&);
+  About about = About::one_disk;
+};
+
+constexpr std::array kDisksRoutes = {
+    DisksRoute{http_get<doc::DiskList>("tenants/{tenant}/disks", "ListDisks", "A tenant's disks."), list_tenant_disks,
+               DisksRoute::About::disks},
+    DisksRoute{http_post<doc::Disk, doc::DiskRequest>("tenants/{tenant}/disks", "CreateDisk", "Create a disk."),
+               create_tenant_disk, DisksRoute::About::disks},
+    DisksRoute{http_post<doc::Disk, doc::DiskChange>("tenants/{tenant}/disks/{disk}/change", "ChangeDisk",
+                                                     "Set the retention of trash and history."),
+               change_disk},
+    DisksRoute{http_get<doc::MemberList>("tenants/{tenant}/disks/{disk}/members", "ListMembers", "A disk's members."),
+               list_disk_members},
+    DisksRoute{http_post<doc::MemberList, doc::MemberRequest>("tenants/{tenant}/disks/{disk}/members", "SetMember",
+                                                              "Add a member or change its role."),
+               set_disk_member},
+    DisksRoute{http_post<doc::MemberList, doc::MemberName>("tenants/{tenant}/disks/{disk}/members/remove", "RemoveMember",
+                                                           "Remove a member."),
+               remove_disk_member},
+    DisksRoute{http_get<doc::TrashList>("tenants/{tenant}/disks/{disk}/trash", "ListTrash", "The first page of the trash."),
+               list_disk_trash},
+    DisksRoute{http_get<doc::TrashList>("tenants/{tenant}/disks/{disk}/trash/pages/{next}", "ListMoreTrash", "A further page."),
+               list_disk_trash},
+    DisksRoute{http_post<doc::Restored, doc::RestoreRequest>("tenants/{tenant}/disks/{disk}/trash/restore", "RestoreFromTrash",
+                                                             "Restore a file or folder."),
+               restore_from_trash},
+    DisksRoute{http_post<doc::Erased, doc::EraseRequest>("tenants/{tenant}/disks/{disk}/trash/empty", "EmptyTrash",
+                                                         "Erase one item of the trash, or all."),
+               empty_disk_trash},
+    DisksRoute{http_get<doc::LinkList>("tenants/{tenant}/disks/{disk}/links", "ListLinks", "The first page of share links."),
+               list_disk_links},
+    DisksRoute{http_get<doc::LinkList>("tenants/{tenant}/disks/{disk}/links/pages/{next}", "ListMoreLinks", "A further page."),
+               list_disk_links},
+    DisksRoute{
+        http_post<doc::NewLink, doc::LinkRequest>("tenants/{tenant}/disks/{disk}/links", "CreateLink", "Create a share link."),
+        create_disk_link},
+    DisksRoute{http_post<doc::Deleted>("tenants/{tenant}/disks/{disk}/links/{id}/revoke", "RevokeLink", "Revoke a share link."),
+               revoke_disk_link},
+    DisksRoute{http_get<doc::LinkRules>("tenants/{tenant}/disks/{disk}/link-rules", "GetLinkRules",
+                                        "Who may make share links, and with what limits."),
+               show_link_rules},
+    DisksRoute{http_post<doc::LinkRules, doc::LinkRulesChange>("tenants/{tenant}/disks/{disk}/link-rules", "ChangeLinkRules",
+                                                               "Change the rules, also for existing links."),
+               change_link_rules},
+    DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices", "ListDevices", "The devices of all users."),
+               list_tenant_devices, DisksRoute::About::devices},
+    DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices/users/{user}", "ListUserDevices", "The devices of one user."),
+               list_tenant_devices, DisksRoute::About::devices},
+    DisksRoute{http_post<doc::Deleted>("tenants/{tenant}/devices/{id}/revoke", "RevokeDevice", "Revoke a device."),
+               revoke_tenant_device, DisksRoute::About::devices},
+};
+
+task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) {
+  const auto current = co_await metadata.cluster_state(ctx);
+  if (!current && current.error().code != Errc::not_found) co_return current.error();
+  if (current && current->state.level() >= metadata::kLevelDisks) co_return Result<void>();
+  co_return Error(Errc::conflict, "disks need a finished upgrade: run `gabion admin upgrade finish`");
+}
+
+task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
+                                     std::vector<std::string> names, object body) {
+  CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
+  const auto members = route.operation.body_members;
+  CO_CHECK(check_member_names(body, members == nullptr ? std::vector<std::string>() : members()));
+  CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
+  if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
+  const bool of_disk = route.about == DisksRoute::About::one_disk;
+  DiskCall call(*parts.layer, ctx, root_of_view(*tenant),
+                objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""));
+  if (of_disk) CO_CHECK(co_await open_disk(*parts.layer, *call, names[1]));
+  DisksRequest request{parts, *parts.layer, tenant, std::move(names), std::move(body), *call};
+  co_return co_await route.run(request);
+}
+
+}  // namespace
+
+std::vector<AdminOperation> DisksApi::operations() { return operations_of(kDisksRoutes); }
+
+bool DisksApi::serves(std::string_view path) {
+  if (!path.starts_with(kAdminPrefix)) return false;
+  const auto parts = gabion::split(path.substr(kAdminPrefix.size()), '/');
+  return parts.size() >= 3 && parts[0] == "tenants" && (parts[2] == "disks" || parts[2] == "devices");
+}
+
+task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body) {
+  CO_TRY(auto found, find_route(kDisksRoutes, method, path));
+  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body));
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,157 @@
+#include "server/admin/disks/disks_json.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/disk/sharing.h"
+#include "gateway/files/trash.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+Result<std::optional<std::uint64_t>> bounded_number_in(const boost::json::object& body, std::string_view name, std::int64_t least,
+                                                       std::int64_t most = std::numeric_limits<std::int64_t>::max()) {
+  const auto* const value = body.if_contains(name);
+  if (value == nullptr) return std::optional<std::uint64_t>();
+  if (!value->is_int64() || value->get_int64() < least || value->get_int64() > most) {
+    return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number from {} to {}", name, least, most));
+  }
+  return std::optional(static_cast<std::uint64_t>(value->get_int64()));
+}
+
+}  // namespace
+
+doc::TrashItem trash_item_json(const gateway::objects::Entry& entry) {
+  doc::TrashItem out;
+  out.path = entry.path();
+  out.type = entry.state().is_folder() ? doc::EntryType::folder : doc::EntryType::file;
+  if (!entry.state().is_folder()) out.bytes = entry.state().size();
+  out.deleted = doc::Time{(entry.has_marker() ? entry.marker() : entry.version()).modified_us()};
+  if (const std::string& deletion = gateway::files::deletion_of(entry); !deletion.empty()) {
+    out.deletion = hex_encode(as_bytes(deletion));
+  }
+  return out;
+}
+
+doc::Link share_link_json(const gateway::links::Link& link) {
+  doc::Link out;
+  out.id = link.id;
+  out.path = link.path;
+  out.type = link.is_folder ? doc::EntryType::folder : doc::EntryType::file;
+  out.access = gateway::links::name_of(link.access);
+  out.has_code = link.has_code;
+  out.creator = link.creator;
+  out.created = doc::Time{link.created};
+  if (link.expires) out.expires = doc::Time{*link.expires};
+  out.expired = link.expired;
+  if (link.death) {
+    out.dead = gateway::links::name_of(link.death->cause);
+    out.reason = link.death->reason;
+  }
+  if (link.depends_on_address) out.depends_on_address = true;
+  out.downloads = link.downloads;
+  out.max_downloads = link.max_downloads;
+  out.uploaded_files = link.uploaded_files;
+  out.max_files = link.max_files;
+  out.uploaded_bytes = link.uploaded_bytes;
+  out.max_bytes = link.max_bytes;
+  out.wrong_codes = link.wrong_codes;
+  return out;
+}
+
+doc::LinkRules link_rules_json(const gateway::objects::LinkRules& rules) {
+  doc::LinkRules out;
+  out.creators = static_cast<doc::LinkCreators>(rules.least_role());
+  out.code_required = rules.code_required();
+  out.max_days = rules.max_days();
+  out.uploads = !rules.no_uploads();
+  return out;
+}
+
+doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used) {
+  doc::Device out;
+  out.id = key.id();
+  out.user = owner.name();
+  out.name = key.description();
+  out.state = key.inactive() ? doc::Enablement::disabled : doc::Enablement::enabled;
+  out.created = doc::Time{key.created_us()};
+  if (used != 0) out.last_used = doc::Time{used};
+  return out;
+}
+
+Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names) {
+  for (const auto& member : body) {
+    const std::string_view name = member.key();
+    if (std::ranges::count(names, name) != 0) continue;
+    const std::string known = names.empty() ? "none" : fmt::format("{}", fmt::join(names, " "));
+    return Error(Errc::invalid, fmt::format("unknown member \"{}\"; this request takes: {}", name, known));
+  }
+  return {};
+}
+
+Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body) {
+  TRY(const auto days, bounded_number_in(body, "historyDays", gateway::disk::kHistoryDaysMin, gateway::disk::kHistoryDaysMax));
+  return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
+}
+
+Result<std::string> read_disk_path(const boost::json::object& body) {
+  TRY(std::string path, text_in(body, "path"));
+  path.erase(0, path.find_first_not_of('/'));
+  return path;
+}
+
+Result<gateway::links::NewLink> read_new_link(const boost::json::object& body) {
+  gateway::links::NewLink link;
+  TRY(const std::string given, text_in(body, "path"));
+  if (given.empty()) return Error(Errc::invalid, R"("path" is missing or empty; use "/" to share the whole disk)");
+  TRY(std::string path, read_disk_path(body));
+  link.node = gateway::objects::NodeRef::by_path(std::move(path));
+  if (body.contains("access")) {
+    TRY(const std::string text, text_in(body, "access"));
+    const auto access = gateway::links::parse_access(text);
+    if (!access) return Error(Errc::invalid, access.error().message);
+    link.access = *access;
+  }
+  // Not "code": the audit log records members of that name.
+  if (body.contains("accessCode")) {
+    TRY(link.code, text_in(body, "accessCode"));
+  }
+  if (body.contains("expires")) {
+    TRY(const std::string text, text_in(body, "expires"));
+    link.never_expires = text == "never";
+    link.expires = parse_iso_date(text);
+    if (!link.never_expires && !link.expires) return Error(Errc::invalid, R"("expires" must be an RFC 3339 time or "never")");
+  }
+  TRY(link.max_downloads, bounded_number_in(body, "maxDownloads", 1));
+  TRY(link.max_files, bounded_number_in(body, "maxFiles", 1));
+  TRY(link.max_bytes, bounded_number_in(body, "maxBytes", 1));
+  return link;
+}
+
+Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& body) {
+  if (body.empty()) return Error(Errc::invalid, R"(specify "creators", "codeRequired", "maxDays" or "uploads")");
+  gateway::links::RuleChange change;
+  if (body.contains("creators")) {
+    TRY(const std::string text, text_in(body, "creators"));
+    const auto role = gateway::links::parse_creators(text);
+    if (!role) return Error(Errc::invalid, role.error().message);
+    change.least_role = *role;
+  }
+  if (body.contains("codeRequired")) {
+    TRY(change.code_required, flag_in(body, "codeRequired"));
+  }
+  if (body.contains("uploads")) {
+    TRY(change.uploads, flag_in(body, "uploads"));
+  }
+  TRY(const auto days, bounded_number_in(body, "maxDays", 0, gateway::links::kLinkDaysMax));
+  if (days) change.max_days = static_cast<std::uint32_t>(*days);
+  return change;
+}
+
+}  // namespace gabion::serve

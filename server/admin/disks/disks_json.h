@@ -1,0 +1,32 @@
+// How the admin API writes the trash, links and devices of disks, and reads what is asked of them. Pure.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/result.h"
+#include "gateway/iam/accounts.pb.h"
+#include "gateway/links/links.h"
+#include "server/admin/disks/disk_documents.h"
+
+namespace gabion::serve {
+
+doc::TrashItem trash_item_json(const gateway::objects::Entry& entry);
+doc::Link share_link_json(const gateway::links::Link& link);
+doc::LinkRules link_rules_json(const gateway::objects::LinkRules& rules);
+// `used`: 0 if it never was.
+doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
+
+// `invalid` if the body has a member that is not among the names.
+Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names);
+// Absent if the body has no "historyDays".
+Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
+// "path" without leading slashes; empty for the root, or if there is none.
+Result<std::string> read_disk_path(const boost::json::object& body);
+Result<gateway::links::NewLink> read_new_link(const boost::json::object& body);
+Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& body);
+
+}  // namespace gabion::serve

@@ -1,0 +1,58 @@
+#include "server/admin/health/backup_health.h"
+
+#include <fmt/format.h>
+
+#include "common/span_text.h"
+#include "maintenance/backup/condition.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::uint64_t kBackupLagMax = 900;        // seconds beyond the interval
+constexpr std::uint64_t kDrillAgeMax = 15 * 86400;  // two weekly drills are missing
+constexpr std::uint64_t kGapShown = 7 * 86400;
+
+}  // namespace
+
+void report_backup(const backup::Backup& backup, Duration interval, WallMicros now, ClusterView& view) {
+  const std::string& name = backup.definition.name();
+  const backup::Status& status = backup.status;
+  const std::uint64_t lag = backup::lag_seconds(backup, now);
+  view.backups.push_back(
+      {name, std::string(backup::state_of(backup)), status.protected_until_us(), lag, backup.drill.last_good_us()});
+  if (backup.definition.removed_us() != 0) return;
+  const auto warn = [&](const char* code, const std::string& message, std::string_view verb) {
+    view.reported.push_back(
+        {Health::warn, code, fmt::format("backup {} {}", name, message), fmt::format("gabion admin backup {} {}", verb, name)});
+  };
+  const auto age = [now](WallMicros time) { return span_text(backup::seconds_since(time, now)); };
+  const std::uint64_t tolerated = kBackupLagMax + static_cast<std::uint64_t>(interval / std::chrono::seconds(1));
+  // A first pass may take days. It is only late if its worker has fallen silent.
+  const bool first_pass = status.protected_until_us() == 0 && status.reported_us() != 0;
+  if (!status.error().empty()) {
+    warn("BACKUP_FAILING",
+         fmt::format("has waited on {} for {}: {}", to_string(NodeId{status.node()}), age(status.failing_since_us()),
+                     status.error()),
+         "status");
+  } else if ((first_pass ? backup::seconds_since(status.reported_us(), now) : lag) > tolerated) {
+    warn("BACKUP_LAGGING", fmt::format("is {} behind", span_text(lag)), "status");
+  }
+  if (status.unreadable_count() != 0) {
+    warn("BACKUP_INCOMPLETE", fmt::format("lacks versions that the cluster cannot read: {}", status.unreadable_count()),
+         "status");
+  }
+  if (status.gap_us() != 0 && backup::seconds_since(status.gap_us(), now) < kGapShown) {
+    warn("BACKUP_GAP", fmt::format("had to scan a bucket again {} ago; some times cannot be restored", age(status.gap_us())),
+         "points");
+  }
+  if (!status.verify().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to verify: " + status.verify().error(), "verify");
+  if (!status.prune().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to prune: " + status.prune().error(), "prune");
+  const std::uint64_t untested = backup::drill_age_seconds(backup, now);
+  if (!backup.drill.error().empty()) {
+    warn("BACKUP_DRILL_FAILED", "failed its drill: " + backup.drill.error(), "drill");
+  } else if (untested > kDrillAgeMax) {
+    warn("BACKUP_UNTESTED", fmt::format("has had no good drill for {}", span_text(untested)), "drill");
+  }
+}
+
+}  // namespace gabion::serve

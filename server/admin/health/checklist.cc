@@ -1,0 +1,269 @@
+#include "server/admin/health/checklist.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <map>
+
+#include "common/span_text.h"
+#include "metadata/cluster/clocks.h"
+#include "server/admin/cluster/voters.h"
+#include "server/admin/health/node_health.h"
+#include "server/admin/health/redundancy.h"
+
+namespace gabion::serve {
+namespace {
+
+void add_finding(doc::Check& check, doc::CheckFinding finding) {
+  check.state = std::max(check.state, finding.state);
+  check.findings.push_back(std::move(finding));
+}
+
+void add_warning(doc::Check& check, std::string code, std::string message, std::string action) {
+  add_finding(check, {doc::CheckState::warn, std::move(code), std::move(message), std::move(action)});
+}
+
+void add_unchecked(doc::Check& check, std::string code, std::string message, std::string action) {
+  add_finding(check, {doc::CheckState::unchecked, std::move(code), std::move(message), std::move(action)});
+}
+
+template <class Predicate>
+std::string nodes_with_setup(const ClusterSurvey& survey, Predicate matches) {
+  std::vector<std::string> names;
+  for (const SurveyedNode& node : survey.nodes) {
+    if (node.setup && matches(*node.setup)) names.push_back(to_string(node.id));
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+void add_nodes_without_setup(const ClusterSurvey& survey, doc::Check& check) {
+  for (const SurveyedNode& node : survey.nodes) {
+    if (node.setup) continue;
+    const std::string name = to_string(node.id);
+    if (node.lacks_route) {
+      add_unchecked(check, "NODE_TOO_OLD", name + " runs an older program, or is still starting",
+                    "upgrade it; see: gabion admin upgrade status");
+    } else {
+      add_unchecked(
+          check, "NODE_SILENT", name + " does not answer",
+          fmt::format("start it; if it is permanently lost: gabion admin node give-up {0}, then node remove {0}", name));
+    }
+  }
+}
+
+std::size_t storing_nodes(const ClusterView& view) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(view.nodes, [](const NodeView& node) { return node.chunkserver && !node.out && !node.draining; }));
+}
+
+std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
+  const std::string exposed = nodes_with_setup(survey, [](const doc::NodeSetup& setup) { return setup.master_key_on_drives; });
+  if (!exposed.empty()) {
+    add_warning(check, "MASTER_KEY_ON_DRIVES",
+                fmt::format("the master key is on the drives of {}: anyone who has them can decrypt the data", exposed),
+                "on each node, save the first line of a drive's master.key in a file on another device, set "
+                "GABION_MASTER_KEY_FILE and restart; once it serves, delete master.key from every drive and restart again; "
+                "then run gabion admin cluster rotate-master-key, and keep a copy of the new key");
+  }
+  for (const SurveyedNode& node : survey.nodes) {
+    if (!node.setup || !node.setup->master_key_device) continue;
+    const auto drive = std::ranges::find_if(survey.view.drives, [&](const DriveView& each) {
+      return !each.out && each.machine == node.setup->master_key_machine && each.device == node.setup->master_key_device;
+    });
+    if (drive == survey.view.drives.end()) continue;
+    add_warning(
+        check, "MASTER_KEY_BESIDE_DRIVE",
+        fmt::format("the master key file of {} is on the same device ({}) as {}", to_string(node.id), drive->device, drive->name),
+        "move the file to a device that holds no drive, set GABION_MASTER_KEY_FILE, and restart the node");
+  }
+  add_nodes_without_setup(survey, check);
+  return "no node keeps the master key on its drives";
+}
+
+std::string check_backup(const ClusterSurvey& survey, doc::Check& check) {
+  // The report on the backups may be the part of the status that is missing.
+  const bool incomplete =
+      std::ranges::any_of(survey.view.reported, [](const Problem& problem) { return problem.code == "STATUS_INCOMPLETE"; });
+  if (!survey.backups || incomplete) {
+    add_unchecked(check, "BACKUPS_UNKNOWN", "the state of the backups could not be read", "see: gabion admin backup ls");
+    return {};
+  }
+  const SurveyedBackup* best = nullptr;
+  for (const SurveyedBackup& backup : *survey.backups) {
+    if (backup.whole_cluster && (best == nullptr || backup.first_pass_done)) best = &backup;
+  }
+  if (best == nullptr) {
+    add_warning(check, "NO_BACKUP",
+                survey.backups->empty() ? "there is no backup" : "backups cover single tenants or buckets, but not the cluster",
+                "add one: gabion admin backup add NAME TARGET --passphrase-file FILE");
+    return {};
+  }
+  if (!best->first_pass_done) {
+    add_warning(check, "BACKUP_NOT_READY", fmt::format("backup {} has not completed its first pass", best->name),
+                fmt::format("wait for it: gabion admin backup now {} --wait", best->name));
+  }
+  return fmt::format("backup {} covers the cluster and reports no problem", best->name);
+}
+
+std::string check_tls(const ClusterSurvey& survey, doc::Check& check) {
+  const std::string plain =
+      nodes_with_setup(survey, [](const doc::NodeSetup& setup) { return !setup.tls && !setup.trusts_proxies; });
+  const std::string proxied =
+      nodes_with_setup(survey, [](const doc::NodeSetup& setup) { return !setup.tls && setup.trusts_proxies; });
+  if (!plain.empty()) {
+    add_warning(check, "NO_TLS", fmt::format("clients reach {} over plain HTTP", plain),
+                "set tls.certificate and tls.key, or the [acme] table, and restart");
+  }
+  if (!proxied.empty()) {
+    add_unchecked(check, "TLS_AT_PROXY", fmt::format("TLS is off on {}, and the trusted proxies cannot be inspected", proxied),
+                  "make sure that clients can reach only the proxy, and only over HTTPS; then pass --ignore tls");
+  }
+  add_nodes_without_setup(survey, check);
+  return "every node serves TLS";
+}
+
+// Logical volumes, arrays, loop devices and file systems without a block device may lie on any disks.
+bool names_a_disk(std::string_view device) {
+  constexpr std::array<std::string_view, 6> kPrefixes = {"sd", "hd", "vd", "xvd", "nvme", "mmcblk"};
+  return std::ranges::any_of(kPrefixes, [device](std::string_view prefix) { return device.starts_with(prefix); });
+}
+
+std::string check_devices(const ClusterSurvey& survey, doc::Check& check) {
+  for (const SharedDevice& shared : shared_devices(survey.view)) {
+    add_warning(check, "SHARED_DEVICE",
+                fmt::format("{} are on the same device ({}) and fail together", fmt::join(shared.drives, ", "), shared.device),
+                "keep one drive on each device: gabion admin drive add NODE PATH, then drive drain DRIVE and drive remove DRIVE");
+  }
+  std::vector<std::string> unreported, untraced;
+  std::map<std::string, std::vector<const DriveView*>> by_machine;
+  for (const DriveView& drive : survey.view.drives) {
+    if (drive.out) continue;
+    if (drive.up && !drive.machine.empty()) {
+      by_machine[drive.machine].push_back(&drive);
+    } else {
+      unreported.push_back(drive.name);
+    }
+  }
+  for (const auto& [machine, drives] : by_machine) {
+    for (const DriveView* drive : drives) {
+      if (drives.size() > 1 && !names_a_disk(drive->device)) untraced.push_back(drive->name);
+    }
+  }
+  if (!unreported.empty()) {
+    add_unchecked(check, "DEVICE_UNKNOWN", fmt::format("no device is reported for {}", fmt::join(unreported, ", ")),
+                  "start or upgrade their nodes, and replace drives that are down");
+  }
+  if (!untraced.empty()) {
+    add_unchecked(check, "DEVICE_UNTRACED", fmt::format("{} cannot be traced to a disk", fmt::join(untraced, ", ")),
+                  "make sure that no two drives share a disk (lsblk, zpool status); then pass --ignore devices");
+  }
+  return "no two drives are on one device";
+}
+
+std::string check_redundancy(const ClusterSurvey& survey, doc::Check& check) {
+  const Redundancy redundancy = redundancy_of(survey.view);
+  if (!redundancy.unknown.empty()) {
+    add_unchecked(check, "REDUNDANCY_UNKNOWN", redundancy.unknown, "run this command again later");
+    return {};
+  }
+  const bool by_drive = redundancy.data.drives < 1;
+  if (by_drive || (storing_nodes(survey.view) > 1 && redundancy.data.nodes < 1)) {
+    add_warning(check, "NO_REDUNDANCY", fmt::format("the loss of one {} can lose data", by_drive ? "drive" : "node"),
+                "bring back what is down; otherwise add drives or nodes, and see: gabion admin class ls");
+  }
+  return redundancy_text(survey.view, redundancy);
+}
+
+std::string check_voter_count(const ClusterSurvey& survey, doc::Check& check) {
+  const ClusterView& view = survey.view;
+  if (view.nodes.size() == 1) return "a single node needs no quorum; the service stops while it is down";
+  for (const RaftGroupView& group : view.groups) {
+    if (!group.members.empty()) continue;
+    add_unchecked(check, "VOTERS_UNKNOWN", fmt::format("metadata group {} does not report its voters", group.group),
+                  "start the nodes that are down; see: gabion admin raft status");
+  }
+  if (count_voters(view).all < kVotersWanted) return "one node stores everything; the service stops while it is down";
+  return fmt::format("every metadata group has {} voters", kVotersWanted);
+}
+
+std::string check_clocks(const ClusterSurvey& survey, doc::Check& check) {
+  // Health names a wrong clock only if a majority agrees on the time. Without one, the nodes keep their own times.
+  for (const SurveyedNode& node : survey.nodes) {
+    if (std::abs(node.clock_offset) <= metadata::cluster::kUsualDrift) continue;
+    const auto seconds = static_cast<std::uint64_t>(std::abs(node.clock_offset) / 1'000'000);
+    add_warning(check, "CLOCKS_DIFFER",
+                fmt::format("the clock of {} is {} {} that of {}", to_string(node.id), span_text(seconds),
+                            node.clock_offset > 0 ? "ahead of" : "behind", to_string(survey.view.leader)),
+                "enable time synchronization on both: systemctl enable --now systemd-timesyncd");
+  }
+  add_nodes_without_setup(survey, check);
+  return survey.nodes.size() == 1 ? "there is no other node to compare the clock with" : "the clocks of all nodes agree";
+}
+
+std::string check_open_files(const ClusterSurvey& survey, doc::Check& check) {
+  for (const SurveyedNode& node : survey.nodes) {
+    if (!node.setup || node.setup->open_file_limit >= node.setup->open_files_needed) continue;
+    add_warning(check, "OPEN_FILE_LIMIT",
+                fmt::format("{} may open only {} files, too few for its metadata and limits.connections", to_string(node.id),
+                            node.setup->open_file_limit),
+                fmt::format("raise the hard limit to at least {} (LimitNOFILE=, --ulimit nofile=), and restart the node",
+                            node.setup->open_files_needed));
+  }
+  add_nodes_without_setup(survey, check);
+  return "the open file limit of every node is sufficient";
+}
+
+std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
+  for (const NodeView& node : survey.view.nodes) {
+    if (!node.silent) continue;
+    add_unchecked(check, "NODE_SILENT", to_string(node.id) + " has stopped reporting", "start it");
+  }
+  return "the cluster reports no other problem";
+}
+
+std::string_view check_of_problem(std::string_view code) {
+  if (code.starts_with("BACKUP_")) return "backup";
+  if (code.starts_with("CLOCK_")) return "clocks";
+  if (code == "METADATA_TOO_FEW_VOTERS" || code == "METADATA_TWO_MEMBERS" || code == "METADATA_DEGRADED") return "voters";
+  if (code == "METADATA_ONE_COPY" || code == "DATA_UNDERPROTECTED") return "redundancy";
+  return "health";
+}
+
+struct ChecklistEntry {
+  std::string_view name;
+  // Adds findings, and returns what holds if there are none.
+  std::string (*run)(const ClusterSurvey&, doc::Check&);
+};
+
+constexpr std::array kChecklist = {ChecklistEntry{"master-key", check_master_key},
+                                   ChecklistEntry{"backup", check_backup},
+                                   ChecklistEntry{"tls", check_tls},
+                                   ChecklistEntry{"devices", check_devices},
+                                   ChecklistEntry{"redundancy", check_redundancy},
+                                   ChecklistEntry{"voters", check_voter_count},
+                                   ChecklistEntry{"clocks", check_clocks},
+                                   ChecklistEntry{"open-files", check_open_files},
+                                   ChecklistEntry{"health", check_health}};
+
+}  // namespace
+
+std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey) {
+  const std::vector<Problem> known = problems(survey.view);
+  std::vector<doc::Check> checks;
+  for (const ChecklistEntry& entry : kChecklist) {
+    doc::Check& check = checks.emplace_back();
+    check.name = entry.name;
+    std::string summary = entry.run(survey, check);
+    for (const Problem& problem : known) {
+      if (check_of_problem(problem.code) != entry.name) continue;
+      add_warning(check, problem.code, problem.message, problem.action.empty() ? "wait: it ends by itself" : problem.action);
+    }
+    if (check.findings.empty()) check.summary = std::move(summary);
+  }
+  return checks;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,36 @@
+// The production checklist of docs/operate/production.md, evaluated on what the leader and the nodes report. A check is `ok` only
+// if everything that it depends on is known. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/cluster_view.h"
+#include "server/admin/health/doctor_documents.h"
+
+namespace gabion::serve {
+
+struct SurveyedNode {
+  NodeId id{};
+  std::optional<doc::NodeSetup> setup;
+  bool lacks_route = false;       // why there is no setup: the node answers, but does not know the request
+  std::int64_t clock_offset = 0;  // microseconds by which its time is certainly ahead of the leader's; negative: behind
+};
+
+struct SurveyedBackup {
+  std::string name;
+  bool whole_cluster = false;
+  bool first_pass_done = false;
+};
+
+struct ClusterSurvey {
+  ClusterView view;
+  std::vector<SurveyedNode> nodes;                     // all of the view
+  std::optional<std::vector<SurveyedBackup>> backups;  // nullopt: they could not be read
+};
+
+std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey);
+
+}  // namespace gabion::serve

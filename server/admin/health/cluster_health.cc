@@ -1,0 +1,206 @@
+#include "server/admin/health/cluster_health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "common/span_text.h"
+#include "server/admin/health/data_health.h"
+#include "server/admin/health/node_health.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::uint64_t kNearlyFullPercent = 90;
+
+bool node_up(const ClusterView& view, NodeId id) {
+  const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == id; });
+  return node != view.nodes.end() && node->up;
+}
+
+void leader_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const RaftGroupView& group : view.groups) {
+    if (!group.lost) continue;
+    out.push_back({Health::error, "GROUP_WITHOUT_LEADER",
+                   fmt::format("metadata group {} has no leader: its keys cannot be read or written", group.group),
+                   "start the members that are down"});
+  }
+}
+
+// Voters of a group, or of what the roles say where no group tells. One that has nothing of the group yet is no help to it.
+struct Voters {
+  std::uint32_t group = 0;
+  unsigned all = 0, up = 0;
+  unsigned may_fail() const { return up > all / 2 ? up - all / 2 - 1 : 0; }
+};
+
+std::vector<Voters> voters_of(const ClusterView& view) {
+  std::vector<Voters> out;
+  for (const RaftGroupView& group : view.groups) {
+    Voters voters;
+    voters.group = group.group;
+    for (const RaftMemberView& member : group.members) {
+      if (member.role != RaftRole::voter) continue;
+      ++voters.all;
+      voters.up += node_up(view, member.node) && member.matched != 0 ? 1 : 0;
+    }
+    if (voters.all != 0) out.push_back(voters);
+  }
+  if (!out.empty()) return out;
+  Voters roles;
+  for (const NodeView& node : view.nodes) {
+    roles.all += node.metadata ? 1 : 0;
+    roles.up += node.metadata && node.up ? 1 : 0;
+  }
+  out.push_back(roles);
+  return out;
+}
+
+void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
+  const auto groups = voters_of(view);
+  const auto less = [](const Voters& a, const Voters& b) { return a.may_fail() < b.may_fail(); };
+  const auto worst = std::min_element(groups.begin(), groups.end(), less);
+  const auto degraded = std::count_if(groups.begin(), groups.end(), [](const Voters& v) { return v.up < v.all; });
+  if (worst->all > 1 && worst->up < worst->all) {
+    const std::string where = groups.size() == 1 ? "" : fmt::format(" in {} of {} groups", degraded, groups.size());
+    out.push_back({Health::warn, "METADATA_DEGRADED",
+                   fmt::format("{} of {} metadata members are up{}; further failures tolerated: {}", worst->up,
+                               worst->all, where, worst->may_fail()),
+                   "start the members that are down"});
+  }
+  const auto members = std::count_if(view.nodes.begin(), view.nodes.end(), [](const NodeView& n) { return n.metadata; });
+  if (members == 2) {
+    out.push_back({Health::warn, "METADATA_TWO_MEMBERS", "with two metadata members, a single failure loses quorum",
+                   "add a third node with the metadata role: gabion admin node add"});
+  }
+}
+
+void node_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (node.out || node.up) continue;
+    out.push_back({Health::warn, "NODE_DOWN", fmt::format("{} is down for {}", to_string(node.id), span_text(node.down_seconds)),
+                   fmt::format("start it; if it is permanently lost: gabion admin node give-up {}", to_string(node.id))});
+  }
+}
+
+void integrity_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (node.foreign_rows == 0) continue;
+    out.push_back({Health::error, "METADATA_MISMATCH",
+                   fmt::format("the metadata store of {} returned {} rows that belong to other keys; none was used",
+                               to_string(node.id), node.foreign_rows),
+                   "check the node's memory and drives, restart it, and run: gabion admin scrub start --deep"});
+  }
+}
+
+void vault_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (!node.vault_failing) continue;
+    out.push_back({Health::warn, "VAULT_FAILING",
+                   fmt::format("{} would be sealed after a restart: Vault does not decrypt its master key", to_string(node.id)),
+                   "check the node's log; restore Vault, or replace the node's token or secret ID"});
+  }
+}
+
+void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (node.audit_failing) {
+      out.push_back({Health::warn, "AUDIT_FAILING", fmt::format("{} cannot write its audit log", to_string(node.id)),
+                     "check the node's log; free disk space, or set audit.directory"});
+    }
+    if (node.audit_lost != 0) {
+      out.push_back({Health::warn, "AUDIT_LOST",
+                     fmt::format("{} has lost {} audit records since it started", to_string(node.id), node.audit_lost),
+                     "see: gabion admin audit status"});
+    }
+  }
+}
+
+void clock_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const NodeView& node : view.nodes) {
+    if (node.clock_ahead == 0) continue;
+    const auto seconds = static_cast<std::uint64_t>(std::abs(node.clock_ahead) / 1'000'000);
+    out.push_back({Health::warn, "CLOCK_WRONG",
+                   fmt::format("the clock of {} is {} {}; the node uses cluster time instead", to_string(node.id),
+                               span_text(seconds), node.clock_ahead > 0 ? "fast" : "slow"),
+                   "enable time synchronization: systemctl enable --now systemd-timesyncd"});
+  }
+}
+
+void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
+  for (const DriveView& drive : view.drives) {
+    if (drive.out) continue;
+    // A node that is down explains its drives.
+    if (!drive.up && node_up(view, drive.node)) {
+      out.push_back({Health::warn, "DRIVE_DOWN", fmt::format("{} ({}) is down", drive.name, drive.path),
+                     fmt::format("replace it: gabion admin drive replace {} --with PATH", drive.name)});
+    }
+    if (drive.up && drive.capacity != 0 && drive.used >= drive.capacity / 100 * kNearlyFullPercent) {
+      out.push_back({Health::warn, "DRIVE_NEARLY_FULL",
+                     fmt::format("{} is {}% full", drive.name, drive.used / std::max<std::uint64_t>(1, drive.capacity / 100)),
+                     "add drives or nodes, or delete data"});
+    }
+  }
+}
+
+void job_problems(const ClusterView& view, std::vector<Problem>& out) {
+  if (view.repair.paused) {
+    out.push_back({Health::warn, "REPAIR_PAUSED", "repair, rebalance and scrub are paused by an operator",
+                   "resume them: gabion admin repair resume"});
+  }
+  for (const JobView& job : view.jobs) {
+    // A later job of the same kind has looked at everything again. An ordinary scrub does not repeat a deep one.
+    const bool repeated = std::any_of(view.jobs.begin(), view.jobs.end(), [&](const JobView& later) {
+      return later.id > job.id && later.kind == job.kind && later.state == JobState::done && (later.deep || !job.deep);
+    });
+    if (job.failed_blocks == 0 || repeated) continue;
+    const std::string what = job.findings ? fmt::format("J-{}: {}", job.id, findings_text(*job.findings))
+                                          : fmt::format("J-{} failed on {} blocks", job.id, job.failed_blocks);
+    out.push_back({Health::warn, "JOB_FAILED_BLOCKS", what,
+                   fmt::format("see: gabion admin job show J-{}", job.id)});
+  }
+  if (view.repair.waiting_blocks != 0) {
+    out.push_back({Health::warn, "REPAIR_WAITING", fmt::format("{} blocks wait for repair", view.repair.waiting_blocks), ""});
+  }
+}
+
+void authority_problems(const ClusterView& view, std::vector<Problem>& out) {
+  if (!view.authority.due || view.authority.changing) return;
+  out.push_back({Health::warn, "AUTHORITY_EXPIRES", "the cluster CA has passed two thirds of its lifetime",
+                 "rotate it: gabion admin cluster rotate-authority"});
+}
+
+std::vector<Problem> errors_first(const std::vector<Problem>& found) {
+  std::vector<Problem> out;
+  for (const Health severity : {Health::error, Health::warn}) {
+    std::copy_if(found.begin(), found.end(), std::back_inserter(out), [&](const Problem& p) { return p.severity == severity; });
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<Problem> problems(const ClusterView& view) {
+  std::vector<Problem> out;
+  data_problems(view, out);
+  integrity_problems(view, out);
+  leader_problems(view, out);
+  metadata_problems(view, out);
+  node_problems(view, out);
+  drive_problems(view, out);
+  audit_problems(view, out);
+  vault_problems(view, out);
+  clock_problems(view, out);
+  job_problems(view, out);
+  authority_problems(view, out);
+  add_voter_and_space_problems(view, out);
+  out.insert(out.end(), view.reported.begin(), view.reported.end());
+  return errors_first(out);
+}
+
+Health health(const std::vector<Problem>& problems) {
+  return problems.empty() ? Health::ok : problems.front().severity;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,149 @@
+#include "server/admin/health/data_health.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "common/text.h"
+#include "server/admin/health/redundancy.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::size_t kUnreadDrivesNamed = 8;
+
+std::string objects_text(std::uint64_t count) { return count == 1 ? "1 object is" : fmt::format("{} objects are", count); }
+
+void unavailable_data_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
+  std::vector<std::string> affected;
+  for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
+    const CodingView& coding = view.stored.codings[i];
+    if (!redundancy.codings[i].readable()) affected.push_back(fmt::format("{} as {}", coding.storage_class, coding_text(coding)));
+  }
+  if (affected.empty()) return;
+  out.push_back({Health::error, "DATA_UNAVAILABLE",
+                 fmt::format("too many drives are down or lost for data stored in {}: some objects may be unreadable",
+                             fmt::join(affected, ", ")),
+                 "start the nodes and drives that are down; find the objects with: gabion admin scrub start"});
+}
+
+void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
+  std::vector<std::string> parts;
+  if (stored.damaged_objects != 0) parts.push_back(objects_text(stored.damaged_objects) + " damaged");
+  if (stored.unavailable_objects != 0) parts.push_back(objects_text(stored.unavailable_objects) + " unavailable");
+  if (stored.more_lost) parts.emplace_back("a scrub found more unreadable objects than the list holds");
+  if (parts.empty()) return;
+  out.push_back({Health::error, "OBJECTS_LOST", fmt::format("{}", fmt::join(parts, "; ")),
+                 stored.more_lost ? "list them: gabion admin repair lost; scrub again when they are restored or deleted"
+                                  : "list them: gabion admin repair lost"});
+}
+
+std::string reencoding_action(const ClusterView& view) {
+  if (!view.stored.may_reencode) return "it is re-encoded after: gabion admin upgrade finish";
+  const auto job =
+      std::find_if(view.jobs.rbegin(), view.jobs.rend(), [](const JobView& j) { return j.kind == JobKind::reencode; });
+  if (job != view.jobs.rend() && (job->state == JobState::running || job->state == JobState::paused)) {
+    return fmt::format("wait for the re-encoding: gabion admin job watch J-{}", job->id);
+  }
+  if (job != view.jobs.rend() && (job->state == JobState::cancelled || job->failed_blocks != 0)) {
+    return fmt::format("J-{} did not re-encode it; try again with: gabion admin ring rebalance", job->id);
+  }
+  return "";
+}
+
+void underprotection_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
+  if (!view.stored.counted) {
+    out.push_back({Health::warn, "REDUNDANCY_UNKNOWN",
+                   "the stored data is being counted: some may be less protected than its storage class", ""});
+  }
+  for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
+    const CodingView& coding = view.stored.codings[i];
+    if (!coding.underprotected) continue;
+    out.push_back({Health::warn, "DATA_UNDERPROTECTED",
+                   fmt::format("{} of {} ({}) is still stored as {} and {}", format_size(coding.bytes), coding.storage_class,
+                               erasure::to_string(coding.wanted), coding_text(coding), tolerance_text(redundancy.codings[i])),
+                   reencoding_action(view)});
+  }
+}
+
+// A node that started with one drive keeps the metadata there, however many drives protect the blocks by now.
+void metadata_copy_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
+  if (view.nodes.size() != 1 || view.nodes.front().metadata_copies != 1 || redundancy.data.drives < 1) return;
+  out.push_back({Health::warn, "METADATA_ONE_COPY", "the metadata is on one drive only: losing that drive loses every object",
+                 "add or replace a drive if none was added since the last start, then restart the node"});
+}
+
+template <class Document>
+void set_tolerance(Document& out, ring::Tolerance tolerance) {
+  out.survives_nodes = std::max(0, tolerance.nodes);
+  out.survives_drives = std::max(0, tolerance.drives);
+}
+
+}  // namespace
+
+void data_problems(const ClusterView& view, std::vector<Problem>& out) {
+  const Redundancy redundancy = redundancy_of(view);
+  unavailable_data_problems(view, redundancy, out);
+  lost_object_problems(view.stored, out);
+  underprotection_problems(view, redundancy, out);
+  metadata_copy_problems(view, redundancy, out);
+}
+
+doc::Redundancy redundancy_json(const ClusterView& view) {
+  const Redundancy redundancy = redundancy_of(view);
+  doc::Redundancy out;
+  out.summary = redundancy_text(view, redundancy);
+  out.known = redundancy.unknown.empty();
+  out.readable = nothing_unreadable(redundancy);
+  set_tolerance(out, redundancy.unknown.empty() ? redundancy.overall() : ring::Tolerance());
+  out.lost_objects = view.stored.damaged_objects + view.stored.unavailable_objects;
+  std::uint64_t underprotected = 0;
+  for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
+    const CodingView& coding = view.stored.codings[i];
+    doc::StoredCoding& item = out.stored.emplace_back();
+    item.class_ = coding.storage_class;
+    item.code = coding_text(coding);
+    item.bytes = coding.bytes;
+    item.underprotected = coding.underprotected;
+    item.readable = redundancy.codings[i].readable();
+    set_tolerance(item, redundancy.codings[i]);
+    if (coding.underprotected) underprotected += coding.bytes;
+  }
+  out.underprotected_bytes = underprotected;
+  return out;
+}
+
+doc::Findings findings_json(const ScrubView& findings) {
+  doc::Findings out;
+  out.summary = findings_text(findings);
+  out.bad_shards = findings.bad_shards;
+  out.unread_shards = findings.unread_shards;
+  out.unread_drives = findings.unread_drives;
+  out.verified_objects = findings.verified_objects;
+  out.decrypted_objects = findings.decrypted_objects;
+  out.destroyed_objects = findings.destroyed_objects;
+  out.suspect_objects = findings.suspect_objects;
+  out.lost_objects = findings.lost_objects;
+  out.failed_listings = findings.failed_listings;
+  return out;
+}
+
+std::string findings_text(const ScrubView& findings) {
+  std::vector<std::string> parts;
+  if (findings.bad_shards != 0) parts.push_back(fmt::format("{} shards were bad or missing", findings.bad_shards));
+  if (findings.unread_shards != 0) {
+    const std::span<const std::string> drives = findings.unread_drives;
+    const std::size_t named = std::min(drives.size(), kUnreadDrivesNamed);
+    parts.push_back(fmt::format("{} shards on {}{} could not be read", findings.unread_shards,
+                                fmt::join(drives.first(named), ", "),
+                                named == drives.size() ? "" : fmt::format(" and {} more drives", drives.size() - named)));
+  }
+  if (findings.failed_listings != 0) {
+    parts.push_back(fmt::format("{} scans ended early at damaged metadata (see the logs)", findings.failed_listings));
+  }
+  if (findings.lost_objects != 0) parts.push_back(objects_text(findings.lost_objects) + " unreadable (gabion admin repair lost)");
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,126 @@
+#include "server/admin/health/doctor_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "common/async.h"
+#include "maintenance/backup/backups.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr std::string_view kDoctorPath = "/admin/v1/doctor";
+constexpr std::string_view kNodeSetupPath = "/admin/v1/doctor/node";
+constexpr Duration kNodeSetupTime = std::chrono::seconds(5);
+
+struct DoctorRoute {
+  AdminOperation operation;
+};
+
+constexpr std::array kDoctorRoutes = {
+    DoctorRoute{http_get<doc::Checklist>("doctor", "CheckCluster", "Evaluate the production checklist on every node.")},
+    DoctorRoute{http_get<doc::NodeSetup>("doctor/node", "GetNodeSetup", "What the checklist needs of the node that is asked.")}};
+
+// A missing member is an error: its default could pass a check.
+Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
+  for (const char* name : {"masterKeyOnDrives", "tls", "trustsProxies", "openFileLimit", "openFilesNeeded", "timeMicros"}) {
+    if (!body.contains(name)) return Error(Errc::invalid, fmt::format("\"{}\" is missing", name));
+  }
+  doc::NodeSetup setup;
+  TRY(setup.master_key_on_drives, flag_in(body, "masterKeyOnDrives"));
+  setup.master_key_machine = doc::text_if_set(text_or_none(body, "masterKeyMachine"));
+  setup.master_key_device = doc::text_if_set(text_or_none(body, "masterKeyDevice"));
+  TRY(setup.tls, flag_in(body, "tls"));
+  TRY(setup.trusts_proxies, flag_in(body, "trustsProxies"));
+  TRY(setup.open_file_limit, unsigned_in(body, "openFileLimit", 0));
+  TRY(setup.open_files_needed, unsigned_in(body, "openFilesNeeded", 0));
+  TRY(setup.time_micros, unsigned_in(body, "timeMicros", 0));
+  return setup;
+}
+
+}  // namespace
+
+std::vector<AdminOperation> DoctorApi::operations() { return operations_of(kDoctorRoutes); }
+
+bool DoctorApi::serves(std::string_view path) const { return path == kDoctorPath || path == kNodeSetupPath; }
+
+doc::NodeSetup DoctorApi::own_setup() const {
+  doc::NodeSetup setup = needs_.setup();
+  setup.time_micros = needs_.clock.wall();
+  return setup;
+}
+
+task<SurveyedNode> DoctorApi::survey_node(Context ctx, NodeId node) {
+  SurveyedNode out;
+  out.id = node;
+  if (node == needs_.control.self()) {
+    out.setup = own_setup();
+    co_return out;
+  }
+  AdminRequest request;
+  request.method = "GET";
+  request.path = kNodeSetupPath;
+  const WallMicros sent = needs_.clock.wall();
+  const auto answered = co_await needs_.ask(ctx, node, std::move(request));
+  const WallMicros received = std::max(sent, needs_.clock.wall());
+  if (!answered) co_return out;
+  out.lacks_route = answered->status == 404;
+  const auto body = answered_body(*answered);
+  if (!body) co_return out;
+  const auto setup = read_node_setup(*body);
+  if (!setup) co_return out;
+  out.setup = *setup;
+  // The node read its clock at some moment between the two readings here.
+  out.clock_offset = static_cast<std::int64_t>(setup->time_micros - std::clamp<WallMicros>(setup->time_micros, sent, received));
+  co_return out;
+}
+
+task<Result<boost::json::object>> DoctorApi::ask_leader(Context ctx, NodeId leader) {
+  AdminRequest request;
+  request.method = "GET";
+  request.path = kDoctorPath;
+  request.body = R"({"forwarded":true})";
+  CO_TRY(const AdminAnswer answered, co_await needs_.ask(ctx, leader, std::move(request)));
+  if (answered.status != 404) co_return answered_body(answered);
+  co_return Error(Errc::unavailable,
+                  fmt::format("the leader {} runs an older program, or is still starting; upgrade it", to_string(leader)));
+}
+
+task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
+  ClusterSurvey survey;
+  CO_TRY(survey.view, co_await needs_.control.confirmed_view(ctx));
+  if (const auto backups = co_await needs_.backups.list(ctx)) {
+    survey.backups.emplace();
+    for (const backup::Backup& each : *backups) {
+      const backup::Definition& definition = each.definition;
+      if (definition.removed_us() != 0) continue;
+      const bool whole_cluster = definition.tenant().empty() && definition.bucket().empty();
+      survey.backups->push_back({definition.name(), whole_cluster, each.status.protected_until_us() != 0});
+    }
+  }
+  ctx.deadline = std::min(ctx.deadline, needs_.clock.now() + kNodeSetupTime);
+  std::vector<task<SurveyedNode>> asked;
+  asked.reserve(survey.view.nodes.size());
+  for (const NodeView& node : survey.view.nodes) asked.push_back(survey_node(ctx, node.id));
+  survey.nodes = co_await gather(std::move(asked));
+  doc::Checklist out;
+  out.items = evaluate_checklist(survey);
+  out.time_micros = needs_.clock.wall();
+  co_return doc::write(out);
+}
+
+task<Result<boost::json::object>> DoctorApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
+  CO_CHECK(find_route(kDoctorRoutes, method, path));
+  if (path == kNodeSetupPath) co_return doc::write(own_setup());
+  const NodeId leader = needs_.control.leader();
+  if (leader == needs_.control.self()) co_return co_await check_cluster(ctx);
+  if (body.contains("forwarded")) co_return Error(Errc::unavailable, "the leader has changed; try again");
+  if (leader != NodeId{}) co_return co_await ask_leader(ctx, leader);
+  std::string reason = co_await needs_.control.why_no_leader(ctx);
+  co_return Error(Errc::unavailable, std::move(reason));
+}
+
+}  // namespace gabion::serve

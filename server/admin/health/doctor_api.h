@@ -1,0 +1,43 @@
+// The part of the admin API behind `gabion admin doctor`. The leader asks every node for its setup and evaluates checklist.h.
+// Thread-safe; what it is made from outlives it.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "server/admin/admin_api.h"
+#include "server/admin/admin_part.h"
+#include "server/admin/health/checklist.h"
+#include "server/admin/operation.h"
+
+namespace gabion::backup {
+class Backups;
+}
+
+namespace gabion::serve {
+
+class DoctorApi final : public AdminPart {
+ public:
+  struct Needs {
+    ClusterControl& control;
+    AskNode ask;
+    backup::Backups& backups;
+    Clock& clock;
+    std::function<doc::NodeSetup()> setup;  // of this node, without the time; thread-safe, and does not block
+  };
+  explicit DoctorApi(Needs needs) : needs_(std::move(needs)) {}
+
+  static std::vector<AdminOperation> operations();
+  bool serves(std::string_view path) const override;
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+
+ private:
+  doc::NodeSetup own_setup() const;
+  task<SurveyedNode> survey_node(Context ctx, NodeId node);
+  task<Result<boost::json::object>> ask_leader(Context ctx, NodeId leader);
+  task<Result<boost::json::object>> check_cluster(Context ctx);
+
+  const Needs needs_;
+};
+
+}  // namespace gabion::serve

@@ -1,0 +1,92 @@
+#include "server/admin/health/node_health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "server/admin/cluster/voters.h"
+
+namespace gabion::serve {
+namespace {
+
+void add_too_few_voters(const ClusterView& view, std::vector<Problem>& problems) {
+  const VoterCount voters = count_voters(view);
+  std::size_t storing = 0, with_role = 0, eligible = 0;
+  for (const NodeView& node : view.nodes) {
+    const bool stays = !node.out && !node.draining;
+    storing += stays && (node.metadata || node.chunkserver) ? 1 : 0;
+    with_role += node.metadata ? 1 : 0;
+    eligible += stays && node.metadata ? 1 : 0;
+  }
+  // A single node has no redundancy to lose, and two nodes with the role are METADATA_TWO_MEMBERS.
+  if (!voters.reported || voters.all >= kVotersWanted || (storing < 2 && voters.all < 2) || with_role == 2) return;
+  const std::string message = fmt::format("the metadata has {} voter{} instead of {}: the loss of one node can stop the cluster",
+                                          voters.all, voters.all == 1 ? "" : "s", kVotersWanted);
+  const char* const action = eligible >= kVotersWanted ? "nodes become voters once they are up; see: gabion admin raft status"
+                                                       : "add nodes with the metadata role: gabion admin node add";
+  problems.push_back({Health::warn, "METADATA_TOO_FEW_VOTERS", message, action});
+}
+
+void add_full_metadata_drives(const ClusterView& view, const NodeView& node, std::vector<Problem>& problems) {
+  const bool leads = std::any_of(view.groups.begin(), view.groups.end(), [&](const auto& led) { return led.leader == node.id; });
+  for (const FullDriveView& drive : node.full_metadata_drives) {
+    Problem problem;
+    problem.action = "free at least 128 MiB on it";
+    if (drive.suspended) {
+      problem.code = "METADATA_COPY_SUSPENDED";
+      problem.message =
+          fmt::format("metadata drive {} filled up: {} writes to its other copies only", drive.name, to_string(node.id));
+    } else {
+      problem.severity = leads ? Health::error : Health::warn;
+      problem.code = "METADATA_DRIVE_FULL";
+      problem.message = fmt::format("metadata drive {} is full: {}", drive.name,
+                                    leads ? "new objects are rejected" : "its node cannot lead, and will fall behind");
+    }
+    problems.push_back(std::move(problem));
+  }
+}
+
+void add_full_drives(const ClusterView& view, std::vector<Problem>& problems) {
+  const auto writable = std::count_if(view.drives.begin(), view.drives.end(), [](const DriveView& drive) {
+    return drive.up && !drive.full && !drive.draining && !drive.out;
+  });
+  const bool rejects = static_cast<unsigned>(writable) < view.data_shards + std::min(view.parity_shards, 1u);
+  for (const DriveView& drive : view.drives) {
+    if (!drive.full || !drive.up || drive.out) continue;
+    const char* const effect = rejects ? "too few drives have room, so new data is rejected" : "new data goes to other drives";
+    problems.push_back({rejects ? Health::error : Health::warn, "DRIVE_FULL",
+                        fmt::format("{} ({}) is full: {}", drive.name, drive.path, effect),
+                        "free space on it, add drives or nodes, or delete data"});
+  }
+}
+
+bool is_located(const DriveView& drive) { return !drive.out && !drive.machine.empty(); }
+
+}  // namespace
+
+void add_voter_and_space_problems(const ClusterView& view, std::vector<Problem>& problems) {
+  add_too_few_voters(view, problems);
+  for (const NodeView& node : view.nodes) add_full_metadata_drives(view, node, problems);
+  add_full_drives(view, problems);
+}
+
+std::vector<SharedDevice> shared_devices(const ClusterView& view) {
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>> names;  // by machine and device
+  for (const DriveView& drive : view.drives) {
+    if (is_located(drive)) names[{drive.machine, drive.device}].push_back(drive.name);
+  }
+  std::vector<SharedDevice> shared;
+  for (auto& [location, drives] : names) {
+    if (drives.size() > 1) shared.push_back({location.second, std::move(drives)});
+  }
+  return shared;
+}
+
+bool shares_device(const ClusterView& view, const DriveView& drive) {
+  return is_located(drive) && std::any_of(view.drives.begin(), view.drives.end(), [&](const DriveView& other) {
+           return other.id != drive.id && is_located(other) && other.device == drive.device && other.machine == drive.machine;
+         });
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,21 @@
+// Health problems of the metadata's voters and of full drives, and notices about the hardware. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/admin/health/cluster_health.h"
+
+namespace gabion::serve {
+
+void add_voter_and_space_problems(const ClusterView& view, std::vector<Problem>& problems);
+
+// Drives that are directories on one device, and fail together.
+struct SharedDevice {
+  std::string device;
+  std::vector<std::string> drives;  // their names; two or more
+};
+std::vector<SharedDevice> shared_devices(const ClusterView& view);
+bool shares_device(const ClusterView& view, const DriveView& drive);
+
+}  // namespace gabion::serve

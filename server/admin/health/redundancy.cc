@@ -1,0 +1,130 @@
+#include "server/admin/health/redundancy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+#include <set>
+
+#include "maintenance/coding.h"
+#include "server/admin/health/node_health.h"
+
+namespace gabion::serve {
+namespace {
+
+constexpr ring::Tolerance kUnlimitedTolerance{std::numeric_limits<int>::max(), std::numeric_limits<int>::max()};
+
+std::string counted_noun(int count, std::string_view noun) { return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s"); }
+
+std::string why_redundancy_unknown(const ClusterView& view) {
+  if (!view.stored.counted) return "the stored data is being counted";
+  for (const DriveView& drive : view.drives) {
+    if (!drive.out && drive.up && !drive.known()) return fmt::format("{} has not reported its drives yet", to_string(drive.node));
+  }
+  return view.stored.repairs_known ? "" : "not all pending repairs could be examined";
+}
+
+// A rebalance copies all shards of a block before it removes any, so each block is complete by at least one of the rings.
+Redundancy data_redundancy(const ClusterView& view, std::span<const NodeId> also_down) {
+  std::set<DriveId> up;
+  for (const DriveView& drive : view.drives) {
+    if (drive.up && !drive.out && std::find(also_down.begin(), also_down.end(), drive.node) == also_down.end())
+      up.insert(drive.id);
+  }
+  Redundancy out;
+  out.unknown = why_redundancy_unknown(view);
+  out.data = kUnlimitedTolerance;
+  out.codings.assign(view.stored.codings.size(), kUnlimitedTolerance);
+  for (const ring::Ring& placed_by : view.stored.rings) {
+    std::vector<bool> down;
+    for (const ring::Drive& drive : placed_by.drives()) down.push_back(!up.contains(drive.id));
+    const ring::FailureModel model(placed_by, std::move(down));
+    for (std::size_t i = 0; i < out.codings.size(); ++i) {
+      const CodingView& coding = view.stored.codings[i];
+      const ring::Spread spread = gateway::data::Coding{coding.profile, coding.copies}.spread();
+      // Blocks are never written by a ring that is narrower than their profile.
+      if (coding.profile.total() > placed_by.width() && &placed_by != &view.stored.rings.front()) continue;
+      out.codings[i] = ring::weakest(out.codings[i], model.of_all_partitions(spread));
+      out.data = ring::weakest(out.data, out.codings[i]);
+      // A repair does not name the profile of its block, so it counts against each.
+      for (const PendingRepair& repair : view.stored.repairs) {
+        out.data = ring::weakest(out.data, model.of_partition(placed_by.partition_of(repair.block), spread, repair.shards));
+      }
+    }
+  }
+  if (out.data == kUnlimitedTolerance) out.unknown = "the cluster has no ring yet";
+  return out;
+}
+
+// A voter fails with the last drive that holds a copy of its log.
+ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& group) {
+  int voters = 0;
+  std::vector<int> copies;  // of the voters that are up
+  for (const RaftMemberView& member : group.members) {
+    if (member.role != RaftRole::voter) continue;
+    ++voters;
+    const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == member.node; });
+    if (node != view.nodes.end() && node->up && member.matched != 0) {
+      copies.push_back(std::max(1, static_cast<int>(node->metadata_copies)));
+    }
+  }
+  if (group.lost) return {-1, -1};
+  const int spare = static_cast<int>(copies.size()) - (voters / 2 + 1);
+  if (spare < 0) return {0, 0};  // its members are not known
+  std::sort(copies.begin(), copies.end());
+  return {spare, std::accumulate(copies.begin(), copies.begin() + spare + 1, 0) - 1};
+}
+
+bool all_codings_readable(const Redundancy& redundancy) {
+  return std::all_of(redundancy.codings.begin(), redundancy.codings.end(), [](ring::Tolerance t) { return t.readable(); });
+}
+
+}  // namespace
+
+Readable readable_without(const ClusterView& view, std::span<const NodeId> nodes) {
+  const Redundancy left = data_redundancy(view, nodes);
+  if (!left.data.readable()) return Readable::no;
+  return left.unknown.empty() ? Readable::yes : Readable::unknown;
+}
+
+Redundancy redundancy_of(const ClusterView& view) {
+  Redundancy out = data_redundancy(view, {});
+  out.metadata = kUnlimitedTolerance;
+  for (const RaftGroupView& group : view.groups) out.metadata = ring::weakest(out.metadata, quorum_tolerance(view, group));
+  return out;
+}
+
+bool nothing_unreadable(const Redundancy& redundancy) {
+  const bool repairs_allow = !redundancy.unknown.empty() || redundancy.data.readable();
+  return all_codings_readable(redundancy) && redundancy.metadata.readable() && repairs_allow;
+}
+
+std::string tolerance_text(ring::Tolerance tolerance) {
+  if (!tolerance.readable()) return "may be unreadable now";
+  if (tolerance.drives == 0) return "may not survive the loss of 1 drive";
+  if (tolerance.nodes == 0)
+    return fmt::format("survives {}, but not the loss of a node", counted_noun(tolerance.drives, "drive"));
+  return fmt::format("survives {} or {}", counted_noun(tolerance.nodes, "node"), counted_noun(tolerance.drives, "drive"));
+}
+
+std::string coding_text(const CodingView& coding) {
+  if (!coding.copies) return erasure::to_string(coding.profile);
+  return coding.profile.parity == 0 ? "1 copy" : fmt::format("{} copies", coding.profile.parity + 1);
+}
+
+std::string redundancy_text(const ClusterView& view, const Redundancy& redundancy) {
+  if (!all_codings_readable(redundancy) || !redundancy.metadata.readable()) return "some objects may be unreadable now";
+  if (!redundancy.unknown.empty()) return "not known: " + redundancy.unknown;
+  if (!redundancy.data.readable()) return "some objects may be unreadable until their blocks are repaired";
+  const ring::Tolerance overall = redundancy.overall();
+  const bool any_lost = view.stored.unavailable_objects + view.stored.damaged_objects != 0 || view.stored.more_lost;
+  const std::string_view subject = overall.drives == 0 ? "some objects"
+                                   : any_lost          ? "every object that is not lost"
+                                                       : "every object";
+  const std::string_view limit = overall == redundancy.data ? "" : " (limited by the metadata)";
+  const bool shared = overall.drives != 0 && !shared_devices(view).empty();
+  return fmt::format("{} {}{}{}", subject, tolerance_text(overall), limit, shared ? "; drives on one device fail together" : "");
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,295 @@
+#include "server/admin/keys/keys_api.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <map>
+
+#include "common/text.h"
+#include "gateway/data/keys/key_edits.h"
+#include "gateway/objects/names.h"
+#include "server/admin/cluster/admin_json.h"
+#include "server/admin/json_texts.h"
+#include "server/admin/keys/key_documents.h"
+#include "server/admin/paths.h"
+#include "server/admin/accounts/receipts.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace data = gateway::data;
+using boost::json::object;
+
+constexpr std::string_view kFolder = "/admin/v1/kms/";
+
+struct KeysCall {
+  const KeysApiOptions& options;
+  Context ctx;
+  std::vector<std::string> names;  // the parts of the path that the route leaves open
+  object body;
+
+  // By its id, or as "acme" or "acme/payroll".
+  task<Result<data::KnownKeyPtr>> key() const {
+    CO_CHECK(co_await options.keys->catch_up(ctx));
+    const auto known = options.keys->known();
+    const auto id = data::KeyId::from_hex(names[0]);
+    if (auto found = id ? known->find(*id) : known->named(names[0])) co_return found;
+    co_return Error(Errc::not_found, fmt::format("there is no key '{}'", names[0]));
+  }
+};
+
+// --- What is shown ---
+
+std::string_view state_text(data::KeyState state) {
+  switch (state) {
+    case data::KEY_ENABLED: return "enabled";
+    case data::KEY_DISABLED: return "disabled";
+    case data::KEY_PENDING_DELETION: return "pending deletion";
+    default: return "destroyed";
+  }
+}
+
+doc::EncryptionKey key_json(const data::KnownKey& key) {
+  doc::EncryptionKey out;
+  out.id = key.id.to_hex();
+  out.name = name_of(key.record);
+  out.tenant = key.record.tenant();
+  out.state = state_text(key.record.state());
+  out.created = doc::Time{key.record.created_us()};
+  if (key.record.delete_at_us() != 0) out.deletion = doc::Time{key.record.delete_at_us()};
+  out.version = key.newest();
+  if (key.record.bucket() != 0) out.bucket_number = key.record.bucket();
+  for (const auto& version : key.record.versions()) {
+    if (!version.material().empty() && version.number() != key.newest()) out.older_versions.push_back(version.number());
+  }
+  return out;
+}
+
+object shown(const data::KnownKey& key) { return doc::write(key_json(key)); }
+
+object destruction_json(const data::Destruction& what) {
+  doc::Destruction out;
+  out.id = data::KeyId::from_raw(what.id())->to_hex();
+  out.objects = what.objects();
+  out.bytes = what.bytes();
+  out.done = what.removed_us() != 0;
+  if (!what.problem().empty()) out.problem = what.problem();
+  return doc::write(out);
+}
+
+// --- Keys ---
+
+task<Result<object>> list_keys(KeysCall& call) {
+  CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
+  const auto known = call.options.keys->known();
+  doc::EncryptionKeyList out;
+  std::map<std::string, std::uint64_t> buckets;  // that have a key of their own, by the one above it
+  for (const auto& [id, key] : known->keys) {
+    if (key->record.bucket() != 0 && key->record.state() != data::KEY_DESTROYED) ++buckets[key->record.above()];
+  }
+  for (const auto& [id, key] : known->keys) {
+    if (key->record.bucket() != 0) continue;
+    out.items.push_back(key_json(*key));
+    out.items.back().buckets = buckets[key->record.id()];
+  }
+  const data::Rewrapping& rewrapping = known->rewrapping;
+  if (rewrapping.begun_us() == 0) co_return doc::write(out);
+  doc::Rewrapping& progress = out.rewrapping.emplace();
+  progress.begun = doc::Time{rewrapping.begun_us()};
+  progress.seen = rewrapping.seen();
+  progress.rewrapped = rewrapping.rewrapped();
+  progress.ended = rewrapping.ended();
+  co_return doc::write(out);
+}
+
+task<Result<object>> show_key(KeysCall& call) {
+  CO_TRY(const auto key, co_await call.key());
+  co_return shown(*key);
+}
+
+task<Result<object>> create_key(KeysCall& call) {
+  CO_TRY(const std::string tenant, text_in(call.body, "tenant"));
+  CO_TRY(const std::string name, text_in(call.body, "name"));
+  CO_CHECK(co_await call.options.accounts->tenant(call.ctx, tenant));
+  CO_TRY(const auto key, co_await call.options.keys->create(call.ctx, tenant, name));
+  co_return shown(*key);
+}
+
+task<Result<object>> rotate_key(KeysCall& call) {
+  CO_TRY(const auto key, co_await call.key());
+  CO_TRY(const auto rotated, co_await call.options.keys->rotate(call.ctx, key->id));
+  co_return shown(*rotated);
+}
+
+task<Result<object>> change_key(KeysCall& call, data::KeyStore::Edit edit) {
+  CO_TRY(const auto key, co_await call.key());
+  CO_TRY(const auto changed, co_await call.options.keys->change(call.ctx, key->id, std::move(edit)));
+  co_return shown(*changed);
+}
+task<Result<object>> enable_key(KeysCall& call) { return change_key(call, data::enable); }
+task<Result<object>> disable_key(KeysCall& call) { return change_key(call, data::disable); }
+task<Result<object>> cancel_deletion(KeysCall& call) { return change_key(call, data::cancel_deletion); }
+
+task<Result<object>> schedule_deletion(KeysCall& call) {
+  const auto* days = call.body.if_contains("days");
+  if (days == nullptr || !days->is_int64()) co_return Error(Errc::invalid, "\"days\" must be a number");
+  const auto wanted = static_cast<std::uint32_t>(std::clamp<std::int64_t>(days->get_int64(), 0, 1000));
+  CO_TRY(const auto key, co_await call.key());
+  CO_CHECK(co_await data::check_locks(call.ctx, *call.options.metadata, key->record.tenant()));
+  const WallMicros now = call.options.clock->wall();
+  co_return co_await change_key(call, [now, wanted](data::KeyRecord& record) {
+    return data::schedule_deletion(record, now, wanted);
+  });
+}
+
+// --- Destruction ---
+
+Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants, const object& body) {
+  data::Destruction what;
+  TRY(const std::string tenant, text_in(body, "tenant"));
+  TRY(const std::string bucket, text_in(body, "bucket"));
+  TRY(const std::string name, text_in(body, "object"));
+  if (tenant.empty() || (bucket.empty() && !name.empty())) {
+    return Error(Errc::invalid, "specify \"tenant\", \"tenant\" and \"bucket\", or \"tenant\", \"bucket\" and \"object\"");
+  }
+  what.set_tenant(tenant);
+  if (!bucket.empty()) what.set_bucket(gateway::objects::bucket_record(tenants, bucket, tenant));
+  what.set_object(name);
+  what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
+  return what;
+}
+
+// What an order would destroy, or why it would be refused.
+task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
+  CO_CHECK(co_await call.options.destroyer->check(call.ctx, what));
+  doc::DestructionPlan out;
+  std::vector<std::string> keys, buckets;
+  if (!what.bucket().empty()) {
+    buckets.push_back(what.bucket());
+    out.buckets = std::move(buckets);
+    co_return doc::write(out);
+  }
+  const auto known = call.options.keys->known();
+  for (const auto& [id, key] : known->keys) {
+    const bool its_own = key->record.tenant() == what.tenant() && key->record.bucket() == 0 &&
+                         key->record.state() != data::KEY_DESTROYED;
+    if (its_own) keys.push_back(name_of(key->record));
+  }
+  CO_TRY(const auto all, co_await call.options.metadata->buckets(call.ctx));
+  for (const metadata::Bucket& bucket : all) {
+    if (bucket.owner() == what.tenant()) buckets.push_back(bucket.name());
+  }
+  out.keys = std::move(keys);
+  out.buckets = std::move(buckets);
+  co_return doc::write(out);
+}
+
+task<Result<object>> destroy(KeysCall& call) {
+  CO_TRY(data::Destruction what, order_in(*call.options.tenants, call.body));
+  CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
+  // Other unknown members are ignored, but ignoring this one would destroy data.
+  for (const auto& member : call.body) {
+    if (member.key() != "dryRun" && to_lower(member.key()).starts_with("dry")) {
+      co_return Error(Errc::invalid, "the member for a dry run is spelled \"dryRun\"");
+    }
+  }
+  CO_TRY(const bool dry_run, flag_in(call.body, "dryRun"));
+  if (dry_run) co_return co_await rehearse(call, std::move(what));
+  CO_TRY(const data::KeyId id, co_await call.options.destroyer->order(call.ctx, std::move(what)));
+  co_return destruction_json(*call.options.keys->known()->destructions.at(id));
+}
+
+task<Result<object>> destroy_key(KeysCall& call) {
+  CO_TRY(const auto key, co_await call.key());
+  data::Destruction what;
+  what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
+  data::KeyUpTo& up_to = *what.add_keys();
+  up_to.set_id(std::string(key->id.raw()));
+  up_to.set_version(key->newest());
+  CO_TRY(const data::KeyId id, co_await call.options.destroyer->order(call.ctx, std::move(what)));
+  co_return destruction_json(*call.options.keys->known()->destructions.at(id));
+}
+
+task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(KeysCall& call) {
+  CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
+  const auto known = call.options.keys->known();
+  const auto id = data::KeyId::from_hex(call.names[0]);
+  const auto found = id ? known->destructions.find(*id) : known->destructions.end();
+  if (found != known->destructions.end()) co_return found->second;
+  co_return Error(Errc::not_found, fmt::format("there is no destruction order '{}'", call.names[0]));
+}
+
+task<Result<object>> show_destruction(KeysCall& call) {
+  CO_TRY(const auto what, co_await find_destruction(call));
+  co_return destruction_json(*what);
+}
+
+task<Result<object>> show_receipt(KeysCall& call) {
+  CO_TRY(const auto what, co_await find_destruction(call));
+  CO_TRY(const auto current, co_await call.options.metadata->cluster_state(call.ctx));
+  CO_TRY(object backups, co_await call.options.backups(call.ctx, *what));
+  const auto known = call.options.keys->known();
+  ReceiptFacts facts{*known, {}, call.options.grace, call.options.erase_within, call.options.clock->wall(), std::move(backups)};
+  if (call.options.parts != nullptr) {
+    CO_TRY(facts.copies, co_await call.options.parts->receipt_members(call.ctx, *what));
+  }
+  for (const metadata::NodeInfo& node : current.state.nodes()) {
+    if (node.metadata() && !node.out()) facts.metadata_nodes.push_back(NodeId{node.id()});
+  }
+  doc::SignedReceipt out;
+  out.receipt = make_receipt(*what, facts, *call.options.receipts);
+  co_return doc::write(out);
+}
+
+task<Result<object>> show_receipt_key(KeysCall& call) {
+  doc::ReceiptKey out;
+  out.public_key = call.options.receipts->public_key();
+  co_return doc::write(out);
+}
+
+// --- Which request is which operation ---
+
+struct KeysRoute {
+  AdminOperation operation;
+  task<Result<object>> (*run)(KeysCall&);
+};
+
+constexpr std::array kKeysRoutes = {
+    KeysRoute{http_get<doc::EncryptionKeyList>("kms/keys", "ListEncryptionKeys", "All encryption keys."), list_keys},
+    KeysRoute{http_post<doc::EncryptionKey, doc::EncryptionKeyRequest>("kms/keys", "CreateEncryptionKey",
+              "Create a named key for a tenant."), create_key},
+    KeysRoute{http_get<doc::EncryptionKey>("kms/keys/{key}", "GetEncryptionKey",
+              "One key, by its id or its percent-encoded name."), show_key},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/rotate", "RotateEncryptionKey",
+              "Add a version to a key."), rotate_key},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/enable", "EnableEncryptionKey", "Enable a key."), enable_key},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/disable", "DisableEncryptionKey", "Disable a key."), disable_key},
+    KeysRoute{http_post<doc::EncryptionKey, doc::KeyDeletion>("kms/keys/{key}/delete", "ScheduleKeyDeletion",
+              "Destroy a key after a waiting period."), schedule_deletion},
+    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/cancel-deletion", "CancelKeyDeletion",
+              "Cancel a scheduled deletion."), cancel_deletion},
+    KeysRoute{http_post<doc::Destruction>("kms/keys/{key}/destroy", "DestroyEncryptionKey",
+              "Destroy a key at once."), destroy_key},
+    KeysRoute{http_post<doc::Either<doc::Destruction, doc::DestructionPlan>, doc::DestructionRequest>(
+                  "kms/destructions", "DestroyData", "Destroy a tenant's data, a bucket or an object."), destroy},
+    KeysRoute{http_get<doc::Destruction>("kms/destructions/{id}", "GetDestruction",
+              "The progress of a destruction."), show_destruction},
+    KeysRoute{http_get<doc::SignedReceipt>("kms/receipts/{id}", "GetReceipt",
+              "The signed receipt of a destruction."), show_receipt},
+    KeysRoute{http_get<doc::ReceiptKey>("kms/receipt-key", "GetReceiptKey",
+              "The public key that verifies receipts."), show_receipt_key},
+};
+
+}  // namespace
+
+std::vector<AdminOperation> KeysApi::operations() { return operations_of(kKeysRoutes); }
+
+bool KeysApi::serves(std::string_view path) { return path.starts_with(kFolder); }
+
+task<Result<object>> KeysApi::answer(Context ctx, std::string method, std::string path, object body) {
+  CO_TRY(auto found, find_route(kKeysRoutes, method, path));
+  KeysCall call{options_, ctx, std::move(found.names), std::move(body)};
+  co_return co_await found.route->run(call);
+}
+
+}  // namespace gabion::serve

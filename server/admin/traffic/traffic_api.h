@@ -1,0 +1,52 @@
+// The part of the admin API about recent requests, latency and throughput. Every node samples its own metrics. The node that gets
+// a request asks the others and adds up their rates. Thread-safe; what it is made from must outlive it.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/background.h"
+#include "metadata/metadata.h"
+#include "server/admin/admin_api.h"
+#include "server/admin/operation.h"
+#include "server/admin/traffic/traffic_history.h"
+
+namespace gabion::serve {
+
+// What a node reports to another. Absent if the text is malformed.
+std::optional<TrafficRates> read_traffic_rates(std::string_view text, TrafficSteps steps);
+
+class TrafficApi {
+ public:
+  static constexpr std::string_view kOwnPath = "/admin/v1/self/traffic";  // between nodes
+
+  TrafficApi(metadata::Metadata& metadata, const ClusterControl& control, AskNode ask, Clock& clock)
+      : metadata_(metadata), control_(control), ask_(std::move(ask)), clock_(clock), sampling_(clock, kTrafficInterval) {}
+
+  // The registry is rendered on `executor` until stop() has returned.
+  void start(const Executor& executor, const MetricsRegistry& metrics);
+  task<void> stop() { return sampling_.stop(); }
+
+  static std::vector<AdminOperation> operations();
+  static bool serves(std::string_view path);
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
+  // A request for kOwnPath.
+  Result<boost::json::object> answer_node(const boost::json::object& body) const;
+
+ private:
+  task<void> sample(const MetricsRegistry& metrics);
+  // Absent if the node does not answer.
+  task<std::optional<TrafficRates>> rates_of(Context ctx, NodeId node, TrafficSteps steps);
+
+  metadata::Metadata& metadata_;
+  const ClusterControl& control_;
+  const AskNode ask_;
+  Clock& clock_;
+  TrafficHistory history_;
+  gateway::data::Background sampling_;
+};
+
+}  // namespace gabion::serve
