@@ -3,9 +3,12 @@ gabion_protobuf(metadata_records SOURCES records.proto tree.proto version_log.pr
 
 if(GABION_PCH)
   file(CONFIGURE OUTPUT pch.cc CONTENT "")
-  add_library(metadata_pch OBJECT ${CMAKE_CURRENT_BINARY_DIR}/pch.cc)
-  target_link_libraries(metadata_pch PRIVATE common metadata_records)
-  target_precompile_headers(metadata_pch PRIVATE <metadata/pch.h>)
+  foreach(name metadata_pch cold_pch)
+    add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/pch.cc)
+    target_link_libraries(${name} PRIVATE common metadata_records)
+    target_precompile_headers(${name} PRIVATE <metadata/pch.h>)
+  endforeach()
+  target_compile_options(cold_pch PRIVATE -O0)
 endif()
 
 gabion_component(metadata FOLDERS local log raft state store

@@ -1,13 +1,17 @@
 # server: the composition root of a node.
 gabion_protobuf(serve_records SOURCES config/serve.proto IMPORTS metadata/records.proto LINK metadata_records)
 
-gabion_component(serve FOLDERS . cluster config keys tls tls/acme
+gabion_component(serve FOLDERS . cluster LINK serve_setup)
+
+# serve_setup: the settings, the master key and certificates.
+gabion_component(serve_setup COLD FOLDERS config keys tls tls/acme
   LINK backup backup_restore common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http
     gateway_data gateway_disk gateway_iam_api gateway_links gateway_reports gateway_s3 gateway_swift gateway_upkeep gateway_webdav
     maintenance serve_admin serve_records Boost::json tomlplusplus::tomlplusplus)
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
-gabion_component(serve_admin FOLDERS admin admin/accounts admin/backup admin/cluster admin/disks admin/health admin/keys admin/traffic
+gabion_component(serve_admin COLD
+  FOLDERS admin admin/accounts admin/backup admin/cluster admin/disks admin/health admin/keys admin/traffic
   LINK backup backup_restore common gateway_data gateway_upkeep pki rpc ring metadata_cluster metadata_records gateway_audit gateway_http
   gateway_billing gateway_disk gateway_iam gateway_iam_api gateway_limits gateway_s3 gateway_usage importer maintenance replication Boost::json)
 target_compile_definitions(serve_admin PUBLIC GABION_VERSION="${PROJECT_VERSION}")

@@ -1,9 +1,9 @@
 # import: copies buckets from another S3 server in the background, and takes over its accounts.
 gabion_protobuf(import_records SOURCES import.proto)
 
-gabion_component(importer
+gabion_component(importer COLD
   LINK client_s3 common gateway_aws gateway_iam gateway_objects gateway_s3 gateway_upkeep import_records loader
     maintenance metadata_records remotes)
 
 # What `gabion admin` reads of MinIO's IAM export.
-gabion_component(minio_export FOLDERS minio LINK common Boost::json ZLIB::ZLIB)
+gabion_component(minio_export COLD FOLDERS minio LINK common metadata_records Boost::json ZLIB::ZLIB)

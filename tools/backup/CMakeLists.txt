@@ -1,2 +1,2 @@
 # backup: `gabion backup`, which reads a backup repository without a cluster.
-gabion_component(backup_tool LINK admin backup_repository common CLI11::CLI11 Boost::json)
+gabion_component(backup_tool COLD LINK admin backup_repository common CLI11::CLI11 Boost::json)
