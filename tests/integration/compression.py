@@ -191,6 +191,7 @@ def body(directory):
         flush(server)
         restore(server, "--bucket", "once", "--to", "again", "--at", "latest")
         check(server.s3().get("again", "first").body == LOG, "a restored bucket differs")
+        flush(server)  # the restored bucket is new to the backup
         wanted = switches(server)
     with Server(directory / "new", drives=6, arguments=SETTINGS) as server:
         repository.restore(server, "--yes", "--wait")
