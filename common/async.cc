@@ -108,4 +108,9 @@ task<void> async_detail::run_all(Executor executor, std::vector<task<void>> task
   co_await state->done.wait();
 }
 
+task<void> run_together(std::vector<task<void>> tasks) {
+  Executor executor = co_await asio::this_coro::executor;
+  co_await async_detail::run_all(std::move(executor), std::move(tasks));
+}
+
 }  // namespace gabion

@@ -144,6 +144,9 @@ T block_on(const Executor& executor, task<T> work) {
   return std::move(*value);
 }
 
+// As gather(), for tasks without a value.
+task<void> run_together(std::vector<task<void>> tasks);
+
 // Runs all tasks at once on the caller's executor; their values come back in the order given. Waits for every one.
 template <class T>
 task<std::vector<T>> gather(std::vector<task<T>> tasks) {

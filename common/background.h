@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
-#include <memory>
 
 #include "common/async.h"
 #include "common/clock.h"
+#include "common/stop_flag.h"
 
 namespace gabion::gateway::data {
 
@@ -25,7 +25,7 @@ class Background {
   }
   void wake() {
     woken_.store(true);
-    event_->set();
+    stop_.wake();
   }
   void pause() { paused_.store(true); }
   void resume() {
@@ -36,23 +36,22 @@ class Background {
   // For the cycle: whether wake() has started it, and not the interval.
   bool was_woken() const { return was_woken_; }
   // The cycle is to end early: because of stop() or pause().
-  bool stopping() const { return stopping_.load() || paused_.load(); }
+  bool stopping() const { return stop_.is_set() || paused_.load(); }
   task<void> stop() {
-    stopping_.store(true);
-    event_->set();
+    stop_.set();
     co_await gate_.close();
   }
 
  private:
   task<void> run(std::function<task<void>()> cycle) {
-    while (!stopping_.load()) {
+    while (!stop_.is_set()) {
       was_woken_ = woken_.exchange(false);
       if (!paused_.load()) co_await cycle();
       const TimePoint ended = clock_.now();
-      while (!stopping_.load()) {
+      while (!stop_.is_set()) {
         const Duration left = ended + (woken_.load() ? gap_ : interval_) - clock_.now();
         if (left <= Duration::zero()) break;
-        co_await clock_.wait(event_, left);
+        co_await stop_.sleep(clock_, left);
       }
     }
   }
@@ -61,10 +60,9 @@ class Background {
   const Duration interval_, gap_;
   bool was_woken_ = false;
   Gate gate_;
-  const std::shared_ptr<Event> event_ = std::make_shared<Event>();
+  StopFlag stop_;
   std::atomic<bool> woken_{false};
   std::atomic<bool> paused_{false};
-  std::atomic<bool> stopping_{false};
 };
 
 }  // namespace gabion::gateway::data

@@ -23,6 +23,9 @@ class Clock {
   virtual ~Clock() = default;
   virtual TimePoint now() const = 0;
   virtual WallMicros wall() const = 0;
+  // For every decision to delete, unlock or renew something for its age. It is behind wall() while a jump of the wall clock is
+  // not confirmed: see time_judge.h.
+  virtual WallMicros believed() const { return wall(); }
   // Resumes on the caller's executor after `duration`. Returns early only when the task is cancelled.
   virtual task<void> sleep(Duration duration) = 0;
   // As Event::wait(), for `duration` at most. The event may be set once more afterwards. The default polls it between sleeps.

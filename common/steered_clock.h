@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/clock.h"
+#include "common/time_judge.h"
 
 namespace gabion {
 
@@ -17,14 +18,18 @@ class SteeredClock final : public Clock {
 
   TimePoint now() const override { return machine_.now(); }
   WallMicros wall() const override { return machine_.wall() - static_cast<WallMicros>(ahead_.load()); }
+  WallMicros believed() const override { return judge_.believed(reading()); }
   task<void> sleep(Duration duration) override { return machine_.sleep(duration); }
   task<void> wait(std::shared_ptr<Event> event, Duration duration) override { return machine_.wait(std::move(event), duration); }
   // The machine's wall time is so many microseconds ahead of the cluster's.
   void set_ahead(std::int64_t micros) { ahead_.store(micros); }
+  TimeJudge& judge() { return judge_; }
+  TimeJudge::Reading reading() const { return {wall(), now()}; }
 
  private:
   Clock& machine_;
   std::atomic<std::int64_t> ahead_{0};
+  TimeJudge judge_;
 };
 
 }  // namespace gabion

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include "common/clock.h"
@@ -28,5 +30,13 @@ class StopFlag {
   bool woken_ = false;
   std::vector<std::shared_ptr<Event>> sleepers_;
 };
+
+// For work that hands the flag to tasks or threads that may outlive its owner.
+using SharedStopFlag = std::shared_ptr<StopFlag>;
+
+// For interfaces that take a predicate.
+inline std::function<bool()> is_set_function(SharedStopFlag flag) {
+  return [flag = std::move(flag)] { return flag->is_set(); };
+}
 
 }  // namespace gabion

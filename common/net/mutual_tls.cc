@@ -35,11 +35,20 @@ bool has_prefix(const X509* certificate, std::string_view prefix) {
   return std::string_view(reinterpret_cast<const char*>(digest.data()), length).starts_with(prefix);
 }
 
+// A CA that was created while the clocks were ahead must still work once they are corrected.
+int allow_early_authority(int ok, X509_STORE_CTX* context) {
+  const bool is_early = X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_NOT_YET_VALID;
+  if (ok == 1 || !is_early || X509_STORE_CTX_get_error_depth(context) == 0) return ok;
+  X509_STORE_CTX_set_error(context, X509_V_OK);
+  return 1;
+}
+
 // Replaces OpenSSL's verification, and ends in it: with the time of our clock, and for a stranger with the one certificate of
 // the peer's chain as authority that has the fingerprint it was told.
 int verify(X509_STORE_CTX* context, void* argument) {
   const auto& verification = *static_cast<const Verification*>(argument);
   X509_STORE_CTX_set_time(context, 0, static_cast<std::time_t>(verification.clock.wall() / 1'000'000));
+  X509_STORE_CTX_set_verify_cb(context, allow_early_authority);
   if (verification.authority_prefix.empty()) return X509_verify_cert(context);
   const std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)> trusted(sk_X509_new_null(),
                                                                           [](STACK_OF(X509)* s) { sk_X509_free(s); });

@@ -103,7 +103,8 @@ Result<std::string> make_request(const std::string& key) {
 
 bool is_due_for_renewal(const Certificate& certificate, WallMicros now) {
   const WallMicros lifetime = certificate.not_after - certificate.not_before;
-  return now >= certificate.not_before + lifetime / 3 * 2;
+  // One from the future was issued by a wrong clock.
+  return now < certificate.not_before || now >= certificate.not_before + lifetime / 3 * 2;
 }
 
 }  // namespace gabion::pki

@@ -7,8 +7,6 @@
 namespace gabion::rpc {
 namespace {
 
-constexpr Duration kFirstBackoff = std::chrono::milliseconds(50);
-constexpr Duration kLastBackoff = std::chrono::seconds(1);
 // A failure older than this says nothing any more: a call then waits for an attempt again.
 constexpr Duration kMemory = std::chrono::seconds(2);
 
@@ -59,7 +57,7 @@ Error Link::unreachable_error() const {
 // During an attempt that follows a failure it is still the failure that is known.
 bool Link::is_unreachable() const {
   if (!failed_at_address_ || failed_at_address_ != address_.get()) return false;
-  return attempting_ || host_.dialer.clock.now() < failed_at_ + std::max(backoff_, kMemory);
+  return attempting_ || host_.dialer.clock.now() < failed_at_ + kMemory;
 }
 
 task<Result<std::shared_ptr<Connection>>> Link::connected(Context ctx) {
@@ -85,7 +83,7 @@ task<Result<std::shared_ptr<Connection>>> Link::connected(Context ctx) {
 void Link::attempt() {
   auto address = address_.get();
   if (attempting_ || !address || host_.stopping) return;
-  const bool too_early = address == failed_at_address_ && host_.dialer.clock.now() < failed_at_ + backoff_;
+  const bool too_early = address == failed_at_address_ && host_.dialer.clock.now() < retry_at_;
   if (too_early) return;
   attempting_ = true;
   if (!spawn(host_.connections.executor, host_.gate, "rpc link", live(std::move(address)))) attempting_ = false;
@@ -111,7 +109,7 @@ task<void> Link::live(CurrentAddress::Pointer address) {
   connection_ = connection;
   connected_to_ = address;
   failed_at_address_.reset();
-  backoff_ = {};
+  backoff_.reset();
   wake_waiters();
   living_.insert(connection.get());
   co_await connection->run();
@@ -124,9 +122,9 @@ task<void> Link::live(CurrentAddress::Pointer address) {
 }
 
 void Link::note_failure(Error error) {
-  const bool first = backoff_ == Duration{};
-  backoff_ = first ? kFirstBackoff : std::min(2 * backoff_, kLastBackoff);
+  const bool first = !backoff_.has_failed();
   failed_at_ = host_.dialer.clock.now();
+  retry_at_ = failed_at_ + backoff_.next(failed_at_);
   if (first && !host_.stopping) {
     LOG(info, "rpc", "a peer cannot be reached", field("peer", to_string(node_)), field("why", error.message));
   }

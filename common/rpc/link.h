@@ -12,6 +12,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "common/backoff.h"
 #include "common/rpc/connection.h"
 #include "common/rpc/dial.h"
 
@@ -77,7 +78,8 @@ class Link {
   // Of the last failure; no address: there was none since.
   CurrentAddress::Pointer failed_at_address_;
   TimePoint failed_at_;
-  Duration backoff_{};
+  Backoff backoff_{std::chrono::milliseconds(50), std::chrono::seconds(1)};
+  TimePoint retry_at_;
   Error failure_;
 };
 

@@ -66,7 +66,7 @@ task<void> Log::tick() {
   while (!stopping_) {
     co_await stopping_.sleep(clock_, options_.flush_interval);
     flush();
-    const std::uint64_t expired = works_ ? segments_.expired(clock_.wall()) : 0;
+    const std::uint64_t expired = works_ ? segments_.expired(clock_.believed()) : 0;
     if (expired == 0) continue;
     // The record that says so is there before they go.
     chain_own(kRemoved, "through", expired);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/backoff.h"
 #include "common/log.h"
 
 namespace gabion::gateway::audit {
@@ -66,7 +67,7 @@ task<void> Shipper::run() {
 
 // Until the receiver has them; fails when there is no time left for that, or with too_large when fewer lines may do.
 task<Result<void>> Shipper::send(std::string lines) {
-  for (Duration pause = options_.first_pause; !stopping_; pause = std::min(2 * pause, options_.longest_pause)) {
+  for (Backoff backoff(options_.first_pause, options_.longest_pause); !stopping_;) {
     const auto sent = co_await receiver_.send(lines);
     if (sent) {
       if (!works_.exchange(true)) LOG(info, "audit", "an audit receiver is accepting records again",
@@ -78,7 +79,7 @@ task<Result<void>> Shipper::send(std::string lines) {
       LOG(warn, "audit", "cannot deliver records to an audit receiver, will retry", field("receiver", options_.name),
           field("error", sent.error().message));
     }
-    co_await stopping_.sleep(clock_, pause);
+    co_await stopping_.sleep(clock_, backoff.next(clock_.now()));
   }
   co_return Error(Errc::cancelled, "stopping");
 }

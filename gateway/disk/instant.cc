@@ -36,7 +36,9 @@ task<Outcome<>> upload_instantly(const Service& service, Request& request) {
   if (attributes.content_type().empty()) attributes.set_content_type(std::string(http::guess_content_type(request.subject)));
   const objects::BucketRef from(request.bucket.record.owner(), found->disk);
   const auto copied = co_await files::copy_content(layer, request, from, found->entry, request.subject, std::move(options));
-  if (!copied && copied.error().code == &files::kSourceChanged) co_return Failure(kUnknownContent);
+  // The caller has the content, so a source that cannot be read is no reason to fail.
+  const bool needs_upload = !copied && (copied.error().code == &files::kSourceChanged || copied.error().code->status >= 500);
+  if (needs_upload) co_return Failure(kUnknownContent);
   if (!copied) co_return copied.error();
   co_return co_await request.respond(written_json(request.version_ids, *copied));
 }

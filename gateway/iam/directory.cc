@@ -227,7 +227,8 @@ void Directory::take(const metadata::Record& record) {
     return;
   }
   if (name.kind == "gone") {
-    gone_.emplace(name.tenant);
+    if (record.erased()) gone_.erase(std::string(name.tenant));
+    else gone_.emplace(name.tenant);
     return;
   }
   changed_.emplace(name.tenant);

@@ -50,7 +50,7 @@ task<Result<void>> Sweeper::sweep(Context ctx) {
 }
 
 task<Result<void>> Sweeper::erase_if_dead(Context ctx, const IndexEntry& entry) {
-  const WallMicros now = clock_.wall();
+  const WallMicros now = clock_.believed();
   if (now < entry.created + kSweptAgeMin) co_return Result<void>();
   const auto link = co_await store_.read(ctx, entry.id);
   if (!link && link.error().code != Errc::not_found) co_return link.error();

@@ -97,7 +97,7 @@ task<Result<void>> BucketWalk::walk_versions(Context ctx, std::string prefix, Wa
     auto work = wanted == Wanted::removals ? remove(ctx, std::move(due)) : move(ctx, std::move(due));
     CO_CHECK(co_await std::move(work));
     CO_CHECK(co_await needs_.keep());
-    if (wanted == Wanted::transitions && needs_.clock.wall() >= needs_.next_walk) break;
+    if (wanted == Wanted::transitions && needs_.clock.believed() >= needs_.next_walk) break;
   }
   co_return Result<void>();
 }
@@ -126,7 +126,7 @@ std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::Liste
 
 // A version that is to go is not moved before.
 bool BucketWalk::is_due(const Subject& subject, Wanted wanted) const {
-  const WallMicros now = needs_.clock.wall();
+  const WallMicros now = needs_.clock.believed();
   const bool goes = action_due(rules_, subject, now, needs_.day) != Action::none;
   if (wanted == Wanted::removals) return goes;
   const std::string_view storage_class = class_due(rules_, subject, now, needs_.day);
@@ -181,7 +181,7 @@ task<Result<BucketWalk::Removal>> BucketWalk::look_again(Context ctx, Listed lis
   CO_TRY(const auto found, co_await read_again(ctx, listed));
   if (!found) co_return Removal();
   const metadata::Version& version = *found;
-  const Action action = action_due(rules_, listed.subject(version), needs_.clock.wall(), needs_.day);
+  const Action action = action_due(rules_, listed.subject(version), needs_.clock.believed(), needs_.day);
   if (action == Action::none) co_return Removal();
   metadata::DeleteObject removal;
   removal.set_bucket(bucket_.id());
@@ -218,7 +218,7 @@ task<Result<void>> BucketWalk::move(Context ctx, std::vector<Listed> due) {
     std::vector<task<Result<void>>> moves;
     for (Listed& listed : take_some(due, kMovesAtOnce)) moves.push_back(move_one(ctx, std::move(listed)));
     for (const auto& moved : co_await gather(std::move(moves))) CO_CHECK(moved);
-    if (needs_.clock.wall() >= needs_.next_walk) break;
+    if (needs_.clock.believed() >= needs_.next_walk) break;
   }
   co_return Result<void>();
 }
@@ -232,7 +232,7 @@ task<Result<void>> BucketWalk::move_one(Context ctx, Listed listed) {
   version.key = listed.version.key;
   version.id = listed.version.version_id;
   version.sequence = found->sequence();
-  version.storage_class = class_due(rules_, listed.subject(*found), needs_.clock.wall(), needs_.day);
+  version.storage_class = class_due(rules_, listed.subject(*found), needs_.clock.believed(), needs_.day);
   const TransitionNeeds needs{needs_.metadata, *needs_.data, *needs_.bytes, [this] { return keep_once(); }};
   const auto moved = co_await move_version(needs, ctx, std::move(version));
   CO_CHECK(co_await keep_once());
@@ -274,7 +274,7 @@ task<Result<void>> BucketWalk::walk_uploads(Context ctx, std::string prefix) {
     walk_.mutable_tally()->set_seen(walk_.tally().seen() + page.uploads.size());
     std::erase_if(page.uploads, [&](const metadata::Upload& upload) {
       const auto deadline = abortion_of(rules_, upload.key(), upload.initiated_us(), needs_.day);
-      return !deadline || needs_.clock.wall() < deadline->at;
+      return !deadline || needs_.clock.believed() < deadline->at;
     });
     CO_CHECK(co_await abort(ctx, std::move(page.uploads)));
     CO_CHECK(co_await needs_.keep());

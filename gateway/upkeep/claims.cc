@@ -63,13 +63,22 @@ task<Result<void>> Claims::erase(Context ctx, std::string name, std::uint64_t re
   co_return Result<void>();
 }
 
+bool Post::is_free() const {
+  const Claims::Claim known = claims_.find(name_);
+  // What this node wrote before it died is its own as well.
+  return known.value.empty() || known.value == self_ || claims_.is_given_up(known);
+}
+
+task<Result<void>> Post::erase(Context ctx) {
+  CO_CHECK(co_await claims_.catch_up(ctx));
+  co_return co_await claims_.erase(ctx, name_, claims_.find(name_).revision);
+}
+
 task<Result<bool>> Post::is_mine(Context ctx) {
   const Claims::Claim known = claims_.find(name_);
   const bool mine = revision_ != 0 && known.revision == revision_;
   if (mine && clock_.now() - known.heard < Claims::kRenewal) co_return true;
-  // What this node wrote before it died is its own as well.
-  const bool is_free = mine || known.value.empty() || known.value == self_ || claims_.is_given_up(known);
-  if (!is_free) co_return false;
+  if (!is_free()) co_return false;
   const auto taken = co_await claims_.write(ctx, name_, known.revision, self_);
   if (!taken && taken.error().code != Errc::conflict) co_return taken.error();
   if (taken) revision_ = claims_.find(name_).revision;

@@ -59,8 +59,12 @@ class Post {
 
   // Whether it is this node's. Where nobody has it, it becomes so. Asked often enough, it stays so. The claims have caught up.
   task<Result<bool>> is_mine(Context ctx);
+  // No other node has it, as far as the claims know.
+  bool is_free() const;
   // Another node goes on at once.
   task<void> leave();
+  // For work that has ended for good.
+  task<Result<void>> erase(Context ctx);
 
  private:
   Claims& claims_;

@@ -26,7 +26,7 @@ std::string_view name_of_removal(const metadata::JournalEntry& entry) {
 
 // Empty: there is no event of this.
 std::string_view name_of(const metadata::JournalEntry& entry) {
-  if (entry.internal()) return "";
+  if (entry.internal() || entry.origin().cause() == metadata::CAUSE_RESTORE) return "";
   if (entry.kind() == metadata::JOURNAL_DELETE || is_marker(entry)) return name_of_removal(entry);
   switch (entry.origin().cause()) {
     case metadata::CAUSE_POST: return "ObjectCreated:Post";

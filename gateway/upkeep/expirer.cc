@@ -100,7 +100,7 @@ task<Result<void>> Expirer::add_next_groups(std::vector<metadata::GroupId>& busy
 }
 
 task<Result<bool>> Expirer::sweep(Context ctx, metadata::GroupId group) {
-  const WallMicros now = clock_.wall();
+  const WallMicros now = clock_.believed();
   metadata::ExpiredRequest request{positions_[group], now - std::min(now, delay_us_), kExpiredPerPage};
   CO_TRY(metadata::ExpiredPage page, co_await metadata_.expired(ctx, group, std::move(request)));
   const bool deletes = !paused_.load();

@@ -106,14 +106,14 @@ bool Lifecycle::is_free(const metadata::Bucket& bucket) const {
   const Walk walk = walk_in(claim);
   // One of its own that this node is not at was interrupted when it died.
   if (walk.finished_us() == 0) return walk.left() || walk.node() == options_.node || claims_.is_given_up(claim);
-  return walk.rules() != rules || clock_.wall() / options_.interval > walk.started_us() / options_.interval;
+  return walk.rules() != rules || clock_.believed() / options_.interval != walk.started_us() / options_.interval;
 }
 
 // The one that another node has left, or a new one.
 Walk Lifecycle::next_walk(const metadata::Bucket& bucket) const {
   Walk walk = walk_in(claims_.find(progress_name(bucket.id())));
   if (walk.finished_us() != 0 || walk.rules() != rules_revision(bucket)) walk.Clear();
-  if (walk.started_us() == 0) walk.set_started_us(clock_.wall());
+  if (walk.started_us() == 0) walk.set_started_us(clock_.believed());
   walk.set_bucket_name(bucket.name());
   walk.set_rules(rules_revision(bucket));
   walk.set_node(options_.node);

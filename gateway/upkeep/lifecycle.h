@@ -29,6 +29,7 @@ class Lifecycle {
   void start(const Executor& executor);
   task<void> stop() { return background_.stop(); }
   void set_paused(bool paused);
+  void wake() { background_.wake(); }
   void add_to(MetricsRegistry& registry) const;
 
  private:

@@ -97,7 +97,7 @@ task<Result<void>> Notifier::work(Context ctx) {
       outcome = Error(told.error().code, fmt::format("bucket {}:{}: {}", source.owner, source.bucket, told.error().message));
     }
   }
-  const auto is_failing = [](const auto& one) { return one.second.progress.pause != Duration::zero(); };
+  const auto is_failing = [](const auto& one) { return one.second.progress.backoff.has_value(); };
   failing_.set(std::ranges::any_of(subscriptions_, is_failing) ? 1 : 0);
   co_return outcome;
 }
@@ -281,7 +281,7 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscr
     CO_TRY(const auto now, co_await follower_.read_groups(ctx, bucket));
     if (now != groups) co_return Result<void>();
     // The journal of a deleted bucket keeps no mark of what was trimmed. Events that waited and are gone were.
-    if (subscription.progress.pause != Duration::zero()) delivery.expired(0, 0, 0);
+    if (subscription.progress.backoff) delivery.expired(0, 0, 0);
     subscription.wanted.clear();
   }
   subscription.progress = Progress();
@@ -325,14 +325,14 @@ task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metada
     if (sent) {
       messages_.add();
       progress.taken += count;
-      progress.pause = Duration::zero();
+      progress.backoff.reset();
     } else if (sent.error().code == Errc::too_large && count > 1) {
       refused_bytes_ = size;
       refused_until_ = clock_.now() + kRefusedSizeLasts;
     } else {
       away_ = sent.error().code != Errc::too_large && sent.error().code != Errc::invalid;
-      progress.pause = std::clamp(2 * progress.pause, options_.first_pause, options_.longest_pause);
-      progress.next_try = clock_.now() + progress.pause;
+      if (!progress.backoff) progress.backoff.emplace(options_.first_pause, options_.longest_pause);
+      progress.next_try = clock_.now() + progress.backoff->next(clock_.now());
       co_return sent;
     }
   }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/background.h"
+#include "common/backoff.h"
 #include "common/metrics.h"
 #include "gateway/upkeep/claims.h"
 #include "gateway/upkeep/events.h"
@@ -44,7 +45,7 @@ class Notifier {
  private:
   // How the delivery of a bucket's events goes.
   struct Progress {
-    Duration pause{};  // 0: the target took the last message
+    std::optional<Backoff> backoff;  // empty: the target took the last message
     TimePoint next_try = TimePoint::min();
     std::string page;       // the first entry of a page of which the target has taken only a part
     std::size_t taken = 0;  // of its wanted entries

@@ -91,7 +91,7 @@ TEST_CASE("while a receiver is gone it is asked ever less often, and then gets e
   rig.begin();
   for (int i = 0; i < 100; ++i) rig.record(std::to_string(i));
   rig.world.run_for(1h);
-  CHECK(rig.receiver.calls < 70);
+  CHECK(rig.receiver.calls < 90);  // the longest pause is 45 to 60 s
   CHECK_FALSE(rig.shipper->works());
   rig.receiver.fails = false;
   rig.world.run_for(2min);

@@ -1,0 +1,53 @@
+// TimeJudge decides which time is believed, for everything that is deleted or unlocked for its age. It keeps a reference time
+// that advances with the monotonic clock. A wall clock that is more than a day ahead of the reference is not believed. The
+// reference follows the wall clock only by as much as has lasted for a day, so small steps do not add up. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <limits>
+#include <mutex>
+
+#include "common/clock.h"
+
+namespace gabion {
+
+class TimeJudge {
+ public:
+  static constexpr std::int64_t kDay = 86'400'000'000;  // microseconds, as all spans here
+
+  struct Reading {
+    WallMicros wall = 0;
+    TimePoint now;
+  };
+  // What must survive a restart.
+  struct Memory {
+    WallMicros believed = 0;
+    WallMicros wall = 0;
+    std::int64_t jump_lasted = 0;
+  };
+
+  // Until this or restore() is called, the wall clock is believed. From here until restore(), no time has passed.
+  void doubt() { reference_ = kDoubted; }
+  void restore(const Memory& memory, Reading reading);
+  // Call it every few seconds.
+  void observe(Reading reading);
+
+  WallMicros believed(Reading reading) const;
+  // How far the wall clock is ahead of the reference, or behind it; 0 if that is at most a day.
+  std::int64_t jump(Reading reading) const;
+  Memory memory(Reading reading) const;
+
+ private:
+  static constexpr std::int64_t kUnjudged = std::numeric_limits<std::int64_t>::min(), kDoubted = kUnjudged + 1;
+
+  std::int64_t offset(Reading reading) const;
+  void begin_period(Reading reading);  // with the lock held
+
+  std::atomic<std::int64_t> reference_{kUnjudged};  // the reference time minus the monotonic time
+  mutable std::mutex mutex_;                        // guards the rest
+  TimePoint since_;
+  std::int64_t lasting_offset_ = 0;  // the one nearest to 0 since then
+};
+
+}  // namespace gabion

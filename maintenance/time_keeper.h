@@ -1,0 +1,41 @@
+// TimeKeeper keeps the memory of a node's judge of time in a record of group 0, which all nodes share. Thread-safe; what it is
+// given outlives it.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+#include "common/steered_clock.h"
+#include "maintenance/health_records.h"
+
+namespace gabion::gateway::data {
+
+class TimeKeeper {
+ public:
+  TimeKeeper(metadata::Metadata& metadata, SteeredClock& clock) : records_(metadata, std::string(kClockRecord)), clock_(clock) {}
+
+  task<Result<void>> load(Context ctx);
+  // Call it every few seconds, from one task. The leader also stores the believed time now and then.
+  task<void> poll(bool leads);
+  // Any record of group 0 that has changed.
+  void follow(const metadata::Record& record);
+  // All nodes believe the wall clock from here on.
+  task<Result<void>> accept(Context ctx);
+
+  SteeredClock& clock() const { return clock_; }
+
+ private:
+  using Stored = HealthRecords::Stored<ClockRecord>;
+  task<Result<Stored>> read(Context ctx);
+  task<Result<void>> save(Context ctx);
+  void restore(const ClockRecord& record);
+  void follow_accepts(const ClockRecord& record);
+
+  HealthRecords records_;
+  SteeredClock& clock_;
+  std::atomic<bool> loaded_{false};
+  std::atomic<std::uint64_t> accepts_{0};
+  std::atomic<WallMicros> saved_{0};  // the believed time in the record
+};
+
+}  // namespace gabion::gateway::data
