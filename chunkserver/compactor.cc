@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t kMoveBytes = 4 * MiB;  // in memory at a time
 constexpr std::size_t kMoveRecords = 1024;
 constexpr std::uint64_t kActiveGarbageMin = 1 * MiB;  // less is not worth a new segment
+constexpr double kLeastGarbageShare = 0.01;
 // How much more garbage makes a second look worth the reading.
 constexpr std::uint64_t kLookAgainShare = 16;
 // Of the time in which garbage is to be erased, what it may take to do that: very many segments may be due at once.
@@ -28,15 +29,18 @@ bool Compactor::is_due(const SegmentStats& stats) const {
          clock_.wall() >= stats.garbage_since + static_cast<WallMicros>(wait / std::chrono::microseconds(1));
 }
 
-double Compactor::threshold() {
+void Compactor::choose_shares(bool all) {
   const auto space = disk_.space();
-  const bool nearly_full = space && space->available_bytes < 2 * writer_.reserve_bytes(*space);
-  return nearly_full ? options_.compact_garbage / 2 : options_.compact_garbage;
+  const std::uint64_t reserve = space ? writer_.reserve_bytes(*space) : 0;
+  const bool nearly_full = space && space->available_bytes < 2 * reserve;
+  const bool full = space && space->available_bytes < reserve + reserve / 2;
+  usual_share_ = nearly_full ? options_.compact_garbage / 2 : options_.compact_garbage;
+  share_ = all || full ? std::min(usual_share_, kLeastGarbageShare) : usual_share_;
 }
 
 // A small store may never fill its active segment. Tombstones count only when no other segment can need them: a mass deletion
 // fills the active segment with tombstones, and ending it would only move them to the next one.
-bool Compactor::is_active_segment_worth_ending() {
+bool Compactor::is_active_segment_worth_ending(bool all) {
   const SegmentNumber active = writer_.newest();
   const SegmentStats stats = table_.get(active);
   if (is_due(stats)) return true;
@@ -45,26 +49,26 @@ bool Compactor::is_active_segment_worth_ending() {
   const std::uint64_t garbage = garbage_at_most(stats);
   const std::uint64_t freed = garbage - std::min(garbage, alone ? 0 : stats.tombstone_bytes);
   const bool has_removals = stats.garbage_since != 0 || stats.tombstone_bytes != 0;  // else it is all padding
-  return has_removals && freed >= kActiveGarbageMin &&
-         static_cast<double>(freed) >= threshold() * static_cast<double>(stats.bytes);
+  return has_removals && (all || freed >= kActiveGarbageMin) &&
+         static_cast<double>(freed) >= threshold(stats) * static_cast<double>(stats.bytes);
 }
 
 // Segments that are due, and then those that may have enough garbage, the most first. Tombstones count as garbage here: whether
 // they are is known only after a look.
 std::vector<SegmentNumber> Compactor::candidates() {
-  const double share = threshold();
   std::vector<std::pair<double, SegmentNumber>> found;
   for (const auto& [number, stats] : table_.snapshot()) {
     const std::uint64_t garbage = garbage_at_most(stats);
     if (number >= writer_.newest()) continue;
     const bool due = is_due(stats);
+    const double share = threshold(stats);
     if (!due && static_cast<double>(garbage) < share * static_cast<double>(stats.bytes)) continue;
     const auto look = looked_at_.find(number);
     if (look != looked_at_.end()) {
       const bool more_garbage = garbage >= look->second.garbage + stats.bytes / kLookAgainShare + 1;
       const bool fewer_segments = look->second.removals != removals_ && stats.tombstone_bytes != 0;
       const bool due_again = due && clock_.now() - look->second.time >= options_.erase_within / kDueAgainShare;
-      if (!more_garbage && !fewer_segments && !due_again) continue;
+      if (!more_garbage && !fewer_segments && !due_again && share >= look->second.share) continue;
     }
     const double ratio = stats.bytes == 0 ? 1.0 : static_cast<double>(garbage) / static_cast<double>(stats.bytes);
     found.emplace_back(due ? -2 : -ratio, number);
@@ -75,8 +79,9 @@ std::vector<SegmentNumber> Compactor::candidates() {
   return numbers;
 }
 
-task<Result<bool>> Compactor::run_once() {
-  if (is_active_segment_worth_ending()) CO_CHECK(co_await writer_.end_segment());
+task<Result<bool>> Compactor::run_once(bool all) {
+  choose_shares(all);
+  if (is_active_segment_worth_ending(all)) CO_CHECK(co_await writer_.end_segment());
   for (const SegmentNumber number : candidates()) {
     metrics_.compacting_segment.set(static_cast<std::int64_t>(number));
     auto compacted = co_await compact(number);
@@ -86,7 +91,7 @@ task<Result<bool>> Compactor::run_once() {
       looked_at_.erase(number);
       co_return true;
     }
-    looked_at_[number] = {garbage_at_most(table_.get(number)), removals_, clock_.now()};
+    looked_at_[number] = {garbage_at_most(table_.get(number)), removals_, clock_.now(), threshold(table_.get(number))};
     if (!compacted && compacted.error().code == Errc::unavailable) co_return std::move(compacted).error();
     if (!compacted) {
       LOG(warn, "chunkserver", "cannot compact a segment", field("segment", number), field("why", compacted.error().message));
@@ -127,7 +132,7 @@ task<Result<bool>> Compactor::compact(SegmentNumber number) {
     CO_TRY(const std::uint64_t tombstones, tombstone_bytes_worth_keeping(*file, number, size));
     kept += tombstones;
   }
-  const bool enough = static_cast<double>(size - std::min(size, kept)) >= threshold() * static_cast<double>(size);
+  const bool enough = static_cast<double>(size - std::min(size, kept)) >= threshold(stats) * static_cast<double>(size);
   if (!enough && !is_due(table_.get(number))) co_return false;
   if (kept != 0) CO_CHECK(co_await move_all(file, number, size));
   CO_CHECK(co_await writer_.retire(number, stats.tombstone_bytes));

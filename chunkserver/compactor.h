@@ -23,8 +23,9 @@ class Compactor {
       : options_(options), drive_(drive), disk_(disk), index_(index), table_(table), files_(files), writer_(writer),
         clock_(clock), metrics_(metrics) {}
 
-  // Compacts one segment: what is due, else the one with the most garbage. False when none has enough.
-  task<Result<bool>> run_once();
+  // Compacts one segment: what is due, else the one with the most garbage. False when none has enough. With `all`, and on a
+  // drive that is full, a hundredth of a segment is enough.
+  task<Result<bool>> run_once(bool all);
 
  private:
   // A segment that was looked at and not worth it, so that it is not read again before something has changed.
@@ -32,13 +33,15 @@ class Compactor {
     std::uint64_t garbage = 0;
     std::uint64_t removals = 0;
     TimePoint time = {};
+    double share = 0;  // of garbage that would have been enough
   };
 
   std::vector<SegmentNumber> candidates();
   // Its oldest garbage is to be erased now.
   bool is_due(const SegmentStats& stats) const;
-  bool is_active_segment_worth_ending();
-  double threshold();
+  bool is_active_segment_worth_ending(bool all);
+  double threshold(const SegmentStats& stats) const { return stats.garbage_since != 0 ? share_ : usual_share_; }
+  void choose_shares(bool all);
   Result<bool> worth_keeping(SegmentNumber number, const ScannedRecord& record);
   task<Result<bool>> compact(SegmentNumber number);
   Result<std::uint64_t> tombstone_bytes_worth_keeping(File& file, SegmentNumber number, std::uint64_t size);
@@ -56,6 +59,8 @@ class Compactor {
   DriveMetrics& metrics_;
   std::map<SegmentNumber, Look> looked_at_;
   std::uint64_t removals_ = 0;
+  // Of this run. Padding counts as garbage but comes back in a copy, so a segment without removals keeps the usual share.
+  double usual_share_ = 0, share_ = 0;
 };
 
 }  // namespace gabion::chunkserver

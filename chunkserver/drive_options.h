@@ -35,7 +35,8 @@ struct DriveOptions {
   // Space kept for removes and compaction: the larger of a share of the drive and a number of segments.
   double reserve_share = 0.02;
   std::uint64_t reserve_segments = 2;
-  // A segment is rewritten when so much of it is garbage; half as much suffices when the drive is nearly full.
+  // A segment is rewritten when so much of it is garbage; half as much suffices when the drive is nearly full, and a
+  // hundredth when it is full.
   double compact_garbage = 0.4;
   std::uint64_t compact_bytes_per_second = 64 * MiB;
   // What was removed is in no segment any more after this time: then one with any garbage is rewritten.

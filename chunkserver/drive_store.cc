@@ -309,6 +309,7 @@ DriveStatus DriveStore::status_now() {
   status.shards = total.live_shards;
   status.shard_bytes = total.payload_bytes;
   status.segment_bytes = total.bytes;
+  status.garbage_bytes = table_.garbage_bytes();
   status.garbage_since = total.garbage_since;
   if (const auto space = disk_.space()) {
     const std::uint64_t reserve = writer_.reserve_bytes(*space);
@@ -322,11 +323,36 @@ task<Result<DriveStatus>> DriveStore::status(Context) {
   return calls_.run(readers_, [this]() -> Result<DriveStatus> { return status_now(); });
 }
 
+// A segment's counts are read before its size, and compaction removes only segments without live shards.
+bool DriveStore::find_lost_segment(std::size_t limit) {
+  const auto segments = table_.page(checked_, limit);
+  checked_ = segments.size() < limit ? 0 : segments.rbegin()->first;
+  bool found = false;
+  for (const auto& [number, stats] : segments) {
+    const auto file = disk_.open(segment_path(number), OpenMode::read);
+    if (!file && file.error().code != Errc::not_found) continue;
+    const Result<std::uint64_t> size = file ? (*file)->size() : Result<std::uint64_t>(0);
+    if (!size || *size >= stats.bytes || table_.get(number).live_shards == 0) continue;
+    LOG(error, "chunkserver", "a segment is missing or cut short", field("drive", options_.name), field("segment", number));
+    files_.forget(number);
+    found = true;
+  }
+  return found;
+}
+
+task<Result<void>> DriveStore::check_segments(std::size_t limit) {
+  if (!condition_.usable()) co_return Result<void>();
+  CO_TRY(const bool lost, co_await calls_.run(readers_, [this, limit] { return Result<bool>(find_lost_segment(limit)); }));
+  if (!lost) co_return Result<void>();
+  condition_.set_index_damaged(true);
+  co_return co_await writer_.rebuild_index();
+}
+
 // --- Background work ---
 
-task<Result<bool>> DriveStore::compact_alone() {
+task<Result<bool>> DriveStore::compact_alone(bool all) {
   if (compacting_.exchange(true)) co_return false;
-  auto compacted = co_await compactor_.run_once();
+  auto compacted = co_await compactor_.run_once(all);
   compacting_.store(false);
   co_return compacted;
 }
@@ -340,14 +366,21 @@ task<void> DriveStore::compact_in_background() {
   while (!stopping_ && !condition_.failed()) {
     bool compacted = false;
     if (!paused_) {
-      const auto result = co_await compact_alone();
+      const std::uint64_t wanted = compactions_wanted_;
+      const auto result = co_await compact_alone(wanted != compactions_done_);
       compacted = result && *result;
+      if (!compacted) compactions_done_ = wanted;
     }
     if (!compacted) co_await stopping_.sleep(clock_, options_.compact_pause);
   }
 }
 
 void DriveStore::start() { spawn(readers_, gate_, "compaction", compact_in_background()); }
+
+void DriveStore::compact_all() {
+  ++compactions_wanted_;
+  stopping_.wake();
+}
 
 void DriveStore::pause_compaction(bool paused) {
   paused_ = paused;

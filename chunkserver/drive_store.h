@@ -53,6 +53,12 @@ class DriveStore final : public ShardStore {
   // Reads every cell of a shard from the drive, for scrub. corrupt names what is bad; not_found.
   task<Result<void>> verify(Context ctx, ShardKey key);
 
+  // Compares the next `limit` segments with their files, starting over after the last. If one with live shards is missing or cut
+  // short, the index is rebuilt. One call at a time.
+  task<Result<void>> check_segments(std::size_t limit);
+  // How often shards may have been lost, which is whenever the index was rebuilt.
+  std::uint64_t losses() const { return metrics_.index_rebuilds.value(); }
+
   // A moment in the life of the drive: what it has now was stored before it, and nothing that is put from now on will have been.
   std::uint64_t position() const { return writer_.next_sequence(); }
   // As list(), but only shards that were stored before that position, wherever compaction brought them since. A shard that was
@@ -62,6 +68,9 @@ class DriveStore final : public ShardStore {
   // Compacts one segment now, at the configured rate. False when no segment has enough garbage, or one is being compacted.
   task<Result<bool>> compact_once();
   void pause_compaction(bool paused);
+  // Background compaction takes every segment with garbage, until none is left.
+  void compact_all();
+  bool is_compacting_all() const { return compactions_done_ != compactions_wanted_; }
 
   const Identity& identity() const { return identity_; }
   const Recovered& recovered() const { return recovered_; }
@@ -91,8 +100,9 @@ class DriveStore final : public ShardStore {
   Result<Bytes> read_cells(File& file, const ShardKey& key, const IndexEntry& entry, Range range, ReadMode mode);
   Result<std::shared_ptr<File>> segment_file(SegmentNumber number, ReadMode mode);
   DriveStatus status_now();
+  bool find_lost_segment(std::size_t limit);
   task<void> compact_in_background();
-  task<Result<bool>> compact_alone();
+  task<Result<bool>> compact_alone(bool all = false);
 
   // Fixed after construction.
   const DriveOptions options_;
@@ -115,6 +125,8 @@ class DriveStore final : public ShardStore {
   StopFlag stopping_;
   std::atomic<bool> paused_{false};
   std::atomic<bool> compacting_{false};
+  std::atomic<std::uint64_t> compactions_wanted_{0}, compactions_done_{0};
+  SegmentNumber checked_ = 0;  // by check_segments()
   // Used by whoever set compacting_.
   Compactor compactor_;
 };

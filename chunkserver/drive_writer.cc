@@ -26,8 +26,8 @@ void DriveWriter::open_at(const Recovered& recovered) {
   position_ = recovered.position;
   position_.next_sequence = sequence;
   next_sequence_ = sequence;
-  newest_ = recovered.next_segment;
-  log_.continue_at(recovered.next_segment);
+  newest_ = std::max(recovered.next_segment, log_.next_number());  // readers may still hold a lost segment of that number
+  log_.continue_at(newest_);
 }
 
 // --- Callers ---
@@ -168,7 +168,7 @@ void DriveWriter::process(const Works& works) {
     return answer(condition_.error());
   }
   Result<void> result = attempt(works);
-  if (!result && result.error().code == Errc::corrupt) {  // only the index says so
+  if (!result && result.error().code == Errc::corrupt) {  // the index says so, or the newest segment was cut short
     condition_.set_index_damaged(true);
     if (sliced_) return answer(condition_.error());  // whose end has the index made anew
     for (const auto& work : works) calls_.take_time(*work);

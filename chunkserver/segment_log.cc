@@ -1,5 +1,7 @@
 #include "chunkserver/segment_log.h"
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "common/planted_bugs.h"
 
@@ -32,7 +34,17 @@ Error fatal(Error error) {
 
 }  // namespace
 
+// A write behind the cut would fill it with zeros, and hide it.
+bool SegmentLog::drop_if_cut_short() {
+  if (!file_ || gap_.bytes != 0) return false;
+  const auto size = file_->size();
+  if (!size || *size >= written_end_) return false;
+  file_.reset();
+  return true;
+}
+
 Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_sequence) {
+  if (drop_if_cut_short()) return Error(Errc::corrupt, "the newest segment was cut short");
   if (file_ && offset_ != 0 && gap_.bytes == 0 && offset_ + bytes > segment_bytes_) TRY_OK(seal(next_sequence));
   if (!file_) TRY_OK(start_segment());
   direct_ = bytes >= options_.direct_bytes;
@@ -48,7 +60,7 @@ Result<void> SegmentLog::start_segment() {
   TRY(auto created, disk_.open(segment_path(next_number_), OpenMode::create));
   name_ = SegmentName{drive_, next_number_++};
   header_ = encode_segment_header(name_);
-  offset_ = 0;
+  offset_ = written_end_ = 0;
   if (!planted(Bug::skip_dir_sync)) {
     if (auto synced = disk_.sync_dir(kSegmentsDir); !synced) return fatal(std::move(synced).error());
   }
@@ -67,6 +79,7 @@ Result<void> SegmentLog::write(std::span<const ByteView> pieces, bool direct) {
     return written;
   }
   const std::uint64_t bytes = total_of(pieces);
+  written_end_ = offset_ + bytes;
   offset_ = rounded_up(offset_ + bytes, direct ? kAppendAlignment : kRecordAlignment);
   metrics_.written_bytes.add(bytes);
   return {};
@@ -113,12 +126,13 @@ Result<void> SegmentLog::write_slice() {
   metrics_.written_bytes.add(bytes);
   gap_.offset += bytes;
   gap_.bytes -= bytes;
+  written_end_ = std::max(written_end_, gap_.offset);
   return {};
 }
 
 Result<std::uint64_t> SegmentLog::seal(std::uint64_t sequence) {
   GABION_CHECK(gap_.bytes == 0, "a segment with a gap is not sealed");
-  if (!file_) return 0;
+  if (!file_ || drop_if_cut_short()) return 0;
   if (offset_ == 0) {
     file_.reset();
     return 0;

@@ -60,6 +60,7 @@ class SegmentLog {
     std::deque<ByteView> pieces;
   };
 
+  bool drop_if_cut_short();
   Result<void> start_segment();
   Result<void> write(std::span<const ByteView> pieces, bool direct);
   Result<void> sync();
@@ -72,6 +73,7 @@ class SegmentLog {
   Clock& clock_;
   DriveMetrics& metrics_;
   SegmentNumber next_number_ = 1;
+  std::uint64_t written_end_ = 0;  // the least size that the file must have
   SliceSize slice_;
   Gap gap_;
   SegmentName name_;

@@ -1,5 +1,7 @@
 #include "chunkserver/segments.h"
 
+#include <algorithm>
+
 namespace gabion::chunkserver {
 namespace {
 
@@ -19,6 +21,10 @@ void subtract(SegmentStats& from, const SegmentStats& stats) {
   from.tombstone_bytes -= stats.tombstone_bytes;
 }
 
+std::uint64_t removed_bytes(const SegmentStats& stats) {
+  return stats.garbage_since == 0 ? 0 : stats.bytes - std::min(stats.bytes, stats.live_bytes);
+}
+
 }  // namespace
 
 SegmentStats SegmentTable::get(SegmentNumber number) const {
@@ -32,10 +38,12 @@ void SegmentTable::update(const std::map<SegmentNumber, std::optional<SegmentSta
   for (const auto& [number, stats] : changes) {
     SegmentStats& known = segments_[number];
     subtract(total_, known);
+    garbage_bytes_ -= removed_bytes(known);
     if (known.garbage_since != 0) garbage_.erase(garbage_.find(known.garbage_since));
     if (stats) {
       known = *stats;
       add(total_, known);
+      garbage_bytes_ += removed_bytes(known);
       if (known.garbage_since != 0) garbage_.insert(known.garbage_since);
     } else {
       segments_.erase(number);
@@ -47,9 +55,11 @@ void SegmentTable::replace(std::map<SegmentNumber, SegmentStats> segments) {
   const std::lock_guard lock(mutex_);
   segments_ = std::move(segments);
   total_ = {};
+  garbage_bytes_ = 0;
   garbage_.clear();
   for (const auto& [number, stats] : segments_) {
     add(total_, stats);
+    garbage_bytes_ += removed_bytes(stats);
     if (stats.garbage_since != 0) garbage_.insert(stats.garbage_since);
   }
 }
@@ -59,11 +69,23 @@ std::map<SegmentNumber, SegmentStats> SegmentTable::snapshot() const {
   return segments_;
 }
 
+std::map<SegmentNumber, SegmentStats> SegmentTable::page(SegmentNumber after, std::size_t limit) const {
+  const std::lock_guard lock(mutex_);
+  std::map<SegmentNumber, SegmentStats> out;
+  for (auto it = segments_.upper_bound(after); it != segments_.end() && out.size() < limit; ++it) out.insert(*it);
+  return out;
+}
+
 SegmentStats SegmentTable::total() const {
   const std::lock_guard lock(mutex_);
   SegmentStats total = total_;
   if (!garbage_.empty()) total.garbage_since = *garbage_.begin();
   return total;
+}
+
+std::uint64_t SegmentTable::garbage_bytes() const {
+  const std::lock_guard lock(mutex_);
+  return garbage_bytes_;
 }
 
 bool SegmentTable::any_between(SegmentNumber first, SegmentNumber last, SegmentNumber except) const {

@@ -24,7 +24,9 @@ class SegmentTable {
   void update(const std::map<SegmentNumber, std::optional<SegmentStats>>& changes);
   void replace(std::map<SegmentNumber, SegmentStats> segments);
   std::map<SegmentNumber, SegmentStats> snapshot() const;
+  std::map<SegmentNumber, SegmentStats> page(SegmentNumber after, std::size_t limit) const;
   SegmentStats total() const;  // with the oldest garbage of all
+  std::uint64_t garbage_bytes() const;  // of the segments from which something was removed
   // Whether a segment other than `except` exists with a number from `first` to `last`.
   bool any_between(SegmentNumber first, SegmentNumber last, SegmentNumber except) const;
 
@@ -32,6 +34,7 @@ class SegmentTable {
   mutable std::mutex mutex_;
   std::map<SegmentNumber, SegmentStats> segments_;
   SegmentStats total_;
+  std::uint64_t garbage_bytes_ = 0;
   std::multiset<WallMicros> garbage_;  // of each that has any, since when
 };
 

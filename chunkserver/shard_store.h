@@ -76,6 +76,7 @@ struct DriveStatus {
   std::uint64_t shards = 0;
   std::uint64_t shard_bytes = 0;    // live
   std::uint64_t segment_bytes = 0;  // all segments, live or not
+  std::uint64_t garbage_bytes = 0;  // that compaction can free; only of a drive in this process
   WallMicros garbage_since = 0;     // when the oldest shard was removed that is still in a segment; 0: there is none
 };
 

@@ -165,8 +165,8 @@ task<Result<void>> Collector::drop_slices(Context ctx) {
 }
 
 task<Result<void>> Collector::clean_up_groups(Context ctx) {
-  const WallMicros now = core_.deps.clock.wall();
-  if (now < cleaned_up_at_ + micros_of(options_.loan_age) / 4) co_return Result<void>();
+  const WallMicros now = core_.deps.clock.believed();
+  if (now >= cleaned_up_at_ && now < cleaned_up_at_ + micros_of(options_.loan_age) / 4) co_return Result<void>();
   const auto before = [now](Duration age) { return now - std::min(now, micros_of(age)); };
   CO_TRY(auto groups, co_await core_.deps.metadata.groups(ctx));
   const TimePoint until = core_.deps.clock.now() + kCleanUpTime;

@@ -33,6 +33,8 @@ class Collector {
     Duration disk_journal_age = std::chrono::hours(90 * 24);  // for sync clients that were away, and for rewinding
     std::size_t batch = 1000;         // entries in one metadata command
     std::size_t round_batches = 128;  // full batches in one round; bounds the memory
+    // Whether a drive is full. The grace period is then at most ten seconds; readers are protected by their pins.
+    std::function<bool()> is_full = {};
     // In a cluster: whether this node is the one that collects, and what the readers of all other gateways hold on to, as
     // they tell after the call began. Empty: it does, and there are none.
     std::function<bool()> collects_here = {};

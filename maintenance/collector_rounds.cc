@@ -25,7 +25,8 @@ constexpr std::size_t kBlocksPerEntry = 2;  // on average; a batch of larger ent
 constexpr std::size_t kBatchesPerPageMax = 16;
 constexpr std::size_t kBatchesPerQuestion = 8;  // to another group
 constexpr std::size_t kErasesAtOnce = 4;        // they share the drives' syncs; more would delay the writes of clients
-// With several groups: the others are asked meanwhile, and copies by gateways whose clocks are late continue.
+// With several groups: the others are asked meanwhile, and copies by gateways whose clocks are late continue. A full store
+// cannot wait for those: step 1 makes them fail, and their clients retry.
 constexpr Duration kSharedGraceMin = metadata::kLoanAge / 2;
 // While a drive is down, entries that were tried before cannot be finished, and are tried again only this often.
 constexpr Duration kBlockedRetry = std::chrono::minutes(30);
@@ -145,7 +146,9 @@ task<Result<void>> Collector::read_round(Context ctx, Pass& pass, Round& round) 
       CO_TRY(pass.group, co_await pass.groups.next(ctx));
       pass.at_end = !pass.group;
       if (!pass.group) break;
+      constexpr Duration kGraceWhenFull = std::chrono::seconds(10);
       pass.grace = pass.groups.several() ? std::max(options_.grace, kSharedGraceMin) : options_.grace;
+      if (options_.is_full && options_.is_full()) pass.grace = std::min(pass.grace, kGraceWhenFull);
       pass.after = 0;
     }
     CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, *pass.group, pass.after, page_size));
@@ -159,7 +162,7 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
   const auto fills = [this](std::size_t batches, std::size_t entries, std::size_t blocks) {
     return entries >= batches * options_.batch || blocks >= batches * options_.batch * kBlocksPerEntry;
   };
-  const WallMicros now = core_.deps.clock.wall();
+  const WallMicros now = core_.deps.clock.believed();
   for (const metadata::Doomed& doomed : page) {
     const Batch* const last = round.batches.empty() ? nullptr : &round.batches.back();
     const bool needs_batch = last == nullptr || last->group != pass.group || fills(1, last->entries.size(), last->block_count);

@@ -14,6 +14,8 @@
 namespace gabion::gateway::data {
 
 inline constexpr std::string_view kCensusRecord = "health/census";
+inline constexpr std::string_view kClockRecord = "health/clock";
+inline constexpr std::string_view kRunRecords = "health/run/";
 inline constexpr std::string_view kLostRecords = "health/lost/";
 inline constexpr std::string_view kLostOverflowRecord = "health/lost-overflow";
 inline constexpr std::string_view kScrubRecords = "health/scrub/";

@@ -126,17 +126,15 @@ task<void> Reencoder::cycle() {
   const auto begun = work_.current();
   if (!begun || begun->paused || progress().finished) co_return;
   if (core_.deps.placement.view()->epoch() < begun->epoch) co_return;  // the class has not come yet
-  if (backoff_.of != begun) backoff_ = {begun, options_.retry, TimePoint::min()};
-  if (core_.deps.clock.now() < backoff_.until) co_return;
+  if (!retry_ || retry_->of != *begun) retry_ = Retry{*begun, Backoff(options_.retry, kProtectBackoffMax)};
+  if (core_.deps.clock.now() < retry_->at) co_return;
   Context ctx;
   ctx.priority = Priority::background;
   auto work = begun->protects ? protect(ctx, *begun) : carry_out(ctx, *begun);
   const auto done = co_await std::move(work);
   if (done || !goes_on(*begun)) co_return;
-  if (begun->protects) {
-    backoff_.until = core_.deps.clock.now() + backoff_.delay;
-    backoff_.delay = std::min(2 * backoff_.delay, kProtectBackoffMax);
-  }
+  const TimePoint now = core_.deps.clock.now();
+  if (begun->protects) retry_->at = now + retry_->backoff.next(now);
   LOG(warn, "reencode", "re-encoding interrupted, will retry", field("job", begun->job), field("error", done.error().message));
 }
 

@@ -20,6 +20,7 @@
 #include <optional>
 
 #include "common/background.h"
+#include "common/backoff.h"
 #include "gateway/data/block_store.h"
 #include "maintenance/assigned_work.h"
 #include "maintenance/share.h"
@@ -97,11 +98,12 @@ class Reencoder {
   Background background_;
   AssignedWork<Assignment, Progress> work_;
   // Used by cycle() alone.
-  struct Backoff {
-    std::optional<Assignment> of;
-    Duration delay{0};
-    TimePoint until = TimePoint::min();
-  } backoff_;
+  struct Retry {
+    Assignment of;
+    Backoff backoff;
+    TimePoint at = TimePoint::min();
+  };
+  std::optional<Retry> retry_;
   std::uint64_t retriable_failures_ = 0;
   std::uint64_t judged_by_ = 0;                 // the epoch of the ring that `underprotected_` is about
   std::map<std::array<unsigned, 6>, bool> underprotected_;  // by stored coding and wanted profile

@@ -103,7 +103,7 @@ task<Result<void>> Rewrapper::destroy_due(Context ctx) {
   const auto known = keys_.known();
   for (const auto& [id, key] : known->keys) {
     const auto due = [this](const KeyRecord& record) {
-      return record.state() == KEY_PENDING_DELETION && record.delete_at_us() <= clock_.wall();
+      return record.state() == KEY_PENDING_DELETION && record.delete_at_us() <= clock_.believed();
     };
     if (!due(key->record)) continue;
     if (const auto allowed = co_await check_locks(ctx, metadata_, key->record.tenant()); !allowed) {

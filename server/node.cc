@@ -40,6 +40,7 @@
 #include "server/config/local_server.h"
 #include "server/config/variables.h"
 #include "server/disk_quotas.h"
+#include "server/early_ports.h"
 #include "server/guarded_key.h"
 #include "server/liveness.h"
 #include "server/node_backup.h"
@@ -468,11 +469,17 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   if (auto opened = certificates.open(registry); !opened) return refuse(opened.error());
   IoThreads threads("io", config.threads != 0 ? config.threads : usable_processors());
   const GetEnv getenv = [](const char* name) { return std::getenv(name); };
-  Seal seal({config, certificates.tls(), threads.executors(), clock, rng, registry});
+  const EarlyPorts::Options early{config, certificates.tls(), threads.executors(), clock, rng, registry};
+  Seal seal(early);
   auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock, registry);
   if (!key_place) return refuse(key_place.error());
   notify_status("opening the drives and waiting for a metadata quorum");
-  auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry);
+  std::optional<QuorumWait> wait(std::in_place, early);
+  const auto waiting = [&wait](const Secrets& secrets, std::string reason) {
+    wait->explain({secrets.access_key, secrets.secret_key}, std::move(reason));
+  };
+  auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry, waiting);
+  wait.reset();
   if (!storage) return refuse(storage.error());
   Front front(config, **storage, threads, clock, rng, registry, bundle);
   (*storage)->start();

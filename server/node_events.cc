@@ -20,7 +20,7 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
   curl::Options web;
   web.ca_file = config.events_ca_file;
   web.time = kAnswerTime;
-  web.stopping = [events = out.get()] { return events->stopping_.load(); };
+  web.stopping = [events = out.get()] { return events->stopping_.is_set(); };
   TRY_OK(curl::check(web));
   out->client_ = std::make_unique<curl::Client>(clock, std::move(web));
   for (EventTarget& target : targets) {
@@ -49,7 +49,7 @@ void NodeEvents::start() {
 }
 
 void NodeEvents::stop() {
-  stopping_ = true;
+  stopping_.set();
   for (const auto& webhook : webhooks_) block_on(sender_->executor(), webhook->notifier->stop());
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/curl/client.h"
 #include "common/ids.h"
+#include "common/stop_flag.h"
 #include "gateway/upkeep/notifier.h"
 #include "server/config/config.h"
 #include "server/config/event_targets.h"
@@ -31,7 +32,7 @@ class NodeEvents {
   NodeEvents() = default;
   task<Result<void>> send(const Webhook& webhook, std::string message);
 
-  std::atomic<bool> stopping_{false};
+  StopFlag stopping_;
   std::unique_ptr<curl::Client> client_;
   std::vector<std::unique_ptr<Webhook>> webhooks_;
   std::unique_ptr<IoThread> sender_;  // nullptr: there is nobody to tell

@@ -59,6 +59,7 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   collect.grace = std::chrono::seconds(needs_.config.gc_grace_seconds);
   collect.interval = std::min(collect.interval, collect.grace);
   collect.collects_here = [this] { return needs_.duties().collects_here(); };
+  collect.is_full = [this] { return has_full_drive(); };
   collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
   collector_ = std::make_unique<gateway::data::Collector>(*blocks_, std::move(collect));
   gateway::upkeep::Lifecycle::LifecycleOptions lifecycle;
@@ -71,6 +72,18 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   expirer_ = std::make_unique<gateway::upkeep::Expirer>(needs_.metadata, needs_.clock,
                                                         needs_.config.swift_keep_expired_seconds * kMicrosPerSecond,
                                                         [this] { return needs_.duties().collects_here(); });
+}
+
+bool NodeMaintenance::has_full_drive() const {
+  const auto* const controller = needs_.duties().controller();
+  if (controller == nullptr || !controller->leads()) return false;
+  return std::ranges::any_of(reports_of(controller->nodes()), [](const NodeReport& node) {
+    return node.up && std::ranges::any_of(node.drives, [](const DriveReport& drive) { return drive.up && drive.full; });
+  });
+}
+
+void NodeMaintenance::collect_if_full() {
+  if (has_full_drive()) collector_->wake();
 }
 
 void NodeMaintenance::add_to(MetricsRegistry& registry) {
@@ -86,7 +99,8 @@ void NodeMaintenance::add_to(MetricsRegistry& registry) {
   rewrapper_->add_to(registry);
 }
 
-ClusterDuties::Workers NodeMaintenance::start() {
+ClusterDuties::Workers NodeMaintenance::start(bool paused) {
+  if (paused) repairer_->pause();
   repairer_->start(needs_.moving);
   rebalancer_->start(needs_.moving);
   reencoder_->start(needs_.moving);

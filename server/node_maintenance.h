@@ -45,7 +45,7 @@ class NodeMaintenance {
   void add_to(MetricsRegistry& registry);
 
   // The workers of the cluster's jobs.
-  ClusterDuties::Workers start();
+  ClusterDuties::Workers start(bool paused);
   // The work that goes by the time, once this node knows the cluster's.
   void start_timed();
   void set_paused(bool paused) {
@@ -57,8 +57,15 @@ class NodeMaintenance {
 
   gateway::data::Destroyer& destroyer() { return *destroyer_; }
   void wake_repair() { repairer_->wake(); }
+  void collect_if_full();
+  // After the believed time has changed at once.
+  void wake_timed() {
+    lifecycle_->wake();
+    collector_->wake();
+  }
 
  private:
+  bool has_full_drive() const;  // as far as this node knows as the leader
   // Removes erased records, and these manifests, from this node's metadata files.
   task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
 

@@ -8,15 +8,9 @@
 
 #include "common/async.h"
 #include "common/log.h"
-#include "gateway/http/server.h"
 #include "gateway/s3/health.h"
 #include "gateway/s3/respond.h"
-#include "server/admin/admin_front.h"
-#include "server/admin/admin_handler.h"
 #include "server/admin/keys/key_documents.h"
-#include "server/cluster/joining.h"
-#include "server/config/addresses.h"
-#include "server/config/http_options.h"
 #include "server/keys/master_key.h"
 #include "server/service_manager.h"
 
@@ -28,20 +22,6 @@ namespace s3 = gateway::s3;
 
 constexpr Duration kAttemptInterval = std::chrono::seconds(5);
 constexpr Duration kUnsealInterval = std::chrono::milliseconds(100);
-
-// The root user of the default tenant, whom the node knows without the cluster.
-class RootAlone final : public gateway::iam::FixedCredentials {
- public:
-  explicit RootAlone(const RootCredentials& root) : root_(root) {}
-  std::optional<gateway::iam::Credential> find(std::string_view access_key, std::string_view session_token) const override {
-    if (access_key != root_.access_key || !session_token.empty()) return std::nullopt;
-    return gateway::iam::Credential{root_.access_key, root_.secret_key,
-                                    gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))};
-  }
-
- private:
-  const RootCredentials& root_;
-};
 
 // What is known of the seal, by all threads.
 class Unsealing final : public AdminAnswers {
@@ -119,39 +99,6 @@ class SealedGateway final : public http::Handler {
   const std::vector<std::string>& domains_;
 };
 
-// The ports, while it lives.
-class Ports {
- public:
-  Ports(const Seal::Options& options, http::Handler& gateway, http::Handler& admin) : options_(options) {
-    const Config& config = options_.config;
-    if (describe_node(config).gateway()) open(HttpPort::s3, config.listen, gateway);
-    open(HttpPort::admin, config.admin_listen, admin);
-  }
-  ~Ports() {
-    for (const auto& server : servers_) block_on(options_.executors.front(), server->stop(std::chrono::seconds(1)));
-  }
-  const Result<void>& opened() const { return opened_; }
-
- private:
-  void open(HttpPort port, const std::string& at, http::Handler& handler) {
-    if (!opened_) return;
-    auto address = listen_address(at);
-    if (!address) {
-      opened_ = address.error();
-      return;
-    }
-    const http::ServerOptions served = http_options(options_.config, port, *std::move(address), options_.tls);
-    auto server = std::make_unique<http::HttpServer>(options_.executors, options_.clock, options_.rng, handler, served, metrics_);
-    if (auto started = server->start(); started) servers_.push_back(std::move(server));
-    else opened_ = started.error();
-  }
-
-  const Seal::Options& options_;
-  http::HttpMetrics metrics_;
-  std::vector<std::unique_ptr<http::HttpServer>> servers_;
-  Result<void> opened_;
-};
-
 }  // namespace
 
 Seal::Seal(Options options) : options_(std::move(options)) {
@@ -163,11 +110,8 @@ Result<Seal::Keys> Seal::wait(const RootCredentials& root, std::string reason, s
                               std::function<task<Result<Keys>>()> attempt) {
   LOG(warn, "serve", "this node is sealed; supply its master key with: gabion admin unseal", field("reason", reason));
   Unsealing seal(std::move(reason), std::move(accept));
-  const RootAlone credentials(root);
-  AdminFront front(seal, credentials, options_.config.region, options_.clock);
-  AdminHandler admin(options_.metrics, [] { return false; }, &front);
   SealedGateway gateway(seal, options_.config.domains);
-  const Ports ports(options_, gateway, admin);
+  const EarlyPorts ports(options_, root, seal, &gateway);
   TRY_OK(ports.opened());
   sealed_ = true;
   // `systemctl start` must return, so that the operator or a script can go on to unseal the node.

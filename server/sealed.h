@@ -5,17 +5,12 @@
 
 #include <atomic>
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
-#include "common/clock.h"
 #include "common/crypto/master_keys.h"
-#include "common/metrics.h"
-#include "common/net/tls_context.h"
-#include "common/rng.h"
 #include "common/task.h"
-#include "server/config/config.h"
+#include "server/early_ports.h"
 #include "server/keys/master_key.h"
 
 namespace gabion::serve {
@@ -23,14 +18,7 @@ namespace gabion::serve {
 // Everything that is given outlives it.
 class Seal {
  public:
-  struct Options {
-    const Config& config;
-    std::shared_ptr<net::TlsContext> tls;  // nullptr: plain HTTP
-    std::vector<Executor> executors;       // where requests are answered
-    Clock& clock;
-    Rng& rng;
-    MetricsRegistry& metrics;
-  };
+  using Options = EarlyPorts::Options;
   explicit Seal(Options options);
 
   using Keys = std::vector<SecretKey>;

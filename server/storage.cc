@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/cluster_setup.h"
+#include "server/cluster/member_search.h"
 #include "server/cluster/metadata_recovery.h"
 #include "server/cluster/retry.h"
 #include "server/config/addresses.h"
@@ -25,6 +26,7 @@ constexpr std::size_t kMemoryShare = 4;
 constexpr Duration kWatchInterval = std::chrono::seconds(2);
 constexpr Duration kAskInterval = std::chrono::milliseconds(500);
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
+constexpr Duration kQuorumAttempt = std::chrono::seconds(3);
 constexpr const char* kTenant = "default";
 constexpr int kExitFenced = 78;  // EX_CONFIG: a restart does not help
 
@@ -39,9 +41,12 @@ bool is_chunkserver(const Config& config) { return describe_node(config).chunkse
 
 Result<std::unique_ptr<Storage>> Storage::open(const Config& config, const GetEnv& getenv,
                                                const std::shared_ptr<MasterKeyPlace>& key_place, std::vector<Executor> io,
-                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry) {
+                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry,
+                                               QuorumWaiting waiting) {
   std::unique_ptr<Storage> storage(new Storage(config, std::move(io), clock, rng, registry));
+  storage->waiting_ = std::move(waiting);
   if (auto opened = storage->open_all(getenv, key_place); !opened) {
+    if (storage->witnesses_) block_on(storage->background_.executor(), storage->witnesses_->stop());
     if (storage->fence_watch_) block_on(storage->background_.executor(), storage->fence_watch_->stop());
     block_on(storage->background_.executor(), storage->port_->stop(Duration::zero()));
     if (storage->metadata_) block_on(storage->background_.executor(), storage->metadata_->stop());
@@ -62,15 +67,22 @@ Storage::Storage(const Config& config, std::vector<Executor> io, SteeredClock& c
 Storage::~Storage() { readers_.join(); }
 
 Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place) {
+  clock_.judge().doubt();
   TRY(const erasure::Profile profile, wanted_profile());
   TRY(Enrolled enrolled, enrol(config_, profile, getenv, key_place, background_.executor(), clock_, rng_));
   const bool founding = enrolled.founding, fresh = enrolled.fresh;
   TRY_OK(enter(std::move(enrolled), getenv));
+  marks_ = std::make_unique<RunMarks>(self(), drives_, config_, rng_);
+  port_->router().add({rpc::Method::run_mark}, *marks_);
+  witnesses_ = std::make_unique<MarkWitnesses>(*port_, clock_, marks_->of_metadata(), config_.accept_older_metadata);
+  if (!fresh && membership_.metadata()) witnesses_->start(background_.executor(), other_nodes());
+  if (!fresh) TRY_OK(membership_.state().nodes_size() < 2 ? marks_->check_drives() : check_against_peers());
   TRY(const SecretKey audit_key, load_audit_key(drives_.metadata_disks(), secrets_.master_key, cluster_, rng_));
   receipts_.emplace(gateway::audit::SigningKey::Seed{audit_key}, cluster_);
   TRY(audit_, NodeAudit::open({config_, self(), cluster_, audit_key, drives_.disks(), readers_.get_executor(), clock_,
                                registry_}));
   TRY_OK(open_metadata(founding, fresh));
+  time_keeper_ = std::make_unique<gateway::data::TimeKeeper>(metadata(), clock_);
   join_service_ = std::make_unique<JoinService>(metadata(), secrets_, clock_, rng_);
   port_->router().add({rpc::Method::join}, *join_service_);
   open_rotation();
@@ -91,16 +103,22 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
     for (const auto& drive : drives_.all()) drives.push_back(describe_drive(drive->open, self()));
     TRY_OK(block_on(background_.executor(), found_cluster(metadata(), config_, cluster_, profile, std::move(drives), clock_)));
   }
-  TRY_OK(place_replacements());
+  auto search = std::make_unique<MemberSearch>(
+      MemberSearch::Options{*port_, clock_, self(), membership_.state(), config_.cluster_join}, background_.executor());
   TRY(auto current, wait_for_cluster());
+  TRY_OK(with_quorum([this](Context ctx) { return marks_->check_metadata(ctx, metadata()); }, "check the metadata"));
+  TRY_OK(place_replacements());
+  TRY(current, wait_for_cluster());
   TRY_OK(block_on(background_.executor(), announce_recovery(metadata(), current.state, membership_)));
   TRY_OK(check_class(current.state));
   TRY_OK(tell_description(current.state));
+  search.reset();
   TRY_OK(open_drives(current.state, fresh));
   TRY(current, wait_for_cluster());
   TRY_OK(layout_->apply(current.state));
   tenancy_->share_limits(current.state);
   level_ = current.state.level();
+  starts_paused_ = current.state.background().paused();
   open_data_path();
   maintenance_->attach(*blocks_);
   tenancy_->open_ledger(*blocks_, cluster_, self(), [this] { return duties_->collects_here(); });
@@ -114,6 +132,9 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   if (founding && !config_.cluster_listen.empty()) {
     TRY_OK(block_on(background_.executor(), open_to_others(config_.cluster_listen)));
   }
+  TRY_OK(with_quorum([this](Context ctx) { return time_keeper_->load(ctx); }, "read the believed time"));
+  block_on(background_.executor(), witnesses_->stop());
+  TRY_OK(with_quorum([this, fresh](Context ctx) { return marks_->begin(ctx, metadata(), fresh); }, "check the drives"));
   mark_cluster_complete();
   register_metrics();
   return {};
@@ -143,9 +164,16 @@ Result<void> Storage::enter(Enrolled enrolled, const GetEnv& getenv) {
 Result<void> Storage::open_metadata(bool founding, bool fresh) {
   NodeMetadata::Options options{config_, *port_, drives_, background_.executor(), readers_.get_executor(),
                                 clock_,  rng_,   registry_};
+  options.is_confirmed_by = [this](NodeId node) { return witnesses_->is_confirmed_by(node); };
   metadata_ = std::make_unique<NodeMetadata>(options);
   const auto start = founding ? NodeMetadata::Start::found : fresh ? NodeMetadata::Start::join : NodeMetadata::Start::restart;
-  if (membership_.metadata()) TRY_OK(metadata_->open_member(self(), cluster_, start));
+  const Result<void> opened = membership_.metadata() ? metadata_->open_member(self(), cluster_, start) : Result<void>();
+  if (!opened && opened.error().code == Errc::not_found && membership_.state().nodes_size() > 1) {
+    return Error(Errc::not_found, fmt::format("{}. Bring back a metadata drive of this node. Otherwise give the node up "
+                                              "(gabion admin node give-up {}), and join it again with empty drives",
+                                              opened.error().message, to_string(self())));
+  }
+  TRY_OK(opened);
   metadata_->open_router(self());
   if (membership_.state().nodes_size() != 0) metadata_->follow({membership_.state(), membership_.version()});
   if (membership_.metadata()) watch_for_fence();
@@ -153,9 +181,12 @@ Result<void> Storage::open_metadata(bool founding, bool fresh) {
 }
 
 void Storage::watch_for_fence() {
-  const auto others = [this] {
+  const auto others = [this, known = other_nodes()] {
     std::vector<NodeId> members = metadata_->members();
     std::erase(members, self());
+    for (const NodeId node : known) {
+      if (std::ranges::count(members, node) == 0) members.push_back(node);
+    }
     return members;
   };
   const auto end = [disks = drives_.disks()](NodeId told_by) {
@@ -181,15 +212,22 @@ Result<void> Storage::listen() {
 
 // The state, as soon as somebody leads the metadata.
 Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
-  for (;;) {
-    auto current = block_on(background_.executor(), metadata().cluster_state(Context{}));
+  for (TimePoint next_log = clock_.now();;) {
+    Context ctx;
+    if (membership_.state().nodes_size() > 1) ctx.deadline = clock_.now() + kQuorumAttempt;
+    auto current = block_on(background_.executor(), metadata().cluster_state(ctx));
     if (current) {
       metadata_->follow(*current);
       return current;
     }
-    if (current.error().code != Errc::unavailable) return current.error();
-    LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message));
-    block_on(background_.executor(), clock_.sleep(kWaitInterval));
+    if (current.error().code != Errc::unavailable && current.error().code != Errc::deadline) return current.error();
+    const std::string why = why_no_quorum();
+    waiting_(secrets_, why);
+    if (clock_.now() >= next_log) {
+      LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message), field("state", why));
+      next_log = clock_.now() + kWaitInterval;
+    }
+    block_on(background_.executor(), clock_.sleep(kAskInterval));
   }
 }
 
@@ -223,7 +261,7 @@ Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fres
     if (drive->up) drives.push_back(describe_drive(drive->open, self()));
   }
   const auto announce = [&] { return announce_drives(metadata(), self(), drives, clock_); };
-  return block_on(background_.executor(), retry_transient<void>(clock_, rng_, "add this node's drives", announce));
+  return block_on(background_.executor(), retry_transient<void>(clock_, "add this node's drives", announce));
 }
 
 void Storage::mark_cluster_complete() {
@@ -321,15 +359,22 @@ void Storage::start() {
   spawn(background_.executor(), gate_, "watch", watch());
   spawn(background_.executor(), gate_, "watch the metadata space", watch_metadata_space());
   spawn(background_.executor(), gate_, "keep the membership", keep_membership());
+  spawn(background_.executor(), gate_, "keep the copies of the master key", keep_key_copies());
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());
   spawn(background_.executor(), gate_, "ask failed drives", ask_failed_drives());
   spawn(background_.executor(), gate_, "give up hanging drives", give_up_hanging_drives());
-  duties_->start(background_.executor(), maintenance_->start(),
+  spawn(background_.executor(), marking_, "keep the run marks", keep_marks());
+  spawn(background_.executor(), gate_, "keep the drives complete", keep_drives_complete());
+  const ClusterDuties::Workers workers = maintenance_->start(starts_paused_);
+  block_on(background_.executor(), wait_for_first_check());
+  duties_->start(background_.executor(), workers,
                  [this](const metadata::Metadata::VersionedClusterState& current) {
                    maintenance_->set_paused(current.state.background().paused());
                    return keep_state(current);
                  });
   block_on(background_.executor(), duties_->wait_for_time());
+  block_on(background_.executor(), time_keeper_->poll(duties_->collects_here()));
+  spawn(background_.executor(), marking_, "watch the time", watch_time(clock_.judge().jump(clock_.reading()) != 0));
   // They remove what is over, and write down when.
   maintenance_->start_timed();
   tenancy_->bookkeeper().start(background_.executor());
@@ -355,6 +400,11 @@ void Storage::stop() {
   spawn(executor, needing_the_lead, "stop", duties_->stop());
   maintenance_->begin_stop(needing_the_lead, moving_data);
   events_->stop();
+  const auto last_mark = [this]() -> task<void> {
+    co_await marking_.close();
+    co_await advance_mark();
+  };
+  spawn(executor, needing_the_lead, "stop", last_mark());
   block_on(executor, needing_the_lead.close());
   blocks_->core().work_limit.set(0);  // nobody waits for his turn any more
   block_on(executor, metadata_->hand_over());
@@ -366,6 +416,7 @@ void Storage::stop() {
   block_on(executor, port_->stop(std::chrono::seconds(1)));
   if (audit_) audit_->stop();
   block_on(executor, drives_.stop());
+  block_on(executor, marks_->mark_closed());
   block_on(executor, metadata_->stop());
 }
 
@@ -375,7 +426,16 @@ task<void> Storage::watch() {
                            [this](LocalDrive& drive, std::string why) { return lose_drive(drive, std::move(why)); });
     failure_ = storage_failure(drives_, metadata_->member());
     renew();
+    if (started_) maintenance_->collect_if_full();
     co_await stopping_.sleep(clock_, kWatchInterval);
+  }
+}
+
+task<void> Storage::watch_time(bool jumped) {
+  for (; !stopping_; co_await stopping_.sleep(clock_, kWatchInterval)) {
+    co_await time_keeper_->poll(duties_->collects_here());
+    const bool was_jumped = std::exchange(jumped, clock_.judge().jump(clock_.reading()) != 0);
+    if (was_jumped && !jumped) maintenance_->wake_timed();
   }
 }
 

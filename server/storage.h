@@ -17,8 +17,11 @@
 #include "common/steered_clock.h"
 #include "common/stop_flag.h"
 #include "gateway/data/block_store.h"
+#include "maintenance/time_keeper.h"
 #include "metadata/level.h"
 #include "server/admin/administration.h"
+#include "server/admin/cluster/compact_api.h"
+#include "server/admin/health/clock_api.h"
 #include "server/cluster/cluster_duties.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_port.h"
@@ -26,7 +29,9 @@
 #include "server/cluster/fence_watch.h"
 #include "server/cluster/joining.h"
 #include "server/cluster/local_drives.h"
+#include "server/cluster/mark_witnesses.h"
 #include "server/cluster/node_metadata.h"
+#include "server/cluster/run_marks.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
 #include "server/keys/master_key_rotation.h"
@@ -38,13 +43,16 @@
 namespace gabion::serve {
 
 using GetEnv = std::function<const char*(const char*)>;
+// Called again and again while a starting node has no quorum, with what it knows.
+using QuorumWaiting = std::function<void(const Secrets&, std::string reason)>;
 
 class Storage {
  public:
   // `io` are the threads that serve requests, of clients and of other nodes. `key_place`: as enrol() has it.
   static Result<std::unique_ptr<Storage>> open(const Config& config, const GetEnv& getenv,
                                                const std::shared_ptr<MasterKeyPlace>& key_place, std::vector<Executor> io,
-                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry);
+                                               SteeredClock& clock, Rng& rng, MetricsRegistry& registry,
+                                               QuorumWaiting waiting);
   ~Storage();
 
   // Background work: repair, collection, compaction, watching the drives. Returns once this node knows what time it is.
@@ -104,11 +112,25 @@ class Storage {
   void open_data_path();
   void register_metrics();
 
+  Result<void> check_against_peers();
+  Result<void> check_against_standby(NodeId other);
+  std::vector<NodeId> other_nodes() const;  // as the drives know them
+  std::string why_no_quorum();
+  // Repeats the step while the metadata has no quorum. Blocks.
+  Result<void> with_quorum(const std::function<task<Result<void>>(Context)>& step, std::string what);
+  task<void> advance_mark();
+  task<void> keep_marks();
+  task<Result<void>> complete_drives();
+  task<void> keep_drives_complete();
+  task<void> wait_for_first_check();
+
   Result<void> open_administration();
+  task<Result<CompactApi::NodeState>> compact(bool start);
   void open_rotation();
   void hear(const metadata::Record& record);  // one of group 0 that is not an account
   // Where this node finds them at its next start. On the background executor.
   task<Result<void>> keep_master_keys(std::vector<SecretKey> keys);
+  task<void> keep_key_copies();
   task<Result<void>> wrap_authority_anew(Context ctx);
   // Lets others join this node. already_exists: they may. On the background executor, as the next.
   task<Result<void>> init(std::string listen);
@@ -124,6 +146,7 @@ class Storage {
   // Notes in the cluster's state that this node has taken a step of a change of the authority.
   task<void> follow_authority();
   task<void> watch();
+  task<void> watch_time(bool jumped);
   task<void> watch_metadata_space();
   task<void> ask_failed_drives();
   task<void> give_up_hanging_drives();
@@ -135,6 +158,7 @@ class Storage {
   Rng& rng_;
   MetricsRegistry& registry_;
   const std::size_t io_threads_;
+  QuorumWaiting waiting_;  // during open()
   ClusterId cluster_;
   Secrets secrets_;
   const OpaqueIds version_ids_{SecretKey()};
@@ -142,23 +166,30 @@ class Storage {
   Membership membership_;  // used on the background executor once start() was called, before by the thread that opens
   Event membership_changed_;
   bool opening_to_others_ = false;
+  bool starts_paused_ = false;
   std::atomic<bool> started_{false};
   std::atomic<metadata::Level> level_{0};
   std::atomic<const char*> failure_{nullptr};
 
   AdminParts admin_parts_;
-  Gate gate_;
+  Gate gate_, marking_;
   StopFlag stopping_;
   asio::thread_pool readers_{4};
   const Executor membership_writes_ = asio::make_strand(readers_.get_executor());
+  const Executor key_writes_ = asio::make_strand(readers_.get_executor());
   IoThread background_{"background"};
   IoThread accounts_thread_{"accounts"};  // who follows the accounts must not wait for a drive
   IoThread moving_{"moving", kMovingNiceness};  // what goes through all data: repair, rebalance, scrub
   LocalDrives drives_;
   std::unique_ptr<NodeAudit> audit_;
   std::unique_ptr<ClusterPort> port_;
+  std::unique_ptr<MarkWitnesses> witnesses_;
   std::unique_ptr<NodeMetadata> metadata_;
   std::unique_ptr<FenceWatch> fence_watch_;  // of a metadata member
+  std::unique_ptr<RunMarks> marks_;
+  std::unique_ptr<gateway::data::TimeKeeper> time_keeper_;
+  std::optional<ClockApi> clock_api_;
+  std::optional<CompactApi> compact_api_;
   std::unique_ptr<ClusterLayout> layout_;
   std::unique_ptr<ClusterDuties> duties_;
   std::unique_ptr<JoinService> join_service_;

@@ -1,4 +1,5 @@
-// How a node follows a change of the cluster's master key: see master_key_rotation.h.
+// How a node keeps the cluster's master key on its drives, and follows a change of it: see master_key_rotation.h.
+#include "common/log.h"
 #include "metadata/cluster/edit_state.h"
 #include "server/keys/audit_key.h"
 #include "server/storage.h"
@@ -30,6 +31,8 @@ void Storage::open_rotation() {
 
 void Storage::hear(const metadata::Record& record) {
   rotation_->hear(record);
+  time_keeper_->follow(record);
+  marks_->follow(record);
   if (record.key() != gateway::data::kIdsRecord) return;
   // A restore brings the secret of the cluster that was backed up.
   const auto secret = unwrap_key(secrets_.master_key, record.value(), gateway::data::kIdsPurpose);
@@ -41,7 +44,28 @@ task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {
     TRY_OK(wrap_audit_key_anew(disks, MasterKeys(keys), rng_));
     return secrets_.place->keep(disks, keys);
   };
-  co_return co_await offload(readers_.get_executor(), std::move(keep));
+  co_return co_await offload(key_writes_, std::move(keep));
+}
+
+// A copy is restored at the second look, as a drive that is being wiped is given up by then.
+task<void> Storage::keep_key_copies() {
+  constexpr Duration kLookInterval = std::chrono::seconds(2);
+  std::vector<Disk*> lacked;
+  for (bool has_failed = false; !stopping_; co_await stopping_.sleep(clock_, kLookInterval)) {
+    std::vector<Disk*> disks = drives_.metadata_disks();
+    std::erase_if(disks, [up = drives_.disks_up()](Disk* disk) { return std::ranges::count(up, disk) == 0; });
+    auto look = [this, disks, &lacked]() -> Result<bool> {
+      const std::vector<Disk*> earlier = std::exchange(lacked, lacking_master_key(disks, secrets_));
+      if (lacked.empty() || lacked != earlier) return false;
+      TRY_OK(restore_master_key(lacked, disks, secrets_));
+      return true;
+    };
+    const auto restored = co_await offload(key_writes_, std::move(look));
+    if (restored && *restored) LOG(warn, "serve", "drives had lost the master key, and got it again");
+    if (!std::exchange(has_failed, !restored) && !restored) {
+      LOG(error, "serve", "drives have lost the master key, and cannot get it again", field("error", restored.error().message));
+    }
+  }
 }
 
 task<Result<void>> Storage::wrap_authority_anew(Context ctx) {

@@ -5,7 +5,9 @@
 
 #include "common/log.h"
 #include "gateway/billing/prices.h"
+#include "maintenance/missing_shards.h"
 #include "metadata/cluster/edit_state.h"
+#include "metadata/cluster/layout.h"
 #include "server/cluster/authority_change.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/config/addresses.h"
@@ -53,6 +55,10 @@ Result<void> Storage::open_administration() {
   };
   options.master_key = [this](Context ctx, boost::json::object question) { return rotation_->answer(ctx, std::move(question)); };
   options.key_destroyed = [this](std::string_view wrapped) { return keys_->is_destroyed(wrapped); };
+  options.count_losses = [this](Context ctx, std::set<DriveId> drives) -> task<gateway::data::LossCount> {
+    if (!started_) co_return gateway::data::LossCount();
+    co_return co_await gateway::data::count_losses(blocks_->core(), ctx, std::move(drives));
+  };
   options.parts = &admin_parts_;
   options.metadata = &metadata();
   options.clock = &clock_;
@@ -73,8 +79,30 @@ Result<void> Storage::open_administration() {
   administration.audit = audit();
   administration.books = [this] { return started_ ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
+  admin_parts_.add(clock_api_.emplace(*time_keeper_));
+  const auto compact_here = [this](bool start) { return run_on(background_.executor(), compact(start)); };
+  admin_parts_.add(compact_api_.emplace(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
   port_->router().add({rpc::Method::admin}, *administration_);
   return {};
+}
+
+task<Result<CompactApi::NodeState>> Storage::compact(bool start) {
+  CompactApi::NodeState state;
+  if (!started_) co_return Error(Errc::unavailable, "this node is still starting");
+  for (std::size_t i = 0; i < drives_.all().size(); ++i) {  // a drive may be added meanwhile
+    LocalDrive* const drive = drives_.all()[i].get();
+    if (!drive->up) continue;
+    if (start) drive->store->compact_all();
+    state.running = state.running || drive->store->is_compacting_all();
+    const auto status = co_await drive->store->status(Context{});
+    state.reclaimable_bytes += status ? status->garbage_bytes : 0;
+  }
+  for (const metadata::DriveInfo& info : membership_.state().drives()) {
+    const auto works = [&info](const auto& drive) { return drive->up && drive->id().raw() == info.id(); };
+    if (NodeId{info.node()} != self() || info.out() || std::ranges::any_of(drives_.all(), works)) continue;
+    state.skipped_drives.push_back(metadata::cluster::drive_name(info));
+  }
+  co_return state;
 }
 
 task<Result<void>> Storage::init(std::string listen) {

@@ -123,7 +123,8 @@ inline constexpr ErrorCode kRequestTimeTooSkewed{"RequestTimeTooSkewed", 403,
     "The difference between the request time and the current time is too large."};
 inline constexpr ErrorCode kRequestTimeout{"RequestTimeout", 400,
     "Your socket connection to the server was not read from or written to within the timeout period."};
-inline constexpr ErrorCode kServiceUnavailable{"ServiceUnavailable", 503, "Please reduce your request rate."};
+inline constexpr ErrorCode kServiceUnavailable{"ServiceUnavailable", 503,
+                                               "Drives or nodes that this request needs are unavailable. Try again later."};
 inline constexpr ErrorCode kSignatureDoesNotMatch{"SignatureDoesNotMatch", 403,
     "The request signature we calculated does not match the signature you provided. Check your key and signing"
     " method."};

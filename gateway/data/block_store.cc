@@ -9,6 +9,7 @@
 #include "gateway/data/decompressing_reader.h"
 #include "gateway/data/deduplicating_writer.h"
 #include "gateway/data/group_walk.h"
+#include "gateway/data/shard_presence.h"
 #include "metadata/compressed.h"
 
 namespace gabion::gateway::data {
@@ -27,6 +28,17 @@ std::optional<ReadSource> clip(const metadata::Slice& slice, std::uint64_t begin
   source.offset = slice.offset() + (from - begin);
   source.length = to - from;
   return source;
+}
+
+// The parts of a manifest's slices that hold [offset, offset + length), without their manifests.
+std::deque<ReadSource> clipped_slices(const metadata::Manifest& manifest, std::uint64_t offset, std::uint64_t length) {
+  std::deque<ReadSource> leaves;
+  std::uint64_t begin = 0;
+  for (const metadata::Slice& slice : manifest.slices()) {
+    if (auto leaf = clip(slice, begin, offset, offset + length)) leaves.push_back(*std::move(leaf));
+    begin += slice.length();
+  }
+  return leaves;
 }
 
 bool is_compressed_source(const ReadSource& source) { return metadata::is_compressed(source.manifest); }
@@ -77,12 +89,7 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::compressing_writer(Context ctx
 task<Result<std::unique_ptr<Writer>>> BlockStore::write_anew(Context ctx, metadata::GroupId group, metadata::Manifest manifest,
                                                              std::uint64_t offset, std::uint64_t length,
                                                              std::string storage_class) {
-  std::deque<ReadSource> leaves;
-  std::uint64_t begin = 0;
-  for (const metadata::Slice& slice : manifest.slices()) {
-    if (auto leaf = clip(slice, begin, offset, offset + length)) leaves.push_back(*std::move(leaf));
-    begin += slice.length();
-  }
+  std::deque<ReadSource> leaves = clipped_slices(manifest, offset, length);
   CO_CHECK(co_await find_manifests(ctx, group, leaves));
   if (leaves.empty()) leaves.emplace_back().manifest = std::move(manifest);
   CO_TRY(auto key, co_await core_.deps.keys.new_data_key_beside(ctx, leaves.front().manifest.wrapped_key()));
@@ -107,7 +114,7 @@ task<Result<std::unique_ptr<Writer>>> BlockStore::write_deduplicated(Context ctx
   // Not the bucket's key but the one above it: other buckets will share the pieces.
   if (!scope.within_bucket) tenant = tenant.substr(0, tenant.find('#'));
   CO_TRY(const SecretKey secret, co_await core_.deps.keys.fingerprint_secret(ctx, tenant));
-  std::unique_ptr<Writer> writer = std::make_unique<DeduplicatingWriter>(core_, ctx, size_hint, std::move(tenant), secret,
+  std::unique_ptr<Writer> writer = std::make_unique<DeduplicatingWriter>(*this, ctx, size_hint, std::move(tenant), secret,
                                                                          std::move(storage_class), std::move(scope));
   co_return writer;
 }
@@ -172,6 +179,18 @@ task<Result<std::vector<metadata::WrappedAnew>>> BlockStore::wrap_for_others(
     out.back().set_key(*std::move(anew));
   }
   co_return out;
+}
+
+task<bool> BlockStore::is_shareable(Context ctx, metadata::GroupId group, metadata::ManifestId id, metadata::Manifest manifest,
+                                    std::uint64_t offset, std::uint64_t length) {
+  if (manifest.slices().empty()) co_return co_await is_safe_to_share(core_, ctx, id, manifest, ShardCheck::listed);
+  std::deque<ReadSource> leaves = clipped_slices(manifest, offset, length);
+  // A source that is gone makes the command that shares it fail.
+  if (const auto found = co_await find_manifests(ctx, group, leaves); !found) co_return found.error().code == Errc::not_found;
+  for (const ReadSource& leaf : leaves) {
+    if (!co_await is_safe_to_share(core_, ctx, leaf.id, leaf.manifest, ShardCheck::listed)) co_return false;
+  }
+  co_return true;
 }
 
 // All before the first is read: once the object is deleted these can no longer be looked up.

@@ -41,6 +41,8 @@ class BlockStore final : public DataStore {
   task<Result<std::vector<metadata::WrappedAnew>>> wrap_for_others(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                                                    metadata::Manifest manifest, std::uint64_t offset,
                                                                    std::uint64_t length) override;
+  task<bool> is_shareable(Context ctx, metadata::GroupId group, metadata::ManifestId id, metadata::Manifest manifest,
+                          std::uint64_t offset, std::uint64_t length) override;
   // Waits for reads and writes that nobody waits for any more.
   task<void> close();
 

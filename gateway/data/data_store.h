@@ -106,6 +106,11 @@ class DataStore {
                                                                            metadata::Manifest, std::uint64_t, std::uint64_t) {
     co_return std::vector<metadata::WrappedAnew>();
   }
+  // Whether a copy that shares [offset, offset + length) of the manifest is as safe as new data. If not, it must be written.
+  virtual task<bool> is_shareable(Context, metadata::GroupId, metadata::ManifestId, metadata::Manifest, std::uint64_t,
+                                  std::uint64_t) {
+    co_return true;
+  }
   // Plaintext [offset, offset + length) of the manifest; must lie inside it. The manifest's slices are resolved through
   // the metadata, where `group` has the manifest. Bad shards found on the way are queued for repair.
   virtual task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "gateway/data/block_store.h"
 #include "gateway/data/compressing_writer.h"
+#include "gateway/data/shard_presence.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -18,8 +20,8 @@ SecretKey derive(const SecretKey& secret, std::string_view purpose, std::string_
 }  // namespace
 
 struct DeduplicatingWriter::Write {
-  Write(Core& c, Context x, std::string name, std::string in_class, const SecretKey& secret, DeduplicationScope within)
-      : core(c), ctx(x), key_name(std::move(name)), storage_class(std::move(in_class)),
+  Write(BlockStore& s, Context x, std::string name, std::string in_class, const SecretKey& secret, DeduplicationScope within)
+      : blocks(s), core(s.core()), ctx(x), key_name(std::move(name)), storage_class(std::move(in_class)),
         fingerprints(derive(secret, "blocks of ", storage_class)), scope(std::move(within)), id(kWriteIdBytes, '\0') {
     core.deps.rng.fill(std::as_writable_bytes(std::span(id)));
   }
@@ -43,6 +45,7 @@ struct DeduplicatingWriter::Write {
     return std::make_unique<CompressingWriter>(core, ctx, plain, std::move(key), storage_class, scope.domain, std::move(grant));
   }
 
+  BlockStore& blocks;
   Core& core;
   const Context ctx;
   const std::string key_name, storage_class;
@@ -65,9 +68,10 @@ struct DeduplicatingWriter::Piece {
   Event done;
 };
 
-DeduplicatingWriter::DeduplicatingWriter(Core& core, Context ctx, std::optional<std::uint64_t> size_hint, std::string key_name,
-                                         SecretKey secret, std::string storage_class, DeduplicationScope scope)
-    : write_(std::make_shared<Write>(core, ctx, std::move(key_name), std::move(storage_class), secret, std::move(scope))),
+DeduplicatingWriter::DeduplicatingWriter(BlockStore& store, Context ctx, std::optional<std::uint64_t> size_hint,
+                                         std::string key_name, SecretKey secret, std::string storage_class,
+                                         DeduplicationScope scope)
+    : write_(std::make_shared<Write>(store, ctx, std::move(key_name), std::move(storage_class), secret, std::move(scope))),
       size_hint_(size_hint),
       cutter_(derive(secret, "cuts of ", write_->storage_class)) {}
 
@@ -179,12 +183,25 @@ task<Result<metadata::ManifestId>> DeduplicatingWriter::find_or_store(Write& wri
   CO_TRY(const auto known, co_await write.core.deps.metadata.commit(write.ctx, command));
   if (known.outcome() != metadata::APPLIED) co_return Error(Errc::unavailable, "cannot pin a block for this object now");
   if (known.manifest() != 0) {
-    write.core.metrics.blocks_known.add();
-    write.core.metrics.bytes_known.add(piece.length);
-    co_return known.manifest();
+    CO_TRY(const bool reusable, co_await is_reusable(write, known.manifest()));
+    if (reusable) {
+      write.core.metrics.blocks_known.add();
+      write.core.metrics.bytes_known.add(piece.length);
+      co_return known.manifest();
+    }
+    keep.set_instead_of(known.manifest());
   }
   if (write.given_up) co_return Error(Errc::cancelled, "the write was aborted");
-  co_return co_await store(write, piece, std::move(command));
+  CO_TRY(const metadata::ManifestId stored, co_await store(write, piece, std::move(command)));
+  // Before feature level 2 the metadata cannot exchange the piece.
+  if (stored == known.manifest()) co_return Error(Errc::unavailable, "a piece that this object would share is damaged");
+  co_return stored;
+}
+
+task<Result<bool>> DeduplicatingWriter::is_reusable(Write& write, metadata::ManifestId id) {
+  const auto maker = static_cast<metadata::GroupId>(id >> metadata::kManifestIndexBits);
+  CO_TRY(const metadata::Manifest manifest, co_await write.blocks.find_manifest(write.ctx, maker, id));
+  co_return co_await is_safe_to_share(write.core, write.ctx, id, manifest, ShardCheck::verified);
 }
 
 task<Result<metadata::ManifestId>> DeduplicatingWriter::store(Write& write, Piece& piece, metadata::Command command) {

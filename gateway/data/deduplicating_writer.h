@@ -2,7 +2,7 @@
 // cuts the plaintext where its content says, and asks the metadata for each piece, by its fingerprint, before it stores it:
 // see KeepBlock in records.proto. A piece is a manifest of its own, with a data key of its own, and the object's manifest has
 // slices of them. So everything below and beside it (reading, copying, repair, moving, rotation of keys) knows nothing of
-// deduplication.
+// deduplication. A known piece is used only after its drives have verified it; otherwise it is stored again.
 //
 // Fingerprints and cuts depend on a secret of the tenant's key and on the storage class. What is not under the same key, or is
 // in another class, another group of the metadata or another tenant's bucket, is never compared, and no id tells of the
@@ -22,13 +22,15 @@
 
 namespace gabion::gateway::data {
 
+class BlockStore;
+
 class DeduplicatingWriter final : public Writer {
  public:
   static constexpr std::size_t kPiecesAtOnce = 4;
 
   // `key_name`: as for KeyStore::new_data_key(), whose fingerprint_secret() is `secret`.
-  DeduplicatingWriter(Core& core, Context ctx, std::optional<std::uint64_t> size_hint, std::string key_name, SecretKey secret,
-                      std::string storage_class, DeduplicationScope scope);
+  DeduplicatingWriter(BlockStore& store, Context ctx, std::optional<std::uint64_t> size_hint, std::string key_name,
+                      SecretKey secret, std::string storage_class, DeduplicationScope scope);
   ~DeduplicatingWriter() override;
 
   task<Result<void>> append(ByteView plaintext) override;
@@ -49,6 +51,7 @@ class DeduplicatingWriter final : public Writer {
   // Finds or stores the piece.
   static task<void> keep(std::shared_ptr<Write> write, std::shared_ptr<Piece> piece);
   static task<Result<metadata::ManifestId>> find_or_store(Write& write, Piece& piece);
+  static task<Result<bool>> is_reusable(Write& write, metadata::ManifestId id);
   static task<Result<metadata::ManifestId>> store(Write& write, Piece& piece, metadata::Command command);
 
   const std::shared_ptr<Write> write_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
@@ -161,6 +162,24 @@ void ShardFetch::search() {
     ++events_;
     if (!spawn(executor_, core_.gate, "search shards", search_drive(shared_from_this(), drive))) --pending_;
   }
+}
+
+task<bool> ShardFetch::take_back_drives() {
+  constexpr Duration kRefreshTimeout = std::chrono::milliseconds(500);
+  if (!unanswered_ || ctx_.priority != Priority::interactive || !request_.distrusted.empty()) co_return false;
+  if (std::exchange(asked_again_, true)) co_return false;
+  Context limited = ctx_;
+  limited.deadline = std::min(ctx_.deadline, core_.deps.clock.now() + kRefreshTimeout);
+  co_await core_.deps.placement.refresh_failed(limited);
+  auto newer = core_.deps.placement.view();
+  // Reads name their drives by position in the view.
+  if (!std::ranges::equal(newer->drives, view_->drives, {}, &Placement::Member::id, &Placement::Member::id)) co_return false;
+  if (newer->up_count() <= view_->up_count()) co_return false;
+  view_ = std::move(newer);
+  sources_.clear();
+  list_sources();
+  searched_ = false;
+  co_return true;
 }
 
 // --- Decisions ---
@@ -339,7 +358,10 @@ task<Result<std::vector<Bytes>>> ShardFetch::run() {
     }
     // What was begun in this round may have ended in it already.
     if (pending_ == 0 && events_ != events) continue;
-    if (pending_ == 0) co_return failure();
+    if (pending_ == 0) {
+      if (co_await take_back_drives()) continue;
+      co_return failure();
+    }
     if (core_.deps.clock.now() >= give_up) {
       co_return Error(Errc::deadline, "the drives did not return the data in the time allowed");
     }

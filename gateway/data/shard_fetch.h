@@ -70,6 +70,9 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   void read_failed(const Read& read, const Error& error);
   static task<void> search_drive(std::shared_ptr<ShardFetch> self, std::size_t drive);
   void search();
+  // Before a client's read fails, the drives that count as failed are asked once more: their node may have just started.
+  // True if the read goes on with more drives.
+  task<bool> take_back_drives();
 
   // One step for one target; true when it has its bytes.
   bool advance(Target& target);
@@ -89,7 +92,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   const Executor executor_;
   const Request request_;
   const BlockLayout layout_;
-  const std::shared_ptr<const Placement::View> view_;
+  std::shared_ptr<const Placement::View> view_;
   MemoryBudget::Lease lease_;
   std::vector<Source> sources_;
   std::vector<std::unique_ptr<Read>> reads_;
@@ -101,6 +104,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   bool degraded_ = false;   // some target needs other shards
   bool widened_ = false;    // and the memory for it is there
   bool searched_ = false;
+  bool asked_again_ = false;
   bool unanswered_ = false;  // a drive that may hold a shard did not answer
 };
 

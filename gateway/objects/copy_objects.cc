@@ -51,7 +51,7 @@ task<Outcome<StoredBody>> add_content(const Backend& backend, const Call& call, 
                                       Destination& to, metadata::PutObject& put) {
   const metadata::Object& stored = source.stored;
   const bool is_whole = range.length == stored.version.size();
-  if (is_whole && can_share(call, source, to)) {
+  if (is_whole && can_share(call, source, to) && co_await is_source_safe(backend, call, source, range)) {
     if (stored.version.manifest() == 0) co_return StoredBody();
     put.mutable_share()->set_manifest(stored.version.manifest());
     put.mutable_share()->set_length(range.length);

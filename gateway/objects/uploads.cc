@@ -109,7 +109,8 @@ task<Outcome<std::optional<metadata::Part>>> copy_part_once(const Backend& backe
   metadata::Command command;
   metadata::PutPart& put = begin_part_command(call, upload, to, part, command);
   StoredBody rewritten;
-  if (can_share(call, object, to) && has_few_slices(object.stored.manifest, range, part.number())) {
+  if (can_share(call, object, to) && has_few_slices(object.stored.manifest, range, part.number()) &&
+      co_await is_source_safe(backend, call, object, range)) {
     if (range.length > 0) {
       // The metadata cuts the range out of whatever the source's manifest consists of.
       metadata::Slice& share = *put.add_shares();

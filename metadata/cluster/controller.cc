@@ -135,6 +135,7 @@ task<void> Controller::act(Metadata::VersionedClusterState current) {
 task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
   ClusterState next = current.state;
   CO_TRY(bool changed, give_up_lost(next));
+  if (!changed) changed = take_back_needed(next);
   // In another round: what is told to the groups must not depend on a change that may not be committed.
   if (!changed) changed = care_for_jobs(next);
   if (drops_ring(current.state, next)) {
@@ -205,6 +206,34 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
   return false;
 }
 
+// A node or drive that was given up and has returned may have the shards that the rebuild could not do without.
+bool Controller::take_back_needed(ClusterState& state) {
+  if (state.previous_rings().empty()) return false;
+  const auto is_rebalance = [](const Job& job) { return job.kind() == JOB_REBALANCE; };
+  const auto job = std::find_if(state.jobs().rbegin(), state.jobs().rend(), is_rebalance);
+  if (job == state.jobs().rend()) return false;
+  // A rebuild does not end while a drive that it needs is down.
+  const auto is_down = [this](const NodeStatus& node) { return node.down_for >= options_.down_after; };
+  const bool is_stuck =
+      job->state() == JOB_RUNNING && (!registry_.failed_drives().empty() || std::ranges::any_of(registry_.nodes(), is_down));
+  if (job->failed_blocks() == 0 && !is_stuck) return false;
+  const auto take_back = [&state](const std::string& what, Result<Change> change) {
+    if (!change) return false;
+    LOG(warn, "cluster", "taking back what was marked out, as the rebuild needs its shards", field("what", what));
+    state = std::move(change->state);
+    return true;
+  };
+  for (const NodeId node : registry_.returned()) {
+    if (take_back("node " + to_string(node), undrain_node(state, node, facts()))) return true;
+  }
+  for (const DriveId& drive : registry_.returned_drives()) {
+    const DriveInfo* const known = find_drive(state, drive);
+    if (known == nullptr || !known->out()) continue;
+    if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, facts()))) return true;
+  }
+  return false;
+}
+
 bool Controller::care_for_jobs(ClusterState& state) {
   const std::vector<NodeStatus> nodes = registry_.nodes();
   bool changed = false;
@@ -259,7 +288,9 @@ bool Controller::start_due(ClusterState& state, JobKind kind, Duration every, Wa
   const bool open = std::any_of(state.jobs().begin(), state.jobs().end(),
                                 [kind](const Job& job) { return job.kind() == kind && active(job); });
   const auto interval = static_cast<std::uint64_t>(every / std::chrono::microseconds(1));
-  if (open || facts.workers.empty() || facts.now_us < last + interval) return false;
+  // A start that was stamped by a wrong clock must not put off the next one.
+  const bool is_due = options_.clock->believed() >= last + interval || last > facts.now_us + interval;
+  if (open || facts.workers.empty() || !is_due) return false;
   const std::uint64_t job = start_job(state, kind, "by schedule", facts);
   LOG(info, "cluster", "started a scheduled job", field("job", job), field("kind", JobKind_Name(kind)));
   return true;

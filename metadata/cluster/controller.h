@@ -75,6 +75,7 @@ class Controller final : public rpc::Handler {
   task<Result<void>> tell_rings_to(GroupId group, std::uint64_t epoch, std::uint64_t oldest);
   // What is to be changed. False: nothing.
   Result<bool> give_up_lost(ClusterState& state);
+  bool take_back_needed(ClusterState& state);
   bool care_for_jobs(ClusterState& state);
   bool care_for_fence(ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes);
   bool drop_rings_behind_fence(ClusterState& state);

@@ -264,6 +264,7 @@ Result<Change> undrain_drive(ClusterState state, const DriveId& id, const Facts&
   TRY(DriveInfo* const drive, need_drive(state, id));
   drive->set_draining(false);
   drive->set_out(false);
+  drive->set_replaced(false);
   forget_drain(state, id);
   std::string summary = fmt::format("drive {} accepts new data again", drive_name(*drive));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
@@ -298,6 +299,7 @@ Result<Change> replace_drive(ClusterState state, const DriveId& id, DriveInfo fr
   fresh.set_node(drive->node());
   std::string summary = fmt::format("drive {} replaced by {}", drive_name(*drive), drive_name(fresh));
   drive->set_out(true);
+  drive->set_replaced(true);
   std::vector<DriveInfo> drives;
   drives.push_back(std::move(fresh));
   TRY_OK(append_drives(state, node, std::move(drives)));

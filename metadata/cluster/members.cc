@@ -29,6 +29,7 @@ class MemberPlan {
   bool is_leaving(NodeId node) const { return find(node) == nullptr || find(node)->leaving; }
   bool is_up(NodeId node) const { return find(node) != nullptr && find(node)->up; }
   bool is_member(NodeId node) const { return std::ranges::count(members_, node, &Member::node) != 0; }
+  bool votes(NodeId node) const { return std::ranges::count(members_, Member{node, MemberRole::voter}) != 0; }
   bool stays(NodeId node) const { return !is_leaving(node) && (wanted_.empty() || std::ranges::count(wanted_, node) != 0); }
   bool is_sound_voter(const Member& member) const {
     return member.role == MemberRole::voter && stays(member.node) && is_up(member.node);
@@ -37,14 +38,18 @@ class MemberPlan {
   MemberStep grow() const {
     std::size_t staying = 0, possible = 0;
     for (const Member& member : members_) staying += member.role == MemberRole::voter && stays(member.node) ? 1 : 0;
-    for (const MemberCandidate& node : candidates_) possible += stays(node.node) && (node.up || is_member(node.node)) ? 1 : 0;
+    for (const MemberCandidate& node : candidates_) possible += stays(node.node) && (node.up || votes(node.node)) ? 1 : 0;
     // Two voters are worse than one: either alone stops them. So there are three as soon as there can be, and until then one.
-    if (staying >= (possible >= kVotersWanted ? kVotersWanted : 1)) return {};
+    const bool needs_voter = staying < (possible >= kVotersWanted ? kVotersWanted : 1);
+    // The second node keeps a copy without a vote, from which an operator can recover.
+    if (!needs_voter && staying != 1) return {};
     for (const Member& member : members_) {
       if (member.role == MemberRole::voter || !stays(member.node)) continue;
       // A spare is left by an addition that was interrupted, and gets no entries.
       const bool is_spare = member.role == MemberRole::spare;
-      if (is_up(member.node)) return {is_spare ? MemberStep::Kind::add : MemberStep::Kind::promote, member.node};
+      if (is_up(member.node) && (is_spare || needs_voter)) {
+        return {is_spare ? MemberStep::Kind::add : MemberStep::Kind::promote, member.node};
+      }
     }
     for (const MemberCandidate& node : candidates_) {
       if (node.up && stays(node.node) && !is_member(node.node)) return {MemberStep::Kind::add, node.node};

@@ -166,6 +166,27 @@ void Registry::note_drives(NodeId node) {
   }
 }
 
+std::vector<NodeId> Registry::returned() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<NodeId> out;
+  for (const auto& [node, known] : known_) {
+    if (known.out && up(node)) out.push_back(node);
+  }
+  return out;
+}
+
+std::vector<DriveId> Registry::returned_drives() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<DriveId> out;
+  for (const auto& [node, heard] : heard_) {
+    for (const DriveReport& drive : heard.last.drives()) {
+      const auto id = DriveId::from_raw(drive.id());
+      if (id && !drive.failed() && !drives_.contains(*id) && up(node)) out.push_back(*id);
+    }
+  }
+  return out;
+}
+
 std::vector<NodeStatus> Registry::nodes() const {
   const std::lock_guard lock(mutex_);
   std::vector<NodeStatus> out;

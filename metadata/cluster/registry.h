@@ -49,6 +49,8 @@ class Registry {
   std::uint64_t writers_ring() const;
 
   std::vector<NodeStatus> nodes() const;  // those of the state that are not out
+  std::vector<NodeId> returned() const;   // those that are out, and up again
+  std::vector<DriveId> returned_drives() const;  // that work, although the state has them as out or not at all
   // Since when the drive does not work, as its node says or does not say any more; nullopt: it works, or the node is down.
   std::map<DriveId, Duration> failed_drives() const;
   std::uint64_t stored_bytes() const;

@@ -117,6 +117,8 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   const WallMicros now = options_.state.clock->wall();
   // A clock that is far ahead, at whoever sent it, must not end locks early, nor charge for years.
   if (command.time_us() == 0 || command.time_us() > now + kAheadMax) command.set_time_us(now);
+  const WallMicros believed = options_.state.clock->believed();
+  if (believed < now) command.set_believed_us(std::max<WallMicros>(believed, 1));
   CO_CHECK(check_timely(command, now));
   writes_.note(command);
   command.mutable_origin();  // see apply::Step

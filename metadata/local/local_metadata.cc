@@ -72,6 +72,7 @@ task<Result<void>> LocalMetadata::start() {
   node.metrics = &options_.metrics->group;
   node.timing = options_.timing;
   node.unknown_group = [this](GroupId group, NodeId from) { on_unknown(group, from); };
+  node.is_confirmed_by = options_.is_confirmed_by;
   node.checkpoint_log_bytes = options_.checkpoint_log_bytes;
   node.entry_memory_bytes = options_.entry_memory_bytes;
   CO_TRY(node_, co_await raft::RaftNode::open(std::move(node)));
@@ -355,6 +356,7 @@ MetadataStatus LocalMetadata::status() const {
   status.commands = root_->state().commands();
   status.group = root_->raft().status();
   for (const LocalGroup* group : groups()) {
+    status.has_left_a_group = status.has_left_a_group || group->raft().status().failed;
     const auto copies = group->state().status();
     for (std::size_t i = 0; i < copies.size(); ++i) {
       if (!status.state[i].healthy || copies[i].healthy) continue;

@@ -60,6 +60,7 @@ struct LocalMetadataOptions {
   std::function<std::string(GroupId)> start_of;
   // Its entry in the table of ranges, for the members that it should have; empty where there is none. Thread-safe.
   std::function<RangeInfo(GroupId)> placement_of;
+  std::function<bool(NodeId)> is_confirmed_by;  // as in RaftNodeOptions. Thread-safe
   std::size_t required_log_replicas = 1;  // fewer refuse every change
   // Start with nothing when all drives are empty. Leave it off when other drives show that there was metadata before.
   bool allow_new = false;
@@ -76,6 +77,7 @@ struct MetadataStatus {
   std::uint64_t applied = 0;           // entries of the log of group 0
   std::uint64_t commands = 0;          // that were applied to it, ever
   raft::GroupStatus group;             // group 0
+  bool has_left_a_group = false;       // as in GroupStatus::failed
 };
 
 class LocalMetadata final : private SplitHost {

@@ -29,12 +29,15 @@ NodeGroup::NodeGroup(GroupId id, ReplicatedState& state, const RaftNodeOptions& 
       memory_max_(std::min(options.entry_memory_bytes, kGroupMemoryMax)),
       state_(state),
       journal_(journal),
-      library_(*this, options.self, options.timing) {}
+      library_(*this, options.self, options.timing),
+      guard_(options.self, options.is_confirmed_by) {}
 
 NodeGroup::~NodeGroup() = default;
 
 Result<void> NodeGroup::start(Recovered recovered, std::uint64_t dropped_at) {
   dropped_at_ = dropped_at;
+  const bool is_just_split_off = recovered.snapshot && recovered.snapshot->index == kBaseIndex && recovered.hard.term == 1;
+  if (id_ != 0 && is_just_split_off) guard_.set_caught_up();
   if (recovered.snapshot) newest_term_ = recovered.snapshot->term;
   if (!recovered.entries.empty()) newest_term_ = std::max(newest_term_, recovered.entries.back().term);
   first_in_memory_ = recovered.first;
@@ -85,7 +88,7 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
     return;
   }
   heard_[from] = clock_.now();
-  if (ignores_since_drop(*message)) return;
+  if (ignores_since_drop(*message) || !guard_.admits(from, *message, members_)) return;
   switch (message->kind) {
     case Message::Kind::ping: return on_ping(from, *message);
     case Message::Kind::ping_result: return on_ping_result(from, *message);
@@ -96,7 +99,17 @@ void NodeGroup::receive(NodeId from, const std::string& bytes) {
     default: break;
   }
   library_.receive(from, *message);
+  const bool is_from_leader = message->kind == Message::Kind::append_entries && message->term == library_.term();
+  const std::uint64_t leaders_end = std::max(message->commit, message->previous_index);
+  const bool has_all = library_.committed() >= leaders_end && library_.last_stored() >= leaders_end;
+  if (library_.leads() || (is_from_leader && has_all)) guard_.set_caught_up();
   follow();
+}
+
+void NodeGroup::diverged(NodeId leader, std::uint64_t index) {
+  fail(Error(Errc::unavailable, fmt::format("the histories differ: the leader {} lacks the acknowledged entry {}, so most "
+                                            "members were put back to earlier copies; see docs/operate/snapshots.md",
+                                            to_string(leader), index)));
 }
 
 // A dropped replica has forgotten entries that it acknowledged. A state from after its removal contains all of them.
@@ -173,6 +186,7 @@ bool NodeGroup::has_base() const { return id_ == 0 || (library_.snapshot() && li
 void NodeGroup::send(NodeId to, const Message& message) {
   if (transport_ == nullptr || failure_) return;
   if (message.kind == Message::Kind::vote && !has_base()) return;
+  guard_.sent(message);
   std::string bytes = encode_message(message);
   const bool early = (planted(Bug::send_vote_early) && message.kind == Message::Kind::vote_result) ||
                      (planted(Bug::acknowledge_entries_early) && message.kind == Message::Kind::append_result);
@@ -289,6 +303,7 @@ void NodeGroup::publish() {
   const std::lock_guard lock(mutex_);
   status_.group = id_;
   status_.leads = leads_ && !failure_;
+  status_.failed = failure_.has_value() && !closing_;
   status_.leader = failure_ ? NodeId{} : leads_ ? self_ : library_.leader();
   status_.term = library_.term();
   status_.last_index = library_.last_index();

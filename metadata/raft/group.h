@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 
+#include "metadata/raft/election_guard.h"
 #include "metadata/raft/journal.h"
 #include "metadata/raft/library.h"
 #include "metadata/raft/node.h"
@@ -114,6 +115,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void apply(std::uint64_t index, std::string_view data) override;
   void proposed(std::uint64_t index, bool committed) override;
   std::uint64_t entries_to_keep(std::uint64_t index) override;
+  void diverged(NodeId leader, std::uint64_t index) override;
 
   // After every call of the library: what changed?
   void follow();
@@ -183,6 +185,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   ReplicatedState& state_;
   Journal& journal_;
   Library library_;
+  ElectionGuard guard_;
   Gate gate_;
 
   // On the executor.

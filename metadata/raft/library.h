@@ -12,6 +12,7 @@
 //   - a snapshot that is sent while a newer one is taken gets its index, and not its term: the term is put right
 //   - a member that has cut its log refuses entries that begin before the cut, for ever: what it has is skipped
 //   - a member commits its own entries behind those that a message confirms: what is said to be committed ends with them
+//   - entries that contradict committed ones are freed twice: they are dropped, and the host is told
 //   - failed writes hang silently: a Host never reports one, it stops
 // One thread. The host's functions are called from within the calls below and must not call back.
 #pragma once
@@ -58,6 +59,8 @@ class Library {
     virtual void proposed(std::uint64_t index, bool committed) = 0;
     // How many entries up to `index` shall stay in memory; the rest goes.
     virtual std::uint64_t entries_to_keep(std::uint64_t index) = 0;
+    // The leader's log differs from what is committed here: a majority has lost acknowledged entries.
+    virtual void diverged(NodeId leader, std::uint64_t index) = 0;
   };
   enum class State { unavailable, follower, candidate, leader };
   using Done = std::function<void(int error)>;  // 0, or the library's number

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <deque>
+#include <map>
 
 #include "metadata/raft/library.h"
 
@@ -49,12 +50,25 @@ struct Library::Impl {
   Snapshot to_install;
   NodeId install_from{};
 
+  // Since when a member has reported nothing but a log that is shorter than what it had confirmed in this term.
+  struct Shortfall {
+    std::uint64_t term = 0;
+    TimePoint since;
+    unsigned reports = 0;
+  };
+  std::map<NodeId, Shortfall> shortfalls;
+
+  std::map<std::uint64_t, std::uint64_t> terms;  // of the log, each by the first index that is known to have it
+
   void set_callbacks();  // of io and fsm
   int load(raft_term* term, raft_id* vote, raft_snapshot** out, raft_index* start, raft_entry** entries, size_t* count);
   int put_snapshot(raft_io_snapshot_put* request, const raft_snapshot* taken);
   void send(const raft_message* message);
   void send_entries(const raft_message* message);
   bool outdated(NodeId from, const Message& message) const;
+  bool has_lost_log(NodeId from, const Message& message);
+  void note_term(std::uint64_t index, std::uint64_t term);  // of the log's last entry
+  std::optional<std::uint64_t> contradiction(const Message& message) const;
   bool expected(NodeId from, const Message& message) const;
   void receive_entries(NodeId from, const Message& message);
   void receive_entries(NodeId from, const Message& message, std::size_t begin, std::size_t end);

@@ -118,6 +118,7 @@ void Library::Impl::set_callbacks() {
     views.reserve(count);
     for (unsigned i = 0; i < count; ++i) views.push_back(from_library(entries[i]));
     const std::uint64_t first = std::exchange(impl.next_append, impl.next_append + count);
+    for (unsigned i = 0; i < count; ++i) impl.note_term(first + i, entries[i].term);
     impl.appends.push_back({request, impl.next_append - 1});
     impl.host.write_entries(first, views);
     return 0;
@@ -185,10 +186,12 @@ int Library::Impl::load(raft_term* term, raft_id* vote, raft_snapshot** out, raf
   *entries = nullptr;
   if (recovered.snapshot) *out = to_library(*recovered.snapshot);
   snapshot = std::move(recovered.snapshot);
+  if (snapshot && recovered.first > snapshot->index) note_term(snapshot->index, snapshot->term);
   if (*count != 0) *entries = static_cast<raft_entry*>(raft_calloc(*count, sizeof(raft_entry)));
   for (std::size_t i = 0; i < *count; ++i) {
     const Entry& entry = recovered.entries[i];
     raft_entry& loaded = (*entries)[i];
+    note_term(recovered.first + i, entry.term);
     loaded.term = entry.term;
     loaded.type = static_cast<raft_entry_type>(entry.type);
     // Each by itself, so that each can go by itself.
@@ -205,6 +208,7 @@ int Library::Impl::put_snapshot(raft_io_snapshot_put* request, const raft_snapsh
   Snapshot given = from_library(*taken);
   if (!taking) {
     next_append = given.index + 1;
+    terms = {{given.index, given.term}};
     installing = request;
     to_install = given;
     host.install(install_from, given);
@@ -315,6 +319,37 @@ bool Library::Impl::outdated(NodeId from, const Message& message) const {
   return message.rejected <= matched || message.last_index < matched;
 }
 
+// One late refusal is an old message. Many in a row come from a member that was put back to an earlier copy.
+bool Library::Impl::has_lost_log(NodeId from, const Message& message) {
+  constexpr Duration kLasting = std::chrono::seconds(1);
+  constexpr unsigned kReports = 5;
+  if (!started || closed || raft.state != RAFT_LEADER || message.kind != Message::Kind::append_result) return false;
+  if (message.term != raft_current_term(&raft) || !outdated(from, message)) {
+    shortfalls.erase(from);
+    return false;
+  }
+  Shortfall& shortfall = shortfalls[from];
+  if (shortfall.term != message.term) shortfall = {message.term, host.now(), 0};
+  return ++shortfall.reports >= kReports && host.now() - shortfall.since >= kLasting;
+}
+
+void Library::Impl::note_term(std::uint64_t index, std::uint64_t term) {
+  terms.erase(terms.lower_bound(index), terms.end());
+  if (terms.empty() || terms.rbegin()->second != term) terms.emplace(index, term);
+}
+
+// The first index at which a current leader's message differs from a committed entry.
+std::optional<std::uint64_t> Library::Impl::contradiction(const Message& message) const {
+  if (message.term < raft.current_term || terms.empty()) return std::nullopt;
+  for (std::size_t i = 0; i <= message.entries.size() && message.previous_index + i <= raft.commit_index; ++i) {
+    const std::uint64_t index = message.previous_index + i, term = i == 0 ? message.previous_term : message.entries[i - 1].term;
+    const auto later = terms.upper_bound(index);
+    // Of an entry that was cut off, it is only known that terms ascend.
+    if (later == terms.begin() ? term > later->second : term != std::prev(later)->second) return index;
+  }
+  return std::nullopt;
+}
+
 // Whether the library expects such a message in the state it is in.
 bool Library::Impl::expected(NodeId from, const Message& message) const {
   if (!started || closed || from == self || raft.state == RAFT_UNAVAILABLE) return false;
@@ -335,9 +370,18 @@ bool Library::Impl::expected(NodeId from, const Message& message) const {
 }
 
 void Library::receive(NodeId from, const Message& message) {
+  if (impl_->has_lost_log(from, message)) {
+    // The library never takes back what a member has confirmed, except in a new term. So the leader steps down.
+    LOG(warn, "raft", "a member has lost a part of its log; starting a new term so that it catches up",
+        field("node", to_string(from)));
+    Message later = message;
+    ++later.term;
+    return impl_->receive_other(from, later);
+  }
   if (!impl_->expected(from, message)) return;
-  if (message.kind == Message::Kind::append_entries) impl_->receive_entries(from, message);
-  else impl_->receive_other(from, message);
+  if (message.kind != Message::Kind::append_entries) impl_->receive_other(from, message);
+  else if (const auto index = impl_->contradiction(message)) impl_->host.diverged(from, *index);
+  else impl_->receive_entries(from, message);
 }
 
 // A change of the members must be the first entry of its message.

@@ -14,6 +14,17 @@ namespace {
 constexpr std::uint64_t kTightCheckpointBytes = MiB;
 // What was being written when forget() was called is in the states by the next checkpoint, or the one after that.
 constexpr int kForgetRounds = 10;
+constexpr std::uint64_t kTermLeapMax = 100'000;
+
+bool is_only_voter_of_several(const Recovered& log, NodeId self) {
+  std::vector<Member> members = log.snapshot ? log.snapshot->members : std::vector<Member>();
+  for (const Entry& entry : log.entries) {
+    if (entry.type != EntryType::members) continue;
+    if (auto decoded = decode_members_entry(entry.data)) members = *std::move(decoded);
+  }
+  const auto fits = [self](const Member& member) { return (member.role == MemberRole::voter) == (member.node == self); };
+  return members.size() > 1 && std::ranges::all_of(members, fits);
+}
 
 }  // namespace
 
@@ -70,6 +81,10 @@ task<Result<RaftGroup*>> RaftNode::open_group(GroupId id, ReplicatedState& state
     journal_->write_entry(id, 1, EntryView(first.term, first.type, first.data), {});
     co_await journal_->flush();
     if (journal_->failure()) co_return *journal_->failure();
+  } else if (is_only_voter_of_several(recovered, options_.self)) {
+    // It needs no election, so after being put back it would write other entries under the terms that its standby has.
+    recovered.hard = {recovered.hard.term + 1 + options_.rng->below(kTermLeapMax), NodeId{}};
+    journal_->write_hard_state(id, recovered.hard);
   }
   auto made = std::make_unique<NodeGroup>(id, state, options_, *journal_);
   if (auto started = made->start(std::move(recovered), dropped_at); !started) {

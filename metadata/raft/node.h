@@ -39,6 +39,8 @@ struct RaftNodeOptions {
   Timing timing;
   // A member of a group that is not open here has a message for this node. On the executor.
   std::function<void(GroupId, NodeId from)> unknown_group;
+  // Whether that member has confirmed that this node was not put back to an earlier copy; empty: all have. See ElectionGuard.
+  std::function<bool(NodeId)> is_confirmed_by;
   // The states are made durable and the log is cut each time it has grown by this much.
   std::uint64_t checkpoint_log_bytes = 64 * MiB;
   // Entries that all groups together keep in memory for members that are behind; others get a copy of the state. A group may use

@@ -34,6 +34,7 @@ struct GroupStatus {
   GroupId group = 0;
   NodeId leader{};  // as far as this member knows; none: 0
   bool leads = false;
+  bool failed = false;  // this member takes no part until its node is restarted
   std::uint64_t term = 0;
   std::uint64_t last_index = 0, committed = 0, applied = 0;
   std::vector<Member> members;

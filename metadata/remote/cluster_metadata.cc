@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/backoff.h"
 #include "common/check.h"
 #include "metadata/remote/remote_metadata.h"
 #include "metadata/tree.pb.h"
@@ -119,7 +120,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
   const TimePoint began = options_.clock->now();
   const TimePoint give_up = std::min(ctx.deadline, began + options_.patience);
   if (began >= give_up) co_return Error(Errc::deadline, "the deadline has passed");
-  Duration pause = kFirstPause;
+  Backoff backoff(kFirstPause, kLongestPause);
   NodeId avoided{};
   bool sent = false;  // it may have been carried out
   std::optional<Error> failed;
@@ -143,9 +144,9 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
       if (last.code == Errc::not_leader && leader() != NodeId{} && leader() != avoided && attempt < 3) continue;
     }
     const TimePoint now = options_.clock->now();
+    const Duration pause = backoff.next(now);
     if (now + pause >= give_up || (now - began >= kStoppingPatience && options_.stopping && options_.stopping())) break;
-    co_await options_.clock->sleep(pause / 2 + Duration(options_.rng->below(static_cast<std::uint64_t>(pause.count()))) / 2);
-    pause = std::min(2 * pause, kLongestPause);
+    co_await options_.clock->sleep(pause);
   }
   Error last = failed.value_or(Error(Errc::unavailable, "no metadata member is known"));
   if (sent) co_return Error(Errc::unknown_outcome, "the metadata did not confirm a change: " + last.message);

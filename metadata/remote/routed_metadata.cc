@@ -15,7 +15,6 @@
 namespace gabion::metadata {
 namespace {
 
-constexpr Duration kLongestRoutePause = std::chrono::milliseconds(200);
 
 }  // namespace
 
@@ -42,12 +41,11 @@ void RoutedMetadata::follow(const VersionedClusterState& current) {
 task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
   const TimePoint now = options_.clock->now();
   if (!attempts.give_up) attempts.give_up = std::min(ctx.deadline, now + options_.patience);
-  if (now + attempts.pause >= *attempts.give_up) {
+  const Duration pause = attempts.backoff.next(now);
+  if (now + pause >= *attempts.give_up) {
     co_return Error(Errc::unavailable, "the keys are moving from one metadata group to another");
   }
-  const auto half = static_cast<std::uint64_t>(attempts.pause.count()) / 2;
-  co_await options_.clock->sleep(Duration(half + options_.rng->below(half)));
-  attempts.pause = std::min(2 * attempts.pause, kLongestRoutePause);
+  co_await options_.clock->sleep(pause);
   co_return Result<void>();
 }
 

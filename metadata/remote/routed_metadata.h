@@ -12,6 +12,7 @@
 #include <mutex>
 #include <vector>
 
+#include "common/backoff.h"
 #include "metadata/cluster/hints.h"
 #include "metadata/cluster/ranges.h"
 #include "metadata/remote/cluster_metadata.h"
@@ -77,7 +78,7 @@ class RoutedMetadata final : public Metadata {
   // For how long one call has been trying. It begins with the first wait.
   struct Attempts {
     std::optional<TimePoint> give_up;
-    Duration pause = std::chrono::milliseconds(5);
+    Backoff backoff{std::chrono::milliseconds(5), std::chrono::milliseconds(200)};
   };
   struct Loan {
     GroupId group = kRootGroup;

@@ -16,6 +16,7 @@ inline constexpr std::uint32_t kShardsMax = 40;  // of any profile
 struct Step {
   std::uint64_t index = 0;  // in the log
   WallMicros time_us = 0;   // of the proposer
+  WallMicros lock_time_us = 0;  // by which locks end: earlier while the leader does not believe that time
   ManifestId made = 0;      // the id of the manifest that it makes, if any
   // Every command enters the log with one, be it empty. nullptr: it did before ids of versions were hidden and events ordered by
   // time, and must make what it made then: clients, and the commands behind it, know those ids.

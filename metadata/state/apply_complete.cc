@@ -168,7 +168,7 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
   if (obstacle) return *std::move(obstacle);
   TRY(auto refusal, check_conditions(tx, command, *stored, before.visible()));
   if (refusal) return *std::move(refusal);
-  if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
+  if (const auto why = before.held(step.lock_time_us); !why.empty()) return refuse(LOCKED, why);
   TRY(auto forgettable, find_forgettable(tx, step));
   TRY(const auto whole, load_parts(tx, *std::move(stored)));
   const Selection selection = select_parts(command, whole);

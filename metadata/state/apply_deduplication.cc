@@ -1,5 +1,6 @@
 // Blocks that are stored once for all objects of a tenant that have them: see KeepBlock in records.proto. Three kinds of rows:
 // which manifest has the block of a fingerprint, what is kept for writes that go on, and what each domain has and saves.
+#include "metadata/level.h"
 #include "metadata/state/apply.h"
 
 namespace gabion::metadata::apply {
@@ -132,9 +133,10 @@ Result<CommandResult> keep_block(Transaction& tx, const Step& step, KeepBlock& c
   KeptBlock kept;
   std::string row = keys::kept_block(command.write(), command.place());
   TRY(const bool again, tx.read(Table::other, row, kept));
-  if (again) return answer(tx, kept.manifest(), command);
+  const ManifestId damaged = command.has_manifest() && tx.totals().level >= kLevelRights ? command.instead_of() : 0;
+  if (again && kept.manifest() != damaged) return answer(tx, kept.manifest(), command);
   TRY(ManifestId id, find_block(tx, command.fingerprint()));
-  TRY(const bool sound, is_sound(tx, id));
+  TRY(const bool sound, is_sound(tx, id == damaged ? 0 : id));
   if (!sound && !command.has_manifest()) return CommandResult();
   if (!sound && placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE, "ring");
   if (sound) {
@@ -147,10 +149,12 @@ Result<CommandResult> keep_block(Transaction& tx, const Step& step, KeepBlock& c
     manifest.set_fingerprint(command.fingerprint());
     manifest.set_domain(command.domain());
     TRY_OK(enter_domain(tx, id, manifest));
+    if (damaged != 0) set_block(tx, command.fingerprint(), id);
     tx.write(Table::manifests, keys::manifest(id), manifest);
     add_stale_placements(tx, manifest, *command.mutable_intents());
     TRY_OK(add_intents(tx, id, *command.mutable_intents()));
   }
+  if (again) TRY_OK(drop_reference(tx, step, damaged));
   kept.set_manifest(id);
   kept.set_length(command.length());
   kept.set_time_us(step.time_us);

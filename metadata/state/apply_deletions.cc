@@ -104,7 +104,7 @@ Result<CommandResult> remove_for_good(Transaction& tx, const Step& step, const D
   if (auto refusal = check_deletion(command, found ? &found->version : nullptr)) return *std::move(refusal);
   if (!found) return CommandResult();
   if (command.if_noncurrent() && found->current) return refuse(STALE);
-  const auto why = held_by(found->version.lock(), step.time_us, command.bypass_governance());
+  const auto why = held_by(found->version.lock(), step.lock_time_us, command.bypass_governance());
   if (!why.empty()) return refuse(LOCKED, why);
   std::optional<Version> next;
   if (found->current) {
@@ -143,7 +143,7 @@ Result<CommandResult> remove_key(Transaction& tx, const Step& step, const Delete
   const bool keeps_versions = before.versioning != VERSIONING_NEVER;
   // A marker is put on a key that never was, too, but not by who means a version that he has seen.
   if (!visible && (!keeps_versions || is_conditional(command))) return CommandResult();
-  const auto why = before.held(step.time_us);
+  const auto why = before.held(step.lock_time_us);
   if (!why.empty()) return refuse(LOCKED, why);
   if (keeps_versions) return put_marker(tx, step, command, before);
   StoredVersion removed{*std::move(before.current), true};

@@ -62,7 +62,7 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
   TRY(auto obstacle, check_place(tx, step, command.bucket(), command.key(), command.version(), before, command.conditions()));
   if (obstacle) return *std::move(obstacle);
   if (auto refusal = check_write(command.conditions(), before.visible())) return *std::move(refusal);
-  if (const auto why = before.held(step.time_us); !why.empty()) return refuse(LOCKED, why);
+  if (const auto why = before.held(step.lock_time_us); !why.empty()) return refuse(LOCKED, why);
   if (placed_by_dropped_ring(tx, command.manifest())) return refuse(STALE);
   if (planted(Bug::order_by_clock) && before.visible() != nullptr && before.visible()->modified_us() > step.time_us) {
     return CommandResult();

@@ -20,7 +20,7 @@ Result<CommandResult> rename_object(Transaction& tx, const Step& step, RenameObj
   TRY(const Predecessors before, find_predecessors(tx, bucket, command.key(), command.versioning()));
   if (auto refusal = check_write(command.conditions(), before.visible())) return *std::move(refusal);
   for (const Predecessors* going : {&source, &before}) {
-    if (const auto why = going->held(step.time_us); !why.empty()) return refuse(LOCKED, why);
+    if (const auto why = going->held(step.lock_time_us); !why.empty()) return refuse(LOCKED, why);
   }
 
   Version version = *source.visible();

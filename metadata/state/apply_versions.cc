@@ -76,10 +76,10 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   if (command.has_if_sequence() && command.if_sequence() != version.sequence()) return refuse(STALE);
   if (command.has_if_posted_us() && command.if_posted_us() != version.posted_us()) return refuse(STALE);
   if (command.has_attributes()) {
-    if (const auto why = held_by(version.lock(), step.time_us, false); !why.empty()) return refuse(LOCKED, why);
+    if (const auto why = held_by(version.lock(), step.lock_time_us, false); !why.empty()) return refuse(LOCKED, why);
   }
   if (command.has_retention()) {
-    const auto why = shortened(version.lock(), command.retention(), step.time_us, command.bypass_governance());
+    const auto why = shortened(version.lock(), command.retention(), step.lock_time_us, command.bypass_governance());
     if (!why.empty()) return refuse(LOCKED, why);
     version.mutable_lock()->set_mode(command.retention().mode());
     version.mutable_lock()->set_until_us(command.retention().until_us());

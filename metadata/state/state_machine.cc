@@ -129,10 +129,13 @@ Result<std::string> StateMachine::apply(std::uint64_t index, std::string_view co
   }
   apply::Step step;
   step.index = index + tx_.skipped();
-  step.time_us = command_.time_us();
+  step.time_us = step.lock_time_us = command_.time_us();
   step.made = manifest_id(range()->group, step.index);
   if (command_.has_origin()) step.origin = &command_.origin();
   tx_.begin();
+  if (command_.believed_us() != 0 && tx_.totals().level >= kLevelRights) {
+    step.lock_time_us = std::min(step.time_us, command_.believed_us());
+  }
   TRY(auto result, apply::find_remembered(tx_, command_.id()));
   if (!result) {
     TRY(const CommandResult decided, decide(tx_, step, command_));

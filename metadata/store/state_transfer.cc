@@ -175,13 +175,14 @@ task<void> StateSource::stop() {
 
 // --- StateFetcher ---
 
-StateFetcher::Patience StateFetcher::fresh() const { return {options_.clock->now() + options_.patience, kPauseFirst}; }
+StateFetcher::Patience StateFetcher::fresh() const {
+  return {options_.clock->now() + options_.patience, Backoff(kPauseFirst, kPauseMost)};
+}
 
 task<Result<void>> StateFetcher::wait(Patience& patience, const Error& why) {
   if (options_.cancelled && options_.cancelled()) co_return Error(Errc::cancelled, "the snapshot transfer was stopped");
   if (options_.clock->now() >= patience.until) co_return why;
-  co_await options_.clock->sleep(patience.pause);
-  patience.pause = std::min(patience.pause * 2, kPauseMost);
+  co_await options_.clock->sleep(patience.backoff.next(options_.clock->now()));
   co_return Result<void>();
 }
 

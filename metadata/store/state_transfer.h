@@ -11,6 +11,7 @@
 #include <mutex>
 
 #include "common/async.h"
+#include "common/backoff.h"
 #include "common/rng.h"
 #include "common/rpc/rpc.h"
 #include "metadata/raft/raft.h"
@@ -101,7 +102,7 @@ class StateFetcher final : public StateFetch {
   // Waits between tries, and ends them with the last error when there was no progress for too long.
   struct Patience {
     TimePoint until;
-    Duration pause;
+    Backoff backoff;
   };
   Patience fresh() const;
   task<Result<void>> wait(Patience& patience, const Error& why);

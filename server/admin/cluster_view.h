@@ -39,6 +39,7 @@ struct NodeView {
   std::uint64_t foreign_rows = 0;  // rows of another key that its metadata store returned since it started
   std::vector<FullDriveView> full_metadata_drives;
   bool silent = false;  // it still counts as up, but sent no heartbeat while ClusterControl::confirmed_view() waited
+  bool metadata_failed = false;  // it runs, but its replicas do not
 };
 
 struct DriveView {
@@ -61,6 +62,10 @@ struct DriveView {
   bool full = false;         // it takes no new shards
   std::string device;        // "sda"; empty: not known
   std::string machine;       // within which the name of the device is unique
+  std::uint64_t reclaimable = 0;  // by compaction
+  bool incomplete = false;        // it may lack shards that are not queued for repair yet
+  bool replaced = false;          // it is out, and another drive has taken its place
+  std::uint64_t metadata = 0;     // bytes of its copy of the metadata; `used` counts only shards
 };
 
 struct WorkerView {
@@ -155,6 +160,16 @@ struct BackupView {
   WallMicros last_good_drill = 0;  // 0: none
 };
 
+// Long work of a service. Its own commands control it.
+struct ServiceJobView {
+  std::string type;  // backup, restore, drill, import or replication
+  std::string name, state, detail;
+  std::string command;     // that shows more
+  WallMicros started = 0;  // 0: not known
+  std::optional<double> fraction = {};
+  std::uint64_t failed = 0;  // versions that it could not carry over
+};
+
 // Everything at one moment.
 struct ClusterView {
   ClusterId id;
@@ -173,6 +188,7 @@ struct ClusterView {
   std::vector<DeduplicatedView> deduplicated, compressed;
   std::vector<RaftGroupView> groups;  // of the metadata, ascending
   std::vector<BackupView> backups;
+  std::vector<ServiceJobView> service_jobs;
   std::vector<Problem> reported;  // by the services of admin_part.h
 };
 
@@ -198,6 +214,7 @@ struct Change {
   std::string profile;        // of set_class: "4+2"
   bool allow_fewer_voters = false;  // of drain_node
   std::uint32_t partitions = 0;     // of rebalance; 0: as many as the drives need
+  bool accept_data_loss = false;    // of give_up_node and replace_drive
 };
 
 struct LayoutView {

@@ -122,8 +122,12 @@ task<Heartbeat> ClusterDuties::report() {
   report_groups(heartbeat);
   report_activity(heartbeat);
   if (const auto* const member = options_.metadata.member()) {
-    const auto copies = member->status().log;
-    heartbeat.set_metadata_copies(std::count_if(copies.begin(), copies.end(), [](const auto& copy) { return copy.healthy; }));
+    const metadata::MetadataStatus status = member->status();
+    const auto& copies = status.log;
+    const auto works = [](const auto& copy) { return copy.healthy; };
+    heartbeat.set_metadata_failed(status.has_left_a_group || std::ranges::none_of(copies, works) ||
+                                  std::ranges::none_of(status.state, works));
+    heartbeat.set_metadata_copies(std::ranges::count_if(copies, works));
   }
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
@@ -146,6 +150,9 @@ void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
     report->set_machine(drive->open.location.machine);
     report->set_file_system(drive->open.location.file_system);
     report->set_device(drive->open.location.device);
+    report->set_incomplete(drive->is_incomplete());
+    report->set_garbage_bytes(drive->garbage_bytes);
+    report->set_metadata_bytes(drive->metadata_bytes);
     report->set_shards(drive->shards);
     report->set_shard_bytes(drive->shard_bytes);
     const WallMicros garbage = drive->garbage_since;

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "common/steered_clock.h"
 #include "gateway/audit/log.h"
@@ -86,7 +87,7 @@ class ClusterDuties {
 
   const Options options_;
   const bool serves_chunks_;
-  bool paused_ = false;  // all repair, on the agent's executor
+  std::optional<bool> paused_;  // all repair, on the agent's executor
   std::unique_ptr<Workers> workers_;
   Keep keep_;
   std::unique_ptr<metadata::cluster::Controller> controller_;

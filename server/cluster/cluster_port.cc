@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/rpc/dial.h"
 #include "metadata/level.h"
 #include "server/config/addresses.h"
 #include "server/config/descriptors.h"
@@ -95,7 +96,7 @@ void ClusterPort::set_peers(const metadata::ClusterState& state) {
   std::vector<rpc::PeerAddress> addresses;
   for (const metadata::NodeInfo& node : state.nodes()) {
     if (node.fenced()) continue;
-    auto address = peer_address(NodeId{node.id()}, node.address());
+    auto address = peer_address(NodeId{node.id()}, address_of(node));
     if (address) {
       addresses.push_back(*std::move(address));
     } else {
@@ -104,6 +105,31 @@ void ClusterPort::set_peers(const metadata::ClusterState& state) {
     }
   }
   peers->set_peers(std::move(addresses));
+}
+
+std::string ClusterPort::address_of(const metadata::NodeInfo& node) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = redirects_.find({NodeId{node.id()}, node.address()});
+  return found == redirects_.end() ? node.address() : found->second;
+}
+
+void ClusterPort::redirect(NodeId node, std::string stale, std::string found) {
+  const std::lock_guard lock(mutex_);
+  redirects_[{node, std::move(stale)}] = std::move(found);
+}
+
+task<bool> ClusterPort::answers_at(NodeId node, std::string address) {
+  const auto to = peer_address(node, address);
+  if (!to) co_return false;
+  net::DeadlineSweeper sweeper(clock_, std::chrono::milliseconds(100));
+  net::ThreadMutualTls tls(*tls_);
+  rpc::Dialer dialer{clock_, sweeper, tls, self_};
+  Gate sweeping;
+  spawn(co_await asio::this_coro::executor, sweeping, "deadline sweeper", sweeper.run());
+  const bool answers = (co_await rpc::dial(dialer, *to, clock_.now() + std::chrono::seconds(1))).has_value();
+  sweeper.stop();
+  co_await sweeping.close();
+  co_return answers;
 }
 
 rpc::Channel* ClusterPort::find(NodeId node) {

@@ -3,6 +3,7 @@
 // find() and set_peers() are thread-safe; the rest is called by whoever composes the node. stop() before destruction.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -57,11 +58,16 @@ class ClusterPort final : public rpc::Peers {
   // Who the others are and where, as the cluster's state says. Before connect() it does nothing.
   void set_peers(const metadata::ClusterState& state);
   rpc::Channel* find(NodeId node) override;
+  // Whether that node of this cluster answers there within a second. After connect().
+  task<bool> answers_at(NodeId node, std::string address);
+  // From the next set_peers() on, the node is reached at `found` for as long as the state says `stale`.
+  void redirect(NodeId node, std::string stale, std::string found);
 
   task<void> stop(Duration grace);
 
  private:
   rpc::PeerTable* table() const;
+  std::string address_of(const metadata::NodeInfo& node) const;
 
   const std::vector<Executor> threads_;
   const Executor moving_;
@@ -75,6 +81,7 @@ class ClusterPort final : public rpc::Peers {
   std::unique_ptr<rpc::RpcServer> server_;
   std::uint16_t port_ = 0;
   mutable std::mutex mutex_;
+  std::map<std::pair<NodeId, std::string>, std::string> redirects_;  // guarded by mutex_
   std::unique_ptr<rpc::PeerTable> peers_;  // made once, then kept; the pointer is guarded by mutex_
 };
 

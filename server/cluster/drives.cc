@@ -11,6 +11,7 @@
 #include "gateway/audit/segments.h"
 #include "server/cluster/joining.h"
 #include "server/cluster/membership.h"
+#include "server/cluster/run_marks.h"
 #include "server/keys/audit_key.h"
 #include "server/keys/login_pause.h"
 #include "server/keys/secrets.h"
@@ -38,6 +39,7 @@ Result<bool> is_blank(Disk& disk, std::string_view besides = {}) {
   for (const std::string& name : names) {
     if (name == "lost+found" || name == kLockFile || name == std::string(chunkserver::kIdentityFile) + ".new") continue;
     if (name.starts_with(kJoinKeyFile) || (!besides.empty() && name.starts_with(besides))) continue;
+    if (name == kRunMarkFile || name == std::string(kRunMarkFile) + ".new") continue;  // written after the drive was wiped
     if (name != "segments") return false;
     TRY(const auto segments, disk.list(name));
     if (!segments.empty()) return false;
@@ -49,7 +51,7 @@ Result<bool> is_blank(Disk& disk, std::string_view besides = {}) {
 Result<bool> is_unused(Disk& disk) {
   static const std::set<std::string> kOfEveryDrive{"lost+found", kLockFile, chunkserver::kIdentityFile, chunkserver::kIndexDir,
                                                    kMembershipFile, kCompleteFile, kCredentialsFile, kMasterKeyFile,
-                                                   kWrappedKeyFile, kKeyNameFile, kAuditKeyFile, kLoginPauseFile,
+                                                   kWrappedKeyFile, kKeyNameFile, kAuditKeyFile, kLoginPauseFile, kRunMarkFile,
                                                    gateway::audit::kFolder, "segments"};
   TRY(const auto names, disk.list(""));
   for (const std::string& name : names) {

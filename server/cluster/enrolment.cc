@@ -130,7 +130,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     LOG(info, "serve", "joining a cluster", field("at", config.cluster_join.front()));
     TRY(const JoinKey key, keep_join_key(drives));
     const auto join = [&] { return join_cluster(config, key, clock); };
-    TRY(joined, block_on(executor, retry_transient<Joined>(clock, rng, "join", join)));
+    TRY(joined, block_on(executor, retry_transient<Joined>(clock, "join", join)));
     const auto cluster = ClusterId::from_raw(joined->reply.state().cluster_id());
     if (!cluster) return Error(Errc::corrupt, "the join response has no cluster ID");
     return *cluster;

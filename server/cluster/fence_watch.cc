@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "common/backoff.h"
+
 namespace gabion::serve {
 
 task<Result<rpc::Reply>> probe_node(ClusterPort& port, NodeId node, TimePoint deadline) {
@@ -20,15 +22,15 @@ task<void> FenceWatch::run() {
   constexpr Duration kLongestPause = std::chrono::seconds(5);
   constexpr std::size_t kProbesPerRound = 4;
   std::size_t next = 0;
-  for (Duration pause = kStep; !stopping_; pause = std::min(2 * pause, kLongestPause)) {
+  for (Backoff backoff(kStep, kLongestPause); !stopping_;) {
     const std::vector<NodeId> members = options_.members();
-    const std::size_t probes = pause < kLongestPause ? members.size() : std::min(members.size(), kProbesPerRound);
+    const std::size_t probes = backoff.is_at_limit() ? std::min(members.size(), kProbesPerRound) : members.size();
     for (std::size_t i = 0; i < probes && !stopping_; ++i) {
       const NodeId node = members[next++ % members.size()];
       const auto reply = co_await probe_node(options_.port, node, options_.clock.now() + kProbeTime);
       if (!reply && reply.error().message.ends_with(kFencedOff)) options_.fenced(node);
     }
-    co_await stopping_.sleep(options_.clock, pause);
+    co_await stopping_.sleep(options_.clock, backoff.next(options_.clock.now()));
   }
 }
 

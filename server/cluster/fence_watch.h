@@ -20,7 +20,7 @@ class FenceWatch {
   struct Options {
     ClusterPort& port;
     Clock& clock;
-    std::function<std::vector<NodeId>()> members;  // of the metadata
+    std::function<std::vector<NodeId>()> members;  // of the metadata first, then other nodes
     std::function<void(NodeId told_by)> fenced;
   };
 

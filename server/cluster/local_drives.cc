@@ -19,6 +19,8 @@ namespace {
 
 constexpr std::uint64_t kOpeningBytes = 4 * MiB;
 constexpr std::size_t kIndexCacheBytes = 16 * MiB;
+constexpr std::size_t kSegmentsCheckedAtOnce = 32;
+constexpr std::uint64_t kExaminationsPerMeasuring = 5;
 
 // RocksDB begins with new files, and its answer to a full disk in the middle of them may be the end of the process.
 Result<void> check_room(const OpenDrive& drive) {
@@ -196,9 +198,23 @@ std::vector<Disk*> LocalDrives::disks_up() const {
 task<std::string> LocalDrives::examine(LocalDrive& drive) {
   auto read = [&disk = *drive.open.disk] { return chunkserver::read_identity(disk); };
   const auto identity = co_await drive.calls.run(drive.readers.get_executor(), std::move(read));
-  const auto status = co_await drive.store->status(Context{});
   if (!identity) co_return identity.error().message;
   if (identity->drive != drive.id()) co_return "another drive is mounted in its place";
+  auto look = [path = drive.open.path, earlier = drive.folders] { return Result<DriveFolders>(look_at_folders(path, earlier)); };
+  auto folders = co_await drive.calls.run(drive.readers.get_executor(), std::move(look));
+  if (!folders) co_return folders.error().message;
+  drive.folders = *std::move(folders);
+  if (!drive.folders.problem.empty()) co_return drive.folders.problem;
+  if (!drive.problem.empty()) co_return drive.problem;
+  if (drive.open.identity.metadata && drive.examinations % kExaminationsPerMeasuring == 0) {
+    auto measure = [path = drive.open.path] { return Result<std::uint64_t>(measure_metadata(path)); };
+    const auto bytes = co_await drive.calls.run(drive.readers.get_executor(), std::move(measure));
+    if (bytes) drive.metadata_bytes = *bytes;
+  }
+  const std::size_t segments = drive.examinations++ == 0 ? SIZE_MAX : kSegmentsCheckedAtOnce;
+  const auto checked = co_await drive.store->check_segments(segments);
+  if (!checked) co_return checked.error().message;
+  const auto status = co_await drive.store->status(Context{});
   if (!status) co_return status.error().message;
   if (status->health == chunkserver::DriveHealth::failed) co_return status->reason;
   drive.total_bytes = status->total_bytes;
@@ -206,6 +222,7 @@ task<std::string> LocalDrives::examine(LocalDrive& drive) {
   drive.shards = status->shards;
   drive.shard_bytes = status->shard_bytes;
   drive.garbage_since = status->garbage_since;
+  drive.garbage_bytes = status->garbage_bytes;
   co_return std::string();
 }
 

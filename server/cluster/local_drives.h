@@ -21,6 +21,7 @@
 #include "common/disk/drive_calls.h"
 #include "common/disk/patient_disk.h"
 #include "common/metrics.h"
+#include "server/cluster/drive_folders.h"
 #include "server/cluster/drives.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
@@ -47,6 +48,16 @@ struct LocalDrive {
   std::atomic<bool> up{false};
   std::atomic<std::uint64_t> total_bytes{0}, available_bytes{0}, shard_bytes{0}, shards{0};
   std::atomic<WallMicros> garbage_since{0};  // as DriveStatus has it
+  std::atomic<std::uint64_t> garbage_bytes{0};
+  // How often it was found that it may lack shards, and for how many of those times all that it lacks is queued for repair.
+  std::atomic<std::uint64_t> doubts{0}, doubts_checked{0};
+  std::uint64_t suspicions() const { return doubts + (store ? store->losses() : 0); }
+  bool is_incomplete() const { return doubts_checked != suspicions(); }
+  std::atomic<std::uint64_t> metadata_bytes{0};
+  std::uint64_t marked = 0;  // the count of the run mark that this process wrote last
+  std::string problem;       // that was found outside LocalDrives::watch(), which then gives the drive up
+  std::uint64_t examinations = 0;
+  DriveFolders folders;
 };
 
 class LocalDrives {

@@ -77,6 +77,7 @@ std::set<NodeId> voters_of_log(const LoggedGroup& group) {
 // Where every metadata node has every group, the nodes must be named exactly, so that the operator has thought of each of them.
 Result<void> check_lost_voters(const Membership& membership, const std::vector<LoggedGroup>& groups,
                                const std::set<NodeId>& lost) {
+  if (groups.empty()) return Error(Errc::invalid, "this node has no copy of the metadata: restore a backup instead");
   std::set<NodeId> others;
   for (const LoggedGroup& group : groups) {
     if (std::ranges::count(group.members, node_of(membership), &metadata::raft::Member::node) == 0) {
@@ -294,7 +295,7 @@ class MetadataRecovery {
     if (membership_.version() > current.version) current.state = membership_.state();
     fence_nodes(current.state, lost_);
     current.state.set_level(metadata::kNewestLevel);
-    current.state.set_recovered_us(clock_.wall());
+    current.state.set_recovered_us(std::max(clock_.wall(), current.state.recovered_us() + 1));
     *set.mutable_set_cluster_state()->mutable_state() = std::move(current.state);
     set.mutable_set_cluster_state()->set_expected_version(current.version);
     CO_CHECK(co_await commit_in(member.root(), std::move(set)));
@@ -348,7 +349,10 @@ Result<std::string> recover_metadata(const Config& config, const std::vector<std
          "  1. Start this node, and restart every other remaining node.\n"
          "  2. Add nodes with the metadata role until there are three.\n"
          "  3. Give up each lost node: gabion admin node give-up NAME\n"
-         "  4. Find objects that cannot be read: gabion admin scrub start --deep\n";
+         "  4. Find objects that cannot be read: gabion admin scrub start --deep\n"
+         "A lost node that returns stops once it reaches this one. Until then it may serve clients and send notifications:\n"
+         "keep it switched off, and change the credentials of event targets. It cannot use a backup repository that this\n"
+         "cluster has opened since, or a replication target where the remote's credentials may read and write .gabion/.\n";
 }
 
 }  // namespace gabion::serve

@@ -15,6 +15,17 @@ namespace {
 
 constexpr Duration kHandOver = std::chrono::seconds(2);
 
+// The metadata log knows drives by their IDs only.
+Error with_drive_paths(Error error, const LocalDrives& drives) {
+  for (const auto& drive : drives.all()) {
+    const std::string id = drive->id().to_hex();
+    if (const auto at = error.message.find(id); at != std::string::npos) {
+      error.message.insert(at + id.size(), " (" + drive->open.path + ")");
+    }
+  }
+  return error;
+}
+
 }  // namespace
 
 NodeMetadata::NodeMetadata(Options options) : options_(options), transport_(options.port) {
@@ -22,6 +33,7 @@ NodeMetadata::NodeMetadata(Options options) : options_(options), transport_(opti
   fetch.peers = &options_.port;
   fetch.background = checkpoint_.executor();
   fetch.clock = &options_.clock;
+  fetch.cancelled = [this] { return stopping_.load(); };
   fetcher_ = std::make_unique<metadata::StateFetcher>(std::move(fetch));
   metadata::StateSource::Options source;
   source.pin = [this](metadata::GroupId group) { return pin(group); };
@@ -64,6 +76,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   };
   options.start_of = [this](metadata::GroupId group) { return std::string(range_of(group).start()); };
   options.placement_of = [this](metadata::GroupId group) { return range_of(group); };
+  options.is_confirmed_by = options_.is_confirmed_by;
   options.allow_new = start != Start::restart;
   options.rocks.block_cache_bytes = options_.config.metadata_cache_bytes;
   options.rocks.write_buffer_bytes = options_.config.metadata_write_buffer_bytes;
@@ -71,7 +84,9 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   options.rocks.table_bytes = options_.config.metadata_table_bytes;
   options.rocks.open_files = static_cast<int>(options_.config.metadata_open_files);
   options.rocks.table_descriptors = descriptor_budget(options_.config).metadata_files;
-  TRY(member_, block_on(options_.background, metadata::LocalMetadata::open(std::move(options))));
+  auto opened = block_on(options_.background, metadata::LocalMetadata::open(std::move(options)));
+  if (!opened) return with_drive_paths(opened.error(), options_.drives);
+  member_ = *std::move(opened);
   transport_.set_receiver([member = member_.get()](NodeId from, metadata::GroupId group, std::string message) {
     member->receive(from, group, std::move(message));
   });
@@ -192,6 +207,7 @@ task<void> NodeMetadata::hand_over() {
 }
 
 task<void> NodeMetadata::stop() {
+  begin_stop();
   co_await source_->stop();
   if (member_) co_await member_->stop();
 }

@@ -31,6 +31,7 @@ class NodeMetadata {
     Clock& clock;
     Rng& rng;
     MetricsRegistry& registry;
+    std::function<bool(NodeId)> is_confirmed_by = nullptr;  // as in RaftNodeOptions
   };
   explicit NodeMetadata(Options options);
   ~NodeMetadata();

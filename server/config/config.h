@@ -19,6 +19,7 @@ namespace gabion::serve {
 struct Config {
   std::vector<std::string> drives;
   std::vector<std::string> replace;
+  std::string accept_older_metadata;
   std::string listen = "0.0.0.0:9000";
   std::string admin_listen = "127.0.0.1:9001";
   std::uint64_t threads = 0;  // 0: one for each core

@@ -10,6 +10,11 @@ namespace {
 
 constexpr std::size_t kSecretKeyMin = 8;
 
+const char* key_file_of(const Secrets& secrets) {
+  if (secrets.place->vault() != nullptr) return kWrappedKeyFile;
+  return secrets.place->where() == MasterKeyPlace::Where::drives ? kMasterKeyFile : nullptr;
+}
+
 std::string random_text(Rng& rng, std::size_t length) {
   static constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";  // 32 characters: no bias
   std::string text;
@@ -77,6 +82,18 @@ Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector
   if (secrets.place->vault() != nullptr) TRY_OK(copy_kept(others, kWrappedKeyFile, drive));
   if (secrets.credentials_on_drives) TRY_OK(keep_text({&drive}, kCredentialsFile, secrets.access_key + ":" + secrets.secret_key));
   return secrets.place->keep({&drive}, secrets.master_key.all());
+}
+
+std::vector<Disk*> lacking_master_key(std::vector<Disk*> drives, const Secrets& secrets) {
+  const char* const file = key_file_of(secrets);
+  std::erase_if(drives, [file](Disk* drive) { return file == nullptr || read_kept({drive}, file); });
+  return drives;
+}
+
+Result<void> restore_master_key(const std::vector<Disk*>& lacking, const std::vector<Disk*>& drives, const Secrets& secrets) {
+  if (!read_kept(drives, key_file_of(secrets))) return secrets.place->keep(drives, secrets.master_key.all());
+  for (Disk* const drive : lacking) TRY_OK(copy_kept(drives, key_file_of(secrets), *drive));
+  return {};
 }
 
 Result<void> store_secrets(const std::vector<Disk*>& drives, const RootCredentials& root, const SecretKey& master_key,

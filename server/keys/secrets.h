@@ -37,6 +37,11 @@ Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng&
 // Gives a new drive its copy of what is kept on the `others`, which are only read.
 Result<void> copy_secrets(Disk& drive, const Secrets& secrets, const std::vector<Disk*>& others);
 
+// The drives without a sound copy of the master key, if the node keeps it on them.
+std::vector<Disk*> lacking_master_key(std::vector<Disk*> drives, const Secrets& secrets);
+// Writes it again to those, which are among `drives`.
+Result<void> restore_master_key(const std::vector<Disk*>& lacking, const std::vector<Disk*>& drives, const Secrets& secrets);
+
 // Keeps what another node of the cluster gave and the environment does not, where load_secrets() will find it.
 Result<void> store_secrets(const std::vector<Disk*>& drives, const RootCredentials& root, const SecretKey& master_key,
                            const std::function<const char*(const char*)>& getenv,

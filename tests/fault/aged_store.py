@@ -41,6 +41,7 @@ def restart(store, environment=(), signal="TERM"):
 def restart_later(store, seconds):
     store.shift += seconds
     restart(store, [f"{name}={value}" for name, value in shifted_environment(store.shift).items()])
+    check(store.cluster.admin("clock", "accept", "--yes", code=None).returncode in (0, 1), "the later time was not accepted")
 
 
 def kill(store):

@@ -1,6 +1,9 @@
 // clockshift is preloaded into a program to shift its wall clock by CLOCK_SHIFT seconds, the monotonic clock left alone. It
+// reads the shift anew each time from the eight bytes of CLOCK_SHIFT_FILE instead, if that is set. It
 // asks the kernel directly and allocates nothing, so that it works below any allocator.
+#include <fcntl.h>
 #include <pthread.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -10,7 +13,20 @@
 
 namespace {
 
+const volatile time_t* shared_shift = nullptr;
+
+__attribute__((constructor)) void map_shift() {
+  const char* path = std::getenv("CLOCK_SHIFT_FILE");
+  if (path == nullptr) return;
+  const int file = open(path, O_RDONLY | O_CLOEXEC);
+  void* mapped = mmap(nullptr, sizeof(time_t), PROT_READ, MAP_SHARED, file, 0);
+  if (mapped == MAP_FAILED) std::abort();
+  close(file);
+  shared_shift = static_cast<const volatile time_t*>(mapped);
+}
+
 time_t shift() {
+  if (shared_shift != nullptr) return *shared_shift;
   const char* text = environ == nullptr ? nullptr : std::getenv("CLOCK_SHIFT");
   return text == nullptr ? 0 : std::strtol(text, nullptr, 10);
 }

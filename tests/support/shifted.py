@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import os
+import struct
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
@@ -17,6 +18,21 @@ def shifted_environment(shift):
     library = Path(os.environ.get("GABION_TOOLS", "")).resolve() / "libclockshift.so"
     check(library.exists(), f"{library} is missing: build the target script_tests and set GABION_TOOLS to the build folder")
     return {"LD_PRELOAD": str(library), "CLOCK_SHIFT": str(shift)}
+
+
+class SharedShift:
+    """The wall clock of all programs that have `environment`, which jumps while they run."""
+
+    def __init__(self, path):
+        self.path = path
+        path.write_bytes(bytes(8))
+        self.seconds = 0
+        self.environment = shifted_environment(0) | {"CLOCK_SHIFT_FILE": str(path)}
+
+    def set(self, seconds):
+        self.seconds = seconds
+        with self.path.open("r+b") as file:
+            file.write(struct.pack("q", seconds))
 
 
 class ShiftedClient(S3):

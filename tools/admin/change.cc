@@ -90,8 +90,12 @@ int make_change(Session& session, boost::json::object change, const std::string&
   Planned planned;
   planned.plans = "plans";
   planned.changes = "changes";
-  planned.request["change"] = std::move(change);
   planned.command = command;
+  if (session.options.accept_data_loss) {
+    change["acceptDataLoss"] = true;
+    planned.command += " --accept-data-loss";
+  }
+  planned.request["change"] = std::move(change);
   planned.text = [&session](const boost::json::object& plan) { return plan_text(session, plan); };
   planned.done = [&session](const Answer& answer) { return applied(session, answer); };
   return plan_and_apply(session, planned);

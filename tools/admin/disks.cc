@@ -86,11 +86,14 @@ Result<boost::json::object> new_link_body(const DiskWish& wish, WallMicros now) 
 
 int disk_list(Session& session, const DiskWish& wish) {
   const Answer answer = session.client.get(disks_path(wish, "disks"));
-  return show_disk_items(session, answer, {"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY"}, [&](const DiskItem& disk) {
+  return show_disk_items(session, answer, {"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY", "STORED"}, [&](const DiskItem& disk) {
     const bool is_orphan = disk.contains("homeOfId") && !disk.contains("homeOf");
-    return std::vector{text_of(disk, "name"), session.size_of(disk, "bytes"), std::to_string(number_of(disk, "objects")),
+    return std::vector{text_of(disk, "name"),
+                       session.size_of(disk, "bytes"),
+                       std::to_string(number_of(disk, "objects")),
                        is_orphan ? "(deleted user)" : or_dash(text_of(disk, "homeOf")),
-                       disk.contains("historyDays") ? fmt::format("{}d", number_of(disk, "historyDays")) : "-"};
+                       disk.contains("historyDays") ? fmt::format("{}d", number_of(disk, "historyDays")) : "-",
+                       disk.contains("storedBytes") ? session.size_of(disk, "storedBytes") : "-"};
   });
 }
 

@@ -32,6 +32,15 @@ Table job_table(const Session& session, const boost::json::object& body) {
     table.add({text_of(job, "name"), text_of(job, "type"), text_of(job, "state"), percent(real_of(job, "fraction")),
                std::to_string(number_of(job, "failedBlocks")), started, text_of(job, "reason")});
   }
+  for (const auto& item : list_of(body, "services")) {
+    if (!item.is_object()) continue;
+    const auto& job = item.get_object();
+    std::string started = text_of(job, "started");
+    if (session.terminal.out_is_terminal && !started.empty()) started = ago(started, session.clock.wall());
+    table.add({text_of(job, "name"), text_of(job, "type"), text_of(job, "state"),
+               job.contains("fraction") ? percent(real_of(job, "fraction")) : "-", std::to_string(number_of(job, "failed")),
+               or_dash(started), text_of(job, "detail")});
+  }
   return table;
 }
 
@@ -47,7 +56,11 @@ int start_job(Session& session, const std::string& path) {
 }
 
 int job_list(Session& session) {
-  return session.show_table(session.client.get("jobs"), [&](const auto& body) { return job_table(session, body); });
+  const Answer answer = session.client.get("jobs");
+  const int shown = session.show_table(answer, [&](const auto& body) { return job_table(session, body); });
+  if (shown != 0 || !answer.body.contains("incomplete")) return shown;
+  session.note(fmt::format("the list may be incomplete: {}\n", text_of(answer.body, "incomplete")));
+  return static_cast<int>(Exit::partial);
 }
 
 int job_show(Session& session, const std::string& job) {

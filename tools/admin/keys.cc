@@ -142,11 +142,15 @@ int tenant_delete_with_data(Session& session, const std::string& name, const std
   if (suspended.exit != Exit::ok) return session.fail(suspended);
   boost::json::object body;
   body["tenant"] = name;
-  const int destroyed = follow_order(session, session.client.post("kms/destructions", body), backups);
+  const Answer order = session.client.post("kms/destructions", body);
+  const int destroyed = follow_order(session, order, backups);
   // What operators have left to do about backups does not need the tenant.
   if (destroyed != static_cast<int>(Exit::ok) && destroyed != static_cast<int>(Exit::job_failed)) return destroyed;
   const int deleted = session.show(session.client.post(path + "/delete", {}), [](const auto&) { return std::string(); });
-  return deleted != static_cast<int>(Exit::ok) ? deleted : destroyed;
+  if (deleted != static_cast<int>(Exit::ok)) return deleted;
+  // Its accounts leave the repositories only now that it is gone.
+  const int purged = backups.revoke ? purge_repositories(session, text_of(order.body, "id")) : deleted;
+  return purged != static_cast<int>(Exit::ok) ? purged : destroyed;
 }
 
 int receipt_key(Session& session) {

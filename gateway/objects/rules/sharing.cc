@@ -18,6 +18,12 @@ bool can_share(const Call& call, const OpenObject& source, const Destination& to
          are_alike(source.encryption, source.owner, to.encryption, call.bucket.record.owner());
 }
 
+task<bool> is_source_safe(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range) {
+  const metadata::Object& stored = source.stored;
+  return backend.data.is_shareable(call.context, stored.group, stored.version.manifest(), stored.manifest, range.offset,
+                                   range.length);
+}
+
 task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range) {
   WrappedKeys out;
   const metadata::Object& stored = source.stored;

@@ -14,6 +14,8 @@ using WrappedKeys = google::protobuf::RepeatedPtrField<metadata::WrappedAnew>;
 Outcome<> check_copied_size(const Call& call, std::uint64_t size);
 // Whether the copy may refer to the source's blocks instead of writing them again.
 bool can_share(const Call& call, const OpenObject& source, const Destination& to);
+// Whether a copy that shares these bytes would be as safe as new data. During an outage it may have to be written instead.
+task<bool> is_source_safe(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range);
 // For the command of a copy that shares these bytes of the source: without them it would be lost with the source bucket's key.
 task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range);
 // Before the commit of a copy that took long: whether the caller may still read the source and write the key.

@@ -245,7 +245,7 @@ task<Result<boost::json::object>> BucketsApi::answer(Context ctx, std::string me
                                                      boost::json::object body) {
   CO_TRY(auto found, find_route(kBucketsRoutes, method, path));
   const AdminOperation& operation = found.route->operation;
-  CO_CHECK(check_member_names(body, operation.body_members == nullptr ? std::vector<std::string>() : operation.body_members()));
+  CO_CHECK(check_body(operation, body));
   CO_TRY(const gateway::iam::TenantPtr tenant, co_await needs_.accounts.tenant(ctx, found.names[0]));
   CO_CHECK(check_not_suspended(*tenant));
   found.names[0] = tenant->name();

@@ -86,6 +86,7 @@ std::string make_receipt(const Destruction& what, const ReceiptFacts& facts, con
   }
   out["backups"] = facts.backups;
   for (const auto& member : facts.copies) out[member.key()] = member.value();
+  if (out.contains("restored")) out.erase("unreadableSince");
   out["issued"] = iso_date(facts.now);
   out["publicKey"] = key.public_key();
   std::string text = boost::json::serialize(out);

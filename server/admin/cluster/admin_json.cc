@@ -29,7 +29,7 @@ doc::Presence state_of(const Item& item) {
 doc::Nullable<std::uint64_t> figure(bool known, std::uint64_t number) { return {known ? std::optional(number) : std::nullopt}; }
 
 struct Space {
-  std::uint64_t drives = 0, drives_up = 0, capacity = 0, used = 0, available = 0;
+  std::uint64_t drives = 0, drives_up = 0, capacity = 0, used = 0, available = 0, reclaimable = 0;
   bool known = true;  // of every drive that counts as up
 };
 
@@ -40,8 +40,9 @@ Space space_of(const ClusterView& view, NodeId node) {
     ++space.drives;
     space.drives_up += drive.up ? 1 : 0;
     space.capacity += drive.capacity;
-    space.used += drive.used;
+    space.used += drive.used + drive.metadata;
     space.available += drive.available;
+    space.reclaimable += drive.reclaimable;
     space.known = space.known && (drive.known() || !drive.up);
   }
   return space;
@@ -58,6 +59,7 @@ doc::Space space_json(const ClusterView& view, const Space& space) {
   out.raw_bytes = figure(space.known, space.capacity);
   out.used_bytes = figure(space.known, space.used);
   out.available_bytes = figure(space.known, space.available);
+  out.reclaimable_bytes = figure(space.known, space.reclaimable);
   out.usable_bytes = figure(space.known, usable(view, space.capacity));
   out.usable_available_bytes = figure(space.known, usable(view, space.available));
   return out;
@@ -217,8 +219,9 @@ object ring_json(const ClusterView& view) {
   return doc::write(out);
 }
 
-object capacity_json(const ClusterView& view) {
+object capacity_json(const ClusterView& view, std::optional<std::uint64_t> stored_bytes) {
   doc::Capacity out;
+  out.stored_bytes = stored_bytes;
   out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
   out.total = space_json(view, space_of(view, NodeId{}));
   for (const DeduplicatedView& of : view.deduplicated) {
@@ -343,6 +346,7 @@ Result<Change> change_of(const object& request) {
     TRY(change.node, node_of(node));
   }
   TRY(change.allow_fewer_voters, flag_in(request, "allowFewerVoters"));
+  TRY(change.accept_data_loss, flag_in(request, "acceptDataLoss"));
   if (const auto* const given = request.if_contains("partitions")) {
     const auto partitions = boost::json::try_value_to<std::uint32_t>(*given);
     if (!partitions || *partitions == 0 || change.kind != ChangeKind::rebalance) {

@@ -136,7 +136,13 @@ task<Result<object>> tell_ring(ClusterControl& control, Context ctx, Call) {
 
 task<Result<object>> capacity(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
-  co_return capacity_json(view);
+  // Not known while a metadata group is being split or has no leader.
+  std::optional<std::uint64_t> stored;
+  if (const auto classes = co_await control.classes(ctx)) {
+    stored = 0;
+    for (const ClassView& of_class : *classes) *stored += of_class.bytes;
+  }
+  co_return capacity_json(view, stored);
 }
 
 task<Result<object>> classes(ClusterControl& control, Context ctx, Call) {
@@ -167,10 +173,17 @@ task<Result<object>> set_repair(ClusterControl& control, Context ctx, Call call)
   co_return co_await repair(control, ctx, std::move(call));
 }
 
-task<Result<object>> jobs(ClusterControl& control, Context ctx, Call) {
+task<Result<object>> list_jobs(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   doc::JobList out;
   for (const JobView& job : view.jobs) out.items.push_back(job_json(job));
+  for (const ServiceJobView& job : view.service_jobs) {
+    const auto started = job.started == 0 ? std::nullopt : std::optional(doc::Time{job.started});
+    out.services.push_back({job.type, job.name, job.state, job.detail, job.command, started, job.fraction, job.failed});
+  }
+  for (const Problem& problem : view.reported) {
+    if (problem.code == "STATUS_INCOMPLETE") out.incomplete = problem.message;
+  }
   co_return doc::write(out);
 }
 
@@ -431,7 +444,8 @@ constexpr std::array kRoutes = {
     Route{http_get<doc::StorageClassList>("classes", "ListClasses", "The storage classes and what they hold."), classes},
     Route{http_post<doc::Plan, doc::PlanRequest>("plans", "PlanChange", "Show what a change of the layout would do."), plan},
     Route{http_post<doc::Applied, doc::ApplyRequest>("changes", "ApplyChange", "Apply a change as it was planned."), apply},
-    Route{http_get<doc::JobList>("jobs", "ListJobs", "Running and recent jobs, oldest first."), jobs},
+    Route{http_get<doc::JobList>("jobs", "ListJobs",
+          "Running and recent jobs, oldest first; also backups, restores, imports and replication."), list_jobs},
     Route{http_get<doc::Job>("jobs/{job}", "GetJob", "One job."), job},
     Route{http_post<doc::Job>("jobs/{job}/pause", "PauseJob", "Pause a job."), pause_job},
     Route{http_post<doc::Job>("jobs/{job}/resume", "ResumeJob", "Resume a job."), resume_job},

@@ -250,6 +250,7 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
     for (const DriveReport& drive : report.drives) {
       out.facts.stored_bytes += drive.used;
       out.capacities.emplace_back(drive.id, drive.capacity);
+      if (drive.full) out.full.emplace(drive.id, drive.used);
       if (report.up && drive.up) out.working.push_back(drive.id);
     }
     const metadata::NodeInfo* node = cluster::find_node(state, report.node);
@@ -331,7 +332,9 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
       if (view.objects != 0 || view.bytes != 0) known.classes_in_use.push_back(view.name);
     }
   }
-  co_return plan_change(current.state, change, std::move(fresh), known);
+  CO_TRY(PlannedChange out, plan_change(current.state, change, std::move(fresh), known));
+  CO_CHECK(co_await check_data_loss(ctx, current.state, change, out));
+  co_return out;
 }
 
 task<Result<Plan>> NodeClusterControl::plan(Context ctx, Change change) {

@@ -5,9 +5,11 @@
 #include <boost/json/object.hpp>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "common/rng.h"
 #include "maintenance/census.h"
+#include "maintenance/missing_shards.h"
 #include "metadata/metadata.h"
 #include "metadata/raft/raft.h"
 #include "server/admin/admin_api.h"
@@ -30,6 +32,8 @@ struct ClusterControlOptions {
   std::function<metadata::cluster::PlacementFacts()> placement = [] { return metadata::cluster::PlacementFacts(); };
   // Of one group alone, wherever it is led.
   std::function<task<Result<metadata::Statistics>>(Context, metadata::GroupId)> statistics;
+  // What would be lost with these drives. Empty: no plan asks.
+  std::function<task<gateway::data::LossCount>(Context, std::set<DriveId>)> count_losses;
   std::function<task<Result<void>>(Context, std::string)> init;
   std::function<Result<void>(metadata::ClusterState&)> replace_authority;  // begins it
   std::function<task<Result<LocalDriveView>>(std::string, ClusterControl::Drive)> local_drive;
@@ -82,6 +86,9 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<boost::json::object>> audit(Context ctx, NodeId node, boost::json::object question) override;
 
  private:
+  // denied if the change gives up drives without which data cannot be read; with the override, that becomes a warning.
+  task<Result<void>> check_data_loss(Context ctx, const metadata::ClusterState& before, const Change& change,
+                                     PlannedChange& planned);
   task<Result<std::uint64_t>> add_job(Context ctx, metadata::JobKind wanted, bool deep);
   // What the groups count that answer soon.
   task<std::map<metadata::GroupId, metadata::Statistics>> count(Context ctx, std::vector<RaftGroupView> groups);

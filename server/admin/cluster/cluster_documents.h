@@ -72,10 +72,20 @@ BOOST_DESCRIBE_STRUCT(Job, (),
                       (name, type, state, reason, next, started, finished, blocks_done, blocks_total, bytes_moved, failed_blocks,
                        deep, findings, bytes_per_second, fraction, seconds_left, workers))
 
+struct ServiceJob {
+  std::string type, name, state, detail, command;
+  std::optional<Time> started;
+  std::optional<double> fraction;
+  std::uint64_t failed = 0;
+};
+BOOST_DESCRIBE_STRUCT(ServiceJob, (), (type, name, state, detail, command, started, fraction, failed))
+
 struct JobList {
   std::vector<Job> items;
+  std::vector<ServiceJob> services;
+  std::optional<std::string> incomplete;  // why `services` may lack some
 };
-BOOST_DESCRIBE_STRUCT(JobList, (), (items))
+BOOST_DESCRIBE_STRUCT(JobList, (), (items, services, incomplete))
 
 struct ScrubStatus {
   std::optional<Job> job;
@@ -141,9 +151,10 @@ BOOST_DESCRIBE_STRUCT(LifecycleStatus, (), (items))
 // --- Health ---
 
 struct Space {
-  Nullable<std::uint64_t> raw_bytes, used_bytes, available_bytes, usable_bytes, usable_available_bytes;
+  Nullable<std::uint64_t> raw_bytes, used_bytes, available_bytes, usable_bytes, usable_available_bytes, reclaimable_bytes;
 };
-BOOST_DESCRIBE_STRUCT(Space, (), (raw_bytes, used_bytes, available_bytes, usable_bytes, usable_available_bytes))
+BOOST_DESCRIBE_STRUCT(Space, (),
+                      (raw_bytes, used_bytes, available_bytes, usable_bytes, usable_available_bytes, reclaimable_bytes))
 
 struct StoredCoding {
   std::string class_, code;
@@ -293,8 +304,9 @@ struct Capacity {
   std::vector<Deduplicated> deduplicated;
   std::vector<Compressed> compressed;
   std::vector<NodeCapacity> nodes;
+  std::optional<std::uint64_t> stored_bytes;  // of all objects, with old versions, trash and unfinished uploads
 };
-BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes))
+BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes, stored_bytes))
 
 struct StorageClass {
   std::string name, code;
@@ -345,10 +357,10 @@ BOOST_DESCRIBE_STRUCT(JoinGrant, (), (join, token, expires))
 struct Change {
   ChangeKind kind{};
   std::optional<std::string> node, drive, path, class_, code;
-  std::optional<bool> allow_fewer_voters;
+  std::optional<bool> allow_fewer_voters, accept_data_loss;
   std::optional<std::uint64_t> partitions;
 };
-BOOST_DESCRIBE_STRUCT(Change, (), (kind, node, drive, path, class_, code, allow_fewer_voters, partitions))
+BOOST_DESCRIBE_STRUCT(Change, (), (kind, node, drive, path, class_, code, allow_fewer_voters, accept_data_loss, partitions))
 
 struct PlanRequest {
   Change change;

@@ -70,6 +70,10 @@ std::vector<RaftGroupView> group_views(const metadata::ClusterState& state, cons
     const bool led = view.leader == self || (leader != reports.end() && leader->up);
     if (!led) view.leader = NodeId{};
     view.lost = !led && all_heard && founded.contains(group);
+    for (RaftMemberView& member : view.members) {
+      const auto report = std::ranges::find(reports, member.node, &NodeReport::node);
+      if (report != reports.end() && report->up && report->metadata_failed) member.matched = 0;
+    }
     out.push_back(std::move(view));
   }
   return out;

@@ -1,6 +1,7 @@
 #include "server/admin/cluster/layout_change.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <numeric>
@@ -12,6 +13,7 @@
 #include "common/text.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
+#include "ring/ring.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "server/admin/cluster/voters.h"
 
@@ -191,6 +193,44 @@ Result<void> check_voters(const ClusterState& before, const ClusterState& after,
   return {};
 }
 
+// The share of all objects' bytes that each drive has to store.
+Result<std::map<DriveId, double>> loads_by_drive(const ClusterState& state) {
+  TRY(const ring::Ring ring, ring::Ring::decode(state.ring()));
+  std::map<DriveId, double> loads;
+  const double of_place = 1.0 / ring.partitions() / state.data_shards();
+  for (std::uint32_t partition = 0; partition < ring.partitions(); ++partition) {
+    const auto row = ring.row(partition);
+    const std::size_t shards = std::min<std::size_t>(row.size(), state.data_shards() + state.parity_shards());
+    for (const ring::DriveIndex index : row.first(shards)) loads[ring.drives()[index].id] += of_place;
+  }
+  return loads;
+}
+
+// A class that follows the number of drives may spend a new drive on parity.
+Result<void> warn_of_full_drives(const ClusterState& before, const ClusterState& after, const PlanFacts& facts,
+                                 std::vector<std::string>& warnings) {
+  constexpr double kLeastRelief = 16 * MiB;
+  if (facts.full.empty()) return {};
+  TRY(auto had, loads_by_drive(before));
+  TRY(const auto gets, loads_by_drive(after));
+  std::vector<std::string> names;
+  for (const auto& [id, load] : gets) {
+    const auto full = facts.full.find(id);
+    if (full == facts.full.end()) continue;
+    const double kept = had[id] == 0 ? 1 : load / had[id];
+    const metadata::DriveInfo* const drive = cluster::find_drive(after, id);
+    const double relief = static_cast<double>(full->second) * (1 - kept);
+    if (drive != nullptr && relief < kLeastRelief) names.push_back(cluster::drive_name(*drive));
+  }
+  if (names.empty()) return {};
+  std::ranges::sort(names);
+  const std::size_t needed = after.data_shards() + std::min(after.parity_shards(), 1u), roomy = gets.size() - names.size();
+  const std::string effect = roomy < needed ? fmt::format(", so this drive is not enough: writes need room on {}", needed) : "";
+  warnings.push_back(fmt::format("{} will stay full{}: add more or larger drives, on each node that has full ones",
+                                 fmt::join(names, ", "), effect));
+  return {};
+}
+
 bool shrinks(ChangeKind kind) { return kind == ChangeKind::drain_node || kind == ChangeKind::drain_drive; }
 
 }  // namespace
@@ -212,6 +252,7 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   const ClusterState after = cluster::when_narrow(next.state);
   TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
   if (shrinks(change.kind)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
+  if (change.kind == ChangeKind::add_drive) TRY_OK(warn_of_full_drives(state, after, facts, plan.warnings));
   if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
   else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);
   warn_of_class(next.plan, facts, facts.capacity_of(state), plan.warnings);

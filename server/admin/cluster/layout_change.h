@@ -2,6 +2,7 @@
 // is safe beyond what the layout itself demands. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "metadata/cluster/layout.h"
@@ -15,6 +16,7 @@ struct PlanFacts {
   std::uint64_t bytes_per_second = 0;    // that one node moves
   std::uint64_t capacity_of(const metadata::ClusterState& state) const;  // of the drives that take new data
   std::vector<std::pair<DriveId, std::uint64_t>> capacities;
+  std::map<DriveId, std::uint64_t> full;  // drives that take no new shards, with the bytes of those that they have
   std::vector<DriveId> working;          // drives, as their nodes say
   std::vector<NodeId> up;                // or not known to be down
   std::vector<NodeId> members;           // of any group of the metadata, whatever the state says

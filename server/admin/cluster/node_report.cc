@@ -37,6 +37,9 @@ DriveReport drive_report(const metadata::cluster::DriveReport& heard, const std:
   out.device = heard.device();
   out.machine = heard.machine();
   out.shards = heard.shards();
+  out.reclaimable = heard.garbage_bytes();
+  out.metadata = heard.metadata_bytes();
+  out.incomplete = heard.incomplete();
   out.garbage_since = heard.garbage_since_us();
   out.erase_by = heard.erase_by_us();
   return out;
@@ -94,6 +97,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.audit_lost = status.last.audit_lost();
     report.vault_failing = status.last.vault_failing();
     report.metadata_copies = status.last.metadata_copies();
+    report.metadata_failed = status.last.metadata_failed();
     report.foreign_rows = status.last.foreign_rows();
     report.clock_ahead = status.last.clock_ahead_us();
     for (const auto& drive : status.last.drives()) report.drives.push_back(drive_report(drive, sharing));

@@ -15,8 +15,8 @@ struct DriveReport {
   DriveId id;
   bool up = false;
   // Drives on one file system have equal shares of its capacity and free space, so that sums count it once.
-  std::uint64_t capacity = 0, used = 0, available = 0, shards = 0;
-  bool full = false;
+  std::uint64_t capacity = 0, used = 0, available = 0, shards = 0, reclaimable = 0, metadata = 0;
+  bool full = false, incomplete = false;
   std::string device, machine;  // as in DriveView
   WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none
   WallMicros erase_by = 0;       // when that will be gone at the latest
@@ -39,6 +39,7 @@ struct NodeReport {
   bool vault_failing = false;
   std::int64_t clock_ahead = 0;
   unsigned metadata_copies = 0;
+  bool metadata_failed = false;
   std::uint64_t foreign_rows = 0;
   std::vector<RaftGroupView> groups;  // that it leads
   std::vector<DriveReport> drives;

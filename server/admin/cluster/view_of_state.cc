@@ -38,6 +38,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
   out.metadata_copies = out.up ? report->metadata_copies : 0;
+  out.metadata_failed = out.up && report->metadata_failed;
   out.foreign_rows = out.up ? report->foreign_rows : 0;
   out.clock_ahead = out.up ? report->clock_ahead : 0;
   if (out.up) out.full_metadata_drives = report->full_metadata_drives;
@@ -59,6 +60,11 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
   out.draining = info.draining() || (node != nullptr && node->draining());
   out.out = info.out() || (node != nullptr && node->out());
   out.weight = info.weight();
+  // Earlier releases did not record a replacement. A later drive of the same name shows it.
+  const auto newest = std::find_if(state.drives().rbegin(), state.drives().rend(), [&](const metadata::DriveInfo& d) {
+    return cluster::drive_name(d) == cluster::drive_name(info);
+  });
+  out.replaced = info.out() && (info.replaced() || newest->id() != info.id());
   if (report == nullptr) return out;
   out.up = report->up && report->drives.empty();  // not heard of yet
   for (const DriveReport& drive : report->drives) {
@@ -69,6 +75,9 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
     out.available = drive.available;
     out.shards = drive.shards;
     out.full = drive.full;
+    out.reclaimable = drive.reclaimable;
+    out.metadata = drive.metadata;
+    out.incomplete = drive.incomplete;
     out.device = drive.device;
     out.machine = drive.machine;
     out.garbage_since = drive.garbage_since;

@@ -34,8 +34,9 @@ struct ListedDisk {
   std::optional<std::string> home_of_id, home_of;
   std::optional<std::uint64_t> history_days;
   Time created;
+  std::optional<std::uint64_t> stored_bytes;  // with trash, history and unfinished uploads
 };
-BOOST_DESCRIBE_STRUCT(ListedDisk, (), (name, bytes, objects, home_of_id, home_of, history_days, created))
+BOOST_DESCRIBE_STRUCT(ListedDisk, (), (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes))
 
 struct DiskList {
   std::vector<ListedDisk> items;

@@ -10,6 +10,7 @@
 #include "gateway/files/trash.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/links/links.h"
+#include "gateway/usage/stock.h"
 #include "metadata/level.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/disks/disk_call.h"
@@ -84,6 +85,12 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
   CO_TRY(const auto disks, for_admin(co_await request.layer.disks.list(request.call)));
   std::unordered_map<std::string_view, std::string_view> users;
   for (const auto& [key, user] : request.tenant->data().users.all()) users.emplace(user->id(), user->name());
+  // Not known while a metadata group is being split.
+  const auto stock = co_await gateway::usage::take_stock(*request.parts.metadata, request.call.context, 0);
+  std::unordered_map<metadata::BucketId, std::uint64_t> stored;
+  for (int i = 0; stock && i < stock->buckets_size(); ++i) {
+    for (const auto& of_class : stock->buckets(i).classes()) stored[stock->buckets(i).bucket()] += of_class.bytes();
+  }
   doc::DiskList out;
   for (std::size_t first = 0; first < disks.size(); first += kDisksSizedAtOnce) {
     const auto batch = std::span(disks).subspan(first, std::min(kDisksSizedAtOnce, disks.size() - first));
@@ -97,6 +104,7 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
       item.name = batch[i].name;
       item.bytes = sizes[i].bytes;
       item.objects = sizes[i].objects;
+      if (stock) item.stored_bytes = stored[records[i].id()];
       if (!home_of.empty()) item.home_of_id = home_of;
       if (const auto user = users.find(home_of); user != users.end()) item.home_of = user->second;
       if (days) item.history_days = *days;
@@ -320,8 +328,7 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
 task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
                                      std::vector<std::string> names, object body) {
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
-  const auto members = route.operation.body_members;
-  CO_CHECK(check_member_names(body, members == nullptr ? std::vector<std::string>() : members()));
+  CO_CHECK(check_body(route.operation, body));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
   if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
   const bool of_disk = route.about == DisksRoute::About::one_disk;

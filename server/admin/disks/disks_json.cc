@@ -85,16 +85,6 @@ doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::
   return out;
 }
 
-Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names) {
-  for (const auto& member : body) {
-    const std::string_view name = member.key();
-    if (std::ranges::count(names, name) != 0) continue;
-    const std::string known = names.empty() ? "none" : fmt::format("{}", fmt::join(names, " "));
-    return Error(Errc::invalid, fmt::format("unknown member \"{}\"; this request takes: {}", name, known));
-  }
-  return {};
-}
-
 Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body) {
   TRY(const auto days, bounded_number_in(body, "historyDays", gateway::disk::kHistoryDaysMin, gateway::disk::kHistoryDaysMax));
   return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;

@@ -20,8 +20,6 @@ doc::LinkRules link_rules_json(const gateway::objects::LinkRules& rules);
 // `used`: 0 if it never was.
 doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
 
-// `invalid` if the body has a member that is not among the names.
-Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names);
 // Absent if the body has no "historyDays".
 Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
 // "path" without leading slashes; empty for the root, or if there is none.

@@ -12,6 +12,22 @@ constexpr std::uint64_t kBackupLagMax = 900;        // seconds beyond the interv
 constexpr std::uint64_t kDrillAgeMax = 15 * 86400;  // two weekly drills are missing
 constexpr std::uint64_t kGapShown = 7 * 86400;
 
+ServiceJobView backup_job_view(const backup::Backup& backup, std::uint64_t lag) {
+  const backup::Status& status = backup.status;
+  const std::string& name = backup.definition.name();
+  ServiceJobView job{"backup", name, std::string(backup::state_of(backup)), status.error(), "gabion admin backup status " + name};
+  job.started = backup.definition.created_us();
+  job.failed = status.unreadable_count();
+  if (!job.detail.empty() || backup.definition.removed_us() != 0) return job;
+  for (const std::string& error :
+       {status.verify().error(), status.prune().error(), status.lock().error(), backup.drill.error()}) {
+    if (job.detail.empty()) job.detail = error;
+  }
+  if (!job.detail.empty()) job.state = "check-failed";
+  if (job.detail.empty()) job.detail = span_text(lag) + " behind";
+  return job;
+}
+
 }  // namespace
 
 void report_backup(const backup::Backup& backup, Duration interval, WallMicros now, ClusterView& view) {
@@ -20,6 +36,7 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
   const std::uint64_t lag = backup::lag_seconds(backup, now);
   view.backups.push_back(
       {name, std::string(backup::state_of(backup)), status.protected_until_us(), lag, backup.drill.last_good_us()});
+  view.service_jobs.push_back(backup_job_view(backup, lag));
   if (backup.definition.removed_us() != 0) return;
   const auto warn = [&](const char* code, const std::string& message, std::string_view verb) {
     view.reported.push_back(
@@ -47,6 +64,8 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
   }
   if (!status.verify().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to verify: " + status.verify().error(), "verify");
   if (!status.prune().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to prune: " + status.prune().error(), "prune");
+  if (!status.lock().error().empty())
+    warn("BACKUP_CHECK_FAILED", "failed to extend its locks: " + status.lock().error(), "status");
   const std::uint64_t untested = backup::drill_age_seconds(backup, now);
   if (!backup.drill.error().empty()) {
     warn("BACKUP_DRILL_FAILED", "failed its drill: " + backup.drill.error(), "drill");

@@ -57,27 +57,62 @@ std::vector<Voters> voters_of(const ClusterView& view) {
   return out;
 }
 
+const RaftMemberView* member_in(const RaftGroupView& group, NodeId node) {
+  const auto found = std::ranges::find(group.members, node, &RaftMemberView::node);
+  return found == group.members.end() ? nullptr : &*found;
+}
+
+std::string two_members_text(const ClusterView& view) {
+  std::vector<NodeId> voters, others;
+  for (const NodeView& node : view.nodes) {
+    const auto votes = [&](const RaftGroupView& group) {
+      const RaftMemberView* const member = member_in(group, node.id);
+      return member != nullptr && member->role == RaftRole::voter;
+    };
+    if (node.metadata) (std::ranges::any_of(view.groups, votes) ? voters : others).push_back(node.id);
+  }
+  if (voters.size() != 1) return "with two metadata members, a single failure loses quorum";
+  const bool has_copy = std::ranges::all_of(view.groups, [&](const RaftGroupView& group) {
+    const RaftMemberView* const member = member_in(group, others[0]);
+    return member != nullptr && member->matched.value_or(0) != 0;
+  });
+  const char* const copy = has_copy ? "keeps a copy, from which `gabion recover-metadata` can continue without the latest changes"
+                                    : "has no current copy of the metadata";
+  return fmt::format("the cluster stops without {0}, its only voter; {1} {2}", to_string(voters[0]), to_string(others[0]), copy);
+}
+
 void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
   const auto groups = voters_of(view);
   const auto less = [](const Voters& a, const Voters& b) { return a.may_fail() < b.may_fail(); };
   const auto worst = std::min_element(groups.begin(), groups.end(), less);
   const auto degraded = std::count_if(groups.begin(), groups.end(), [](const Voters& v) { return v.up < v.all; });
+  std::string action = "start the members that are down";
+  for (const NodeView& node : view.nodes) {
+    if (!node.metadata_failed) continue;
+    action += fmt::format("; the replicas of {} have failed: read its log, and restart it", to_string(node.id));
+  }
   if (worst->all > 1 && worst->up < worst->all) {
     const std::string where = groups.size() == 1 ? "" : fmt::format(" in {} of {} groups", degraded, groups.size());
     out.push_back({Health::warn, "METADATA_DEGRADED",
                    fmt::format("{} of {} metadata members are up{}; further failures tolerated: {}", worst->up,
                                worst->all, where, worst->may_fail()),
-                   "start the members that are down"});
+                   action});
   }
   const auto members = std::count_if(view.nodes.begin(), view.nodes.end(), [](const NodeView& n) { return n.metadata; });
   if (members == 2) {
-    out.push_back({Health::warn, "METADATA_TWO_MEMBERS", "with two metadata members, a single failure loses quorum",
+    out.push_back({Health::warn, "METADATA_TWO_MEMBERS", two_members_text(view),
                    "add a third node with the metadata role: gabion admin node add"});
   }
 }
 
 void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
+    if (node.out) {
+      out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out", to_string(node.id)),
+                     fmt::format("if it is permanently lost: gabion admin node remove {0}; "
+                                 "if it is back: gabion admin node undrain {0}",
+                                 to_string(node.id))});
+    }
     if (node.out || node.up) continue;
     out.push_back({Health::warn, "NODE_DOWN", fmt::format("{} is down for {}", to_string(node.id), span_text(node.down_seconds)),
                    fmt::format("start it; if it is permanently lost: gabion admin node give-up {}", to_string(node.id))});
@@ -112,7 +147,7 @@ void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
     if (node.audit_lost != 0) {
       out.push_back({Health::warn, "AUDIT_LOST",
                      fmt::format("{} has lost {} audit records since it started", to_string(node.id), node.audit_lost),
-                     "see: gabion admin audit status"});
+                     "see: gabion admin audit status; once the log is written again, a restart ends this warning"});
     }
   }
 }
@@ -130,7 +165,18 @@ void clock_problems(const ClusterView& view, std::vector<Problem>& out) {
 
 void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const DriveView& drive : view.drives) {
+    const bool node_out = std::ranges::any_of(view.nodes, [&](const NodeView& n) { return n.id == drive.node && n.out; });
+    if (drive.out && !drive.replaced && !node_out) {
+      out.push_back({Health::warn, "DRIVE_OUT", fmt::format("{} ({}) was marked out", drive.name, drive.path),
+                     fmt::format("replace it: gabion admin drive replace {0} --with PATH; or: gabion admin drive remove {0}; "
+                                 "if it is back: gabion admin drive undrain {0}",
+                                 drive.name)});
+    }
     if (drive.out) continue;
+    if (drive.up && drive.incomplete) {
+      out.push_back({Health::warn, "DRIVE_INCOMPLETE",
+                     fmt::format("{} may lack shards; its node checks it and rebuilds them", drive.name), ""});
+    }
     // A node that is down explains its drives.
     if (!drive.up && node_up(view, drive.node)) {
       out.push_back({Health::warn, "DRIVE_DOWN", fmt::format("{} ({}) is down", drive.name, drive.path),
@@ -156,7 +202,8 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
     });
     if (job.failed_blocks == 0 || repeated) continue;
     const std::string what = job.findings ? fmt::format("J-{}: {}", job.id, findings_text(*job.findings))
-                                          : fmt::format("J-{} failed on {} blocks", job.id, job.failed_blocks);
+                                          : fmt::format("J-{} failed on {} {}", job.id, job.failed_blocks,
+                                                        job.kind == JobKind::orphans ? "drives" : "blocks");
     out.push_back({Health::warn, "JOB_FAILED_BLOCKS", what,
                    fmt::format("see: gabion admin job show J-{}", job.id)});
   }

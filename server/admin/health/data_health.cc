@@ -22,10 +22,19 @@ void unavailable_data_problems(const ClusterView& view, const Redundancy& redund
     if (!redundancy.codings[i].readable()) affected.push_back(fmt::format("{} as {}", coding.storage_class, coding_text(coding)));
   }
   if (affected.empty()) return;
+  std::string action = "start the nodes and drives that are down";
+  for (const NodeView& node : view.nodes) {
+    if (node.out) action += fmt::format("; if {0} is back: gabion admin node undrain {0}", to_string(node.id));
+  }
+  for (const DriveView& drive : view.drives) {
+    if (drive.replaced)
+      action +=
+          fmt::format("; if the replaced drive of {} at {} still works, attach it again", to_string(drive.node), drive.path);
+  }
   out.push_back({Health::error, "DATA_UNAVAILABLE",
                  fmt::format("too many drives are down or lost for data stored in {}: some objects may be unreadable",
                              fmt::join(affected, ", ")),
-                 "start the nodes and drives that are down; find the objects with: gabion admin scrub start"});
+                 action + "; find the objects with: gabion admin scrub start"});
 }
 
 void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
@@ -34,9 +43,10 @@ void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
   if (stored.unavailable_objects != 0) parts.push_back(objects_text(stored.unavailable_objects) + " unavailable");
   if (stored.more_lost) parts.emplace_back("a scrub found more unreadable objects than the list holds");
   if (parts.empty()) return;
-  out.push_back({Health::error, "OBJECTS_LOST", fmt::format("{}", fmt::join(parts, "; ")),
-                 stored.more_lost ? "list them: gabion admin repair lost; scrub again when they are restored or deleted"
-                                  : "list them: gabion admin repair lost"});
+  std::string action = "list them: gabion admin repair lost";
+  if (stored.unavailable_objects != 0) action += "; do not delete unavailable objects, which return with their nodes and drives";
+  if (stored.more_lost) action += "; scrub again when they are restored or deleted";
+  out.push_back({Health::error, "OBJECTS_LOST", fmt::format("{}", fmt::join(parts, "; ")), std::move(action)});
 }
 
 std::string reencoding_action(const ClusterView& view) {

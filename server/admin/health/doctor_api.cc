@@ -96,7 +96,7 @@ task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
     survey.backups.emplace();
     for (const backup::Backup& each : *backups) {
       const backup::Definition& definition = each.definition;
-      if (definition.removed_us() != 0) continue;
+      if (definition.removed_us() != 0 || definition.read_only()) continue;
       const bool whole_cluster = definition.tenant().empty() && definition.bucket().empty();
       survey.backups->push_back({definition.name(), whole_cluster, each.status.protected_until_us() != 0});
     }

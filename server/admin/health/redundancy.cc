@@ -21,6 +21,7 @@ std::string why_redundancy_unknown(const ClusterView& view) {
   if (!view.stored.counted) return "the stored data is being counted";
   for (const DriveView& drive : view.drives) {
     if (!drive.out && drive.up && !drive.known()) return fmt::format("{} has not reported its drives yet", to_string(drive.node));
+    if (!drive.out && drive.up && drive.incomplete) return fmt::format("{} is being checked for missing shards", drive.name);
   }
   return view.stored.repairs_known ? "" : "not all pending repairs could be examined";
 }

@@ -152,6 +152,10 @@ Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants
   if (tenant.empty() || (bucket.empty() && !name.empty())) {
     return Error(Errc::invalid, "specify \"tenant\", \"tenant\" and \"bucket\", or \"tenant\", \"bucket\" and \"object\"");
   }
+  // An unset variable in a script must not widen the order.
+  if ((bucket.empty() && body.contains("bucket")) || (name.empty() && body.contains("object"))) {
+    return Error(Errc::invalid, "\"bucket\" and \"object\" must not be empty; leave one out to destroy everything above it");
+  }
   what.set_tenant(tenant);
   if (!bucket.empty()) what.set_bucket(gateway::objects::bucket_record(tenants, bucket, tenant));
   what.set_object(name);
@@ -185,14 +189,9 @@ task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
 }
 
 task<Result<object>> destroy(KeysCall& call) {
+  CO_CHECK(check_member_names(call.body, doc::member_names<doc::DestructionRequest>()));
   CO_TRY(data::Destruction what, order_in(*call.options.tenants, call.body));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
-  // Other unknown members are ignored, but ignoring this one would destroy data.
-  for (const auto& member : call.body) {
-    if (member.key() != "dryRun" && to_lower(member.key()).starts_with("dry")) {
-      co_return Error(Errc::invalid, "the member for a dry run is spelled \"dryRun\"");
-    }
-  }
   CO_TRY(const bool dry_run, flag_in(call.body, "dryRun"));
   if (dry_run) co_return co_await rehearse(call, std::move(what));
   CO_TRY(const data::KeyId id, co_await call.options.destroyer->order(call.ctx, std::move(what)));

@@ -42,6 +42,14 @@ TEST_CASE("no acknowledged object is lost while nodes come, go and fail, and eve
   }
 }
 
+TEST_CASE("a drive that was put back or lost its segments is rebuilt without a scrub") {
+  log::set_level(log::Level::off);
+  for (std::uint64_t seed = 1; seed <= 2 * number_from("GABION_SIM_FACTOR", 1); ++seed) {
+    CHECK(run_cluster_simulation({.seed = seed, .real_life = true}).value_or("nothing") == "nothing");
+  }
+  CHECK(catch_with_seeds({.real_life = true, .ignores_lost_shards = true}) != "nothing");
+}
+
 TEST_CASE("a stray that is removed before its copy is verified is caught") {
   const PlantedBug bug(Bug::remove_unverified);
   CHECK(catch_with_seeds({}) != "nothing");

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "maintenance/missing_shards.h"
 #include "metadata/cluster/jobs.h"
 #include "tests/sim/cluster/cluster_clients.h"
 #include "tests/sim/cluster/cluster_node.h"
@@ -30,7 +31,9 @@ class Simulation {
         network_(world_),
         shared_(world_, network_),
         outages_(simulation.outages),
-        crowds_(simulation.crowd) {
+        crowds_(simulation.crowd),
+        real_life_(simulation.real_life),
+        ignores_lost_shards_(simulation.ignores_lost_shards) {
     shared_.finish_early = simulation.finish_early;
     shared_.recode_unfenced = simulation.recode_unfenced;
     found();
@@ -139,6 +142,7 @@ class Simulation {
   task<void> operate() {
     while (working_ > 0 && !violation_) {
       co_await pause(seconds(8));
+      if (real_life_ && !std::exchange(disaster_done_, true)) co_await lose_files(random_node());
       switch (rng().below(outages_ ? 13 : 10)) {
         case 0:
         case 1: co_await cut_off(random_node(), random_time(seconds(12))); break;
@@ -163,7 +167,7 @@ class Simulation {
   }
 
   // What was not synced is lost, and the node begins anew with what its drives have.
-  task<void> cut_power(NodeId victim) {
+  task<void> cut_power(NodeId victim, std::function<void(sim::SimDrive&)> meanwhile = {}) {
     ClusterNode& before = node(victim);
     for (const auto& drive : before.drives()) {
       if (lost_.contains(drive->identity.drive)) co_return;
@@ -178,12 +182,36 @@ class Simulation {
     }
     auto drives = co_await before.lose_power(sim::kCrashes[rng().below(std::size(sim::kCrashes))]);
     co_await pause(seconds(20));
+    if (meanwhile) meanwhile(*drives.front());
     const auto at = static_cast<std::size_t>(victim) - 1;
     auto after = make_node(at);
     after->take_drives(std::move(drives));
     nodes_[at] = std::move(after);
     nodes_[at]->start();
     off_.clear();
+  }
+
+  // The server's own check of a drive that it doubts follows.
+  task<void> lose_files(NodeId victim) {
+    const sim::SimDrive::Copy older = node(victim).drives().front()->copy();
+    co_await world_.clock().sleep(seconds(20));
+    const std::int64_t jump = (rng().below(2) == 0 ? 1 : -1) * static_cast<std::int64_t>(rng().below(600'000'000));
+    world_.clock().jump_wall(jump);
+    const std::set<DriveId> doubted{node(victim).drives().front()->identity.drive};
+    const auto damage = [&](sim::SimDrive& drive) {
+      sim::SimDrive::Copy left = rng().below(2) == 0 ? older : drive.copy();
+      if (left != older) std::erase_if(left, [](const auto& file) { return file.first.starts_with("segments/"); });
+      drive.put_back(left);
+      for (auto& [shard, places] : seen_) places.erase(drive.identity.drive);
+    };
+    co_await cut_power(victim, damage);
+    world_.clock().jump_wall(-jump);
+    const auto stopping = [] { return false; };
+    for (int attempt = 0; attempt < 100 && !ignores_lost_shards_; ++attempt) {
+      co_await world_.clock().sleep(seconds(2));
+      const auto queued = co_await queue_missing_shards(node(victim).store().core(), doubted, stopping);
+      if (queued) break;
+    }
   }
 
   task<void> fill_drive(ClusterNode& at) {
@@ -494,6 +522,7 @@ class Simulation {
   sim::SimNetwork network_;
   ClusterShared shared_;
   const bool outages_, crowds_;
+  const bool real_life_, ignores_lost_shards_;
   MemoryMetadata metadata_{world_.clock()};
   std::vector<std::unique_ptr<ClusterNode>> nodes_;
   std::map<std::pair<BlockId, unsigned>, std::set<DriveId>> seen_;

@@ -57,6 +57,7 @@ task<Result<void>> Machine::come_up(std::shared_ptr<Life> life, std::vector<Memb
   options.transport = &network_.transport(id_);
   options.metrics = &life->metrics;
   options.timing = options_.timing;
+  options.is_confirmed_by = [this](NodeId) { return !was_put_back_; };
   options.checkpoint_log_bytes = options_.checkpoint_log_bytes;
   options.entry_memory_bytes = options_.entry_memory_bytes;
   CO_TRY(life->node, co_await RaftNode::open(std::move(options)));
@@ -119,6 +120,28 @@ task<void> Machine::bury(sim::Crash how) {
     disk->crash(how);
   }
   life_.reset();
+}
+
+Machine::Image Machine::image() {
+  GABION_CHECK(off(), "a running machine is copied");
+  Image out{.files = {}, .state = durable_};
+  for (const auto& disk : disks_) {
+    auto& files = out.files.emplace_back();
+    for (const std::string& path : disk->files()) files[path] = *read_file(*disk, path, GiB);
+  }
+  return out;
+}
+
+void Machine::put_back(const Image& image) {
+  GABION_CHECK(off(), "a running machine is put back");
+  for (std::size_t i = 0; i < disks_.size(); ++i) {
+    for (const std::string& path : disks_[i]->files()) GABION_CHECK(disks_[i]->remove(path).has_value(), "a file stays");
+    for (const auto& [path, content] : image.files[i]) {
+      GABION_CHECK(replace_file(*disks_[i], path, content).has_value(), "a file cannot be put back");
+    }
+  }
+  durable_ = image.state;
+  was_put_back_ = true;
 }
 
 void Machine::wipe() {

@@ -82,6 +82,14 @@ class Machine {
   bool stopped_whole() const { return off() && whole_; }
   // All it ever knew is gone; it is as new, but for its number.
   void wipe();
+  // A copy of all that it stores, while it is off.
+  struct Image {
+    std::vector<std::map<std::string, std::string>> files;  // by drive and path
+    KvImage state;
+  };
+  Image image();
+  // From now on the other machines tell it, when it starts, that it was put back.
+  void put_back(const Image& image);
   const KvImage& durable() const { return durable_; }
 
  private:
@@ -103,6 +111,7 @@ class Machine {
   KvImage durable_;
   bool new_ = true;
   bool whole_ = false;
+  bool was_put_back_ = false;
   std::shared_ptr<Life> life_;
 };
 

@@ -38,6 +38,13 @@ Troubles contests() {
   return troubles;
 }
 
+// One member that has lost entries catches up again, so several must lose them at once.
+Troubles power_cuts() {
+  Troubles troubles = Troubles::none();
+  troubles.crashes = troubles.slow_drives = true;
+  return troubles;
+}
+
 // A leader without answers gives up before others elect a new one, unless its clock is slow.
 Troubles partitions() {
   Troubles troubles = Troubles::none();
@@ -51,7 +58,9 @@ TEST_CASE("a vote that is told before it is durable is noticed") {
   check_caught(Bug::send_vote_early, StateFlaw::none, contests());
 }
 TEST_CASE("a vote that is never written down is noticed") { check_caught(Bug::forget_vote, StateFlaw::none, contests()); }
-TEST_CASE("entries that are acknowledged before they are durable are noticed") { check_caught(Bug::acknowledge_entries_early); }
+TEST_CASE("entries that are acknowledged before they are durable are noticed") {
+  check_caught(Bug::acknowledge_entries_early, StateFlaw::none, power_cuts());
+}
 TEST_CASE("a log whose syncs are skipped is noticed") { check_caught(Bug::skip_log_sync); }
 TEST_CASE("a lost command that is refused is noticed") { check_caught(Bug::refuse_lost); }
 TEST_CASE("a lost command that is acknowledged is noticed") { check_caught(Bug::acknowledge_lost); }

@@ -221,6 +221,56 @@ TEST_CASE("a damaged log on all drives of a member keeps it from starting, and i
   stage.finish();
 }
 
+TEST_CASE("a member that was put back does not help to elect one that lacks what it had acknowledged") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    Stage stage(seed, 3);
+    stage->start_all();
+    const NodeId knowing{1}, restored{2}, lagging{3};
+    REQUIRE(stage.commit(20));
+    REQUIRE(stage.stop_and_wait(restored));
+    const Machine::Image image = stage->machine(restored).image();
+    stage.start_and_wait(restored);
+    REQUIRE(stage.stop_and_wait(lagging));
+    REQUIRE(stage.commit(20));
+    REQUIRE(stage.cut_and_wait(knowing, sim::Crash::drop_all));
+    REQUIRE(stage.stop_and_wait(restored));
+    stage->machine(restored).put_back(image);
+    stage.start_and_wait(restored);
+    stage.start_and_wait(lagging);
+    stage->run_for(10s);
+    CHECK(!stage->leader());
+    stage.start_and_wait(knowing);
+    CHECK(stage.leader() == knowing);
+    REQUIRE(stage.commit(20));
+    // It has caught up, and votes freely again.
+    stage->run_for(2s);
+    REQUIRE(stage.cut_and_wait(knowing, sim::Crash::drop_all));
+    REQUIRE(stage.commit(20));
+    stage.finish();
+  }
+}
+
+TEST_CASE("two members that were put back elect the third, which has the acknowledged entries") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    Stage stage(seed, 3);
+    stage->start_all();
+    REQUIRE(stage.commit(20));
+    std::map<NodeId, Machine::Image> images;
+    for (const NodeId node : {NodeId{2}, NodeId{3}}) {
+      REQUIRE(stage.stop_and_wait(node));
+      images[node] = stage->machine(node).image();
+      stage.start_and_wait(node);
+    }
+    REQUIRE(stage.change(Change::transfer, NodeId{1}));
+    REQUIRE(stage.commit(20));
+    for (const auto& [node, image] : images) REQUIRE(stage.stop_and_wait(node));
+    for (const auto& [node, image] : images) stage->machine(node).put_back(image);
+    stage->start_all();
+    REQUIRE(stage.commit(20));
+    stage.finish();
+  }
+}
+
 TEST_CASE("entries of old terms are not committed by counting members") {
   // Figure 8 of the Raft paper, again and again: leaders that got their entries to some, none or all before they are cut off.
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {

@@ -2,7 +2,9 @@
 // after a crash. Link chunkserver to use it.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <string>
 
 #include "chunkserver/drive_store.h"
 #include "common/check.h"
@@ -33,6 +35,28 @@ struct SimDrive {
     engine.reset();
     disk.crash(how);
     index.crash(world.rng());
+  }
+
+  using Copy = std::map<std::string, std::string>;  // contents by path
+  Copy copy() {
+    Copy files;
+    for (const std::string& path : disk.files()) {
+      std::string& content = files[path];
+      content.resize(disk.file_size(path));
+      disk.open(path, OpenMode::read).value()->read(0, std::as_writable_bytes(std::span(content)), ReadMode::wait).value();
+    }
+    return files;
+  }
+  // While it is closed. The index is rebuilt from the files.
+  void put_back(const Copy& files) {
+    for (const std::string& path : disk.files()) disk.remove(path).value();
+    for (const auto& [path, content] : files) {
+      const auto file = disk.open(path, OpenMode::create).value();
+      file->write(0, as_bytes(content)).value();
+      file->sync().value();
+    }
+    for (const char* folder : {"", "segments"}) disk.sync_dir(folder).value();
+    index.clear().value();
   }
 
   SimWorld& world;

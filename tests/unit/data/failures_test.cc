@@ -265,5 +265,16 @@ TEST_CASE("a reader dropped in the middle leaves nothing behind") {
   CHECK(w.memory.used() == 0);
 }
 
+TEST_CASE("a read asks the drives that count as failed before it gives up") {
+  DataWorld w({});
+  const std::string content = random_text(w.world.rng(), 1'500'000);
+  const auto id = w.put("key", content);
+  for (unsigned d = 0; d < 4; ++d) w.drives[d]->faults.down = true;
+  w.world.run(w.placement.refresh(Context()));
+  CHECK(w.read(id).error().code == Errc::unavailable);
+  for (unsigned d = 0; d < 4; ++d) w.drives[d]->faults.down = false;
+  CHECK((w.read(id).value() == content));
+}
+
 }  // namespace
 }  // namespace gabion::test

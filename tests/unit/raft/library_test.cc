@@ -81,6 +81,7 @@ class Bench final : public Library::Host {
   void apply(std::uint64_t index, std::string_view) override { applied.push_back(index); }
   void proposed(std::uint64_t index, bool committed) override { decided.emplace_back(index, committed); }
   std::uint64_t entries_to_keep(std::uint64_t) override { return 1; }
+  void diverged(NodeId, std::uint64_t index) override { contradicted.push_back(index); }
 
   TimePoint clock{1h};
   HardState hard;
@@ -90,7 +91,7 @@ class Bench final : public Library::Host {
   std::vector<std::pair<NodeId, Snapshot>> installs;
   std::vector<Message> sent;
   std::size_t largest = 0, entries_sent = 0;
-  std::vector<std::uint64_t> applied;
+  std::vector<std::uint64_t> applied, contradicted;
   std::vector<std::pair<std::uint64_t, bool>> decided;
 
  private:
@@ -300,6 +301,25 @@ TEST_CASE("a refusal that comes late does not keep a member from getting entries
   bench.persist();
   bench.pass(200ms);
   CHECK(bench.entries_sent > 0);
+}
+
+TEST_CASE("a leader that contradicts committed entries is reported, and changes nothing") {
+  Bench bench(Bench::founded(voters({kSelf, kLeader, kOther})));
+  bench.entries(kOther, 2, 1, 1, {command(2), command(2), command(2)});
+  bench.persist();
+  bench.entries(kOther, 2, 4, 2, {}, 4);
+  REQUIRE(bench->committed() == 4);
+  bench.sent.clear();
+  SECTION("by its entries") { bench.entries(kLeader, 3, 2, 2, {command(3), command(3), command(3)}, 5); }
+  SECTION("by the entry before them") { bench.entries(kLeader, 3, 3, 3, {command(3)}, 4); }
+  SECTION("by entries that the member has cut off") {
+    REQUIRE(bench->cut());
+    bench.entries(kLeader, 3, 2, 2, {command(3), command(3), command(3)}, 5);
+  }
+  CHECK(bench.contradicted == std::vector<std::uint64_t>{3});
+  CHECK(bench.truncated.empty());
+  CHECK(bench.sent.empty());
+  CHECK(bench->last_index() == 4);
 }
 
 TEST_CASE("what a member has of its own is not committed by what a new leader has committed") {

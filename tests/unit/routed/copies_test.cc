@@ -229,6 +229,28 @@ TEST_CASE("where there are several groups deleted blocks stay for half an hour a
   CHECK(w.shards() == 0);
 }
 
+TEST_CASE("a full store erases after ten seconds, keeps what another group has, and rejects a delayed copy") {
+  CopyWorld w;
+  const GroupId child = w.groups.split(w.bucket, "m");
+  const std::string content = w.text_of(kSize);
+  w.put_bytes("a", w.text_of(kSize));
+  w.put_bytes("b", content);
+  REQUIRE(w.commit(w.copy_of("b", "y")).outcome() == APPLIED);
+  Command delayed = w.copy_of("a", "z");
+  delayed.set_time_us(w.world.clock().wall());
+  AdoptedManifest& adopted = *delayed.mutable_put_object()->add_adopted();
+  adopted.set_id(delayed.put_object().share().manifest());
+  adopted.mutable_manifest()->CopyFrom(w.get(w.bucket, "a")->manifest);
+  w.erase("a");
+  w.erase("b");
+  Collector full(w.store, {.is_full = [] { return true; }});
+  w.world.run_for(std::chrono::seconds(11));
+  REQUIRE(w.world.run(full.run_once(Context())).has_value());
+  CHECK(w.shards() == 6);
+  CHECK(w.groups.at(child).apply(delayed).outcome() == SOURCE_GONE);
+  CHECK((w.bytes("y") == content));
+}
+
 TEST_CASE("where the groups take long to tell what they have nothing is erased") {
   CopyWorld w;
   w.groups.split(w.bucket, "m");

@@ -25,7 +25,9 @@ MemberStep step(const std::vector<Member>& members, const std::vector<MemberCand
 
 TEST_CASE("one voter stays alone until there can be three, as either of two would stop the other") {
   CHECK(step({voter(1)}, {up(1)}) == MemberStep{});
-  CHECK(step({voter(1)}, {up(1), up(2)}) == MemberStep{});
+  CHECK(step({voter(1)}, {up(1), up(2)}) == MemberStep{Kind::add, NodeId{2}});
+  CHECK(step({voter(1), standby(2)}, {up(1), up(2)}) == MemberStep{});
+  CHECK(step({voter(1), standby(2), standby(3)}, {up(1), down(2), up(3)}) == MemberStep{});
   CHECK(step({voter(1)}, {up(1), up(2), up(3)}) == MemberStep{Kind::add, NodeId{2}});
 }
 
@@ -38,7 +40,7 @@ TEST_CASE("a node is added without a vote, gets one, and then the next is added,
 }
 
 TEST_CASE("a node that is down is not added, and a voter that is down is not given up for it") {
-  CHECK(step({voter(1)}, {up(1), down(2), up(3)}) == MemberStep{});
+  CHECK(step({voter(1)}, {up(1), down(2)}) == MemberStep{});
   CHECK(step({voter(1)}, {up(1), down(2), up(3), up(4)}) == MemberStep{Kind::add, NodeId{3}});
   CHECK(step({voter(1), voter(2), voter(3)}, {up(1), down(2), up(3), up(4)}) == MemberStep{});
 }

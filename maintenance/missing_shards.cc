@@ -1,0 +1,140 @@
+#include "maintenance/missing_shards.h"
+
+#include "gateway/data/group_walk.h"
+#include "gateway/data/shard_presence.h"
+
+namespace gabion::gateway::data {
+namespace {
+
+constexpr std::size_t kManifestsComparedAtOnce = 256;
+constexpr int kIntentsInCommand = 500;
+constexpr Duration kComparisonStepTime = std::chrono::seconds(3);
+
+using ManifestVisitor = std::function<task<Result<void>>(const std::vector<metadata::Metadata::ListedManifest>&)>;
+
+Context comparison_step(const Core& core) {
+  Context ctx;
+  ctx.deadline = core.deps.clock.now() + kComparisonStepTime;
+  return ctx;
+}
+
+task<Result<void>> for_all_manifests(Core& core, const ManifestVisitor& visit) {
+  GroupWalk groups(core.deps.metadata);
+  for (;;) {
+    CO_TRY(const auto group, co_await groups.next(comparison_step(core)));
+    if (!group) co_return Result<void>();
+    for (metadata::ManifestId after = 0;;) {
+      CO_TRY(const auto page,
+             co_await core.deps.metadata.manifests(comparison_step(core), *group, after, kManifestsComparedAtOnce));
+      if (page.empty()) break;
+      after = page.back().id;
+      CO_CHECK(co_await visit(page));
+    }
+  }
+}
+
+class MissingShardSearch {
+ public:
+  MissingShardSearch(Core& core, std::set<DriveId> drives, std::function<bool()> stopping)
+      : core_(core), drives_(std::move(drives)), stopping_(std::move(stopping)) {}
+
+  task<Result<void>> search(const std::vector<metadata::Metadata::ListedManifest>& page) {
+    for (const metadata::Metadata::ListedManifest& entry : page) {
+      for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
+        if (stopping_()) co_return Error(Errc::cancelled, "the node is stopping");
+        if (const auto block = block_ref(entry.manifest, entry.id, i)) CO_CHECK(co_await search_block(*block));
+        if (repairs_.intents_size() >= kIntentsInCommand) CO_CHECK(co_await commit());
+      }
+    }
+    co_return co_await commit();
+  }
+  std::uint64_t found() const { return found_; }
+
+ private:
+  task<Result<void>> search_block(BlockRef block) {
+    const auto view = core_.deps.placement.view();
+    metadata::RepairIntent intent;
+    for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
+      const auto home = view->home(block.id, shard);
+      if (!home || !drives_.contains(view->drives[*home].id)) continue;
+      const Presence presence = co_await find_shard(*view, comparison_step(core_), block, shard, ShardCheck::listed);
+      if (presence == Presence::unknown) co_return Error(Errc::unavailable, "a drive does not answer");
+      if (presence == Presence::missing) intent.add_shards(shard);
+    }
+    if (intent.shards().empty()) co_return Result<void>();
+    found_ += static_cast<std::uint64_t>(intent.shards_size());
+    intent.set_block(std::string(block.id.raw()));
+    intent.set_manifest(block.manifest);
+    *repairs_.add_intents() = std::move(intent);
+    co_return Result<void>();
+  }
+
+  // To every group, as a split may have moved the manifest. A group ignores the intents of manifests that it does not have.
+  task<Result<void>> commit() {
+    if (repairs_.intents().empty()) co_return Result<void>();
+    metadata::Command command;
+    command.mutable_add_repairs()->Swap(&repairs_);
+    GroupWalk groups(core_.deps.metadata);
+    for (;;) {
+      CO_TRY(const auto group, co_await groups.next(comparison_step(core_)));
+      if (!group) co_return Result<void>();
+      command.set_group(*group);
+      CO_CHECK(co_await core_.deps.metadata.commit(comparison_step(core_), command));
+    }
+  }
+
+  Core& core_;
+  const std::set<DriveId> drives_;
+  const std::function<bool()> stopping_;
+  metadata::AddRepairs repairs_;
+  std::uint64_t found_ = 0;
+};
+
+task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<DriveId>& drives) {
+  const auto view = core.deps.placement.view();
+  const BlockLayout layout(block);
+  bool is_concerned = false;
+  unsigned present = 0;
+  for (unsigned shard = 0; shard < layout.shards(); ++shard) {
+    const auto home = view->home(block.id, shard);
+    is_concerned = is_concerned || (home && drives.contains(view->drives[*home].id));
+  }
+  for (unsigned shard = 0; is_concerned && shard < layout.shards() && present < layout.needed(); ++shard) {
+    present += co_await find_shard(*view, ctx, block, shard, ShardCheck::listed) == Presence::present ? 1 : 0;
+  }
+  co_return is_concerned&& present < layout.needed();
+}
+
+task<Result<void>> count_page(Core& core, Context ctx, const std::vector<metadata::Metadata::ListedManifest>& page,
+                              const std::set<DriveId>& drives, LossCount& count) {
+  for (const metadata::Metadata::ListedManifest& entry : page) {
+    for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
+      const auto block = block_ref(entry.manifest, entry.id, i);
+      const bool is_lost = block && co_await is_lost_with(core, ctx, *block, drives);
+      if (core.deps.clock.now() >= ctx.deadline) co_return Error(Errc::deadline, "the count took too long");
+      if (!is_lost) continue;
+      ++count.manifests;
+      count.bytes += entry.manifest.size();
+      break;
+    }
+  }
+  co_return Result<void>();
+}
+
+}  // namespace
+
+task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> drives, std::function<bool()> stopping) {
+  MissingShardSearch search(core, std::move(drives), std::move(stopping));
+  const ManifestVisitor visit = [&](const auto& page) { return search.search(page); };
+  CO_CHECK(co_await for_all_manifests(core, visit));
+  co_return search.found();
+}
+
+task<LossCount> count_losses(Core& core, Context ctx, std::set<DriveId> drives) {
+  LossCount count;
+  const ManifestVisitor visit = [&](const auto& page) { return count_page(core, ctx, page, drives, count); };
+  count.complete = (co_await for_all_manifests(core, visit)).has_value();
+  co_return count;
+}
+
+}  // namespace gabion::gateway::data

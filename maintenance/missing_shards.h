@@ -1,0 +1,23 @@
+// Walks over all manifests that compare them with what the drives hold. They read no shard.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+
+#include "gateway/data/core.h"
+
+namespace gabion::gateway::data {
+
+// Queues a durable repair of every shard that belongs on one of these drives and is not there. Returns their number. It fails if
+// one of the drives is down, and with cancelled once `stopping` is true.
+task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> drives, std::function<bool()> stopping);
+
+struct LossCount {
+  std::uint64_t manifests = 0, bytes = 0;
+  bool complete = false;  // false: the deadline came first, so there may be more
+};
+// The manifests that have a shard on one of these drives, and cannot be read from the other drives that are up.
+task<LossCount> count_losses(Core& core, Context ctx, std::set<DriveId> drives);
+
+}  // namespace gabion::gateway::data

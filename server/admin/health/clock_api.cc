@@ -1,0 +1,62 @@
+#include "server/admin/health/clock_api.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstdlib>
+
+#include "common/span_text.h"
+#include "common/text.h"
+#include "maintenance/time_keeper.h"
+#include "server/admin/cluster_view.h"
+#include "server/admin/operation.h"
+
+namespace gabion::serve {
+namespace doc {
+
+struct ClockStatus {
+  Time wall, believed;
+  bool jumped = false;
+};
+BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped))
+
+}  // namespace doc
+
+namespace {
+
+struct ClockRoute {
+  AdminOperation operation;
+};
+
+constexpr std::array kClockRoutes = {
+    ClockRoute{http_get<doc::ClockStatus>("clock", "GetClock", "The wall clock, and the time by which things expire.")},
+    ClockRoute{http_post<doc::ClockStatus>("clock/accept", "AcceptClock", "Believe the wall clock after a jump.")}};
+
+}  // namespace
+
+std::vector<AdminOperation> ClockApi::operations() { return operations_of(kClockRoutes); }
+
+bool ClockApi::serves(std::string_view path) const { return path == "/admin/v1/clock" || path == "/admin/v1/clock/accept"; }
+
+task<Result<boost::json::object>> ClockApi::answer(Context ctx, std::string method, std::string path, boost::json::object) {
+  CO_CHECK(find_route(kClockRoutes, method, path));
+  if (method == "POST") CO_CHECK(co_await keeper_.accept(ctx));
+  const TimeJudge& judge = keeper_.clock().judge();
+  const TimeJudge::Reading reading = keeper_.clock().reading();
+  co_return doc::write(doc::ClockStatus{{reading.wall}, {judge.believed(reading)}, judge.jump(reading) != 0});
+}
+
+task<Result<void>> ClockApi::report(Context, ClusterView& view) {
+  const TimeJudge::Reading reading = keeper_.clock().reading();
+  const std::int64_t jump = keeper_.clock().judge().jump(reading);
+  if (jump == 0) co_return Result<void>();
+  const char* const effect = jump > 0 ? "ahead; nothing is deleted or unlocked by it until it has lasted for a day"
+                                      : "back; new objects get that time, and may expire early once it is corrected";
+  view.reported.push_back({Health::warn, "CLOCK_JUMPED",
+                           fmt::format("the clock says {}, which is {} {}", iso_date(reading.wall),
+                                       span_text(static_cast<std::uint64_t>(std::abs(jump)) / 1'000'000), effect),
+                           "correct the clocks; if the time is right: gabion admin clock accept"});
+  co_return Result<void>();
+}
+
+}  // namespace gabion::serve

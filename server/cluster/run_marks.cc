@@ -1,0 +1,212 @@
+#include "server/cluster/run_marks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/crypto/crc.h"
+#include "common/log.h"
+
+namespace gabion::serve {
+namespace {
+
+using gateway::data::RunMark;
+
+constexpr std::size_t kRunMarkBytesMax = MiB;
+
+std::string run_key(NodeId node) { return fmt::format("{}{}/", gateway::data::kRunRecords, to_string(node)); }
+
+std::uint32_t checksum_of(RunMark mark) {
+  mark.clear_crc32c();
+  return crc32c(0, as_bytes(mark.SerializeAsString()));
+}
+
+// A drive without a readable mark counts as the oldest.
+RunMark read_run_mark(Disk& disk) {
+  RunMark mark;
+  const auto content = read_file(disk, kRunMarkFile, kRunMarkBytesMax);
+  return content && mark.ParseFromString(*content) && mark.crc32c() == checksum_of(mark) ? mark : RunMark();
+}
+
+task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
+  mark.set_crc32c(checksum_of(mark));
+  auto write = [&disk = *drive.open.disk, last = drive.marked, content = mark.SerializeAsString()]() -> Result<void> {
+    const std::uint64_t found = read_run_mark(disk).count();
+    if (found != 0 && found < last) return Error(Errc::conflict, "it was overwritten with an earlier copy");
+    return replace_file(disk, kRunMarkFile, content);
+  };
+  const auto written = co_await drive.calls.run(drive.readers.get_executor(), std::move(write));
+  if (written) {
+    drive.marked = mark.count();
+    co_return true;
+  }
+  if (written.error().code == Errc::conflict) drive.problem = written.error().message;
+  LOG(warn, "serve", "cannot mark a drive; it will be checked at the next start", field("drive", drive.open.path),
+      field("error", written.error().message));
+  co_return false;
+}
+
+}  // namespace
+
+RunMarks::RunMarks(NodeId self, LocalDrives& drives, const Config& config, Rng& rng)
+    : key_(run_key(self)), drives_(drives), config_(config), token_(rng.next()) {
+  Mark newest;
+  for (const auto& drive : drives_.all()) {
+    const Mark& mark = found_[drive->id()] = read_run_mark(*drive->open.disk);
+    if (mark.count() > newest.count()) newest = mark;
+    if (drive->open.identity.metadata && mark.count() > of_metadata_.count()) of_metadata_ = mark;
+  }
+  written_ = of_metadata_.count();
+  leads_alone_ = of_metadata_.led_alone();
+  for (const auto& other : newest.others()) witnessed_[other.key()] = other.written();
+}
+
+task<Result<RunMarks::Stored>> RunMarks::read_record(Context ctx, gateway::data::HealthRecords& records) const {
+  CO_TRY(const auto found, co_await records.read<Mark>(ctx, key_));
+  co_return found.empty() ? Stored() : found.front();
+}
+
+task<Result<void>> RunMarks::check_metadata(Context ctx, metadata::Metadata& metadata) {
+  gateway::data::HealthRecords records(metadata, key_);
+  CO_TRY(const Stored record, co_await read_record(ctx, records));
+  CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
+  co_return refuse_if_any([&](const Mark& mark) {
+    // `gabion recover-metadata` loses the latest changes, and has said so.
+    if (mark.count() == 0 || mark.recovered_us() < current.state.recovered_us()) return false;
+    return mark.count() > record.value.count() || (mark.count() == record.value.count() && mark.token() != record.value.token());
+  });
+}
+
+Result<void> RunMarks::check_drives() const {
+  return refuse_if_any([this](const Mark& mark) { return of_metadata_.count() != 0 && mark.written() > of_metadata_.count(); });
+}
+
+Result<void> RunMarks::refuse_if_any(const std::function<bool(const Mark&)>& is_newer) const {
+  const LocalDrive* newest = nullptr;
+  Mark of_newest;
+  for (const auto& drive : drives_.all()) {
+    const auto found = found_.find(drive->id());
+    if (found == found_.end() || !is_newer(found->second) || found->second.count() <= of_newest.count()) continue;
+    newest = drive.get();
+    of_newest = found->second;
+  }
+  if (newest == nullptr) return {};
+  const std::string code = fmt::format("{:016x}", of_newest.token()).substr(0, 8);
+  if (config_.accept_older_metadata == code) return {};
+  return Error(Errc::denied,
+               fmt::format("the metadata is older than the drive {}, so acknowledged objects would be missing: a metadata drive "
+                           "or node is absent, or was put back to an earlier copy. Bring back the newest copy. To give up the "
+                           "newer changes instead, read docs/operate/snapshots.md and start with --accept-older-metadata {}",
+                           newest->open.path, code));
+}
+
+task<Result<void>> RunMarks::begin(Context ctx, metadata::Metadata& metadata, bool fresh) {
+  records_ = std::make_unique<gateway::data::HealthRecords>(metadata, std::string(gateway::data::kRunRecords));
+  CO_TRY(Stored record, co_await read_record(ctx, *records_));
+  CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
+  for (const auto& drive : drives_.all()) {
+    const Mark& mark = found_[drive->id()];
+    count_ = std::max(count_.load(), mark.count());
+    const bool is_new = fresh || (mark.count() == 0 && std::ranges::count(config_.replace, drive->open.path) != 0);
+    const bool is_whole = mark.whole() && mark.count() == record.value.count() && mark.token() == record.value.token();
+    if (drive->up && !is_new && (!is_whole || drive->store->recovered().rebuilt)) ++drive->doubts;
+  }
+  mark_ = record.value;
+  const auto set = co_await set_mark(ctx, std::move(record), current.state.recovered_us());
+  // A node whose metadata is full must still start. Its drives are open from here on, whatever their count.
+  if (!set) co_await write_marks(false);
+  // The second mark tells that the drives have the first.
+  else
+    (void)co_await advance(ctx, current.state.recovered_us());
+  co_return Result<void>();
+}
+
+task<Result<std::uint64_t>> RunMarks::count_all(Context ctx) {
+  CO_TRY(const auto all, co_await records_->read<Mark>(ctx, std::string(gateway::data::kRunRecords)));
+  std::uint64_t sum = 0;
+  for (const Stored& stored : all) {
+    witness(stored.key, stored.value);
+    sum += stored.value.count();
+  }
+  co_return sum;
+}
+
+task<Result<void>> RunMarks::advance(Context ctx, WallMicros recovered_us) {
+  CO_TRY(Stored record, co_await read_record(ctx, *records_));
+  // What follow() is told lags, and this may be the last mark before a stop.
+  CO_CHECK(co_await count_all(ctx));
+  if (record.value.count() < mark_.count() && recovered_us == mark_.recovered_us()) {
+    co_return Error(Errc::denied, "the metadata has lost changes that this node has seen: it was put back to an earlier copy");
+  }
+  if (record.value.count() > count_) {
+    LOG(error, "serve", "this node was put back or cloned; checking its drives");
+    for (const auto& drive : drives_.all()) ++drive->doubts;
+  }
+  co_return co_await set_mark(ctx, std::move(record), recovered_us);
+}
+
+task<Result<void>> RunMarks::set_mark(Context ctx, Stored record, WallMicros recovered_us) {
+  // Counted first, as a commit that fails may still happen.
+  count_ = std::max(count_.load(), record.value.count()) + 1;
+  Mark next;
+  next.set_count(count_);
+  next.set_token(token_);
+  next.set_written(written_);
+  next.set_recovered_us(recovered_us);
+  CO_CHECK(co_await records_->replace(ctx, key_, record.revision, next.SerializeAsString()));
+  mark_ = next;
+  co_await write_marks(false);
+  co_return Result<void>();
+}
+
+task<void> RunMarks::mark_closed() { return write_marks(true); }
+
+task<void> RunMarks::write_marks(bool closed) {
+  Mark mark = mark_;
+  mark.set_led_alone(leads_alone_);
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [key, written] : witnessed_) {
+      auto& other = *mark.add_others();
+      other.set_key(key);
+      other.set_written(written);
+    }
+  }
+  std::vector<task<bool>> writes;
+  std::vector<const LocalDrive*> marked;
+  for (const auto& drive : drives_.all()) {
+    if (!drive->up) continue;
+    mark.set_whole(closed && !drive->is_incomplete());
+    writes.push_back(write_run_mark(*drive, mark));
+    marked.push_back(drive.get());
+  }
+  if (writes.empty()) co_return;
+  const auto done = co_await gather(std::move(writes));
+  for (std::size_t i = 0; i < done.size(); ++i) {
+    if (!done[i] && marked[i]->open.identity.metadata) co_return;
+  }
+  if (std::ranges::any_of(marked, [](const LocalDrive* drive) { return drive->open.identity.metadata; })) written_ = mark.count();
+}
+
+void RunMarks::follow(const metadata::Record& record) {
+  Mark mark;
+  if (!record.key().starts_with(gateway::data::kRunRecords) || !mark.ParseFromString(record.value())) return;
+  if (record.key() == key_) heard_count_ = mark.count();
+  witness(record.key(), mark);
+}
+
+void RunMarks::witness(const std::string& key, const Mark& mark) {
+  const std::lock_guard lock(mutex_);
+  if (key != key_) witnessed_[key] = mark.written();
+}
+
+task<Result<rpc::Reply>> RunMarks::handle(Context, rpc::Peer peer, rpc::Method, std::string, Bytes) {
+  gateway::data::WitnessedMark answer;
+  {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = witnessed_.find(run_key(peer.node)); found != witnessed_.end()) answer.set_written(found->second);
+  }
+  co_return rpc::Reply{answer.SerializeAsString(), Bytes()};
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,79 @@
+// RunMarks finds drives and metadata that were put back to an earlier copy. A node counts its progress in a record of group 0,
+// and then writes the same mark to each of its drives: at its start, every few seconds while it stores data, and at a clean stop.
+//   A drive with an older mark, or one that was not closed at its mark, may lack shards.
+//   A drive with a newer mark than the record shows that the metadata has lost acknowledged changes.
+// Each node also remembers the marks of the others, and tells them when they start: see mark_witnesses.h.
+// For the node's background executor, except where it says otherwise. What it is given outlives it.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "common/rng.h"
+#include "common/rpc/rpc.h"
+#include "maintenance/health_records.h"
+#include "server/cluster/local_drives.h"
+
+namespace gabion::serve {
+
+inline constexpr const char* kRunMarkFile = "run";
+
+class RunMarks final : public rpc::Handler {
+ public:
+  // Reads the marks of the drives. Blocks.
+  RunMarks(NodeId self, LocalDrives& drives, const Config& config, Rng& rng);
+
+  // The newest mark that the metadata drives had at the start.
+  const gateway::data::RunMark& of_metadata() const { return of_metadata_; }
+  // denied: other drives prove that the metadata drives are older, and the operator has not accepted that. For a single node,
+  // before its log is opened, which would begin a history of its own on those drives.
+  Result<void> check_drives() const;
+  // denied: the drives have seen more than this metadata, and the operator has not accepted that. Changes nothing.
+  task<Result<void>> check_metadata(Context ctx, metadata::Metadata& metadata);
+  // Doubts the drives that are not known to be whole, and sets the first mark. `fresh`: the node has never stored anything.
+  task<Result<void>> begin(Context ctx, metadata::Metadata& metadata, bool fresh);
+  // denied: the metadata has gone back while this node was running.
+  task<Result<void>> advance(Context ctx, WallMicros recovered_us);
+  // How many marks all nodes have committed.
+  task<Result<std::uint64_t>> count_all(Context ctx);
+  void set_leads_alone(bool alone) { leads_alone_ = alone; }
+  // Once the drives are closed.
+  task<void> mark_closed();
+
+  // Any record of group 0 that has changed. Thread-safe.
+  void follow(const metadata::Record& record);
+  // Method::run_mark: the WitnessedMark of the node that asks. Thread-safe.
+  task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
+  // Another process has run as this node since this one last did, as after a snapshot of the memory was resumed.
+  bool is_overtaken() const { return heard_count_ > count_; }
+
+ private:
+  using Mark = gateway::data::RunMark;
+  using Stored = gateway::data::HealthRecords::Stored<Mark>;
+
+  task<Result<Stored>> read_record(Context ctx, gateway::data::HealthRecords& records) const;
+  Result<void> refuse_if_any(const std::function<bool(const Mark&)>& is_newer) const;
+  task<Result<void>> set_mark(Context ctx, Stored record, WallMicros recovered_us);
+  void witness(const std::string& key, const Mark& mark);
+  task<void> write_marks(bool closed);
+
+  const std::string key_;
+  LocalDrives& drives_;
+  const Config& config_;
+  const std::uint64_t token_;
+  std::map<DriveId, Mark> found_;  // at the start
+  Mark of_metadata_;
+  bool leads_alone_ = false;
+  std::uint64_t written_ = 0;  // as in RunMark
+  std::unique_ptr<gateway::data::HealthRecords> records_;
+  Mark mark_;  // the last that was committed
+  std::atomic<std::uint64_t> count_{0}, heard_count_{0};
+  std::mutex mutex_;
+  std::map<std::string, std::uint64_t> witnessed_;  // guarded by mutex_
+};
+
+}  // namespace gabion::serve

@@ -1,0 +1,37 @@
+"""Three nodes on loopback whose drives a test may copy, swap and damage."""
+
+import shutil
+
+from health import settled
+from operator_cli import joiner, wait_status
+from server import Server, free_port
+
+
+def start_trio(directory, drives, environment=None):
+    arguments = ["--cluster-listen", f"127.0.0.1:{free_port()}"]
+    nodes = [Server(directory / "n1", drives=drives, arguments=arguments, environment=environment).start()]
+    for name in ("n2", "n3"):
+        nodes.append(joiner(nodes[0], directory / name, drives))
+        nodes[-1].environment.update(environment or {})
+        nodes[-1].start()
+    wait_status(nodes[0], lambda status: settled(status) and status["redundancy"]["survivesNodes"] == 1, "the cluster has formed")
+    return nodes
+
+
+def start_together(*nodes):
+    for node in nodes:
+        node.start(wait=False)
+    for node in nodes:
+        node.wait_ready(60)
+
+
+class Snapshot:
+    """A copy of drives that no process writes to meanwhile."""
+
+    def __init__(self, drives, into):
+        self.copies = {drive: shutil.copytree(drive, into / str(number)) for number, drive in enumerate(drives)}
+
+    def put_back(self):
+        for drive, copy in self.copies.items():
+            shutil.rmtree(drive)
+            shutil.copytree(copy, drive)
