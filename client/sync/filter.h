@@ -7,6 +7,8 @@
 
 namespace gabion::sync {
 
+inline constexpr std::string_view kSharedIgnoreFile = ".gabionignore";
+
 enum class Verdict {
   included,
   ignored,   // stays as it is on both sides

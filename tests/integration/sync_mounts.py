@@ -49,11 +49,11 @@ def mounts_inside_the_folder(scene):
     check_same_tree(scene.disk.contents(), laptop.tree(), "the disk afterwards")
 
 
-def make_image(computer, mkfs, feature, *how):
+def make_image(computer, mkfs, feature, *how, options=()):
     """None if it cannot be mounted here."""
     image = computer.home / "drive.img"
     image.write_bytes(bytes(16 << 20))
-    subprocess.run([mkfs, image], check=True, capture_output=True)
+    subprocess.run([mkfs, *options, image], check=True, capture_output=True)
     computer.folder.mkdir()
     if succeeds("mount", "-o", "loop", *how, image, computer.folder) and succeeds("umount", computer.folder):
         return image
@@ -101,7 +101,26 @@ def drive_that_comes_back(scene):
         check_same_tree(scene.disk.contents(), {"deep/": None, "deep/er/": None, "deep/er/a": turn}, "the disk")
 
 
-CASES = [mounts_inside_the_folder, drive_that_ignores_case, drive_that_comes_back]
+def drive_without_birth_times(scene):
+    laptop = scene.bare_computer("laptop")
+    if not (image := make_image(laptop, "mkfs.ext4", "loop devices", options=("-I", "128"))):
+        return
+    with mounted(laptop.folder, "-o", "loop", image):
+        laptop.add(scene.url, scene.tenant.root)
+        laptop.write({"flyer": b"public", "kept": b"text"})
+        laptop.sync()
+        flyer, kept = (scene.disk.entry(name)["id"] for name in ("flyer", "kept"))
+        inode = (laptop.folder / "flyer").stat().st_ino
+        (laptop.folder / "flyer").unlink()
+        laptop.write({"payslip": b"private"})
+        check_equal((laptop.folder / "payslip").stat().st_ino, inode, "the reused inode number")
+        (laptop.folder / "kept").rename(laptop.folder / "moved")
+        laptop.sync()
+    check(scene.disk.entry("payslip")["id"] != flyer, "a new file has the identity, and so the links, of a deleted one")
+    check_equal(scene.disk.entry("moved")["id"], kept, "the identity of a moved file")
+
+
+CASES = [mounts_inside_the_folder, drive_without_birth_times, drive_that_ignores_case, drive_that_comes_back]
 
 
 def body(directory):

@@ -334,7 +334,58 @@ def hostile_server(scene):
     mock.shutdown()
 
 
-CASES = [missing_folder, unreadable_folder, unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running,
+def rules_come_first(scene):
+    laptop = scene.computer("laptop")
+    laptop.write({".gabionignore": b".env\n"})
+    laptop.sync()
+    desktop = scene.bare_computer("desktop")
+    desktop.write({".env": b"secret"})
+    desktop.add(scene.url, scene.tenant.root)
+    desktop.sync()
+    desktop.write({".gabionignore": b".env\nprivate/\n", "private/diary": b"mine", "Entwürfe/draft": b"text"})
+    laptop.write({".gabionignore": ".env\nEntwürfe/\n".encode("cp1252")})
+    laptop.sync()
+    desktop.sync(code=(0, 4, 5))
+    check_equal([path for path in scene.disk.contents() if not path.startswith(".gabionignore")], [], "what was uploaded")
+
+
+def filed_before_its_folder_was_deleted(scene):
+    laptop, desktop = scene.computer("laptop"), scene.computer("desktop")
+    for name, order in (("one", (laptop, desktop)), ("two", (desktop, laptop))):
+        laptop.write({f"Inbox/{name}": name.encode(), "Archive/": None})
+        laptop.sync()
+        desktop.sync()
+        (laptop.folder / "Inbox" / name).rename(laptop.folder / "Archive" / name)
+        shutil.rmtree(desktop.folder / "Inbox")
+        for computer in 2 * order:
+            computer.sync()
+        check_equal([each.tree().get(f"Archive/{name}") for each in order], 2 * [name.encode()], "the filed document")
+
+
+def login_to_another_tenant(scene):
+    other, laptop = Tenant(scene.server, "globex"), scene.bare_computer("laptop")
+    disks = [scene.disk, other.api.create(scene.disk.name)]
+    for tenant in (scene.tenant, other):
+        tenant.user("ann")
+        tenant.set_password("ann", "Correct horse 7")
+        tenant.admin("disk", "share", scene.disk.name, "--user", "ann", "--role", "editor")
+
+    def log_in(tenant):
+        laptop.run("login", scene.server.endpoint, "--user", f"{tenant.name}/ann", stdin="Correct horse 7\n\n")
+
+    log_in(scene.tenant)
+    laptop.run("add", laptop.folder, scene.url)
+    log_in(other)
+    laptop.write({"salaries": b"text"})
+    laptop.sync()
+    laptop.run("logout", scene.server.endpoint)
+    log_in(other)
+    check(f"--tenant {scene.tenant.name}" in laptop.sync(code=(1, 3)), "the folder does not ask for its own tenant")
+    check_equal([list(disk.contents()) for disk in disks], [["salaries"], []], "the two disks")
+
+
+CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another_tenant,
+         missing_folder, unreadable_folder, unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running,
          restored_server, mass_deletion, full_quota, revoked_key, server_away, hostile_server]
 
 

@@ -74,6 +74,7 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
   if (address.disk.empty()) return invalid_setting("The url of a folder must end with a disk.");
   folder.origin = address.origin;
   folder.disk = address.disk;
+  folder.tenant = text_in(table, "tenant");
   if (table["paused"] && !table["paused"].is_boolean()) return invalid_setting("\"paused\" must be true or false.");
   folder.paused = table["paused"].value_or(false);
   if (!table["excluded"]) return folder;
@@ -89,7 +90,7 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
 }
 
 Result<> parse_folders(const toml::node& node, std::vector<FolderSettings>& folders) {
-  TRY(const auto tables, tables_of(node, "folder", {"id", "path", "url", "paused", "excluded"}));
+  TRY(const auto tables, tables_of(node, "folder", {"id", "path", "url", "paused", "excluded", "tenant"}));
   if (tables.size() > kFoldersMax) return invalid_setting(fmt::format("There are more than {} folders.", kFoldersMax));
   for (const toml::table* table : tables) {
     TRY(FolderSettings folder, parse_folder(*table));
@@ -142,14 +143,22 @@ Result<std::string> Settings::option(std::string_view name) const {
   return unknown_option(name);
 }
 
-const AccessKey* Settings::login_at(std::string_view origin) const {
-  const auto found = std::ranges::find_if(keys, [&](const AccessKey& key) { return key.origin == origin && key.folder.empty(); });
-  return found == keys.end() ? nullptr : &*found;
+const AccessKey* Settings::login_at(std::string_view origin, std::string_view tenant) const {
+  const auto found = std::find_if(keys.rbegin(), keys.rend(), [&](const AccessKey& key) {
+    return key.origin == origin && key.folder.empty() && (tenant.empty() || key.tenant() == tenant);
+  });
+  return found == keys.rend() ? nullptr : &*found;
 }
 
 const AccessKey* Settings::key_of(const FolderSettings& folder) const {
   const auto found = std::ranges::find(keys, folder.id, &AccessKey::folder);
-  return found == keys.end() ? login_at(folder.origin) : &*found;
+  return found == keys.end() ? login_at(folder.origin, folder.tenant) : &*found;
+}
+
+void Settings::bind_folders_to_tenants() {
+  for (FolderSettings& folder : folders) {
+    if (const AccessKey* const key = key_of(folder); key != nullptr && key->folder.empty()) folder.tenant = key->tenant();
+  }
 }
 
 remote::Server Settings::server(const AccessKey& key) const {
@@ -164,7 +173,10 @@ remote::Server Settings::server(const AccessKey& key) const {
 
 Result<remote::Server> Settings::server(const FolderSettings& folder) const {
   const AccessKey* key = key_of(folder);
-  if (key == nullptr) return Error(Errc::denied, fmt::format("You are logged out. Run: gabion-sync login {}", folder.origin));
+  if (key == nullptr) {
+    const std::string tenant = folder.tenant.empty() ? "" : " --tenant " + printable(folder.tenant);
+    return Error(Errc::denied, fmt::format("You are logged out. Run: gabion-sync login {}{}", folder.origin, tenant));
+  }
   remote::Server out = server(*key);
   out.origin = folder.origin;
   return out;
@@ -211,8 +223,10 @@ std::string render_settings(const Settings& settings) {
   for (const FolderSettings& folder : settings.folders) {
     toml::array excluded;
     for (const std::string& path : folder.excluded) excluded.push_back(path);
-    folders.push_back(toml::table{
-        {"id", folder.id}, {"path", folder.path}, {"url", folder.url()}, {"paused", folder.paused}, {"excluded", excluded}});
+    toml::table entry{
+        {"id", folder.id}, {"path", folder.path}, {"url", folder.url()}, {"paused", folder.paused}, {"excluded", excluded}};
+    if (!folder.tenant.empty()) entry.insert("tenant", folder.tenant);
+    folders.push_back(std::move(entry));
   }
   if (!folders.empty()) table.insert("folder", std::move(folders));
   return toml_text("The commands of gabion-sync rewrite this file.", table);

@@ -23,6 +23,7 @@ struct FolderSettings {
   std::string disk;
   bool paused = false;
   std::vector<std::string> excluded;
+  std::string tenant = {};  // whose login it uses; empty: that of the latest login
 
   std::string url() const { return origin + "/" + disk; }
   bool operator==(const FolderSettings&) const = default;
@@ -34,6 +35,7 @@ struct AccessKey {
   std::string user;
   std::string access_key;
   std::string secret_key;
+  std::string_view tenant() const { return std::string_view(user).substr(0, user.find('/')); }
   bool operator==(const AccessKey&) const = default;
 };
 
@@ -51,8 +53,10 @@ struct Settings {
   Result<std::string> option(std::string_view name) const;
 
   // These return null if there is none.
-  const AccessKey* login_at(std::string_view origin) const;
+  const AccessKey* login_at(std::string_view origin, std::string_view tenant = {}) const;  // the latest
   const AccessKey* key_of(const FolderSettings& folder) const;
+  // Before the logins change: a disk of the same name at another tenant is another disk.
+  void bind_folders_to_tenants();
 
   remote::Server server(const AccessKey& key) const;
   // Errc::denied if the folder has no key.

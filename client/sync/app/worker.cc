@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "client/sync/names.h"
 #include "client/sync/platform/linux_files.h"
 #include "client/sync/remote/session.h"
 #include "client/sync/state/database.h"
@@ -27,6 +28,18 @@ constexpr Duration kRulesSettle = std::chrono::seconds(1);
 constexpr std::size_t kRecentEvents = 20;
 
 bool is_at_rest(Phase phase) { return phase == Phase::idle || phase == Phase::stopped; }
+
+// Children come in the order of their names.
+std::vector<std::string> conflicting_rules(Store& store) {
+  std::vector<std::string> names;
+  store.for_children(Side::local, kRoot, [&](const ItemPtr& child) {
+    const std::string& name = child->local->place.name;
+    const bool is_related = name.starts_with(kSharedIgnoreFile);
+    if (is_related && child->kind == Kind::file && is_conflict_name(name)) names.push_back(name);
+    return is_related || name < kSharedIgnoreFile;
+  });
+  return names;
+}
 
 bool is_same_server(const Result<remote::Server>& a, const Result<remote::Server>& b) {
   if (!a || !b) return !a && !b;
@@ -189,7 +202,7 @@ Result<> Worker::serve() {
 // Without its rules the engine must not run, as it would upload what the user has left out.
 Result<> Worker::load_rules() {
   if (!server_) return server_.error();
-  const auto files = open_->files->read_ignore_files();
+  const auto files = open_->files->read_ignore_files(conflicting_rules(*open_->store));
   if (!files && files.error().code == Errc::not_found) {
     return Error(Errc::not_found,
                  fmt::format("{} Bring it back, or run \"gabion-sync add\" again to merge the disk into this path.",

@@ -83,7 +83,14 @@ class Planner {
     if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
     if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::remote, item->local->place);
-    return occupant ? free_remote_name(item, occupant) : Op{Type::create, item};
+    if (occupant) return free_remote_name(item, occupant);
+    return {lacks_rules() ? Type::wait : Type::create, item};
+  }
+
+  // The disk has ignore rules that have not reached this computer, so what is new here may have to stay here.
+  bool lacks_rules() const {
+    const ItemPtr rules = tree_.at(Side::remote, {kRoot, std::string(kSharedIgnoreFile)});
+    return rules && rules->kind == Kind::file && is_on_server(*rules) && (!rules->synced || remote_edited(*rules));
   }
 
   Op only_remote(const ItemPtr& item, const Location& there) const {
@@ -105,6 +112,14 @@ class Planner {
     return free_local_name(item, occupant);
   }
 
+  // One side has moved the file to `place`, out of a folder that the side `deleting` has deleted.
+  bool has_left_deleted_folder(const Item& item, const Place& place, Side deleting) const {
+    const Key former = item.synced->place.parent;
+    if (former == 0 || former == place.parent) return false;
+    const ItemPtr folder = tree_.get(former);
+    return !folder || (deleting == Side::local ? !folder->local : !folder->remote);
+  }
+
   Op gone_locally(const ItemPtr& item) const {
     // The client was itself moving or removing it when it stopped.
     if (item->synced->place.parent == 0 && !planted(Bug::sync_forget_local_change)) return {Type::unsync, item};
@@ -113,7 +128,8 @@ class Planner {
     if (is_back && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
 
     if (item->kind == Kind::file) {
-      return {remote_edited(*item) && !planted(Bug::sync_delete_beats_edit) ? Type::unsync : Type::delete_remotely, item};
+      const bool stays = remote_edited(*item) || has_left_deleted_folder(*item, item->remote->place, Side::local);
+      return {stays && !planted(Bug::sync_delete_beats_edit) ? Type::unsync : Type::delete_remotely, item};
     }
     Type type = Type::delete_remotely;
     tree_.store().for_children(Side::remote, item->key, [&](const ItemPtr& child) {
@@ -128,7 +144,8 @@ class Planner {
     if (item->kind == Kind::file) {
       if (item->local->digest.empty()) return {Type::hash, item};
       const bool is_edited = item->local->digest != item->synced->digest && !planted(Bug::sync_delete_beats_edit);
-      return {is_edited ? Type::unsync : Type::delete_locally, item};
+      const bool is_filed = !item->remote && has_left_deleted_folder(*item, item->local->place, Side::remote);
+      return {is_edited || is_filed ? Type::unsync : Type::delete_locally, item};
     }
     bool stays = false;
     bool waits = false;

@@ -126,11 +126,14 @@ class LinuxFolder final : public LinuxFiles {
 
   std::size_t polled_folders() const override { return watcher_.polled(); }
 
-  Result<IgnoreFiles> read_ignore_files() override {
+  Result<IgnoreFiles> read_ignore_files(const std::vector<std::string>& conflict_copies) override {
     TRY(const FolderTree tree, find_root());
     IgnoreFiles files;
     TRY(files.shared, read_ignore_file(tree, kSharedIgnoreFile));
     TRY(files.local, read_ignore_file(tree, kLocalIgnoreFile));
+    for (const std::string& name : conflict_copies) {
+      TRY(files.conflicting.emplace_back(), read_ignore_file(tree, name));
+    }
     return files;
   }
 

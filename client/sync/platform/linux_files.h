@@ -34,7 +34,7 @@ class LinuxFiles : public Files {
   virtual std::size_t polled_folders() const = 0;
 
   // Fails if the folder is not there, or if one of the files exists but cannot be read. Cheap enough for every step.
-  virtual Result<IgnoreFiles> read_ignore_files() = 0;
+  virtual Result<IgnoreFiles> read_ignore_files(const std::vector<std::string>& conflict_copies) = 0;
 };
 
 // Does not touch the folder, which need not be there yet. `clock` and `calls` must outlive the result.

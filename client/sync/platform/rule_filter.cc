@@ -68,15 +68,19 @@ Result<> RuleFilter::append_rules(std::vector<Rule>& rules, std::string_view fil
   if (!text || text->find('\0') != std::string::npos) {
     return Error(Errc::invalid, fmt::format("Cannot read {}: it is not a text file. Save it as UTF-8.", file));
   }
-  std::size_t number = 0;
   std::size_t count = 0;
   for (const std::string_view line : split(*text, '\n')) {
-    ++number;
     std::string_view rule = trimmed_rule(line);
     if (rule.empty() || rule.starts_with('#')) continue;
-    // Such a rule would match none of the names that it was written for.
+    // Its encoding is unknown, so the other characters match anything: too much may be ignored, but nothing is uploaded.
+    std::string widened;
     if (!is_valid_utf8(rule)) {
-      return Error(Errc::invalid, fmt::format("Cannot read {}: line {} is not UTF-8. Save it as UTF-8.", file, number));
+      if (rule.starts_with('!')) continue;
+      for (const char byte : rule) {
+        const bool is_ascii = static_cast<unsigned char>(byte) < 0x80;
+        if (is_ascii || !widened.ends_with('*')) widened += is_ascii ? byte : '*';
+      }
+      rule = widened;
     }
     if (++count > kIgnoreRulesMax) {
       return Error(Errc::too_large, fmt::format("Cannot read {}: it has more than {} rules.", file, kIgnoreRulesMax));
@@ -103,8 +107,10 @@ void RuleFilter::use(std::vector<Rule> rules) {
 Result<bool> RuleFilter::load(const IgnoreFiles& files) {
   if (files == loaded_) return false;
   std::vector<Rule> rules = default_rules();
+  for (const std::string& copy : files.conflicting) TRY_OK(append_rules(rules, "a conflict copy of .gabionignore", copy));
   TRY_OK(append_rules(rules, kSharedIgnoreFile, files.shared));
   TRY_OK(append_rules(rules, kLocalIgnoreFile, files.local));
+  if (rules.size() > UINT16_MAX) return Error(Errc::too_large, "The conflict copies of .gabionignore have too many rules.");
   use(std::move(rules));
   loaded_ = files;
   return true;

@@ -14,15 +14,15 @@
 
 namespace gabion::sync {
 
-inline constexpr std::string_view kSharedIgnoreFile = ".gabionignore";
 inline constexpr std::string_view kLocalIgnoreFile = ".gabion/ignore";
 inline constexpr std::size_t kIgnoreFileBytesMax = 256 * KiB;
 inline constexpr std::size_t kIgnoreRulesMax = 10'000;  // in each file
 
-// The bytes of the two files; empty for one that does not exist.
+// The bytes of the files; empty for one that does not exist.
 struct IgnoreFiles {
   std::string shared;
   std::string local;
+  std::vector<std::string> conflicting = {};  // the conflict copies of the shared one, whose rules apply too
   bool operator==(const IgnoreFiles&) const = default;
 };
 

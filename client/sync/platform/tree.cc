@@ -8,19 +8,35 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 
 #include "client/sync/names.h"
 #include "client/sync/platform/marker.h"
+#include "common/crypto/crc.h"
 #include "common/text.h"
 
 namespace gabion::sync {
 namespace {
 
+// Without a birth time, a reused inode number would pass for a moved file. The file's handle has the inode's generation.
+void use_handle_as_birth(int folder, const char* name, struct statx& out) {
+  alignas(file_handle) std::array<char, sizeof(file_handle) + MAX_HANDLE_SZ> room{};
+  auto* const handle = reinterpret_cast<file_handle*>(room.data());
+  handle->handle_bytes = MAX_HANDLE_SZ;
+  int mount = 0;
+  if (::name_to_handle_at(folder, name, handle, &mount, *name == '\0' ? AT_EMPTY_PATH : 0) != 0) return;
+  out.stx_mask |= STATX_BTIME;
+  out.stx_btime = {};
+  out.stx_btime.tv_sec = crc32c(0, as_bytes(std::string_view(room.data() + sizeof(file_handle), handle->handle_bytes)));
+}
+
 int stat_entry(int folder, const char* name, struct statx& out) {
   const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | (*name == '\0' ? AT_EMPTY_PATH : 0);
-  return ::statx(folder, name, flags, STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID, &out);
+  const int failed = ::statx(folder, name, flags, STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID, &out);
+  if (failed == 0 && (out.stx_mask & STATX_BTIME) == 0) use_handle_as_birth(folder, name, out);
+  return failed;
 }
 
 // Saturates outside the years 1678 to 2262.

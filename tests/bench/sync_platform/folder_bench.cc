@@ -86,7 +86,7 @@ int main(int count, char** arguments) {
   });
   measure("100000 idle steps", [&] {
     for (int step = 0; step < 100'000; ++step) {
-      files->read_ignore_files().value();
+      files->read_ignore_files({}).value();
       files->check_root().value();
       files->take_changes();
       files->flush().value();

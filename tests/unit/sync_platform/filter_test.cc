@@ -120,7 +120,10 @@ TEST_CASE("files from Notepad work, and others that are not text are refused") {
   }
   RuleFilter filter = filter_of("# caf\xE9\nkept");
   CHECK(!filter.load({"# caf\xE9\nkept", ""}).value());
-  CHECK(filter.load({"a\ncaf\xE9", ""}).error().message == "Cannot read .gabionignore: line 2 is not UTF-8. Save it as UTF-8.");
+  const RuleFilter latin = filter_of("Entw\xFCrfe/\n*.tmp\n!caf\xE9.tmp");
+  CHECK(latin.judge("Entwürfe", true) == Verdict::ignored);
+  CHECK(latin.judge("cafeteria.tmp", false) == Verdict::ignored);
+  CHECK(latin.judge("Entwurf", true) == Verdict::included);
   CHECK(code_of(filter.load({"", "a\0b\0"s})) == Errc::invalid);
   CHECK(code_of(filter.load({"\xFF\xFE\x00\xD8"s, ""})) == Errc::invalid);
   std::string many;

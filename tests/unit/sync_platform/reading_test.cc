@@ -26,7 +26,7 @@ TEST_CASE("a folder without its marker is not listed or changed") {
   const Contents before = contents_of(rig.outside);
   CHECK(code_of(rig.files->list(root, 1)) == Errc::conflict);
   CHECK(code_of(rig.files->check_root()) == Errc::not_found);
-  CHECK(!rig.files->read_ignore_files());
+  CHECK(!rig.files->read_ignore_files({}));
   CHECK(!rig.files->make_folder(root, "a"));
   CHECK(!rig.files->stage("a", 1));
   CHECK(rig.files->flush());
@@ -124,10 +124,10 @@ TEST_CASE("a file that stays open for writing is read after 30 quiet seconds") {
 
 TEST_CASE("an ignore file that cannot be read is an error") {
   FolderRig rig;
-  CHECK(rig.files->read_ignore_files().value() == IgnoreFiles{});
+  CHECK(rig.files->read_ignore_files({}).value() == IgnoreFiles{});
   write_text(rig.root / ".gabionignore", "shared");
   write_text(rig.root / ".gabion/ignore", "local");
-  CHECK(rig.files->read_ignore_files().value() == IgnoreFiles{"shared", "local"});
+  CHECK(rig.files->read_ignore_files({}).value() == IgnoreFiles{"shared", "local"});
   const OrdinaryUser user(rig.outside);
   std::string expected = "Cannot read .gabionignore: it is not a regular file.";
   fs::remove(rig.root / ".gabionignore");
@@ -141,7 +141,7 @@ TEST_CASE("an ignore file that cannot be read is an error") {
     fs::permissions(rig.root / ".gabion/ignore", fs::perms::none);
     expected = "Cannot read .gabion/ignore: permission denied.";
   }
-  const Result<IgnoreFiles> files = rig.files->read_ignore_files();
+  const Result<IgnoreFiles> files = rig.files->read_ignore_files({});
   REQUIRE(!files);
   CHECK(files.error().message == expected);
 }

@@ -78,7 +78,8 @@ Result<Exit> log_in(const Profile& profile, const Arguments& arguments) {
 
   std::optional<AccessKey> replaced;
   TRY_OK(change_settings(profile, [&](Settings& next) -> Result<> {
-    if (const AccessKey* earlier = next.login_at(key.origin)) replaced = *earlier;
+    next.bind_folders_to_tenants();
+    if (const AccessKey* earlier = next.login_at(key.origin, key.tenant())) replaced = *earlier;
     if (replaced) std::erase(next.keys, *replaced);
     next.keys.push_back(key);
     return {};
@@ -101,10 +102,16 @@ Result<Exit> log_out(const Profile& profile, const Arguments& arguments) {
   TRY(const Settings settings, profile.load());
   TRY(const remote::Address address, find_server(settings, arguments.url));
   TRY_OK(change_settings(profile, [&](Settings& next) -> Result<> {
+    next.bind_folders_to_tenants();
     if (std::erase_if(next.keys, [&](const AccessKey& key) { return key.origin == address.origin; }) > 0) return {};
     return Error(Errc::not_found, fmt::format("You are not logged in to {}.", address.origin));
   }));
-  if (const AccessKey* login = settings.login_at(address.origin)) TRY_OK(revoke(settings, *login));
+  Result<> revoked;
+  for (const AccessKey& key : settings.keys) {
+    if (key.origin != address.origin || !key.folder.empty()) continue;
+    if (Result<> one = revoke(settings, key); !one) revoked = std::move(one);
+  }
+  TRY_OK(revoked);
   print_line(fmt::format("Logged out of {}. Your files stay where they are.", address.origin));
   return Exit::done;
 }
