@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/remotes/remotes.h"
 #include "server/storage.h"
 
@@ -11,7 +12,7 @@ namespace {
 
 constexpr std::size_t kBackupThreads = 4;
 constexpr std::size_t kBackupLanesMax = 4;
-constexpr std::size_t kBudgetPerBackupLane = 512 * MiB;  // a lane needs up to 200 MiB beside the budget
+constexpr std::size_t kBudgetPerBackupLane = 512 * MiB;  // a lane needs up to 270 MiB beside the budget
 
 task<Result<std::vector<std::string>>> backups_using(backup::Backups& backups, Context ctx, std::string remote) {
   CO_TRY(const auto all, co_await backups.list(ctx));
@@ -40,7 +41,7 @@ NodeBackup::NodeBackup(const Config& config, Storage& storage, remotes::Remotes&
       supervisor_({backups_, storage.metadata(), storage.blocks(), storage.keys(), clock,
                    static_cast<std::uint32_t>(storage.self()), std::chrono::seconds(config.backup_interval_seconds),
                    std::clamp<std::size_t>(storage.memory().capacity() / kBudgetPerBackupLane, 1, kBackupLanesMax),
-                   snapshots_of(storage, remotes, clock), versions_, bytes_}),
+                   snapshots_of(storage, remotes, clock), backup::restore::redact_snapshot, versions_, bytes_}),
       api_({backups_, storage.metadata(), storage.keys(), storage.tenancy().accounts(), storage.tenancy().directory(), clock,
             storage.self(), storage.ask_other_node(), std::chrono::seconds(config.backup_interval_seconds), config.drives,
             [this] { supervisor_.wake(); }}),

@@ -17,14 +17,15 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
   integration.import_minio integration.replication_minio compat.keystone web.files_more
   fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs)
-set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model)
+set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model
+  fault.nodes_put_back fault.outage fault.survival)
 
 # Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
 set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim
   fault.syscall_sweep fault.aged_store fault.power_cuts compat.iam fault.startup_errors fault.recorded_drives compat.aws-cli
-  fault.metadata_drive_full fault.bit_flips integration.keys integration.revoked_backups integration.acme fault.block_states
+  fault.remedies fault.metadata_drive_full fault.bit_flips integration.keys integration.revoked_backups integration.acme fault.block_states
   integration.service_manager integration.master_key fault.released_interface compat.restic fault.failed_sync
-  integration.sync_safety integration.sync_random integration.access_model)
+  integration.sync_safety integration.sync_random integration.access_model integration.backup_repair)
 
 # ctest starts the tests with the highest COST first. For other tests that is the number of seconds of their last run.
 function(gabion_start_order name)

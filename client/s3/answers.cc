@@ -28,6 +28,9 @@ constexpr KnownCode kKnownCodes[] = {
     {"InvalidRegion", Errc::denied},
     {"TokenRefreshRequired", Errc::denied},
     {"SlowDown", Errc::exhausted},
+    {"RequestRateLimitExceeded", Errc::exhausted},
+    {"RequestLimitExceeded", Errc::exhausted},
+    {"Throttling", Errc::exhausted},
     {"QuotaExceeded", Errc::exhausted},
     {"XMinioAdminBucketQuotaExceeded", Errc::exhausted},
     {"RequestTimeout", Errc::deadline},
@@ -156,6 +159,8 @@ bool retry_helps(const Error& error) {
   return error.code == Errc::unavailable || error.code == Errc::deadline || error.code == Errc::exhausted;
 }
 
+bool is_refusal(const Error& error) { return error.message.find(" (status ") != std::string::npos; }
+
 std::string_view error_code(const Error& error) {
   const std::size_t end = error.message.find(": ");
   const std::string_view code = std::string_view(error.message).substr(0, end);
@@ -206,6 +211,10 @@ Result<Listing> parse_objects(std::string_view body) {
 Result<Listing> parse_versions(std::string_view body) {
   pugi::xml_document document;
   const pugi::xml_node root = load_root(document, body, "ListVersionsResult");
+  // Google Cloud Storage has generations in place of versions, and servers without either ignore the parameter.
+  if (!root && document.child("ListBucketResult")) {
+    return Error(Errc::invalid, "NotImplemented: the server does not list versions as S3 does");
+  }
   if (!root) return no_document("ListVersionsResult");
   TRY(Listing out, read_listing(root));
   TRY(out.next, read_key(root, root, "NextKeyMarker"));

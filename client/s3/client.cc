@@ -87,6 +87,10 @@ task<Result<ObjectInfo>> finish_upload(Client& client, ObjectName object, std::s
     part.query["partNumber"] = std::to_string(i + 1);
     part.query["uploadId"] = upload;
     part.body = cutter.next_part(options.parts[i]);
+    if (options.source_of) {
+      part.body.reopen = [&options, range = Range{offset, options.parts[i]}] { return options.source_of(range); };
+      part.body.source = part.body.reopen();
+    }
     CO_CHECK(co_await add_md5(part, options, offset));
     offset += options.parts[i];
     CO_TRY(const Answer answer, co_await client.call(std::move(part)));
@@ -148,6 +152,14 @@ Result<Listing> check_progress(Result<Listing> page, const ListOptions& options)
 }
 
 }  // namespace
+
+Request retention_request(ObjectName object, std::string_view mode, WallMicros until) {
+  Request request("PUT", std::move(object));
+  request.query["retention"];
+  request.body = Body(Bytes::copy_of(
+      fmt::format("<Retention><Mode>{}</Mode><RetainUntilDate>{}</RetainUntilDate></Retention>", mode, iso_date(until))));
+  return request;
+}
 
 std::string_view Answer::header(const std::string& name) const {
   const auto found = headers.find(name);

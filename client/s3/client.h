@@ -1,6 +1,6 @@
 // A streaming, signing client of any S3 server, in path style. Thread-safe: a call resumes on the caller's executor. Nothing is
-// retried here, except that a request is repeated once for the region that the server names. The client must outlive its tasks
-// and downloads. Every operation is built on send(), so a simulation overrides either that or the operations that it needs.
+// retried without retry.h, except that a request is repeated once for the region that the server names. The client must outlive
+// its tasks and downloads. Every operation is built on send(), so a simulation overrides that or the operations that it needs.
 //
 // Errors, whose message begins with S3's code where there is one ("NoSuchKey: ..."):
 //   unavailable, deadline  no connection, a stall, a 5xx, or an answer that makes no sense. A write may have happened
@@ -30,6 +30,8 @@ namespace gabion::s3client {
 
 // Whether the same request may succeed later although nobody changes anything.
 bool retry_helps(const Error& error);
+// Whether the server has answered, with a status other than 2xx.
+bool is_refusal(const Error& error);
 // "NoSuchBucket"; empty if the server did not answer with an S3 error.
 std::string_view error_code(const Error& error);
 
@@ -45,6 +47,7 @@ struct Body {
   Body(Source stream, std::uint64_t length) : source(std::move(stream)), size(length) {}
   Bytes bytes;
   Source source;
+  std::function<Source()> reopen;  // optional: the stream from its start, for a retry
   std::uint64_t size = 0;
 };
 
@@ -67,6 +70,9 @@ struct Request {
   Body body;
   std::function<bool()> stopping;  // polled from another thread; true ends the request with Errc::cancelled
 };
+
+// PutObjectRetention. `mode` is GOVERNANCE or COMPLIANCE.
+Request retention_request(ObjectName object, std::string_view mode, WallMicros until);
 
 struct Answer {
   Answer() = default;
@@ -112,6 +118,8 @@ struct PutOptions {
   std::uint64_t single_max = 256 * MiB;
   // Optional: the raw MD5 of a range of a streamed body, with which the server checks the PUT or each part.
   std::function<task<Result<std::string>>(Range)> md5_of;
+  // Optional: a stream of a range of the body. Parts are then read from it, and can be retried one by one.
+  std::function<Source(Range)> source_of;
 };
 
 struct ListOptions {

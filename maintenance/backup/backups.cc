@@ -6,10 +6,13 @@
 #include <filesystem>
 #include <system_error>
 
+#include "client/s3/probe.h"
 #include "common/async.h"
 #include "common/disk/disk.h"
 #include "common/ids.h"
 #include "common/log.h"
+#include "maintenance/backup/fence.h"
+#include "maintenance/backup/passphrases.h"
 #include "maintenance/remotes/remotes.h"
 
 namespace gabion::backup {
@@ -25,6 +28,19 @@ std::string named_record(std::string_view name, std::string_view kind) {
 }
 
 std::string purge_records(std::string_view repository) { return fmt::format("backup/purge/{}/", repository); }
+
+std::string undeletion_records(std::string_view order) { return fmt::format("backup/undeletion/{}/", order); }
+
+repository::S3Place place_of(const Definition& definition) {
+  const std::string& path = definition.remote_path();
+  const std::size_t end = std::min(path.find('/'), path.size());
+  repository::S3Place place;
+  place.bucket = path.substr(0, end);
+  place.prefix = path.substr(std::min(end + 1, path.size()));
+  place.locks_for = lock_span(definition);
+  place.as_of = definition.as_of_us();
+  return place;
+}
 
 Error no_such_backup(std::string_view name) {
   return {Errc::not_found, fmt::format("there is no backup '{}'; see: gabion admin backup ls", name)};
@@ -50,6 +66,14 @@ bool covers(const Definition& definition, const metadata::Bucket& bucket) {
 std::string target_text(const Definition& definition) {
   return definition.remote().empty() ? definition.directory() : definition.remote() + "/" + definition.remote_path();
 }
+
+WallMicros lock_span(const Definition& definition) {
+  constexpr std::uint64_t kSlackMin = 3 * 86'400ULL;
+  const std::uint64_t seconds = definition.lock_seconds();
+  return seconds == 0 ? 0 : (seconds + std::max(kSlackMin, seconds / 4)) * 1'000'000;
+}
+
+std::uint32_t read_days(const Definition& definition) { return definition.has_read_days() ? definition.read_days() : 30; }
 
 Backups::Backups(Needs needs) : needs_(std::move(needs)), records_(needs_.metadata, "backup/") {}
 
@@ -86,16 +110,30 @@ task<Result<std::vector<Definition>>> Backups::former(Context ctx) {
 
 task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx, const Definition& definition,
                                                                      std::function<bool()> stopping) {
+  std::shared_ptr<repository::Target> target;
   if (definition.remote().empty()) {
     auto open_root = [directory = definition.directory()] { return PosixDisk::open_root(directory); };
     CO_TRY(std::shared_ptr<Disk> disk, co_await offload(needs_.blocking, std::move(open_root)));
-    co_return repository::directory_target(std::move(disk), needs_.blocking);
+    target = repository::directory_target(std::move(disk), needs_.blocking);
+  } else {
+    CO_TRY(auto client, co_await needs_.remotes.client(ctx, definition.remote()));
+    if (stopping) client = s3client::with_stopping(std::move(client), std::move(stopping));
+    target = repository::s3_target(std::move(client), place_of(definition), needs_.clock, needs_.blocking);
   }
-  CO_TRY(auto client, co_await needs_.remotes.client(ctx, definition.remote()));
-  if (stopping) client = s3client::with_stopping(std::move(client), std::move(stopping));
-  const std::string& path = definition.remote_path();
-  const std::size_t end = std::min(path.find('/'), path.size());
-  co_return repository::s3_target(std::move(client), path.substr(0, end), path.substr(end), needs_.blocking);
+  co_return definition.read_only() ? repository::read_only_target(std::move(target)) : target;
+}
+
+task<Result<std::vector<std::string>>> Backups::probe(Context ctx, Definition definition) {
+  constexpr WallMicros kProbeLock = 60'000'000;
+  if (definition.remote().empty() || definition.read_only()) co_return std::vector<std::string>();
+  CO_TRY(const auto client, co_await needs_.remotes.client(ctx, definition.remote()));
+  const repository::S3Place place = place_of(definition);
+  s3client::Probe wanted;
+  // In the one folder that a target without a repository may have.
+  wanted.object = s3client::ObjectName(
+      place.bucket, fmt::format("{}{}unlock/probe-{:016x}", place.prefix, place.prefix.empty() ? "" : "/", needs_.rng.next()));
+  if (place.locks_for != 0) wanted.locks_until = needs_.clock.wall() + kProbeLock;
+  co_return co_await s3client::probe(*client, std::move(wanted));
 }
 
 task<Result<repository::Repository>> Backups::open(Context ctx, Definition definition, std::function<bool()> stopping) {
@@ -105,8 +143,10 @@ task<Result<repository::Repository>> Backups::open(Context ctx, Definition defin
   if (target) {
     const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
     auto opened = co_await repository::Repository::open_with_key(environment, *std::move(target), key);
-    if (opened) co_return opened;
-    error = opened.error();
+    if (opened && definition.read_only()) co_return opened;
+    const auto admitted = opened ? co_await pass_fence(ctx, needs_.metadata, opened->target()) : Result<void>(opened.error());
+    if (admitted) co_return opened;
+    error = admitted.error();
   } else {
     error = target.error();
   }
@@ -124,6 +164,7 @@ task<Result<void>> Backups::check_unused(Context ctx, const Definition& definiti
     if (other.name() == definition.name()) {
       co_return Error(Errc::already_exists, fmt::format("a backup '{}' exists{}", other.name(), leaving));
     }
+    if (definition.read_only() || other.read_only()) continue;
     const std::string used = target_text(other) + "/";
     const bool apart = other.node() != 0 && definition.node() != 0 && other.node() != definition.node() && other.remote().empty();
     if (other.repository() == definition.repository() || (!apart && (used.starts_with(target) || target.starts_with(used)))) {
@@ -156,24 +197,30 @@ task<Result<void>> Backups::adopt(Context ctx, Definition& definition, const rep
 
 task<Result<Definition>> Backups::add(Context ctx, Definition definition, std::string passphrase) {
   CO_CHECK(co_await check_unused(ctx, definition));
-  if (definition.remote().empty()) {
+  const bool writes = !definition.read_only();
+  if (definition.remote().empty() && writes) {
     auto make = [directory = definition.directory()] { return make_repository_directory(directory); };
     CO_CHECK(co_await offload(needs_.blocking, std::move(make)));
   }
   CO_TRY(auto target, co_await target_of(ctx, definition, nullptr));
   const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
-  CO_TRY(const auto repository, co_await repository::Repository::create(environment, std::move(target), std::move(passphrase)));
+  const auto begin = writes ? &repository::Repository::create : &repository::Repository::open;
+  CO_TRY(const auto repository, co_await begin(environment, std::move(target), std::move(passphrase)));
   definition.set_id(Id<struct BackupTag>::random(needs_.rng).to_hex());
   definition.set_created_us(needs_.clock.wall());
-  definition.set_since_us(definition.created_us());
+  definition.set_since_us(writes ? definition.created_us() : 0);
   definition.set_repository(repository.id());
   CO_CHECK(co_await check_unused(ctx, definition));
-  CO_CHECK(co_await adopt(ctx, definition, repository));
+  if (writes) {
+    CO_CHECK(co_await adopt(ctx, definition, repository));
+    CO_TRY(const repository::UnlockFiles files, co_await repository::read_unlock_files(repository));
+    remember_unlock_files(repository, files, definition);
+  }
   definition.set_sealed_key(wrap_key(needs_.master, repository.key(), kRepositoryKeyPurpose, needs_.rng));
   BackupRecord record;
   *record.mutable_definition() = definition;
   CO_CHECK(co_await records_.replace(ctx, named_record(definition.name(), "definition"), 0, record.SerializeAsString()));
-  CO_CHECK(co_await erase_under(ctx, std::string(kFormerRecords) + definition.repository()));
+  if (writes) CO_CHECK(co_await erase_under(ctx, std::string(kFormerRecords) + definition.repository()));
   co_return definition;
 }
 
@@ -192,6 +239,19 @@ task<Result<Definition>> Backups::change(Context ctx, std::string name, Edit edi
   }
 }
 
+task<Result<std::uint64_t>> Backups::ask_to_verify(Context ctx, std::string name, double read_share, bool accepts_loss) {
+  CO_TRY(const Backup found, co_await find(ctx, name));
+  const Edit ask = [&](Definition& one) {
+    // One verification may answer several requests, and must read as much as each has asked for.
+    const bool pending = one.verifies_wanted() > found.status.verify().number();
+    one.set_read_share(std::max(read_share, pending ? one.read_share() : 0));
+    one.set_verifies_wanted(one.verifies_wanted() + 1);
+    if (accepts_loss) one.set_loss_accepted(one.verifies_wanted());
+  };
+  CO_TRY(const Definition changed, co_await change(ctx, name, ask));
+  co_return changed.verifies_wanted();
+}
+
 // The last key goes first, so that a definition outlives the other records of its name.
 task<Result<void>> Backups::erase_under(Context ctx, std::string prefix) {
   CO_TRY(const auto found, co_await records_.read<BackupRecord>(ctx, std::move(prefix)));
@@ -205,7 +265,10 @@ task<Result<void>> Backups::erase(Context ctx, Definition definition) {
   BackupRecord record;
   *record.mutable_definition() = definition;
   record.mutable_definition()->clear_sealed_key();
-  CO_CHECK(co_await records_.write(ctx, std::string(kFormerRecords) + definition.repository(), record.SerializeAsString()));
+  record.mutable_definition()->clear_unlock_files();
+  if (!definition.read_only()) {
+    CO_CHECK(co_await records_.write(ctx, std::string(kFormerRecords) + definition.repository(), record.SerializeAsString()));
+  }
   co_return co_await erase_under(ctx, named_record(definition.name(), ""));
 }
 
@@ -236,12 +299,25 @@ task<Result<void>> Backups::write_drill(Context ctx, std::string name, DrillStat
   co_return co_await records_.write(ctx, named_record(name, "drill"), record.SerializeAsString());
 }
 
-task<Result<std::vector<Outcome>>> Backups::purges(Context ctx, std::string repository) {
-  CO_TRY(auto records, co_await records_.read<Outcome>(ctx, purge_records(repository)));
+task<Result<std::vector<Outcome>>> Backups::outcomes_under(Context ctx, std::string prefix) {
+  CO_TRY(auto records, co_await records_.read<Outcome>(ctx, std::move(prefix)));
   std::vector<Outcome> out;
   out.reserve(records.size());
   for (auto& stored : records) out.push_back(std::move(stored.value));
   co_return out;
+}
+
+task<Result<std::vector<Outcome>>> Backups::purges(Context ctx, std::string repository) {
+  return outcomes_under(ctx, purge_records(repository));
+}
+
+task<Result<std::vector<Outcome>>> Backups::undeletions(Context ctx, std::string order) {
+  return outcomes_under(ctx, undeletion_records(order));
+}
+
+task<Result<void>> Backups::write_undeletion(Context ctx, Outcome undeletion) {
+  std::string key = undeletion_records(undeletion.order()) + std::to_string(undeletion.number());
+  co_return co_await records_.write(ctx, std::move(key), undeletion.SerializeAsString());
 }
 
 task<Result<void>> Backups::write_purge(Context ctx, std::string repository, Outcome purge) {

@@ -28,6 +28,9 @@ struct Backup {
 
 bool covers(const Definition& definition, const metadata::Bucket& bucket);
 std::string target_text(const Definition& definition);  // "/mnt/backup", "offsite/bucket"
+// How long a file is locked when it is written or its lock is extended: somewhat longer than asked, so that this is rare.
+WallMicros lock_span(const Definition& definition);
+std::uint32_t read_days(const Definition& definition);
 
 class Backups {
  public:
@@ -53,9 +56,14 @@ class Backups {
   task<Result<repository::Repository>> open(Context ctx, Definition definition, std::function<bool()> stopping = {});
 
   // Creates the repository, or continues one of this cluster that the passphrase opens. Fills in ids, times and the key.
+  // With `read_only`, it opens any repository and writes nothing to it.
   task<Result<Definition>> add(Context ctx, Definition definition, std::string passphrase);
+  // Tries what the backup needs of a target at a remote. The texts say what it lacks, but can do without.
+  task<Result<std::vector<std::string>>> probe(Context ctx, Definition definition);
   using Edit = std::function<void(Definition&)>;  // it may be called several times
   task<Result<Definition>> change(Context ctx, std::string name, Edit edit);
+  // Gives the number that Status.verify has when it is done.
+  task<Result<std::uint64_t>> ask_to_verify(Context ctx, std::string name, double read_share, bool accepts_loss);
   task<Result<void>> erase(Context ctx, Definition definition);
   task<Result<void>> reseal(Context ctx);
 
@@ -65,12 +73,16 @@ class Backups {
   // Those that are wanted or finished, of the repository with this id.
   task<Result<std::vector<Outcome>>> purges(Context ctx, std::string repository);
   task<Result<void>> write_purge(Context ctx, std::string repository, Outcome purge);
+  // The restores that have brought back data of the destruction order with this hexadecimal id.
+  task<Result<std::vector<Outcome>>> undeletions(Context ctx, std::string order);
+  task<Result<void>> write_undeletion(Context ctx, Outcome undeletion);
 
  private:
   task<Result<std::shared_ptr<repository::Target>>> target_of(Context ctx, const Definition& definition,
                                                               std::function<bool()> stopping);
   task<Result<void>> check_unused(Context ctx, const Definition& definition);
   task<Result<void>> adopt(Context ctx, Definition& definition, const repository::Repository& repository);
+  task<Result<std::vector<Outcome>>> outcomes_under(Context ctx, std::string prefix);
   task<Result<void>> erase_under(Context ctx, std::string prefix);
 
   const Needs needs_;

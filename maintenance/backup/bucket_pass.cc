@@ -37,7 +37,8 @@ class BucketPass {
   void note_unreadable(const std::vector<FeedItem>& items, const std::vector<repository::Damage>& missing);
   task<Result<std::optional<FeedItem>>> find_stored(const Unreadable& version);
   task<Result<void>> try_unreadable();
-  task<Result<void>> commit();
+  task<Result<void>> catch_up(TimePoint end);
+  task<Result<void>> commit(bool in_any_case);
   bool needs_scan() const;
   RowWriter::Options row_options();
 
@@ -180,13 +181,14 @@ task<Result<void>> BucketPass::try_unreadable() {
   co_return co_await write(items, Duration());
 }
 
-task<Result<void>> BucketPass::commit() {
+task<Result<void>> BucketPass::commit(bool in_any_case) {
   cursor_.set_feed(position_.SerializeAsString());
   repository::Commit commit;
-  commit.cursor = cursor_.SerializeAsString();
   commit.through_us = through_;
   const bool deleted = order_.info.deleted_us() != 0;
-  if (!order_.thorough && !deleted && commit.cursor == writer_.cursor()) co_return Result<void>();
+  if (!in_any_case && !deleted && cursor_.SerializeAsString() == writer_.cursor()) co_return Result<void>();
+  cursor_.set_epoch(order_.epoch);
+  commit.cursor = cursor_.SerializeAsString();
   CO_CHECK(co_await writer_.commit(std::move(commit)));
   if (deleted) co_return co_await feed_.stop(work_.soon());
   if (position_.scanning()) co_return Result<void>();
@@ -199,19 +201,32 @@ bool BucketPass::needs_scan() const {
          static_cast<std::size_t>(cursor_.unreadable_size()) < kUnreadableListed;
 }
 
+task<Result<void>> BucketPass::catch_up(TimePoint end) {
+  while (!caught_up_ && work_.clock.now() < end) {
+    if (order_.stopping->is_set()) co_return Error(Errc::cancelled, "the backup is stopping");
+    CO_CHECK(co_await take_batch());
+  }
+  co_return Result<void>();
+}
+
 task<Result<Passed>> BucketPass::run() {
   // The commit that says that the bucket is deleted must be its last one.
   const bool deleted = order_.info.deleted_us() != 0;
-  const TimePoint end = deleted ? TimePoint::max() : work_.clock.now() + work_.interval;
-  if (needs_scan()) position_.Clear();
-  caught_up_ = deleted && position_.spans().empty();
-  while (!caught_up_ && work_.clock.now() < end) {
-    if (order_.stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
-    CO_CHECK(co_await take_batch());
-  }
-  if (caught_up_ && order_.thorough && !deleted) CO_CHECK(co_await try_unreadable());
-  CO_CHECK(co_await commit());
+  const auto end = [&] { return deleted ? TimePoint::max() : work_.clock.now() + work_.interval; };
   Passed out;
+  out.found = writer_.cursor();
+  if (needs_scan() || (writer_.wants_scan() && !deleted)) {
+    // The points go on until the scan begins.
+    if (!position_.spans().empty() && !position_.scanning()) {
+      CO_CHECK(co_await catch_up(end()));
+      CO_CHECK(co_await commit(true));
+    }
+    position_.Clear();
+  }
+  caught_up_ = deleted && position_.spans().empty();
+  CO_CHECK(co_await catch_up(end()));
+  if (caught_up_ && order_.thorough && !deleted) CO_CHECK(co_await try_unreadable());
+  CO_CHECK(co_await commit(order_.thorough));
   out.cursor = cursor_;
   out.caught_up = caught_up_ && !needs_scan();
   co_return out;
@@ -223,6 +238,26 @@ task<Result<Passed>> pass_bucket(const Work& work, Definition definition, reposi
   CO_TRY(const auto writer, co_await repository::Writer::open(std::move(repository), order.info));
   BucketPass pass(work, definition, *writer, order);
   co_return co_await pass.run();
+}
+
+task<Result<std::optional<std::uint64_t>>> count_unsaved(const Work& work, Definition definition, metadata::BucketId bucket,
+                                                         std::string saved_cursor) {
+  constexpr std::uint64_t kCountedMax = 100'000;
+  BucketCursor cursor;
+  FeedCursor position;
+  if (!cursor.ParseFromString(saved_cursor) || cursor.id() != definition.id() || !position.ParseFromString(cursor.feed()) ||
+      position.spans().empty() || position.scanning()) {
+    co_return std::nullopt;
+  }
+  const VersionFeed feed = feed_of(work, definition, bucket);
+  for (std::uint64_t count = 0; count < kCountedMax;) {
+    CO_TRY(FeedBatch batch, co_await feed.next(work.soon(), std::move(position)));
+    if (batch.scan) break;
+    count += batch.items.size();
+    if (batch.caught_up) co_return std::optional(count);
+    position = std::move(batch.cursor);
+  }
+  co_return std::nullopt;
 }
 
 task<Result<void>> stop_following(const Work& work, Definition definition, metadata::BucketId bucket) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "maintenance/backup/work.h"
 
@@ -20,17 +21,23 @@ struct PassOrder {
   PassOrder() = default;
   repository::BucketInfo info;  // with deleted_us, it stops following once it has caught up
   bool thorough = false;        // it commits and releases even without changes, and tries unreadable versions again
-  Stopping stopping;
+  std::uint64_t epoch = 0;      // for the cursor
+  SharedStopFlag stopping;
   std::function<void(const Progress&)> progress;
 };
 
 struct Passed {
   Passed() = default;
+  std::string found;  // the repository's cursor before the pass
   BucketCursor cursor;
   bool caught_up = false;  // every change that was acknowledged before the pass is in the repository
 };
 
 task<Result<Passed>> pass_bucket(const Work& work, Definition definition, repository::Repository repository, PassOrder order);
+
+// The number of changes after the cursor of a commit. nullopt: they are too many, or a scan is needed. Not during a pass.
+task<Result<std::optional<std::uint64_t>>> count_unsaved(const Work& work, Definition definition, metadata::BucketId bucket,
+                                                         std::string saved_cursor);
 
 // The cluster holds no more versions of the bucket for this backup.
 task<Result<void>> stop_following(const Work& work, Definition definition, metadata::BucketId bucket);

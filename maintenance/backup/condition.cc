@@ -9,6 +9,7 @@ std::uint64_t seconds_since(WallMicros time, WallMicros now) { return now > time
 std::string_view state_of(const Backup& backup) {
   const Status& status = backup.status;
   if (backup.definition.removed_us() != 0) return "removing";
+  if (backup.definition.read_only()) return "attached";
   if (status.reported_us() == 0) return "starting";
   if (!status.error().empty()) return "waiting";
   return status.buckets_scanning() != 0 || status.protected_until_us() == 0 ? "scanning" : "current";
@@ -27,7 +28,13 @@ std::uint64_t drill_age_seconds(const Backup& backup, WallMicros now) {
 bool is_failing(const Backup& backup) {
   const Status& status = backup.status;
   return !status.error().empty() || !status.verify().error().empty() || !status.prune().error().empty() ||
-         !backup.drill.error().empty();
+         !status.lock().error().empty() || !backup.drill.error().empty();
+}
+
+void add_finding(Outcome& outcome, std::string_view text) {
+  constexpr int kFindingsMax = 100;
+  constexpr std::size_t kFindingBytesMax = 1500;
+  if (outcome.findings_size() < kFindingsMax) outcome.add_findings(std::string(text.substr(0, kFindingBytesMax)));
 }
 
 }  // namespace gabion::backup

@@ -20,4 +20,7 @@ bool is_failing(const Backup& backup);
 
 std::uint64_t seconds_since(WallMicros time, WallMicros now);  // 0 for a time to come
 
+// Keeps the first ones, as the status is one record of bounded size.
+void add_finding(Outcome& outcome, std::string_view text);
+
 }  // namespace gabion::backup

@@ -13,9 +13,8 @@ constexpr std::size_t kDescribedAtOnce = 64;
 constexpr std::size_t kRowBytesAtOnce = 16 * MiB;  // of rows and manifests
 constexpr std::size_t kWitnessBytes = 8;
 constexpr Duration kReadAgain = std::chrono::seconds(2);
-constexpr std::string_view kContentGone = "it was deleted or destroyed before it was backed up";
 
-Error content_gone() { return {Errc::not_found, std::string(kContentGone)}; }
+Error content_gone() { return {Errc::not_found, std::string(repository::kContentGone)}; }
 
 // Of a leaf's first sealed bytes, which stay the same through repair, re-encoding and key rotation.
 std::string witness_of(const metadata::Manifest& leaf) {
@@ -33,9 +32,9 @@ task<Result<metadata::Manifest>> find_content(const Work& work, metadata::GroupI
 
 }  // namespace
 
-task<Result<void>> take_bandwidth(const Work& work, std::uint64_t bytes, Stopping stopping) {
-  if (!stopping()) co_await work.blocks.core().work_limit.take(bytes);
-  if (stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
+task<Result<void>> take_bandwidth(const Work& work, std::uint64_t bytes, SharedStopFlag stopping) {
+  if (!stopping->is_set()) co_await work.blocks.core().work_limit.take(bytes);
+  if (stopping->is_set()) co_return Error(Errc::cancelled, "the backup is stopping");
   co_return Result<void>();
 }
 
@@ -101,10 +100,10 @@ task<Result<Bytes>> RowWriter::Stream::next() {
     // The manifest may have been re-encoded or rewrapped.
     if (!again) continue;
     const Error& error = bytes.error();
-    if (error.code == Errc::exhausted || owner_.options_.stopping()) co_return Error(Errc::unavailable, error.message);
+    if (error.code == Errc::exhausted || owner_.options_.stopping->is_set()) co_return Error(Errc::unavailable, error.message);
     const bool lost = error.code == Errc::corrupt || error.code == Errc::denied || work.clock.now() >= give_up;
     if (lost) co_return Error(Errc::corrupt, error.message);
-    co_await rest(work.clock, kReadAgain, owner_.options_.stopping);
+    co_await owner_.options_.stopping->sleep(work.clock, kReadAgain);
   }
 }
 
@@ -130,7 +129,7 @@ task<Result<void>> RowWriter::add_extents(Described& described) {
   // A few at once, as many versions are described at once.
   constexpr int kLeavesAtOnce = 4;
   for (int first = 0; first < manifest.slices_size(); first += kLeavesAtOnce) {
-    if (options_.stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
+    if (options_.stopping->is_set()) co_return Error(Errc::cancelled, "the backup is stopping");
     const int end = std::min(first + kLeavesAtOnce, manifest.slices_size());
     std::vector<task<Result<metadata::Manifest>>> lookups;
     lookups.reserve(kLeavesAtOnce);
@@ -156,6 +155,7 @@ task<Result<RowWriter::Described>> RowWriter::describe(const gateway::upkeep::Fe
   out.row.set_stored_key(item.stored_key);
   *out.row.mutable_version() = item.version;
   out.row.set_removed(item.removed);
+  out.row.set_added(item.added);
   out.row.set_time_us(item.order);
   gateway::objects::ObjectEncryption encryption;
   out.row.set_client_encrypted(encryption.ParseFromString(item.version.encryption()) && !encryption.nonce().empty());
@@ -178,7 +178,7 @@ task<Result<void>> RowWriter::write_rows(std::vector<Described> described, std::
   };
   CO_TRY(repository::Written written, co_await writer_.write(std::move(rows), open));
   for (repository::Damage& damage : written.missing) {
-    if (damage.problem.find(kContentGone) == std::string::npos) missing.push_back(std::move(damage));
+    if (damage.problem.find(repository::kContentGone) == std::string::npos) missing.push_back(std::move(damage));
   }
   co_return Result<void>();
 }

@@ -16,7 +16,7 @@ class RowWriter {
  public:
   struct Options {
     Options() = default;
-    Stopping stopping;
+    SharedStopFlag stopping;
     std::function<void(std::uint64_t)> count_bytes;
   };
   RowWriter(const Work& work, repository::Writer& writer, Options options)
@@ -47,6 +47,6 @@ class RowWriter {
 };
 
 // Waits until the node's limit for background work allows these bytes. cancelled: the work is stopping.
-task<Result<void>> take_bandwidth(const Work& work, std::uint64_t bytes, Stopping stopping);
+task<Result<void>> take_bandwidth(const Work& work, std::uint64_t bytes, SharedStopFlag stopping);
 
 }  // namespace gabion::backup

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/log.h"
-#include "gateway/upkeep/claims.h"
 #include "maintenance/backup/bucket_pass.h"
 #include "maintenance/backup/condition.h"
 #include "maintenance/backup/worker.h"
@@ -11,15 +10,89 @@
 namespace gabion::backup {
 namespace {
 
-using gateway::upkeep::Claims;
-using gateway::upkeep::Post;
-
-constexpr Duration kWatchInterval = std::chrono::seconds(1);
-constexpr Duration kHoldInterval = std::chrono::milliseconds(50);
-// For which a node that cannot open the repository leaves a free post to the others.
+constexpr Duration kUpdateInterval = std::chrono::milliseconds(50);
+// For which a node that cannot open the repository leaves a free lease to the others.
 constexpr Duration kPrecedence = std::chrono::seconds(3);
 
+class BackupJob final : public jobs::PostJob {
+ public:
+  BackupJob(const Work& work, std::shared_ptr<const Definition> definition)
+      : PostJob(work.metadata, work.clock, work.self, "backup/post/", definition->id()),
+        work_(work),
+        definition_(std::move(definition)) {}
+
+  task<Result<bool>> acquire(Context ctx, SharedStopFlag stopping) override {
+    const Definition definition = *definition_;
+    // Any node can remove a backup, as its own node may be gone.
+    const bool removed = definition.removed_us() != 0;
+    if (is_dismantled_ || (!removed && definition.node() != 0 && definition.node() != work_.self)) co_return false;
+    CO_TRY(const bool vacant, co_await is_free(ctx));
+    if (!vacant) co_return false;
+    if (!removed && definition.node() == 0) {
+      const auto reached = co_await work_.backups.open(work_.soon(), definition, is_set_function(stopping));
+      if (!reached) co_await stopping->sleep(work_.clock, kPrecedence);
+    }
+    if (stopping->is_set()) co_return false;
+    co_return co_await renew(work_.soon());
+  }
+
+  task<Result<bool>> renew(Context ctx) override {
+    if (is_dismantled_) co_return true;
+    co_return co_await PostJob::renew(ctx);
+  }
+
+  task<void> run(SharedStopFlag stopping) override {
+    if (definition_->removed_us() == 0) co_await back_up(stopping);
+    if (definition_->removed_us() == 0 || stopping->is_set()) co_return;
+    const auto done = co_await dismantle(*definition_, stopping);
+    is_dismantled_ = done.has_value();
+    if (done) co_return;
+    LOG(warn, "backup", "cannot finish removing a backup, will retry", field("backup", definition_->name()),
+        field("error", done.error().message));
+  }
+
+  task<void> release() override {
+    if (!is_dismantled_) co_return co_await PostJob::release();
+    const auto erased = co_await erase_lease(work_.soon());
+    if (!erased) LOG(debug, "backup", "cannot erase the lease of a removed backup", field("error", erased.error().message));
+  }
+
+ private:
+  task<void> back_up(SharedStopFlag stopping) {
+    const auto current = co_await work_.backups.find(work_.soon(), definition_->name());
+    if (!current || current->definition.id() != definition_->id()) co_return;
+    LOG(info, "backup", "this node runs a backup", field("backup", current->definition.name()));
+    Worker worker(work_, *current);
+    worker.start(co_await asio::this_coro::executor);
+    for (; !stopping->is_set(); co_await stopping->sleep(work_.clock, kUpdateInterval)) {
+      if (definition_->removed_us() != 0 || (definition_->node() == 0 && worker.cannot_open())) break;
+      worker.update(*definition_);
+    }
+    co_await worker.stop();
+  }
+
+  task<Result<void>> dismantle(Definition definition, SharedStopFlag stopping) {
+    CO_TRY(const auto buckets, co_await work_.metadata.buckets(work_.soon()));
+    for (const metadata::Bucket& bucket : buckets) {
+      if (stopping->is_set()) co_return Error(Errc::cancelled, "the node is stopping");
+      if (covers(definition, bucket)) CO_CHECK(co_await stop_following(work_, definition, bucket.id()));
+    }
+    CO_CHECK(co_await work_.backups.erase(work_.soon(), definition));
+    LOG(info, "backup", "a backup was removed", field("backup", definition.name()));
+    co_return Result<void>();
+  }
+
+  const Work& work_;
+  const std::shared_ptr<const Definition> definition_;
+  bool is_dismantled_ = false;
+};
+
 }  // namespace
+
+Supervisor::Supervisor(Work work)
+    : work_(std::move(work)),
+      runner_(work_.clock, {"backup", [this](Context ctx) { return list(ctx); },
+                            [this](const std::string& id) { return std::make_unique<BackupJob>(work_, definitions_.at(id)); }}) {}
 
 void Supervisor::add_to(MetricsRegistry& registry) {
   registry.add("gabion_backups", "Backups of the cluster.", "", count_);
@@ -52,102 +125,19 @@ void Supervisor::measure(const std::vector<Backup>& all) {
   oldest_protected_ = oldest;
 }
 
-void Supervisor::start(const Executor& executor) { spawn(executor, gate_, "watch the backups", watch(executor)); }
-
-task<void> Supervisor::stop() {
-  *stopping_ = true;
-  wake();
-  co_await gate_.close();
-}
-
-Stopping Supervisor::stopping() const {
-  return [flag = stopping_] { return flag->load(); };
-}
-
-task<void> Supervisor::watch(Executor executor) {
-  for (; !*stopping_; co_await work_.clock.wait(woken_, kWatchInterval)) {
-    const auto all = co_await work_.backups.list(lagging(work_.soon()));
-    if (!all) continue;
-    measure(*all);
-    for (const auto& [id, known] : known_) {
-      known->erased = std::ranges::none_of(*all, [&](const Backup& backup) { return backup.definition.id() == id; });
-    }
-    for (const Backup& backup : *all) {
-      std::shared_ptr<Known>& known = known_[backup.definition.id()];
-      const bool is_new = !known;
-      if (is_new) known = std::make_shared<Known>();
-      known->backup = backup;
-      if (is_new) spawn(executor, gate_, "attend a backup", attend(known));
-    }
-    std::erase_if(known_, [](const auto& entry) { return entry.second->erased; });
+task<Result<jobs::JobRunner::Names>> Supervisor::list(Context ctx) {
+  CO_TRY(std::vector<Backup> all, co_await work_.backups.list(lagging(ctx)));
+  std::erase_if(all, [](const Backup& backup) { return backup.definition.read_only(); });
+  measure(all);
+  jobs::JobRunner::Names ids;
+  for (const Backup& backup : all) {
+    ids.push_back(backup.definition.id());
+    std::shared_ptr<Definition>& known = definitions_[ids.back()];
+    if (!known) known = std::make_shared<Definition>();
+    *known = backup.definition;
   }
-}
-
-task<void> Supervisor::attend(std::shared_ptr<Known> known) {
-  Claims claims(work_.metadata, work_.clock, "backup/post/");
-  Post post(claims, work_.clock, work_.self, known->backup.definition.id());
-  const Definition& definition = known->backup.definition;
-  while (!*stopping_ && !known->erased) {
-    if (co_await take(*known, claims, post)) {
-      if (definition.removed_us() == 0) co_await hold(*known, claims, post);
-      if (definition.removed_us() != 0 && !*stopping_) {
-        const auto done = co_await dismantle(definition, claims);
-        if (done) co_return;
-        LOG(warn, "backup", "cannot finish removing a backup, will retry", field("backup", definition.name()),
-            field("error", done.error().message));
-      }
-      co_await post.leave();
-    }
-    co_await rest(work_.clock, kWatchInterval, stopping());
-  }
-}
-
-task<bool> Supervisor::take(const Known& known, Claims& claims, Post& post) {
-  const Definition definition = known.backup.definition;
-  // Any node can remove a backup, as its own node may be gone.
-  const bool removed = definition.removed_us() != 0;
-  if (!removed && definition.node() != 0 && definition.node() != work_.self) co_return false;
-  if (!co_await claims.catch_up(lagging(work_.soon()))) co_return false;
-  const Claims::Claim claim = claims.find(definition.id());
-  if (!claim.value.empty() && claim.value != std::to_string(work_.self) && !claims.is_given_up(claim)) co_return false;
-  if (!removed && definition.node() == 0) {
-    const auto reached = co_await work_.backups.open(work_.soon(), definition, stopping());
-    if (!reached) co_await rest(work_.clock, kPrecedence, stopping());
-  }
-  if (*stopping_ || known.erased) co_return false;
-  const auto mine = co_await post.is_mine(work_.soon());
-  co_return mine.has_value() && mine.value();
-}
-
-task<void> Supervisor::hold(const Known& known, Claims& claims, Post& post) {
-  const auto current = co_await work_.backups.find(work_.soon(), known.backup.definition.name());
-  if (!current || current->definition.id() != known.backup.definition.id()) co_return;
-  LOG(info, "backup", "this node runs a backup", field("backup", current->definition.name()));
-  Worker worker(work_, *current);
-  worker.start(co_await asio::this_coro::executor);
-  const Definition& definition = known.backup.definition;
-  for (TimePoint renew_at = work_.clock.now(); !*stopping_ && !known.erased; co_await work_.clock.sleep(kHoldInterval)) {
-    if (definition.removed_us() != 0 || (definition.node() == 0 && worker.cannot_open())) break;
-    worker.hear(definition);
-    if (work_.clock.now() < renew_at) continue;
-    renew_at = work_.clock.now() + kWatchInterval;
-    if (!co_await claims.catch_up(work_.soon())) continue;
-    const auto mine = co_await post.is_mine(work_.soon());
-    if (mine && !*mine) break;
-  }
-  co_await worker.stop();
-}
-
-task<Result<void>> Supervisor::dismantle(Definition definition, Claims& claims) {
-  CO_TRY(const auto buckets, co_await work_.metadata.buckets(work_.soon()));
-  for (const metadata::Bucket& bucket : buckets) {
-    if (*stopping_) co_return Error(Errc::cancelled, "the node is stopping");
-    if (covers(definition, bucket)) CO_CHECK(co_await stop_following(work_, definition, bucket.id()));
-  }
-  CO_CHECK(co_await work_.backups.erase(work_.soon(), definition));
-  LOG(info, "backup", "a backup was removed", field("backup", definition.name()));
-  CO_CHECK(co_await claims.catch_up(work_.soon()));
-  co_return co_await claims.erase(work_.soon(), definition.id(), claims.find(definition.id()).revision);
+  std::erase_if(definitions_, [&](const auto& entry) { return std::ranges::find(ids, entry.first) == ids.end(); });
+  co_return ids;
 }
 
 }  // namespace gabion::backup

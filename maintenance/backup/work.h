@@ -3,15 +3,22 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "common/metrics.h"
+#include "common/stop_flag.h"
 #include "gateway/data/block_store.h"
+#include "gateway/data/keys/key_records.pb.h"
 #include "maintenance/backup/backups.h"
 
 namespace gabion::backup {
 
 // Gives a backup's configuration: the same bytes as long as nothing changes.
 using Snapshots = std::function<task<Result<std::string>>(Context)>;
+
+// A configuration snapshot without what the order has destroyed. `newest` tells which tenants still exist.
+using Redact =
+    std::function<Result<std::string>(std::string_view snapshot, std::string_view newest, const gateway::data::Destruction&)>;
 
 struct Work {
   Backups& backups;
@@ -23,6 +30,7 @@ struct Work {
   Duration interval{};    // between two flushes
   std::size_t lanes = 1;  // buckets of one backup that are written at once
   std::function<Snapshots(const Definition&)> snapshots;
+  Redact redact;
   Counter& versions;
   Counter& bytes;
 
@@ -33,16 +41,5 @@ struct Work {
     return ctx;
   }
 };
-
-// Thread-safe.
-using Stopping = std::function<bool()>;
-
-// Returns early when the work is stopping.
-inline task<void> rest(Clock& clock, Duration duration, Stopping stopping) {
-  constexpr Duration kStep = std::chrono::milliseconds(100);
-  for (const TimePoint end = clock.now() + duration; clock.now() < end && !stopping();) {
-    co_await clock.sleep(std::min(kStep, end - clock.now()));
-  }
-}
 
 }  // namespace gabion::backup

@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kWorkerTick = std::chrono::milliseconds(100);
 constexpr Duration kLookInterval = std::chrono::seconds(1);      // for buckets that were created or deleted
 constexpr Duration kProgressInterval = std::chrono::seconds(2);  // between reports that nobody waits for
-constexpr Duration kBackoffMax = std::chrono::seconds(60);
+constexpr Duration kSurveyDelayMax = std::chrono::seconds(5);
 constexpr Duration kIdlePass = std::chrono::hours(24);
 constexpr Duration kUnreadablePass = std::chrono::minutes(10);
 constexpr unsigned kFailuresToFailFlush = 3, kFailedOpensToYield = 5;
@@ -23,8 +23,10 @@ constexpr int kUnreadableShown = 20;
 
 }  // namespace
 
+std::string Worker::digest_of(std::string_view snapshot) { return sha256(as_bytes(snapshot)); }
+
 void Worker::Retry::fail(TimePoint now, std::string why) {
-  at = now + std::min<Duration>(kBackoffMax, std::chrono::seconds(1) * (1u << std::min(failures, 10u)));
+  at = now + backoff.next(now);
   if (++failures > 1 || !error.empty()) error = std::move(why);
 }
 
@@ -37,6 +39,7 @@ Worker::Worker(const Work& work, Backup backup)
   status_.set_node(work.self);
   mark_ = {status_.protected_until_us(), status_.flushes_done()};
   survey_retry_.error = status_.error();
+  reported_epoch_ = status_.epoch();
 }
 
 void Worker::start(const Executor& executor) {
@@ -47,24 +50,22 @@ void Worker::start(const Executor& executor) {
 }
 
 task<void> Worker::stop() {
-  *stopping_ = true;
+  stopping_->set();
   co_await gate_.close();
 }
 
-Stopping Worker::stopping_function() const {
-  return [flag = stopping_] { return flag->load(); };
-}
-
-void Worker::hear(const Definition& definition) {
+void Worker::update(const Definition& definition) {
   if (definition.flushes_wanted() < definition_.flushes_wanted()) return;
   if (definition.flushes_wanted() > definition_.flushes_wanted()) {
     const auto hurry = [](Retry& retry) {
       retry.failures = 0;
+      retry.backoff.reset();
       retry.at = TimePoint::min();
     };
     hurry(survey_retry_);
     for (auto& [id, bucket] : buckets_) hurry(bucket.retry);
   }
+  if (definition.lock_seconds() != definition_.lock_seconds()) relock_at_ = TimePoint::min();
   definition_ = definition;
 }
 
@@ -108,20 +109,28 @@ task<bool> Worker::is_survey_due() {
 }
 
 task<Result<void>> Worker::survey() {
-  const Mark mark{work_.clock.wall(), definition_.flushes_wanted()};
-  auto opened = co_await work_.backups.open(work_.soon(), definition_, stopping_function());
+  const Mark mark{work_.clock.wall(), definition_.flushes_wanted(), ++surveys_begun_};
+  auto opened = co_await work_.backups.open(work_.soon(), definition_, is_set_function(stopping_));
   failed_opens_ = opened ? 0 : failed_opens_ + 1;
   CO_TRY(repository::Repository repository, std::move(opened));
   CO_TRY(const auto changed, co_await changed_buckets());
   CO_TRY(const auto existing, co_await work_.metadata.buckets(work_.soon()));
   CO_CHECK(co_await save_configuration(repository));
-  if (!surveyed_) CO_CHECK(co_await follow_deleted(repository, existing));
-  repository_ = std::move(repository);
+  const bool thorough = mark.flushes > mark_.flushes || work_.clock.now() >= compare_all_at_;
+  CO_CHECK(co_await compare_buckets(repository, thorough));
+  if (!knows_saved_) CO_CHECK(co_await follow_saved(repository, existing));
+  if (!changed || !changed->empty()) co_await begin_epoch();
   follow(existing);
+  if (thorough) {
+    const auto looked = co_await find_missing_files(repository);
+    if (!looked) doubt_repository();
+    CO_CHECK(looked);
+  }
+  repository_ = std::move(repository);
   for (auto& [id, bucket] : buckets_) {
     const bool idle = changed && !std::binary_search(changed->begin(), changed->end(), id);
     if (!idle || bucket.busy || needs_thorough_pass(bucket, mark)) enqueue(id);
-    if (!bucket.queued) bucket.reached = mark;
+    if (!bucket.queued && bucket.is_sound()) bucket.reached = mark;
   }
   mark_ = mark;
   surveyed_ = true;
@@ -150,33 +159,48 @@ task<Result<void>> Worker::save_configuration(repository::Repository repository)
   Context ctx;
   ctx.deadline = work_.clock.now() + std::chrono::minutes(5);
   CO_TRY(std::string content, co_await snapshots_(ctx));
-  const auto digest_of = [](std::string_view text) { return std::string(as_text(as_bytes(sha256(as_bytes(text))))); };
   std::string digest = digest_of(content);
-  if (saved_configuration_.empty()) {
+  CO_TRY(const repository::SavedBucket head, co_await repository.config_head());
+  WallMicros known_until = std::max(mark_.time, head.committed_us);
+  if (head.commit != configuration_commit_ || saved_configuration_.empty()) {
+    if (!saved_configuration_.empty()) {
+      known_until = head.committed_us;
+      doubt_repository();
+    }
     // If the newest one is unreadable, storing another does no harm.
     const auto newest = co_await repository.config(std::nullopt);
-    if (newest) saved_configuration_ = digest_of(newest->content);
+    saved_configuration_ = newest ? digest_of(newest->content) : std::string();
+    configuration_commit_ = head.commit;
   }
-  if (digest == saved_configuration_) co_return Result<void>();
+  if (digest == saved_configuration_ && !configuration_is_damaged_) co_return Result<void>();
   saved_configuration_.clear();  // a write that fails may have happened
-  CO_CHECK(co_await repository.put_config(work_.clock.wall(), std::move(content)));
+  const WallMicros now = work_.clock.wall();
+  const auto usual = static_cast<WallMicros>((2 * work_.interval + kSurveyDelayMax) / std::chrono::microseconds(1));
+  const bool was_away = !head.commit.empty() && std::min(now, work_.clock.believed()) > known_until + usual;
+  CO_CHECK(co_await repository.put_config(now, std::move(content), was_away ? known_until : 0));
+  CO_TRY(const repository::SavedBucket stored, co_await repository.config_head());
+  configuration_commit_ = stored.commit;
   saved_configuration_ = std::move(digest);
+  configuration_is_damaged_ = false;
   co_return Result<void>();
 }
 
-// Those that were deleted while no worker ran.
-task<Result<void>> Worker::follow_deleted(repository::Repository repository, const std::vector<metadata::Bucket>& existing) {
+// Follows the buckets that the repository does not know to be deleted.
+task<Result<void>> Worker::follow_saved(repository::Repository repository, const std::vector<metadata::Bucket>& existing) {
   CO_TRY(const auto current, co_await work_.metadata.cluster_state(work_.soon()));
   cluster_ = current.state.cluster_id();
   CO_TRY(auto saved, co_await repository.buckets());
+  CO_CHECK(co_await check_epochs(saved));
   std::set<metadata::BucketId> ids;
   for (const metadata::Bucket& bucket : existing) ids.insert(bucket.id());
   for (repository::SavedBucket& one : saved) {
     const metadata::BucketId id = one.info.bucket().id();
     if (one.info.cluster() != cluster_ || one.info.deleted_us() != 0 || one.purged_us != 0 || ids.contains(id)) continue;
+    if (buckets_.contains(id)) continue;
     buckets_[id].info = std::move(one.info);
     buckets_[id].reached = mark_;
   }
+  knows_saved_ = true;
   co_return Result<void>();
 }
 
@@ -235,7 +259,8 @@ task<void> Worker::pass(metadata::BucketId id) {
   PassOrder order;
   order.info = bucket.info;
   order.thorough = needs_thorough_pass(bucket, mark);
-  order.stopping = stopping_function();
+  order.epoch = reported_epoch_;
+  order.stopping = stopping_;
   Progress sum;
   order.progress = [this, &bucket, &sum](const Progress& progress) {
     sum.versions += progress.versions;
@@ -263,6 +288,11 @@ task<void> Worker::pass(metadata::BucketId id) {
     enqueue(id);
     co_return;
   }
+  // A pass that failed may have committed.
+  const bool is_expected =
+      bucket.cursor.id().empty() || bucket.retry.backoff.has_failed() || passed->found == bucket.cursor.SerializeAsString();
+  if (!is_expected) doubt_repository();
+  if (passed->found != passed->cursor.SerializeAsString()) last_committed_ = id;
   bucket.retry = Retry();
   const bool had_unreadable = !bucket.cursor.unreadable().empty();
   bucket.cursor = std::move(passed->cursor);
@@ -276,7 +306,7 @@ task<void> Worker::pass(metadata::BucketId id) {
   } else if (order.info.deleted_us() != 0) {
     std::erase(queue_, id);
     buckets_.erase(id);
-  } else {
+  } else if (bucket.is_sound()) {
     bucket.reached = mark;
   }
 }
@@ -287,6 +317,7 @@ Status Worker::current_status() const {
   Status out = status_;
   Mark least = mark_;
   const Retry* worst = &survey_retry_;
+  Retry damage;
   if (surveyed_) {
     out.set_buckets(buckets_.size());
     out.clear_buckets_scanning();
@@ -297,7 +328,8 @@ Status Worker::current_status() const {
     least.time = std::min(least.time, bucket.reached.time);
     least.flushes = std::min(least.flushes, bucket.reached.flushes);
     if (!bucket.retry.error.empty() && (worst->error.empty() || bucket.retry.failures > worst->failures)) worst = &bucket.retry;
-    out.set_buckets_scanning(out.buckets_scanning() + (bucket.scanning ? 1 : 0));
+    out.set_buckets_scanning(out.buckets_scanning() + (bucket.scanning || bucket.suspect ? 1 : 0));
+    if (!bucket.damage.empty()) damage.error = bucket.damage;
     out.set_unreadable_count(out.unreadable_count() + bucket.cursor.unreadable().size() + bucket.cursor.unlisted());
     for (const Unreadable& version : bucket.cursor.unreadable()) {
       if (out.unreadable_size() == kUnreadableShown) break;
@@ -306,6 +338,8 @@ Status Worker::current_status() const {
       shown.set_bucket(bucket.info.bucket().name());
     }
   }
+  damage.failures = kFailuresToFailFlush;
+  if (!damage.error.empty() && survey_retry_.error.empty()) worst = &damage;
   out.set_protected_until_us(least.time);
   out.set_flushes_done(least.flushes);
   out.set_error(worst->error);
@@ -323,7 +357,7 @@ task<void> Worker::keep_reporting() {
     status_.set_failing_since_us(status.failing_since_us());
     status_.set_flushes_failed(status.flushes_failed());
     const bool awaited = status.flushes_done() != reported.flushes_done() || status.error() != reported.error() ||
-                         status.flushes_failed() != reported.flushes_failed() ||
+                         status.flushes_failed() != reported.flushes_failed() || status.epoch() != reported_epoch_ ||
                          status.verify().finished_us() != reported.verify().finished_us() ||
                          status.prune().finished_us() != reported.prune().finished_us();
     if (!awaited && work_.clock.now() < progress_at) continue;
@@ -332,10 +366,11 @@ task<void> Worker::keep_reporting() {
     status.set_reported_us(work_.clock.wall());
     const auto written = co_await work_.backups.write_status(work_.soon(), definition_.name(), status);
     if (written) {
+      reported_epoch_ = status.epoch();
       reported = std::move(status);
     } else {
       changed_ = true;
-      co_await rest(work_.clock, kLookInterval, stopping_function());
+      co_await stopping_->sleep(work_.clock, kLookInterval);
     }
   }
 }

@@ -1,4 +1,4 @@
-// The worker's verifications, prunes and purges, one at a time.
+// The worker's care of the repository: prunes, purges, locks and verifications, one at a time.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,7 +6,9 @@
 #include "common/log.h"
 #include "common/text.h"
 #include "maintenance/backup/condition.h"
+#include "maintenance/backup/passphrases.h"
 #include "maintenance/backup/purges.h"
+#include "maintenance/backup/repository/locks.h"
 #include "maintenance/backup/row_writer.h"
 #include "maintenance/backup/worker.h"
 
@@ -16,13 +18,9 @@ namespace {
 constexpr Duration kCareTick = std::chrono::milliseconds(100);
 constexpr Duration kPurgeRetry = std::chrono::seconds(1);
 constexpr std::uint64_t kPruneSeconds = 86400, kPruneRetrySeconds = 3600;
-// The status is one record of bounded size.
-constexpr int kFindingsMax = 100;
-constexpr std::size_t kFindingBytesMax = 1500;
-
-void add_finding(Outcome& outcome, std::string_view text) {
-  if (outcome.findings_size() < kFindingsMax) outcome.add_findings(std::string(text.substr(0, kFindingBytesMax)));
-}
+constexpr Duration kRelockRetry = std::chrono::minutes(10);
+constexpr WallMicros kRelockEarly = 2 * 86'400'000'000ULL;
+constexpr int kConfigurationPurges = 3;  // a survey may store a snapshot meanwhile
 
 Outcome failed_outcome(const Error& error) {
   Outcome outcome;
@@ -33,37 +31,37 @@ Outcome failed_outcome(const Error& error) {
 std::string removed_text(const repository::Removed& removed) {
   std::string text = fmt::format("dropped {} rows, rewrote {} packs, deleted {} files of {}", removed.rows,
                                  removed.rewritten_packs, removed.files, format_size(removed.bytes));
-  if (removed.waiting_files != 0) text += fmt::format("; {} unused files are kept for a day", removed.waiting_files);
+  if (removed.waiting_files != 0)
+    text += fmt::format("; {} unused files are kept for a day, or until their locks end", removed.waiting_files);
   if (removed.locked_files != 0) text += fmt::format("; the target has locked {} unused files", removed.locked_files);
   return text;
 }
 
 }  // namespace
 
+// An interrupted step has no outcome, so the next worker repeats it.
+void Worker::finish(Outcome& into, Outcome outcome, std::uint64_t number) {
+  if (stopping()) return;
+  into = std::move(outcome);
+  into.set_number(number);
+  into.set_finished_us(work_.clock.wall());
+  changed_ = true;
+  if (into.error().empty()) return;
+  LOG(warn, "backup", "a verification, prune or lock failed", field("backup", definition_.name()), field("error", into.error()));
+}
+
 task<void> Worker::keep_caring() {
-  // An interrupted step has no outcome, so the next worker repeats it.
-  const auto finish = [this](Outcome& into, Outcome outcome, std::uint64_t number) {
-    if (stopping()) return;
-    into = std::move(outcome);
-    into.set_number(number);
-    into.set_finished_us(work_.clock.wall());
-    changed_ = true;
-    if (!into.error().empty()) {
-      LOG(warn, "backup", "a verification or prune failed", field("backup", definition_.name()), field("error", into.error()));
-    }
-  };
   for (; !stopping(); co_await work_.clock.sleep(kCareTick)) {
     if (const std::uint64_t wanted = definition_.purges_wanted(); wanted > purges_seen_) {
       const auto done = co_await purge_wanted();
       if (done) purges_seen_ = wanted;
-      if (!done) co_await rest(work_.clock, kPurgeRetry, stopping_function());
+      if (!done) co_await stopping_->sleep(work_.clock, kPurgeRetry);
     }
-    if (const std::uint64_t wanted = definition_.verifies_wanted(); wanted > status_.verify().number()) {
-      Outcome outcome = co_await verify();
-      finish(*status_.mutable_verify(), std::move(outcome), wanted);
-    }
-    const std::uint64_t age =
-        seconds_since(std::max(status_.prune().finished_us(), definition_.created_us()), work_.clock.wall());
+    co_await keep_locked();
+    co_await verify_if_due();
+    // A prune that was stamped by a wrong clock must not put off the next one.
+    const WallMicros now = work_.clock.believed(), last = status_.prune().finished_us();
+    const std::uint64_t age = seconds_since(std::max(last > work_.clock.wall() ? 0 : last, definition_.created_us()), now);
     const bool due = repository_ && age >= (status_.prune().error().empty() ? kPruneSeconds : kPruneRetrySeconds);
     if (const std::uint64_t wanted = definition_.prunes_wanted(); due || wanted > status_.prune().number()) {
       Outcome outcome = co_await prune();
@@ -73,40 +71,59 @@ task<void> Worker::keep_caring() {
 }
 
 task<Result<repository::Repository>> Worker::open_for_care() {
-  return work_.backups.open(work_.soon(), definition_, stopping_function());
+  return work_.backups.open(work_.soon(), definition_, is_set_function(stopping_));
 }
 
 repository::Pace Worker::pace() {
-  return [this](std::uint64_t bytes) { return take_bandwidth(work_, bytes, stopping_function()); };
+  return [this](std::uint64_t bytes) { return take_bandwidth(work_, bytes, stopping_); };
+}
+
+task<Result<void>> Worker::hold(metadata::BucketId id) {
+  cared_for_ = id;
+  while (!stopping() && buckets_.contains(id) && buckets_.at(id).busy) co_await work_.clock.sleep(kCareTick);
+  if (stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
+  co_return Result<void>();
 }
 
 task<Result<repository::Removed>> Worker::exclusively(metadata::BucketId id, task<Result<repository::Removed>> step) {
-  // The lanes leave the bucket alone from here on.
-  cared_for_ = id;
-  while (!stopping() && buckets_.contains(id) && buckets_.at(id).busy) co_await work_.clock.sleep(kCareTick);
-  Result<repository::Removed> removed = Error(Errc::cancelled, "the backup is stopping");
-  if (!stopping()) removed = co_await std::move(step);
+  CO_CHECK(co_await hold(id));
+  auto removed = co_await std::move(step);
   cared_for_.reset();
   co_return removed;
 }
 
-task<Outcome> Worker::verify() {
-  repository::VerifyOptions options;
-  options.read_share = definition_.read_share();
-  const auto repository = co_await open_for_care();
-  if (!repository) co_return failed_outcome(repository.error());
-  const auto verified = co_await repository::verify(*repository, std::move(options), pace());
-  if (!verified) co_return failed_outcome(verified.error());
-  Outcome outcome;
-  outcome.set_summary(fmt::format("checked {} versions in {} buckets, and read {} of them ({}): {} damaged", verified->versions,
-                                  verified->buckets, verified->read_versions, format_size(verified->read_bytes),
-                                  verified->damaged));
-  for (const repository::Damage& damage : verified->damage) add_finding(outcome, repository::describe(damage));
-  if (verified->damaged != 0) {
-    outcome.set_error(
-        fmt::format("{} objects or files are damaged or missing; `gabion backup verify` lists them all", verified->damaged));
+task<void> Worker::keep_locked() {
+  if (definition_.lock_seconds() == 0) {
+    changed_ = changed_ || status_.has_lock();
+    status_.clear_lock();
+    status_.clear_locked_until_us();
+    co_return;
   }
-  co_return outcome;
+  const WallMicros now = work_.clock.believed(), until = now + lock_span(definition_);
+  const bool is_due = status_.locked_until_us() < now + definition_.lock_seconds() * 1'000'000 + kRelockEarly;
+  if (!is_due || !repository_ || work_.clock.now() < relock_at_) co_return;
+  relock_at_ = work_.clock.now() + kRelockRetry;
+  const auto count = co_await extend_locks(until);
+  Outcome outcome = count ? Outcome() : failed_outcome(count.error());
+  if (count) {
+    outcome.set_summary(fmt::format("locked {} files until {}", *count, iso_date(until)));
+    status_.set_locked_until_us(until);
+    relock_at_ = TimePoint::min();
+  }
+  finish(*status_.mutable_lock(), std::move(outcome), 0);
+}
+
+task<Result<std::uint64_t>> Worker::extend_locks(WallMicros until) {
+  // A pass that began before the lock was set writes files without it.
+  CO_CHECK(co_await wait_for_survey());
+  std::vector<metadata::BucketId> busy;
+  for (const auto& [id, bucket] : buckets_) {
+    if (bucket.busy) busy.push_back(id);
+  }
+  for (const metadata::BucketId id : busy) CO_CHECK(co_await hold(id));
+  cared_for_.reset();
+  CO_TRY(repository::Repository repository, co_await open_for_care());
+  co_return co_await repository::extend_locks(std::move(repository), until, retired_unlock_files(definition_), pace());
 }
 
 task<Outcome> Worker::prune() {
@@ -183,7 +200,16 @@ task<Result<repository::Removed>> Worker::purge(std::string order) {
     CO_TRY(const auto removed, co_await exclusively(bucket.info.bucket().id(), backup::purge(repository, what, bucket, pace())));
     add_removed(sum, removed);
   }
-  co_return sum;
+  if (what.tenant().empty() || !what.object().empty()) co_return sum;
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(const repository::Config newest, co_await repository.config(std::nullopt));
+    const repository::EditConfig redact = [&](std::string_view snapshot) { return work_.redact(snapshot, newest.content, what); };
+    const auto removed = co_await repository::purge_config(repository, redact, pace());
+    if (!removed && removed.error().code == Errc::conflict && attempt < kConfigurationPurges) continue;
+    CO_CHECK(removed);
+    add_removed(sum, *removed);
+    co_return sum;
+  }
 }
 
 }  // namespace gabion::backup

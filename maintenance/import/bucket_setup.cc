@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -20,14 +21,16 @@ namespace {
 struct Setting {
   std::string_view query;
   metadata::DocumentKind kind;
+  std::string_view root;  // empty: it is JSON
 };
-constexpr Setting kEncryptionSetting{"encryption", metadata::DOCUMENT_ENCRYPTION};
-constexpr Setting kLifecycleSetting{"lifecycle", metadata::DOCUMENT_LIFECYCLE};
-constexpr Setting kCopiedSettings[] = {{"policy", metadata::DOCUMENT_POLICY},
-                                       {"publicAccessBlock", metadata::DOCUMENT_PUBLIC_ACCESS},
-                                       {"cors", metadata::DOCUMENT_CORS},
-                                       {"tagging", metadata::DOCUMENT_TAGGING},
-                                       {"website", metadata::DOCUMENT_WEBSITE}};
+constexpr Setting kEncryptionSetting{"encryption", metadata::DOCUMENT_ENCRYPTION, "ServerSideEncryptionConfiguration"};
+constexpr Setting kLifecycleSetting{"lifecycle", metadata::DOCUMENT_LIFECYCLE, "LifecycleConfiguration"};
+constexpr Setting kLockSetting{"object-lock", metadata::DOCUMENT_OBJECT_LOCK, "ObjectLockConfiguration"};
+constexpr Setting kCopiedSettings[] = {{"policy", metadata::DOCUMENT_POLICY, ""},
+                                       {"publicAccessBlock", metadata::DOCUMENT_PUBLIC_ACCESS, "PublicAccessBlockConfiguration"},
+                                       {"cors", metadata::DOCUMENT_CORS, "CORSConfiguration"},
+                                       {"tagging", metadata::DOCUMENT_TAGGING, "Tagging"},
+                                       {"website", metadata::DOCUMENT_WEBSITE, "WebsiteConfiguration"}};
 
 // They name targets or accounts of the source. `sign` is in the answer if the setting is in use.
 struct UncopiedSetting {
@@ -62,7 +65,10 @@ class BucketSetup {
     job_.note(pair_.name, {}, fmt::format("its {} configuration is not copied: {}", query, why));
   }
 
-  task<Result<Text>> read(std::string_view query) const;
+  task<Result<Text>> read(std::string_view query, std::string* server = nullptr) const;
+  task<Result<Text>> read_versioning();
+  task<Result<std::string>> ask_here(std::string method, std::string_view query, std::string body) const;
+  task<Result<std::string>> read_here(std::string_view query) const;  // empty: there is none
   task<Result<void>> send(std::string method, std::string_view query, std::string body) const;
   task<Result<void>> look_up();
   task<Result<void>> copy_versioning(std::string status);
@@ -72,16 +78,20 @@ class BucketSetup {
   task<Result<void>> check_lifecycle() const;
   task<Result<void>> name_uncopied() const;
   task<Result<void>> choose_encryption();
+  task<Result<void>> learn_about_acls();
+  task<Result<void>> compare(Setting setting) const;
+  task<Result<void>> compare_settings(std::string versioning) const;
 
   Job& job_;
   BucketPair pair_;
 };
 
 // Absent: the bucket has none, or the server knows no such setting.
-task<Result<BucketSetup::Text>> BucketSetup::read(std::string_view query) const {
+task<Result<BucketSetup::Text>> BucketSetup::read(std::string_view query, std::string* server) const {
   s3client::Request request("GET", s3client::ObjectName(pair_.name, {}));
   request.query.emplace(query, "");
   auto answer = co_await job_.source->call(std::move(request));
+  if (answer && server != nullptr) *server = answer->header("server");
   if (answer) co_return answer->body.empty() ? Text() : Text(std::move(answer->body));
   const Errc code = answer.error().code;
   if (code == Errc::invalid || (code == Errc::not_found && s3client::error_code(answer.error()) != "NoSuchBucket"))
@@ -89,7 +99,30 @@ task<Result<BucketSetup::Text>> BucketSetup::read(std::string_view query) const 
   co_return answer.error();
 }
 
+task<Result<BucketSetup::Text>> BucketSetup::read_versioning() {
+  std::string server;
+  auto text = co_await read("versioning", &server);
+  if (server.starts_with("MinIO")) job_.progress.set_from_minio(true);
+  if (text || text.error().code != Errc::denied) co_return text;
+  // If the credentials work, waiting does not help. Going on could miss versions.
+  s3client::ListOptions options;
+  options.limit = 1;
+  CO_CHECK(co_await job_.source->list_objects(pair_.name, std::move(options)));
+  co_return Error(Errc::invalid, "the remote's key needs the right s3:GetBucketVersioning: " + text.error().message);
+}
+
 task<Result<void>> BucketSetup::send(std::string method, std::string_view query, std::string body) const {
+  CO_CHECK(co_await ask_here(std::move(method), query, std::move(body)));
+  co_return Result<void>();
+}
+
+task<Result<std::string>> BucketSetup::read_here(std::string_view query) const {
+  auto text = co_await ask_here("GET", query, {});
+  if (!text && text.error().code == Errc::invalid) co_return std::string();
+  co_return text;
+}
+
+task<Result<std::string>> BucketSetup::ask_here(std::string method, std::string_view query, std::string body) const {
   const gateway::iam::TenantPtr tenant = job_.services.accounts.tenant(job_.order.tenant());
   if (!tenant) co_return Error(Errc::denied, fmt::format("there is no tenant '{}'", job_.order.tenant()));
   auto root = gateway::iam::root_of(tenant->name(), tenant->data().tenant.id());
@@ -194,10 +227,53 @@ task<Result<void>> BucketSetup::choose_encryption() {
   co_return Result<void>();
 }
 
+// MinIO answers with the same ACL for everything. A refusal to show the bucket's ACL is noted with its other settings.
+task<Result<void>> BucketSetup::learn_about_acls() {
+  if (job_.progress.from_minio()) co_return Result<void>();
+  const auto acl = co_await read("acl");
+  if (!acl) co_return acl.error().code == Errc::denied ? Result<void>() : acl.error();
+  const auto ownership = co_await read("ownershipControls");
+  if (!ownership && ownership.error().code != Errc::denied) co_return ownership.error();
+  const auto enforces = [](const std::string& text) { return text.find("BucketOwnerEnforced") != std::string::npos; };
+  pair_.has_acls = acl->has_value() && !(ownership && enforces(ownership->value_or("")));
+  CO_TRY(const std::string here, co_await read_here("ownershipControls"));
+  pair_.takes_acls = !enforces(here);
+  co_return Result<void>();
+}
+
+// What could not be read has a note.
+task<Result<void>> BucketSetup::compare(Setting setting) const {
+  const auto theirs = co_await read(setting.query);
+  if (!theirs) co_return theirs.error().code == Errc::denied ? Result<void>() : theirs.error();
+  // Every bucket here has a default encryption, and one that was here before may have any setting.
+  if (!*theirs && (setting.kind == metadata::DOCUMENT_ENCRYPTION || !was_created())) co_return Result<void>();
+  CO_TRY(const std::string ours, co_await read_here(setting.query));
+  if (is_same_setting(theirs->value_or(""), ours, setting.root)) co_return Result<void>();
+  const bool is_noted = std::ranges::any_of(job_.progress.notes().named(), [&](const Finding& one) {
+    return one.bucket() == pair_.name && one.reason().starts_with(fmt::format("its {} configuration", setting.query));
+  });
+  if (is_noted) co_return Result<void>();
+  job_.report(*job_.progress.mutable_pass(),
+              finding_of(pair_.name, {}, {}, fmt::format("its {} configuration differs", setting.query)));
+  co_return Result<void>();
+}
+
+// Lifecycle rules are copied last, by `finish`.
+task<Result<void>> BucketSetup::compare_settings(std::string versioning) const {
+  if (!job_.progress.after().empty()) co_return Result<void>();
+  if (versioning == "Enabled" && pair_.record.versioning() != metadata::VERSIONING_ENABLED) {
+    job_.report(*job_.progress.mutable_pass(), finding_of(pair_.name, {}, {}, "its versioning is not enabled here"));
+  }
+  for (const Setting& setting : kCopiedSettings) CO_CHECK(co_await compare(setting));
+  CO_CHECK(co_await compare(kEncryptionSetting));
+  if (pair_.lists_versions) CO_CHECK(co_await compare(kLockSetting));
+  co_return Result<void>();
+}
+
 task<Result<BucketPair>> BucketSetup::run() {
   if (!gateway::objects::is_valid_bucket_name(pair_.name)) co_return Error(Errc::invalid, "a bucket cannot have this name here");
   pair_.origin = fmt::format("import:{}/{}", job_.order.remote(), pair_.name);
-  CO_TRY(Text versioning, co_await read("versioning"));
+  CO_TRY(Text versioning, co_await read_versioning());
   std::string status;
   if (versioning) {
     const auto document = gateway::s3::XmlDocument::parse(*std::move(versioning), "VersioningConfiguration");
@@ -214,7 +290,11 @@ task<Result<BucketPair>> BucketSetup::run() {
     found = co_await look_up();
   }
   CO_CHECK(found);
-  if (job_.step() == STEP_VERIFY) co_return pair_;
+  CO_CHECK(co_await learn_about_acls());
+  if (job_.step() == STEP_VERIFY) {
+    CO_CHECK(co_await compare_settings(std::move(status)));
+    co_return pair_;
+  }
   CO_CHECK(co_await copy_versioning(std::move(status)));
   if (pair_.lists_versions) CO_CHECK(co_await copy_lock());
   // A bucket that appears while the import follows gets its settings, too.

@@ -3,8 +3,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <memory>
 #include <utility>
 
+#include "common/backoff.h"
 #include "common/log.h"
 #include "maintenance/import/pass.h"
 #include "maintenance/remotes/remotes.h"
@@ -12,7 +15,8 @@
 namespace gabion::importer {
 namespace {
 
-constexpr Duration kTendingInterval = std::chrono::seconds(1);
+constexpr Duration kReconcileInterval = std::chrono::seconds(1);
+constexpr Duration kChangeDelay = std::chrono::milliseconds(100);
 constexpr Duration kBackoffMin = std::chrono::seconds(1);
 constexpr Duration kBackoffMax = std::chrono::seconds(60);
 
@@ -55,113 +59,136 @@ Result<void> end_pass(Job& job) {
   return {};
 }
 
-}  // namespace
-
-struct Imports::Running {
-  Running(const Services& services, const Import& import)
+struct RunningImport {
+  RunningImport(const Services& services, const Import& import)
       : job(services, import.order, progress_for(import.order, import.progress)) {}
   Job job;
   std::string saved;  // the progress as it was written last
   bool has_ended = false;
 };
 
+}  // namespace
+
+// All imports have one lease.
+class Imports::Worker final : public jobs::PostJob {
+ public:
+  Worker(Imports& imports, std::string name)
+      : PostJob(imports.services_.metadata, imports.services_.clock, imports.node_, "import/post/", std::move(name)),
+        imports_(imports),
+        clock_(imports.services_.clock) {}
+
+  task<void> run(SharedStopFlag stopping) override;
+
+ private:
+  task<Result<void>> reconcile(Gate& gate);
+  task<Result<void>> save(RunningImport& running);
+  task<void> run_import(RunningImport& running);
+  task<Result<void>> connect(Job& job);
+
+  Imports& imports_;
+  Clock& clock_;
+  std::map<std::string, std::unique_ptr<RunningImport>> running_;  // by remote
+};
+
 Imports::Imports(Services services, remotes::Remotes& remotes, std::uint32_t node)
-    : services_(std::move(services)), remotes_(remotes), node_(node), records_(services_.metadata, "import/") {}
+    : services_(std::move(services)),
+      remotes_(remotes),
+      node_(node),
+      records_(services_.metadata, "import/"),
+      runner_(services_.clock, {"import", [this](Context ctx) { return list_work(ctx); },
+                                [this](const std::string& name) { return std::make_unique<Worker>(*this, name); }}) {}
 
-Imports::~Imports() = default;
+void Imports::wake() {
+  runner_.wake();
+  changed_ = true;
+}
 
-void Imports::start(const Executor& executor) { spawn(executor, gate_, "tend the imports", work()); }
-
-task<void> Imports::stop() {
-  stopping_.set();
-  co_await gate_.close();
+task<Result<jobs::JobRunner::Names>> Imports::list_work(Context ctx) {
+  CO_TRY(const std::vector<Import> imports, co_await list(lagging(ctx)));
+  jobs::JobRunner::Names names;
+  if (std::ranges::any_of(imports, &Import::has_work)) names.emplace_back("worker");
+  co_return names;
 }
 
 // For each pass, as the operator may have changed the remote's credentials.
-task<Result<void>> Imports::connect(Job& job) {
-  CO_TRY(auto client, co_await remotes_.client(job.soon(), job.order.remote()));
-  job.source = s3client::with_stopping(std::move(client), [stopping = job.stopping] { return stopping->load(); });
+task<Result<void>> Imports::Worker::connect(Job& job) {
+  CO_TRY(auto client, co_await imports_.remotes_.client(job.soon(), job.order.remote()));
+  job.source = s3client::with_stopping(std::move(client), is_set_function(job.stopping));
   co_return Result<void>();
 }
 
-task<void> Imports::run(Running& running) {
+task<void> Imports::Worker::run_import(RunningImport& running) {
   Job& job = running.job;
   Progress& progress = job.progress;
-  Duration backoff = kBackoffMin;
+  Backoff backoff(kBackoffMin, kBackoffMax);
   for (;;) {
     auto passed = co_await connect(job);
     if (passed) passed = co_await run_pass(job);
-    if (*job.stopping) break;
+    if (job.stopping->is_set()) break;
     if (passed) passed = end_pass(job);
     if (passed && job.order.follow_seconds() == 0) break;
     if (!passed) {
       const bool is_first = progress.error().empty();
       if (is_first) {
-        progress.set_failing_since_us(services_.clock.wall());
+        progress.set_failing_since_us(clock_.wall());
+        backoff.reset();
         LOG(warn, "import", "the import waits", field("remote", job.order.remote()), field("error", passed.error().message));
       }
-      backoff = is_first ? kBackoffMin : std::min(2 * backoff, kBackoffMax);
       progress.set_error(passed.error().message.substr(0, 2 * KiB));
     }
-    stopping_.wake();
-    const Duration rest = passed ? Duration(std::chrono::seconds(job.order.follow_seconds())) : backoff;
+    imports_.changed_ = true;
+    const Duration rest = passed ? Duration(std::chrono::seconds(job.order.follow_seconds())) : backoff.next(clock_.now());
     const auto rested = co_await job.pause(rest);
     if (!rested) break;
   }
   running.has_ended = true;
-  stopping_.wake();
+  imports_.changed_ = true;
 }
 
-task<Result<void>> Imports::save(Running& running) {
+task<Result<void>> Imports::Worker::save(RunningImport& running) {
   std::string value = running.job.progress.SerializeAsString();
   if (value == running.saved) co_return Result<void>();
   std::string key = std::string(kProgressRecords) + running.job.order.remote();
-  CO_CHECK(co_await records_.write(import_context(services_.clock), std::move(key), value));
+  CO_CHECK(co_await imports_.records_.write(import_context(clock_), std::move(key), value));
   running.saved = std::move(value);
   co_return Result<void>();
 }
 
 // A job is started only from records that were read after its predecessor was saved for the last time.
-task<Result<void>> Imports::tend(gateway::upkeep::Claims& claims, gateway::upkeep::Post& post) {
-  const Context ctx = import_context(services_.clock);
-  CO_TRY(const std::vector<Import> imports, co_await list(lagging(ctx)));
-  bool is_mine = false;
-  if (std::ranges::any_of(imports, &Import::has_work)) {
-    CO_CHECK(co_await claims.catch_up(ctx));
-    CO_TRY(is_mine, co_await post.is_mine(ctx));
-  }
+task<Result<void>> Imports::Worker::reconcile(Gate& gate) {
+  CO_TRY(const std::vector<Import> imports, co_await imports_.list(lagging(import_context(clock_))));
   const Executor executor = co_await asio::this_coro::executor;
   for (const Import& import : imports) {
-    if (!is_mine || !import.has_work() || running_.contains(import.order.remote())) continue;
-    auto& running = running_[import.order.remote()] = std::make_unique<Running>(services_, import);
-    spawn(executor, jobs_, "import", run(*running));
+    if (!import.has_work() || running_.contains(import.order.remote())) continue;
+    auto& running = running_[import.order.remote()] = std::make_unique<RunningImport>(imports_.services_, import);
+    spawn(executor, gate, "import", run_import(*running));
   }
   for (auto it = running_.begin(); it != running_.end();) {
-    Running& running = *it->second;
+    RunningImport& running = *it->second;
     const Order& order = running.job.order;
     const auto now = std::ranges::find_if(imports, [&](const Import& import) {
       return import.order.remote() == order.remote() && import.order.started_us() == order.started_us();
     });
-    const bool is_ours = is_mine && now != imports.end();
-    if (!is_ours || now->order.serial() != order.serial()) *running.job.stopping = true;
+    if (now == imports.end() || now->order.serial() != order.serial()) running.job.stopping->set();
     const bool has_ended = running.has_ended;
-    if (is_ours) CO_CHECK(co_await save(running));
-    if (has_ended) stopping_.wake();
+    if (now != imports.end()) CO_CHECK(co_await save(running));
+    if (has_ended) imports_.changed_ = true;
     it = has_ended ? running_.erase(it) : std::next(it);
   }
   co_return Result<void>();
 }
 
-task<void> Imports::work() {
-  gateway::upkeep::Claims claims(services_.metadata, services_.clock, "import/post/");
-  gateway::upkeep::Post post(claims, services_.clock, node_, "worker");
-  for (; !stopping_; co_await stopping_.sleep(services_.clock, kTendingInterval)) {
-    const auto tended = co_await tend(claims, post);
-    if (!tended) LOG(debug, "import", "cannot read or write the records of imports", field("error", tended.error().message));
+task<void> Imports::Worker::run(SharedStopFlag stopping) {
+  Gate gate;
+  for (TimePoint due = clock_.now(); !stopping->is_set(); co_await stopping->sleep(clock_, kChangeDelay)) {
+    if (!imports_.changed_.exchange(false) && clock_.now() < due) continue;
+    due = clock_.now() + kReconcileInterval;
+    const auto done = co_await reconcile(gate);
+    if (!done) LOG(debug, "import", "cannot read or write the records of imports", field("error", done.error().message));
   }
-  for (const auto& [remote, running] : running_) *running->job.stopping = true;
-  co_await jobs_.close();
-  co_await post.leave();
+  for (const auto& [remote, running] : running_) running->job.stopping->set();
+  co_await gate.close();
+  running_.clear();
 }
 
 }  // namespace gabion::importer

@@ -1,19 +1,16 @@
-// Imports keeps the orders of operators in group 0, one for each remote, and carries them out on whichever node holds the post.
+// Imports keeps the orders of operators in group 0, one for each remote, and carries them out on whichever node holds the lease.
 // Thread-safe, but for start() and stop(). What it is given outlives it. See docs/design/import.md.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "common/async.h"
-#include "common/stop_flag.h"
-#include "gateway/upkeep/claims.h"
 #include "maintenance/health_records.h"
 #include "maintenance/import/job.h"
+#include "maintenance/jobs/runner.h"
 
 namespace gabion::remotes {
 class Remotes;
@@ -38,10 +35,9 @@ struct Import {
 class Imports {
  public:
   Imports(Services services, remotes::Remotes& remotes, std::uint32_t node);
-  ~Imports();
 
-  void start(const Executor& executor);  // of one thread
-  task<void> stop();                     // on that executor
+  void start(const Executor& executor) { runner_.start(executor); }  // of one thread
+  task<void> stop() { return runner_.stop(); }                       // on that executor
 
   task<Result<std::vector<Import>>> list(Context ctx);  // by remote
   task<Result<Import>> find(Context ctx, std::string remote);
@@ -53,23 +49,19 @@ class Imports {
   task<Result<Import>> cancel(Context ctx, std::string remote);
 
  private:
-  struct Running;
+  class Worker;
 
   task<Result<void>> check_source(Context ctx, const Order& order);
   task<Result<Import>> write(Context ctx, Import import);
-  task<void> work();
-  task<Result<void>> tend(gateway::upkeep::Claims& claims, gateway::upkeep::Post& post);
-  task<Result<void>> save(Running& running);
-  task<void> run(Running& running);
-  task<Result<void>> connect(Job& job);
+  task<Result<jobs::JobRunner::Names>> list_work(Context ctx);
+  void wake();
 
   const Services services_;
   remotes::Remotes& remotes_;
   const std::uint32_t node_;
   gateway::data::HealthRecords records_;
-  std::map<std::string, std::unique_ptr<Running>> running_;  // on the executor
-  StopFlag stopping_;
-  Gate gate_, jobs_;
+  std::atomic<bool> changed_{false};  // an order or a progress has, so the worker ends its pause
+  jobs::JobRunner runner_;
 };
 
 }  // namespace gabion::importer

@@ -31,13 +31,12 @@ Context Job::soon() const {
 }
 
 Result<void> Job::check_running() const {
-  if (*stopping) return Error(Errc::cancelled, "the import is stopping");
+  if (stopping->is_set()) return Error(Errc::cancelled, "the import is stopping");
   return {};
 }
 
 task<Result<void>> Job::pause(Duration duration) const {
-  const TimePoint end = services.clock.now() + duration;
-  while (!*stopping && services.clock.now() < end) co_await services.clock.sleep(std::chrono::milliseconds(100));
+  co_await stopping->sleep(services.clock, duration);
   co_return check_running();
 }
 

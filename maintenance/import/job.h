@@ -1,7 +1,6 @@
 // Job is one order being carried out on this node, with what all its steps share. All its tasks run on one executor.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -9,6 +8,7 @@
 #include <string_view>
 
 #include "client/s3/client.h"
+#include "common/stop_flag.h"
 #include "maintenance/import/import.pb.h"
 #include "maintenance/loader/loader.h"
 
@@ -47,7 +47,7 @@ struct Job {
   const Order order;
   Progress progress;
   std::shared_ptr<s3client::Client> source;
-  const std::shared_ptr<std::atomic<bool>> stopping = std::make_shared<std::atomic<bool>>(false);
+  const SharedStopFlag stopping = std::make_shared<StopFlag>();
 };
 
 // A bucket of the source and its counterpart here, during one pass.
@@ -59,6 +59,8 @@ struct BucketPair {
   std::string origin;           // VersionSource.origin of what is imported from it
   std::string encryption;       // Version.encryption of that
   bool locks_are_readable = false;
+  bool has_acls = false;    // the source's objects may have ACLs
+  bool takes_acls = false;  // they count here
 };
 
 Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason);

@@ -47,6 +47,7 @@ std::string differences(const metadata::Version& one, const metadata::Version& o
   std::vector<std::string_view> names;
   if (!same_metadata(one, other)) names.emplace_back("metadata");
   if (!same_pairs(one.tags(), other.tags())) names.emplace_back("tags");
+  if (one.acl() != other.acl()) names.emplace_back("ACL");
   if (!same_retention(one, other)) names.emplace_back("retention");
   if (one.lock().legal_hold() != other.lock().legal_hold()) names.emplace_back("legal hold");
   return fmt::format("{}", fmt::join(names, ", "));
@@ -226,6 +227,7 @@ task<Result<void>> KeyImport::update(const metadata::Version& have, const metada
   change.set_if_sequence(have.sequence());
   *change.mutable_tags()->mutable_tags() = want.tags();
   change.set_bypass_governance(true);
+  if (have.acl() != want.acl()) change.set_acl(want.acl());
   if (!same_retention(have, want)) *change.mutable_retention() = want.lock();
   if (have.lock().legal_hold() != want.lock().legal_hold()) change.set_legal_hold(want.lock().legal_hold());
   if (same_metadata(have, want)) {
@@ -250,7 +252,8 @@ task<Result<void>> KeyImport::compare(SourceVersion& source, const metadata::Lis
   CO_TRY(auto object, co_await read_local(listed));
   if (!object) co_return Result<void>();  // a client has replaced it
   if (!job_.order.skips_attributes()) {
-    CO_TRY(const metadata::Version want, co_await source.attributes());
+    CO_TRY(metadata::Version want, co_await source.attributes());
+    if (!bucket_.has_acls) want.set_acl(object->version.acl());
     const std::string differing = differences(object->version, want);
     if (!differing.empty() && job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it differs in " + differing);
     if (!differing.empty() && is_import(object->version)) CO_CHECK(co_await update(object->version, want, listed.current));

@@ -2,9 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "common/text.h"
+#include "gateway/aws/xml.h"
+#include "gateway/objects/acl.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/bucket/lifecycle_body.h"
 #include "gateway/s3/object_headers.h"
@@ -17,7 +21,7 @@ namespace {
 namespace http = gateway::http;
 namespace s3 = gateway::s3;
 
-// A request in memory, whose response is dropped.
+// A request in memory.
 class LocalExchange final : public http::Exchange {
  public:
   LocalExchange(Context ctx, http::RequestHead head, std::string body)
@@ -30,7 +34,10 @@ class LocalExchange final : public http::Exchange {
   task<Result<void>> reserve_memory(http::BodyMemoryUse, std::size_t) override { co_return Result<void>(); }
   const std::vector<http::Header>& trailers() const override { return trailers_; }
   void set_header(std::string_view, std::string_view) override {}
-  task<Result<void>> respond(int status, std::string) override { return begin(status, 0); }
+  task<Result<void>> respond(int status, std::string body) override {
+    response = std::move(body);
+    return begin(status, 0);
+  }
   task<Result<void>> begin(int status, std::uint64_t) override {
     status_ = status;
     co_return Result<void>();
@@ -40,6 +47,8 @@ class LocalExchange final : public http::Exchange {
   int status() const override { return status_; }
   std::uint64_t bytes_in() const override { return body_.size(); }
   std::uint64_t bytes_out() const override { return 0; }
+
+  std::string response;
 
  private:
   const Context ctx_;
@@ -66,10 +75,20 @@ task<s3::S3Result<>> run_locally(const s3::Service& service, s3::Request& reques
   co_return co_await request.route->run(service, request);
 }
 
+// Servers make up the IDs of rules.
+void add_leaves(const s3::XmlElement& element, const std::string& path, std::multiset<std::string>& leaves) {
+  const auto children = element.children();
+  for (const s3::XmlElement& child : children) add_leaves(child, fmt::format("{}/{}", path, child.name()), leaves);
+  const std::string text(trim(element.text()));
+  if (children.empty() && !text.empty() && !equals_ignoring_case(text, "false") && element.name() != "ID") {
+    leaves.insert(fmt::format("{}={}", path, equals_ignoring_case(text, "true") ? "true" : text));
+  }
+}
+
 }  // namespace
 
-task<Result<void>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
-                                 std::string body) const {
+task<Result<std::string>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
+                                        std::string body) const {
   http::RequestHead head;
   head.method = std::move(method);
   head.target = std::move(target);
@@ -87,7 +106,7 @@ task<Result<void>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr root, st
   const auto result = co_await run_locally(service, request);
   co_await envelope.finish(result);
   if (!result) co_return error_of(result.error());
-  co_return Result<void>();
+  co_return std::move(exchange.response);
 }
 
 Result<void> LocalS3::check_lifecycle(std::string body) const {
@@ -113,6 +132,40 @@ Result<void> read_tags(std::string body, metadata::Version& version) {
   if (!tags) return error_of(tags.error());
   version.mutable_tags()->Swap(&*tags);
   return {};
+}
+
+Result<bool> read_acl(std::string body, const std::string& owner, metadata::Version& version) {
+  namespace objects = gateway::objects;
+  const auto document = s3::XmlDocument::parse(std::move(body), "AccessControlPolicy");
+  if (!document) return error_of(document.error());
+  const std::string source_owner = document->root().child("Owner").child("ID").text();
+  objects::Acl acl = objects::Acl::private_to(owner);
+  bool is_whole = true;
+  for (const s3::XmlElement& grant : document->root().child("AccessControlList").children()) {
+    const s3::XmlElement grantee = grant.child("Grantee");
+    const auto group = objects::group_of_uri(trim(grantee.child("URI").text()));
+    const auto permission = objects::parse_permission(trim(grant.child("Permission").text()));
+    if (group && permission) {
+      acl.add({*permission, std::string(*group)});
+    } else if (grantee.child("ID").text() != source_owner) {
+      is_whole = false;
+    }
+  }
+  version.set_acl(acl.is_private_to(owner) ? std::string() : acl.encode());
+  return is_whole;
+}
+
+bool is_same_setting(const std::string& one, const std::string& other, std::string_view root) {
+  if (root.empty()) return trim(one) == trim(other);
+  std::multiset<std::string> leaves[2];
+  for (const bool second : {false, true}) {
+    const std::string& text = second ? other : one;
+    if (text.empty()) continue;
+    const auto document = s3::XmlDocument::parse(text, root);
+    if (!document) return false;
+    add_leaves(document->root(), "", leaves[second ? 1 : 0]);
+  }
+  return leaves[0] == leaves[1];
 }
 
 }  // namespace gabion::importer

@@ -23,8 +23,9 @@ class LocalS3 {
   LocalS3(const gateway::s3::Options& options, const gateway::objects::Layer& layer) : options_(options), layer_(layer) {}
 
   // `target` is "/bucket?policy". invalid, with S3's message, if the request is refused; unavailable if it may succeed later.
-  task<Result<void>> send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
-                          std::string body) const;
+  // Gives the body of a short response.
+  task<Result<std::string>> send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
+                                 std::string body) const;
   // Whether lifecycle rules can be read, without putting them into effect.
   Result<void> check_lifecycle(std::string body) const;
 
@@ -37,5 +38,10 @@ class LocalS3 {
 Result<void> read_stored_headers(const s3client::Fields& headers, metadata::Version& version);
 // From the answer to GetObjectTagging.
 Result<void> read_tags(std::string body, metadata::Version& version);
+
+// From the answer to GetObjectAcl: `owner` takes the place of the source's owner. False: grants to other accounts are left out.
+Result<bool> read_acl(std::string body, const std::string& owner, metadata::Version& version);
+// Whether two answers about a bucket's setting say the same, apart from their form and from what is false or empty.
+bool is_same_setting(const std::string& one, const std::string& other, std::string_view root);
 
 }  // namespace gabion::importer

@@ -59,7 +59,7 @@ task<Result<Import>> Imports::write(Context ctx, Import import) {
   import.order.set_serial(import.order.serial() + 1);
   std::string key = std::string(kOrderRecords) + import.order.remote();
   CO_CHECK(co_await records_.replace(ctx, std::move(key), import.order_revision, import.order.SerializeAsString()));
-  stopping_.wake();
+  wake();
   co_return import;
 }
 
@@ -127,7 +127,7 @@ task<Result<Import>> Imports::cancel(Context ctx, std::string remote) {
   CO_TRY(Import import, co_await find(ctx, remote));
   CO_CHECK(co_await records_.erase(ctx, std::string(kOrderRecords) + remote, import.order_revision));
   CO_CHECK(co_await records_.erase(ctx, std::string(kProgressRecords) + remote, import.progress_revision));
-  stopping_.wake();
+  wake();
   co_return import;
 }
 

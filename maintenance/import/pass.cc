@@ -135,16 +135,18 @@ task<Result<void>> BucketPass::merge() {
 
 bool concerns_only_the_bucket(const Error& error) { return error.code == Errc::invalid || error.code == Errc::not_found; }
 
-task<Result<void>> pass_bucket(Job& job, std::string name) {
-  auto bucket = co_await set_up_bucket(job, name);
-  if (!bucket && !concerns_only_the_bucket(bucket.error())) co_return bucket.error();
-  if (!bucket) {
-    job.report(*job.progress.mutable_pass(), finding_of(name, {}, {}, bucket.error().message));
-    co_return Result<void>();
-  }
-  if (job.step() != STEP_VERIFY) CO_CHECK(co_await job.services.loader.abort_leftovers(bucket->record.id()));
-  BucketPass pass(job, *std::move(bucket));
+task<Result<void>> walk_bucket(Job& job, std::string name) {
+  CO_TRY(BucketPair bucket, co_await set_up_bucket(job, std::move(name)));
+  if (job.step() != STEP_VERIFY) CO_CHECK(co_await job.services.loader.abort_leftovers(bucket.record.id()));
+  BucketPass pass(job, std::move(bucket));
   co_return co_await pass.run();
+}
+
+task<Result<void>> pass_bucket(Job& job, std::string name) {
+  const auto walked = co_await walk_bucket(job, name);
+  if (walked || !concerns_only_the_bucket(walked.error())) co_return walked;
+  job.report(*job.progress.mutable_pass(), finding_of(name, {}, {}, walked.error().message));
+  co_return Result<void>();
 }
 
 task<Result<std::vector<std::string>>> bucket_names(const Job& job) {

@@ -132,21 +132,48 @@ task<Result<void>> SourceVersion::check_lock_rights() {
   co_return Result<void>();
 }
 
-task<Result<metadata::Version>> SourceVersion::read_attributes(const s3client::Answer& answer) {
+task<Result<metadata::Version>> SourceVersion::read_attributes(const s3client::Answer& answer, bool is_head) {
   metadata::Version version = stored_form(listed_);
   CO_CHECK(read_stored_headers(answer.headers, version));
   CO_CHECK(read_lock(answer, version));
   if (bucket_.record.object_lock() && !bucket_.locks_are_readable) CO_CHECK(co_await check_lock_rights());
-  if (parse_u64(answer.header("x-amz-tagging-count")).value_or(0) != 0) {
-    CO_TRY(s3client::Answer tags, co_await ask("GET", "tagging", {}));
-    CO_CHECK(read_tags(std::move(tags.body), version));
-  }
+  CO_CHECK(co_await add_tags(answer, is_head, version));
+  if (bucket_.has_acls) CO_CHECK(co_await add_acl(version));
   co_return version;
+}
+
+task<Result<void>> SourceVersion::add_tags(const s3client::Answer& answer, bool is_head, metadata::Version& version) {
+  // Several servers count the tags only in the answer to a GET.
+  const auto count = parse_u64(answer.header("x-amz-tagging-count"));
+  if (count ? *count == 0 : !is_head) co_return Result<void>();
+  auto tags = co_await ask("GET", "tagging", {});
+  const Result<void> read = tags ? read_tags(std::move(tags->body), version) : Result<void>(tags.error());
+  if (read) co_return read;
+  const Errc code = read.error().code;
+  const bool lacks_tagging = tags || code == Errc::too_large || s3client::error_code(read.error()) == "NotImplemented";
+  if (count || (!lacks_tagging && code != Errc::denied)) co_return read;
+  if (!lacks_tagging) job_.note(bucket_.name, listed_.key, "the source does not let its tags be read");
+  has_failed_ = false;
+  co_return Result<void>();
+}
+
+task<Result<void>> SourceVersion::add_acl(metadata::Version& version) {
+  auto answer = co_await ask("GET", "acl", {});
+  const Errc code = answer ? Errc::invalid : answer.error().code;
+  if (code != Errc::invalid && code != Errc::denied && code != Errc::too_large) co_return answer.error();
+  has_failed_ = false;
+  const auto is_whole = answer ? read_acl(std::move(answer->body), bucket_.record.owner(), version) : answer.error();
+  const bool is_refused = !answer && code != Errc::too_large && s3client::error_code(answer.error()) != "NotImplemented";
+  if (is_refused) job_.note(bucket_.name, {}, "the source does not let the ACLs of its objects be read");
+  if (is_whole && !*is_whole) job_.note(bucket_.name, listed_.key, "its ACL has grants to other accounts of the source");
+  if (version.acl().empty() || bucket_.takes_acls) co_return Result<void>();
+  job_.note(bucket_.name, {}, "its objects' ACLs have no effect, as ACLs are disabled here (BucketOwnerEnforced)");
+  co_return Result<void>();
 }
 
 task<Result<metadata::Version>> SourceVersion::attributes() {
   CO_TRY(const auto head, co_await send(request("HEAD")));
-  co_return co_await read_attributes(head->answer);
+  co_return co_await read_attributes(head->answer, true);
 }
 
 // None if the source does not tell them, or its ETag only looks like that of a multipart upload.
@@ -178,7 +205,7 @@ task<Result<loader::Item>> SourceVersion::item() {
   const std::uint32_t parts = item.version.etag_parts();
   const bool opens = parts == 0 && listed_.size != 0;
   CO_TRY(auto first, co_await send(request(opens ? "GET" : "HEAD")));
-  CO_TRY(item.version, co_await read_attributes(first->answer));
+  CO_TRY(item.version, co_await read_attributes(first->answer, !opens));
   CO_TRY(item.parts, co_await read_parts(parts));
   if (parts != 0 && item.parts.empty()) job_.note(bucket_.name, listed_.key, "the source does not tell the sizes of its parts");
   keep_sound_checksums(checksum_in(first->answer), item);

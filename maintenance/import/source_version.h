@@ -15,7 +15,7 @@ class SourceVersion {
  public:
   SourceVersion(Job& job, BucketPair& bucket, const s3client::Listed& listed) : job_(job), bucket_(bucket), listed_(listed) {}
 
-  // Time, size, ETag, headers, metadata, tags and lock. conflict: the source has something else by now.
+  // Time, size, ETag, headers, metadata, tags, ACL and lock. conflict: the source has something else by now.
   task<Result<metadata::Version>> attributes();
   // The same with part layout, checksum and content, for the loader.
   task<Result<loader::Item>> item();
@@ -35,7 +35,9 @@ class SourceVersion {
   task<Result<s3client::Answer>> ask(const char* method, std::string parameter, std::string value);
   task<Result<std::unique_ptr<s3client::Download>>> send(s3client::Request request);
   task<Result<void>> check_lock_rights();
-  task<Result<metadata::Version>> read_attributes(const s3client::Answer& answer);
+  task<Result<metadata::Version>> read_attributes(const s3client::Answer& answer, bool is_head);
+  task<Result<void>> add_tags(const s3client::Answer& answer, bool is_head, metadata::Version& version);
+  task<Result<void>> add_acl(metadata::Version& version);
   task<Result<std::vector<metadata::PartSpan>>> read_parts(std::uint32_t count);
 
   Job& job_;

@@ -158,6 +158,7 @@ task<Result<bool>> Loader::Load::is_there() const {
 // A command that is refused for what is there may have been refused for its own first copy. Then the blocks are referenced;
 // otherwise the orphan search removes them.
 task<Result<metadata::CommandResult>> Loader::Load::commit(metadata::Command command, data::Writer* writer) const {
+  if (item_.cause != metadata::CAUSE_PLAIN) command.mutable_origin()->set_cause(item_.cause);
   auto result = co_await loader_.metadata_.commit(soon(), std::move(command));
   const bool may_be_own = result && result->outcome() == metadata::STALE && (is_loaded(*result) || result->detail() == "after");
   if (writer != nullptr && (data::may_have_committed(result) || may_be_own)) writer->release();

@@ -57,6 +57,7 @@ struct Item {
   OpenContent content;  // not called if the version has no bytes, is there already, or shares its bytes
   // The ETag need not be a digest of the content. Otherwise content that matches neither ETag nor checksum is corrupt.
   bool opaque_etag = false;
+  metadata::Cause cause = metadata::CAUSE_PLAIN;  // for the journal
 };
 
 struct Loaded {

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "client/s3/probe.h"
+#include "client/s3/retry.h"
 #include "maintenance/health_records.h"
 #include "maintenance/remotes/remote.pb.h"
 #include "metadata/level.h"
@@ -85,18 +87,29 @@ task<Result<std::shared_ptr<s3client::Client>>> Remotes::client(Context ctx, std
   const std::lock_guard lock(mutex_);
   Connected& known = connected_[name];
   if (known.client && known.settings == remote.settings) co_return known.client;
-  CO_TRY(known.client, s3client::HttpClient::make(clock_, remote.settings));
+  CO_TRY(auto made, s3client::HttpClient::make(clock_, remote.settings));
+  known.client = s3client::with_retries(std::move(made), clock_);
   known.settings = std::move(remote.settings);
   co_return known.client;
 }
 
-task<Result<void>> Remotes::check(Remote remote) {
+task<Result<std::vector<std::string>>> Remotes::check(Remote remote, std::string bucket) {
   CO_TRY(auto made, s3client::HttpClient::make(clock_, remote.settings));
-  const auto client = s3client::with_stopping(made, [this, end = clock_.now() + kCheckTime] { return clock_.now() > end; });
+  const auto client = s3client::with_stopping(s3client::with_retries(std::move(made), clock_),
+                                              [this, end = clock_.now() + kCheckTime] { return clock_.now() > end; });
+  const auto unusable = [&remote](const Error& error) {
+    const std::string why = error.code == Errc::cancelled ? "no answer within 15 seconds" : error.message;
+    return Error(Errc::conflict, fmt::format("{} cannot be used: {}", remote.settings.url, why));
+  };
   const auto listed = co_await client->list_buckets();
-  if (listed || s3client::error_code(listed.error()) == "AccessDenied") co_return Result<void>();
-  const std::string why = listed.error().code == Errc::cancelled ? "no answer within 15 seconds" : listed.error().message;
-  co_return Error(Errc::conflict, fmt::format("{} cannot be used: {}", remote.settings.url, why));
+  if (!listed && s3client::error_code(listed.error()) != "AccessDenied") co_return unusable(listed.error());
+  if (bucket.empty()) co_return std::vector<std::string>();
+  s3client::Probe wanted;
+  wanted.object = s3client::ObjectName(std::move(bucket), fmt::format(".gabion-probe-{:016x}", rng_.next()));
+  wanted.replicates = true;
+  auto notes = co_await s3client::probe(*client, std::move(wanted));
+  if (!notes) co_return unusable(notes.error());
+  co_return notes;
 }
 
 task<Result<void>> Remotes::add(Context ctx, Remote remote) {

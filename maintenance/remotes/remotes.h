@@ -44,8 +44,9 @@ class Remotes {
   // The same client as long as the remote does not change. Ask again for each pass or retry, to get updated credentials.
   task<Result<std::shared_ptr<s3client::Client>>> client(Context ctx, std::string name);
 
-  // Whether the server answers and accepts the credentials. They need not have the right to list buckets.
-  task<Result<void>> check(Remote remote);
+  // Whether the server answers and accepts the credentials. They need not have the right to list buckets. In `bucket`, unless
+  // it is empty, it tries what replication needs, and returns what the server lacks of that.
+  task<Result<std::vector<std::string>>> check(Remote remote, std::string bucket);
   // Neither connects. invalid for malformed settings; already_exists and not_found.
   task<Result<void>> add(Context ctx, Remote remote);
   task<Result<void>> update(Context ctx, Remote remote);

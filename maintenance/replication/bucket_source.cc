@@ -30,6 +30,7 @@ Item item_of(FeedItem from, bool scan) {
   out.version = std::move(from.version);
   out.group = from.group;
   out.time = from.order;
+  out.current = from.current;
   return out;
 }
 
@@ -150,6 +151,7 @@ task<Result<std::vector<Item>>> BucketSource::history(std::string key, std::opti
       item.key = key;
       item.version = std::move(found->version);
       item.group = found->group;
+      item.current = listed.current;
     }
     more = page.truncated;
     request.key_marker = page.next_key_marker;

@@ -9,6 +9,7 @@
 #include "common/markup.h"
 #include "common/text.h"
 #include "gateway/aws/checksum.h"
+#include "gateway/objects/versions.h"
 
 namespace gabion::replication {
 namespace {
@@ -75,16 +76,16 @@ std::string tagging_document(const metadata::Version& version) {
   return xml + "</TagSet></Tagging>";
 }
 
-// Empty if the replica is retained at least as well.
-std::string retention_document(const s3client::Answer& head, metadata::Lock lock, WallMicros now) {
+// nullopt if the replica is retained at least as well.
+std::optional<s3client::Request> retention_change(const s3client::ObjectName& replica, const s3client::Answer& head,
+                                                  metadata::Lock lock, WallMicros now) {
   if (!is_retained(lock, now)) return {};
   constexpr WallMicros kPrecision = 1'000'000;
   const WallMicros until = parse_iso_date(head.header("x-amz-object-lock-retain-until-date")).value_or(0);
   const bool is_compliance = until > now && head.header("x-amz-object-lock-mode") == "COMPLIANCE";
   if (until + kPrecision > lock.until_us() && (is_compliance || lock.mode() == metadata::LOCK_GOVERNANCE)) return {};
   if (is_compliance) lock.set_mode(metadata::LOCK_COMPLIANCE);
-  return fmt::format("<Retention><Mode>{}</Mode><RetainUntilDate>{}</RetainUntilDate></Retention>", mode_name(lock),
-                     iso_date(std::max<WallMicros>(until, lock.until_us())));
+  return s3client::retention_request(replica, mode_name(lock), std::max<WallMicros>(until, lock.until_us()));
 }
 
 }  // namespace
@@ -125,6 +126,29 @@ s3client::Fields digest_headers(const metadata::Version& version) {
   return out;
 }
 
+bool has_metadata(const s3client::Answer& head, const s3client::Fields& wanted) {
+  const auto is_metadata = [](const auto& header) {
+    const std::string& name = header.first;
+    return (name.starts_with(kMetadataPrefix) && name != stamp_metadata_header()) ||
+           std::ranges::count(kReplicatedHeaders, name) != 0;
+  };
+  const auto is_there = [&](const auto& header) {
+    return (!is_metadata(header) && header.first != "content-type") || head.header(header.first) == header.second;
+  };
+  return std::ranges::all_of(wanted, is_there) &&
+         std::ranges::count_if(head.headers, is_metadata) == std::ranges::count_if(wanted, is_metadata);
+}
+
+bool is_later_write(const s3client::Answer& head, const metadata::Version& version, const Stamp& stamp) {
+  // A replica has no stamp if its metadata leaves no room for one.
+  std::size_t bytes = stamp_metadata_header().size() + stamp.text().size();
+  for (const auto& [name, value] : head.headers) bytes += name.starts_with(kMetadataPrefix) ? name.size() + value.size() : 0;
+  const s3client::ObjectInfo there = s3client::object_info(head);
+  const bool is_copy = !version.delete_marker() && there.etag == gateway::objects::etag_text(version);
+  return !stamp_in(head) && bytes <= kS3MetadataBytesMax && !is_copy &&
+         parse_http_date(head.header("last-modified")).value_or(0) > stamp.time;
+}
+
 std::optional<Stamp> stamp_in(const s3client::Answer& head) {
   const std::string_view told = head.header(std::string(gateway::objects::kStampHeader));
   return Stamp::parse(told.empty() ? head.header(stamp_metadata_header()) : told);
@@ -138,9 +162,7 @@ std::vector<s3client::Request> attribute_requests(const s3client::ObjectName& re
     out.push_back(attribute_request(replica, "tagging", tagging_document(version)));
   }
   const metadata::Lock& lock = version.lock();
-  if (const std::string xml = retention_document(head, lock, now); !xml.empty()) {
-    out.push_back(attribute_request(replica, "retention", xml));
-  }
+  if (auto request = retention_change(replica, head, lock, now)) out.push_back(*std::move(request));
   const bool is_held = head.header("x-amz-object-lock-legal-hold") == "ON";
   if (lock.legal_hold() ? !is_held : lock.hold_off() && is_held) {
     const std::string xml = fmt::format("<LegalHold><Status>{}</Status></LegalHold>", lock.legal_hold() ? "ON" : "OFF");

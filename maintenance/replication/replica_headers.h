@@ -18,6 +18,11 @@ Result<s3client::Fields> replica_headers(const metadata::Version& version, const
 // Those with which the target checks the bytes of a single PUT.
 s3client::Fields digest_headers(const metadata::Version& version);
 
+// Whether the replica with this answer to a HEAD has the content type and metadata that replica_headers() gave.
+bool has_metadata(const s3client::Answer& head, const s3client::Fields& wanted);
+// Whether the answer to a HEAD is of an object that a client of the target wrote after the version.
+bool is_later_write(const s3client::Answer& head, const metadata::Version& version, const Stamp& stamp);
+
 // What a target answered to a HEAD with kAskStampHeader.
 std::optional<Stamp> stamp_in(const s3client::Answer& head);
 // The requests that give a replica, of which `head` tells, the tags and the lock of `version`. A retention is never weakened.

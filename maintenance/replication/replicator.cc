@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "gateway/objects/names.h"
+#include "maintenance/backup/fence.h"
 #include "maintenance/replication/overview.h"
 #include "maintenance/replication/records.h"
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr Duration kReplicatorInterval = std::chrono::seconds(1);
 constexpr Duration kRemoteAgeMax = std::chrono::seconds(1);
+constexpr Duration kFenceAgeMax = std::chrono::seconds(10);
 constexpr std::size_t kTransfersToRemote = 32;
 
 std::string progress_record(std::string_view name) { return std::string(kProgressRecords).append(name); }
@@ -67,7 +69,7 @@ struct Replicator::Running {
         source(owner.needs_.cluster, owner.watcher_, what.bucket, what.route),
         metrics(owner.needs_.registry, what.bucket, what.route) {}
   void stop() {
-    *stopping = true;
+    stopping->set();
     stream->stop();
   }
 
@@ -78,16 +80,30 @@ struct Replicator::Running {
   StreamMetrics metrics;
   std::optional<Stream> stream;
   std::uint64_t revision = 0;  // of its record
-  const std::shared_ptr<std::atomic<bool>> stopping = std::make_shared<std::atomic<bool>>(false);
+  const SharedStopFlag stopping = std::make_shared<StopFlag>();
   bool ended = false;
+  TimePoint fence_due = TimePoint::min();
+};
+
+// All streams have one lease.
+class Replicator::Worker final : public jobs::PostJob {
+ public:
+  Worker(Replicator& owner, std::string name)
+      : PostJob(owner.needs_.cluster.metadata, owner.needs_.cluster.clock, owner.needs_.node, std::string(kRecordFolder),
+                std::move(name)),
+        owner_(owner) {}
+  task<void> run(SharedStopFlag stopping) override { return owner_.run_streams(std::move(stopping)); }
+
+ private:
+  Replicator& owner_;
 };
 
 Replicator::Replicator(Needs needs)
     : needs_(std::move(needs)),
-      background_(needs_.cluster.clock, kReplicatorInterval),
       watcher_(needs_.cluster.metadata, needs_.cluster.clock),
       claims_(needs_.cluster.metadata, needs_.cluster.clock, std::string(kRecordFolder)),
-      post_(claims_, needs_.cluster.clock, needs_.node, "worker") {
+      runner_(needs_.cluster.clock, {"replication", [this](Context ctx) { return list_work(ctx); },
+                                     [this](const std::string& name) { return std::make_unique<Worker>(*this, name); }}) {
   MetricsRegistry& registry = needs_.registry;
   registry.add("gabion_replication_sent_objects_total", "Versions and delete markers replicated.", "", totals_.objects);
   registry.add("gabion_replication_sent_bytes_total", "Bytes replicated.", "", totals_.bytes);
@@ -99,40 +115,55 @@ Replicator::~Replicator() = default;
 
 void Replicator::start(const Executor& executor) {
   watcher_.start(executor);
-  background_.start(executor, [this] { return cycle(); });
+  runner_.start(executor);
 }
 
 task<void> Replicator::stop() {
-  co_await background_.stop();
-  for (const auto& [name, running] : running_) running->stop();
+  // A stream that outlived the watcher would never pause again.
+  co_await runner_.stop();
   co_await watcher_.stop();
-  co_await gate_.close();
-  running_.clear();
-  co_await post_.leave();
 }
 
-task<void> Replicator::cycle() {
-  if (!needs_.level_reached()) co_return;
-  const auto done = co_await work(needs_.cluster.soon());
-  for (const auto& [name, running] : running_) running->metrics.show(running->stream->progress(), needs_.cluster.clock.wall());
-  if (done || background_.stopping() || (settled_ && wanted_.empty())) co_return;
-  LOG(warn, "replication", "replication cannot be coordinated, will retry", field("error", done.error().message));
-}
-
-task<Result<void>> Replicator::work(Context ctx) {
+task<Result<jobs::JobRunner::Names>> Replicator::list_work(Context ctx) {
+  jobs::JobRunner::Names names;
+  if (!needs_.level_reached()) co_return names;
   CO_CHECK(co_await read_directory(ctx));
-  if (settled_ && wanted_.empty()) co_return Result<void>();
+  has_records_ = has_records_ || !wanted_.empty();
+  if (!has_records_ && !settled_) {
+    CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
+    has_records_ = !claims_.all().empty();
+    settled_ = !has_records_;
+  }
+  if (!settled_ || !wanted_.empty()) names.emplace_back("worker");
+  co_return names;
+}
+
+task<void> Replicator::run_streams(SharedStopFlag stopping) {
+  Gate gate;
+  for (; !stopping->is_set(); co_await stopping->sleep(needs_.cluster.clock, kReplicatorInterval)) {
+    const auto done = co_await reconcile(needs_.cluster.soon(), gate, *stopping);
+    for (const auto& [name, running] : running_) running->metrics.show(running->stream->progress(), needs_.cluster.clock.wall());
+    if (done || stopping->is_set()) continue;
+    LOG(warn, "replication", "replication cannot be coordinated, will retry", field("error", done.error().message));
+  }
+  for (const auto& [name, running] : running_) running->stop();
+  co_await gate.close();
+  running_.clear();
+}
+
+task<Result<void>> Replicator::reconcile(Context ctx, Gate& gate, const StopFlag& stopping) {
   CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
-  // A cluster that has never replicated has no post either.
-  settled_ = claims_.all().empty();
-  if (settled_ && wanted_.empty()) co_return Result<void>();
-  CO_TRY(const bool is_mine, co_await post_.is_mine(ctx));
-  reap(is_mine);
-  if (!is_mine) co_return Result<void>();
+  reap();
   Result<void> outcome = co_await end_unwanted(ctx);
-  for (const auto& [name, wanted] : wanted_) {
-    if (background_.stopping() || needs_.cluster.clock.now() > ctx.deadline) break;
-    if (auto tended = co_await tend(ctx, name, wanted); !tended) outcome = std::move(tended);
+  const auto wanted_now = wanted_;  // list_work() changes it meanwhile
+  for (const auto& [name, wanted] : wanted_now) {
+    if (stopping.is_set() || needs_.cluster.clock.now() > ctx.deadline) break;
+    if (const auto running = running_.find(name); running != running_.end()) {
+      // An order is carried out by a new stream, which launch() prepares for it.
+      if (claims_.find(order_record(name)).revision != 0) running->second->stop();
+    } else if (auto launched = co_await launch(ctx, gate, name, wanted); !launched) {
+      outcome = std::move(launched);
+    }
   }
   co_return outcome;
 }
@@ -145,51 +176,42 @@ task<Result<void>> Replicator::read_directory(Context ctx) {
   if (!changes.known) {
     CO_TRY(changes.changed, co_await metadata.buckets(ctx));
   }
-  const std::size_t gone = std::erase_if(wanted_, [&](const auto& entry) {
+  // The worker ends every stream that is not in `wanted_`, so it must not see a part of the change.
+  auto next = wanted_;
+  const std::size_t gone = std::erase_if(next, [&](const auto& entry) {
     const metadata::Bucket& bucket = entry.second.bucket;
     const auto now = std::ranges::find(changes.changed, bucket.name(), &metadata::Bucket::name);
     if (now != changes.changed.end()) return now->id() != bucket.id() || rules_revision(*now) != rules_revision(bucket);
     return !changes.known || std::ranges::count(changes.removed, bucket.name()) != 0;
   });
+  for (const metadata::Bucket& bucket : changes.changed) {
+    if (rules_revision(bucket) == 0) continue;
+    CO_TRY(const auto rules, co_await read_rules(ctx, metadata, bucket.id()));
+    for (Route& route : routes_of(rules)) {
+      Wanted& wanted = next[stream_name(bucket.id(), route.destination())];
+      wanted.bucket = bucket;
+      wanted.route = std::move(route);
+    }
+  }
+  wanted_ = std::move(next);
   if (gone != 0 || !changes.known) settled_ = false;
-  for (metadata::Bucket& bucket : changes.changed) {
-    if (rules_revision(bucket) != 0) CO_CHECK(co_await note_bucket(ctx, std::move(bucket)));
-  }
   position_ = changes.position;
-  co_return Result<void>();
-}
-
-task<Result<void>> Replicator::note_bucket(Context ctx, metadata::Bucket bucket) {
-  CO_TRY(const auto rules, co_await read_rules(ctx, needs_.cluster.metadata, bucket.id()));
-  for (Route& route : routes_of(rules)) {
-    Wanted& wanted = wanted_[stream_name(bucket.id(), route.destination())];
-    wanted.bucket = bucket;
-    wanted.route = std::move(route);
-  }
   co_return Result<void>();
 }
 
 // --- Beginning and ending streams ---
 
-void Replicator::reap(bool is_mine) {
+void Replicator::reap() {
   std::erase_if(running_, [](const auto& entry) { return entry.second->ended; });
   for (const auto& [name, running] : running_) {
     const auto wanted = wanted_.find(name);
     const bool is_current =
         wanted != wanted_.end() && rules_revision(wanted->second.bucket) == rules_revision(running->wanted.bucket);
-    if (!is_mine || !is_current) running->stop();
+    if (!is_current) running->stop();
   }
 }
 
-// An order is carried out by a new stream, which launch() prepares for it.
-task<Result<void>> Replicator::tend(Context ctx, const std::string& name, const Wanted& wanted) {
-  const auto running = running_.find(name);
-  if (running == running_.end()) co_return co_await launch(ctx, name, wanted);
-  if (claims_.find(order_record(name)).revision != 0) running->second->stop();
-  co_return Result<void>();
-}
-
-task<Result<void>> Replicator::launch(Context ctx, const std::string& name, const Wanted& wanted) {
+task<Result<void>> Replicator::launch(Context ctx, Gate& gate, const std::string& name, const Wanted& wanted) {
   const WallMicros now = needs_.cluster.clock.wall();
   const gateway::upkeep::Claims::Claim stored = claims_.find(progress_record(name)), given = claims_.find(order_record(name));
   Progress progress;
@@ -197,6 +219,7 @@ task<Result<void>> Replicator::launch(Context ctx, const std::string& name, cons
   if (!progress.ParseFromString(stored.value) || !order.ParseFromString(given.value)) {
     co_return Error(Errc::corrupt, fmt::format("the records of the replication {} cannot be decoded", name));
   }
+  CO_TRY(const auto cluster, co_await needs_.cluster.metadata.cluster_state(lagging(ctx)));
   const bool retries = given.revision != 0;
   // Failures that are not listed can only be found by another pass.
   const bool rescans = order.resync() || (retries && progress.unlisted() != 0);
@@ -218,10 +241,11 @@ task<Result<void>> Replicator::launch(Context ctx, const std::string& name, cons
   Stream::Needs needs{running.source, needs_.cluster.clock, needs_.ids, link->slots, totals_, {}, {}};
   needs.connect = [this, &running] { return connect(running); };
   needs.save = [this, &running](Progress next) { return save(running, std::move(next)); };
+  needs.must_connect = cluster.state.recovered_us() != 0;
   running.stream.emplace(std::move(needs), wanted.route, std::move(progress));
   if (retries) running.stream->retry_failed();
   running_[name] = std::move(made);
-  spawn(co_await asio::this_coro::executor, gate_, "replication", run(running));
+  spawn(co_await asio::this_coro::executor, gate, "replication", run(running));
   co_return Result<void>();
 }
 
@@ -285,7 +309,18 @@ task<Result<std::shared_ptr<s3client::Client>>> Replicator::connect(Running& run
   if (link.tenant != running.wanted.bucket.owner()) {
     co_return Error(Errc::denied, fmt::format("the remote {} is not for the tenant {}", name, running.wanted.bucket.owner()));
   }
-  co_return s3client::with_stopping(link.client, [stopping = running.stopping] { return stopping->load(); });
+  auto client = s3client::with_stopping(link.client, is_set_function(running.stopping));
+  if (now < running.fence_due) co_return client;
+  repository::S3Place place;
+  place.bucket = running.wanted.route.target;
+  place.prefix = ".gabion";
+  const Executor here = co_await asio::this_coro::executor;
+  const auto target = repository::s3_target(client, std::move(place), needs_.cluster.clock, here);
+  const auto passed = co_await backup::pass_fence(needs_.cluster.soon(), needs_.cluster.metadata, *target);
+  // The credentials need no right to that prefix.
+  if (!passed && (!s3client::is_refusal(passed.error()) || s3client::retry_helps(passed.error()))) co_return passed.error();
+  running.fence_due = now + kFenceAgeMax;
+  co_return client;
 }
 
 }  // namespace gabion::replication

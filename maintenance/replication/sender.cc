@@ -1,6 +1,9 @@
 #include "maintenance/replication/sender.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <utility>
 
 #include "common/crypto/digest.h"
 #include "gateway/objects/versions.h"
@@ -27,6 +30,14 @@ bool can_repeat_parts(const std::vector<std::uint64_t>& parts) {
   return std::all_of(parts.begin(), parts.end() - 1, [](std::uint64_t size) { return size >= kS3PartBytesMin; });
 }
 
+std::string take_revision(Stamp& stamp) {
+  constexpr std::size_t kVersionDigits = 32;
+  if (stamp.version.size() <= kVersionDigits) return {};
+  std::string revision = stamp.version.substr(kVersionDigits);
+  stamp.version.resize(kVersionDigits);
+  return revision;
+}
+
 }  // namespace
 
 Sender::Sender(const Needs& needs, const Item& item, const Rule& rule)
@@ -34,7 +45,10 @@ Sender::Sender(const Needs& needs, const Item& item, const Rule& rule)
       item_(item),
       rule_(rule),
       stamp_(gateway::objects::stamp_of(needs.ids, needs.bucket, item.version)),
-      name_(rule.bucket(), item.key) {}
+      revision_(take_revision(stamp_)),
+      name_(rule.bucket(), item.key) {
+  if (item.version.posted_us() != 0) revision_ = fmt::format("{:016x}", item.version.posted_us());
+}
 
 task<Result<Delivered>> Sender::send(bool careful) {
   if (needs_customer_key(item_.version)) co_return Error(Errc::invalid, "the object is encrypted with a customer's key (SSE-C)");
@@ -59,7 +73,12 @@ task<Result<Delivered>> Sender::deliver(bool careful) {
     const std::optional<Stamp> there = position.newest ? position.newest->stamp : std::nullopt;
     if (there && there->names_same_version(stamp_)) {
       if (item_.kind == Item::Kind::added) co_return Delivered();
-      co_return co_await update(*position.newest);
+      if (position.deleted && item_.current && item_.time == 0) {
+        co_return own_error_.emplace(Errc::invalid,
+                                     "it is current here, but has a delete marker at the target; remove that marker "
+                                     "there, or upload or copy the object again");
+      }
+      co_return co_await update(*position.newest, !position.deleted);
     }
     if (there && is_later(needs_.ids, *there, stamp_)) {
       // A scan takes the place of the changes that were pending when it began.
@@ -69,13 +88,16 @@ task<Result<Delivered>> Sender::deliver(bool careful) {
       const bool lost = item_.kind == Item::Kind::added && there->origin != stamp_.origin;
       co_return Delivered{lost ? Delivered::How::superseded : Delivered::How::needless};
     }
+    if (position.newest && is_later_write(position.newest->head, item_.version, stamp_)) {
+      co_return Delivered{Delivered::How::superseded};
+    }
     // Markers carry no stamp at other servers, so any marker above the older versions stands for this one.
     if (is_marker && position.deleted) co_return Delivered();
     // A change must not bring back what has been deleted there.
     if (position.deleted && item_.kind == Item::Kind::changed && item_.time != 0) co_return Delivered();
   }
   if (is_marker) co_return co_await put_marker();
-  co_return co_await put_content();
+  co_return co_await put_content(stamp_);
 }
 
 // --- What the target has ---
@@ -91,6 +113,7 @@ task<Result<Sender::Replica>> Sender::describe(std::string version) {
   CO_TRY(out.head, std::move(head));
   out.name.version = out.head.header("x-amz-version-id");
   out.stamp = stamp_in(out.head);
+  if (out.stamp) out.revision = take_revision(*out.stamp);
   co_return out;
 }
 
@@ -132,12 +155,12 @@ task<Result<Delivered>> Sender::update_noncurrent() {
   for (const s3client::Listed& listed : versions) {
     if (listed.delete_marker || (listed.size != item_.version.size() && !item_.version.has_link())) continue;
     CO_TRY(Replica replica, co_await describe(listed.version));
-    if (replica.stamp && replica.stamp->names_same_version(stamp_)) co_return co_await update(std::move(replica));
+    if (replica.stamp && replica.stamp->names_same_version(stamp_)) co_return co_await update(std::move(replica), false);
   }
   co_return Delivered();
 }
 
-task<Result<Delivered>> Sender::update(Replica replica) {
+task<Result<Delivered>> Sender::update(Replica replica, bool is_current) {
   const bool changed = item_.kind == Item::Kind::changed;
   for (auto& request : attribute_requests(replica.name, replica.head, item_.version, changed, needs_.clock.wall())) {
     const auto answer = co_await needs_.client.call(std::move(request));
@@ -146,7 +169,15 @@ task<Result<Delivered>> Sender::update(Replica replica) {
     if (s3client::error_code(answer.error()) == "AccessDenied") own_error_.emplace(Errc::invalid, answer.error().message);
     co_return answer.error();
   }
-  co_return Delivered();
+  if (revision_ <= replica.revision) co_return Delivered();
+  const auto wanted = replica_headers(item_.version, rule_, stamp_, needs_.clock.wall());
+  if (wanted && has_metadata(replica.head, *wanted)) co_return Delivered();
+  if (!is_current) {
+    co_return own_error_.emplace(Errc::invalid, "a Swift POST has changed its metadata, and it is not current at the target");
+  }
+  Stamp revised = stamp_;
+  revised.version += revision_;
+  co_return co_await put_content(std::move(revised));
 }
 
 // --- Versions ---
@@ -158,8 +189,8 @@ task<Result<Delivered>> Sender::put_marker() {
   co_return Delivered{Delivered::How::sent};
 }
 
-task<Result<Delivered>> Sender::put_content() {
-  auto headers = replica_headers(item_.version, rule_, stamp_, needs_.clock.wall());
+task<Result<Delivered>> Sender::put_content(Stamp stamp) {
+  auto headers = replica_headers(item_.version, rule_, stamp, needs_.clock.wall());
   if (!headers) co_return own_error_.emplace(headers.error());
   auto opened = co_await needs_.source.open(item_);
   if (!opened) co_return own_error_.emplace(opened.error());
@@ -174,9 +205,16 @@ task<Result<Delivered>> Sender::put_content() {
     options.single_max = kS3PartBytesMax;
   }
   options.md5_of = [this](s3client::Range range) { return md5_of(range); };
-  s3client::Body body([this] { return read_next(); }, content_->size);
-  CO_CHECK(co_await needs_.client.put(name_, std::move(body), std::move(options)));
-  co_return Delivered{Delivered::How::sent, content_->size};
+  options.source_of = [this](s3client::Range range) { return source_of(range); };
+  const auto body = [this] { return s3client::Body(source_of({0, content_->size}), content_->size); };
+  auto stored = co_await needs_.client.put(name_, body(), options);
+  // Some servers take no checksum beside Content-MD5.
+  const auto is_checksum = [](const auto& header) { return header.first != "content-md5"; };
+  if (!stored && !own_error_ && stored.error().code == Errc::invalid && std::erase_if(options.final_headers, is_checksum) != 0) {
+    stored = co_await needs_.client.put(name_, body(), std::move(options));
+  }
+  if (!stored) co_return stored.error();
+  co_return Delivered{Delivered::How::sent, content_->size, std::move(stored->version)};
 }
 
 task<Result<Bytes>> Sender::read(s3client::Range range) {
@@ -186,11 +224,15 @@ task<Result<Bytes>> Sender::read(s3client::Range range) {
   co_return piece;
 }
 
-task<Result<Bytes>> Sender::read_next() {
-  if (offset_ == content_->size) co_return Bytes();
-  const s3client::Range rest{offset_, content_->size - offset_};
-  CO_TRY(Bytes piece, co_await read(rest));
-  offset_ += piece.size();
+s3client::Source Sender::source_of(s3client::Range range) {
+  return [this, rest = std::make_shared<s3client::Range>(range)] { return read_next(rest); };
+}
+
+task<Result<Bytes>> Sender::read_next(std::shared_ptr<s3client::Range> rest) {
+  if (rest->length == 0) co_return Bytes();
+  CO_TRY(Bytes piece, co_await read(*rest));
+  rest->offset += piece.size();
+  rest->length -= piece.size();
   co_return piece;
 }
 

@@ -17,6 +17,7 @@ struct Delivered {
   };
   How how = How::needless;
   std::uint64_t bytes = 0;
+  std::string version = {};  // the target's id of the content that was sent, if it has one
 };
 
 class Sender {
@@ -43,6 +44,7 @@ class Sender {
     s3client::ObjectName name;
     s3client::Answer head;
     std::optional<Stamp> stamp;
+    std::string revision;
   };
   struct Position {
     Position() = default;
@@ -55,20 +57,22 @@ class Sender {
   task<Result<std::vector<s3client::Listed>>> list_versions(std::uint32_t limit);
   task<Result<Position>> find_position();
   task<Result<Delivered>> update_noncurrent();
-  task<Result<Delivered>> update(Replica replica);
+  task<Result<Delivered>> update(Replica replica, bool is_current);
   task<Result<Delivered>> put_marker();
-  task<Result<Delivered>> put_content();
+  task<Result<Delivered>> put_content(Stamp stamp);
   task<Result<Bytes>> read(s3client::Range range);
-  task<Result<Bytes>> read_next();
+  task<Result<Bytes>> read_next(std::shared_ptr<s3client::Range> rest);
+  s3client::Source source_of(s3client::Range range);
   task<Result<std::string>> md5_of(s3client::Range range);
 
   const Needs needs_;
   const Item& item_;
   const Rule& rule_;
-  const Stamp stamp_;
+  Stamp stamp_;
+  // S3 cannot change a version's metadata, so after a Swift POST it is sent again with this appended to its stamp. Ascending.
+  std::string revision_;
   const s3client::ObjectName name_;
   std::unique_ptr<Content> content_;
-  std::uint64_t offset_ = 0;
   std::optional<Error> own_error_;  // one that is not the target's
 };
 

@@ -24,7 +24,8 @@ struct Item {
   std::string key;
   metadata::Version version;
   metadata::GroupId group = 0;
-  WallMicros time = 0;  // of the change; 0 if it was scanned
+  WallMicros time = 0;   // of the change; 0 if it was scanned
+  bool current = false;  // it was the newest of its key then
 };
 
 struct Batch {

@@ -12,6 +12,7 @@ constexpr Duration kIdleLook = std::chrono::milliseconds(500);  // whether to st
 constexpr Duration kSaveGap = std::chrono::milliseconds(500);
 constexpr Duration kCountGap = std::chrono::seconds(1);
 constexpr Duration kFirstPause = std::chrono::milliseconds(250), kLongestPause = std::chrono::seconds(15);
+constexpr Duration kBusyCheckGap = std::chrono::seconds(10), kIdleCheckGap = std::chrono::seconds(60);
 constexpr int kReadAttempts = 25;  // about five minutes, in which a node can restart
 constexpr std::size_t kReasonBytesMax = 500;
 
@@ -35,6 +36,7 @@ void restart(Progress& progress, bool replicas, WallMicros now) {
   progress.set_scan_us(now);
   progress.set_oldest_pending_us(now);
   progress.set_replicas(replicas);
+  progress.clear_witness();
   clear_failures(progress);
 }
 
@@ -43,16 +45,16 @@ Stream::Stream(Needs needs, Route route, Progress progress)
 
 task<void> Stream::run() {
   const std::string own;
-  for (int failures = 0; !stopping_;) {
+  for (Backoff backoff(kFirstPause, kLongestPause); !stopping_;) {
     const auto done = co_await step();
     if (done) {
-      failures = 0;
+      backoff.reset();
       troubles_.erase(own);
       co_await rest();
     } else if (done.error().code == Errc::conflict) {
-      stopping_ = true;
+      stopping_.set();
     } else {
-      co_await back_off(own, done.error(), ++failures);
+      co_await back_off(own, done.error(), backoff);
     }
   }
   co_await gate_.close();
@@ -77,6 +79,13 @@ task<Result<void>> Stream::step() {
   const Executor executor = co_await asio::this_coro::executor;
   for (std::size_t wanted = ready_.size(); wanted != 0 && workers_ < needs_.workers; --wanted) {
     if (spawn(executor, gate_, "replication", work())) ++workers_;
+  }
+  const bool has_news = !next_witness_.version().empty(), has_witness = progress_.has_witness();
+  if (!has_witness && has_news) *progress_.mutable_witness() = std::exchange(next_witness_, {});
+  const bool is_due = needs_.clock.now() - (has_news ? kBusyCheckGap : kIdleCheckGap) >= checked_at_;
+  if (is_due && !checking_ && (has_witness || needs_.must_connect)) {
+    checking_ = true;
+    if (!spawn(executor, gate_, "check a replication target", check_target())) checking_ = false;
   }
   advance();
   CO_CHECK(co_await save(false));
@@ -136,9 +145,12 @@ task<Result<void>> Stream::fetch() {
   last_whole_key_.clear();
   for (Item& item : batch.items) {
     const bool ends_failure = item.kind == Item::Kind::removed && (!progress_.failed().empty() || lanes_.contains(item.key));
-    if (ends_failure || rule_for(item) != nullptr) enqueue(std::move(item), false, &mark);
+    const bool undeletes =
+        item.kind == Item::Kind::removed && item.version.delete_marker() && route_.select(item.key, item.version) != nullptr;
+    if (ends_failure || rule_for(item) != nullptr) enqueue(item, false, &mark);
+    if (undeletes) enqueue(std::move(item), true, &mark);
   }
-  if (caught_up_ && was_calm) careful_ = false;
+  if (caught_up_ && was_calm && whole_keys_ == 0) careful_ = false;
   co_return Result<void>();
 }
 
@@ -233,6 +245,38 @@ task<Result<void>> Stream::save(bool at_once) {
   co_return Result<void>();
 }
 
+// --- A target that was put back ---
+
+task<void> Stream::check_target() {
+  const Witness next = next_witness_;
+  const auto keeps = co_await keeps_witness();
+  checked_at_ = needs_.clock.now();
+  checking_ = false;
+  if (keeps && !*keeps) progress_.clear_witness();
+  if (!keeps || next.version().empty()) co_return;
+  *progress_.mutable_witness() = next;
+  if (next_witness_.version() == next.version()) next_witness_.Clear();
+}
+
+// False: the target has lost it, or a lifecycle rule there may remove it.
+task<Result<bool>> Stream::keeps_witness() {
+  CO_TRY(const auto client, co_await needs_.connect());
+  if (!progress_.has_witness()) co_return false;
+  const Witness witness = progress_.witness();
+  const auto current = co_await client->head(s3client::ObjectName(route_.target, witness.key()));
+  if (current && current->version == witness.version()) co_return !current->headers.contains("x-amz-expiration");
+  if (!current && s3client::retry_helps(current.error())) co_return current.error();
+  const auto older = co_await client->head(s3client::ObjectName(route_.target, witness.key(), witness.version()));
+  if (older) co_return false;
+  if (older.error().code != Errc::not_found) co_return older.error();
+  Item lost;
+  lost.key = witness.key();
+  note_failure(lost,
+               Error(Errc::invalid, "the target has lost this replica, and may lack others; a retry compares all versions"));
+  progress_.set_unlisted(progress_.unlisted() + 1);
+  co_return false;
+}
+
 // --- From the lanes to the target ---
 
 task<void> Stream::work() {
@@ -267,10 +311,10 @@ task<void> Stream::send_key(std::string key) {
     if (failed.key() == key) listed.insert(failed.sequence());
   }
   std::optional<std::string> after;
-  for (int failures = 0; !stopping_;) {
+  for (Backoff backoff(kFirstPause, kLongestPause); !stopping_;) {
     auto versions = co_await needs_.source.history(key, after);
     if (!versions) {
-      co_await back_off(key, versions.error(), ++failures);
+      co_await back_off(key, versions.error(), backoff);
       continue;
     }
     troubles_.erase(key);
@@ -294,17 +338,22 @@ task<bool> Stream::send_version(const Item& item, bool careful) {
   }
   const Rule* const rule = rule_for(item);
   if (rule == nullptr) co_return true;
-  for (int failures = 0, unreadable = 0; !stopping_;) {
-    const auto delivered = co_await attempt(item, *rule, careful || failures != 0);
+  Backoff backoff(kFirstPause, kLongestPause);
+  for (int unreadable = 0; !stopping_;) {
+    const auto delivered = co_await attempt(item, *rule, careful || backoff.has_failed());
     if (stopping_ && !delivered) break;
     const Errc code = delivered ? Errc{} : delivered.error().code;
     if (!delivered && code != Errc::invalid && (code != Errc::corrupt || ++unreadable < kReadAttempts)) {
-      co_await back_off(item.key, delivered.error(), ++failures);
+      co_await back_off(item.key, delivered.error(), backoff);
       continue;
     }
     troubles_.erase(item.key);
     if (delivered) {
       count(*delivered);
+      if (!delivered->version.empty() && delivered->version != "null") {
+        next_witness_.set_key(item.key);
+        next_witness_.set_version(delivered->version);
+      }
     } else {
       note_failure(item, delivered.error());
     }
@@ -324,7 +373,7 @@ task<Result<Delivered>> Stream::attempt(const Item& item, const Rule& rule, bool
   co_return delivered;
 }
 
-task<void> Stream::back_off(const std::string& key, const Error& error, int failures) {
+task<void> Stream::back_off(const std::string& key, const Error& error, Backoff& backoff) {
   if (troubles_.empty() && !stopping_) {
     LOG(warn, "replication", "replication is waiting, and will retry", field("bucket", progress_.bucket_name()),
         field("destination", route_.destination()), field("error", error.message));
@@ -332,8 +381,7 @@ task<void> Stream::back_off(const std::string& key, const Error& error, int fail
   Trouble& trouble = troubles_[key];
   trouble.message = reason_of(error);
   if (trouble.since == 0) trouble.since = needs_.clock.wall();
-  const TimePoint end = needs_.clock.now() + std::min(kFirstPause * (1 << std::min(failures - 1, 10)), kLongestPause);
-  while (!stopping_ && needs_.clock.now() < end) co_await needs_.clock.sleep(kFirstPause);
+  co_await stopping_.sleep(needs_.clock, backoff.next(needs_.clock.now()));
 }
 
 void Stream::count(const Delivered& delivered) {

@@ -10,7 +10,9 @@
 #include <memory>
 #include <set>
 
+#include "common/backoff.h"
 #include "common/metrics.h"
+#include "common/stop_flag.h"
 #include "maintenance/replication/sender.h"
 #include "maintenance/replication/slots.h"
 
@@ -37,12 +39,13 @@ class Stream {
     std::function<task<Result<void>>(Progress)> save;                          // conflict ends the stream
     std::size_t window = 4000;                                                 // unfinished items, beyond which none are fetched
     std::size_t workers = 32;
+    bool must_connect = false;  // also while there is nothing to send
   };
   Stream(Needs needs, Route route, Progress progress);
 
   // Until stop(), or until another node has taken over.
   task<void> run();
-  void stop() { stopping_ = true; }
+  void stop() { stopping_.set(); }
   // Tries the listed failures again.
   void retry_failed() { retry_wanted_ = true; }
   const Progress& progress() const { return progress_; }
@@ -81,11 +84,14 @@ class Stream {
   void advance();
   task<Result<void>> save(bool at_once);
 
+  task<void> check_target();
+  task<Result<bool>> keeps_witness();
+
   task<void> work();
   task<void> send_key(std::string key);
   task<bool> send_version(const Item& item, bool careful);
   task<Result<Delivered>> attempt(const Item& item, const Rule& rule, bool careful);
-  task<void> back_off(const std::string& key, const Error& error, int failures);
+  task<void> back_off(const std::string& key, const Error& error, Backoff& backoff);
   void count(const Delivered& delivered);
   void note_failure(const Item& item, const Error& error);
   void forget_failures(const std::function<bool(const FailedVersion&)>& which);
@@ -112,11 +118,15 @@ class Stream {
   Amount beyond_;
   TimePoint next_count_ = TimePoint::min();
 
+  Witness next_witness_;  // takes the place of Progress.witness once the target has shown that it still has that one
+  TimePoint checked_at_ = TimePoint::min();
+  bool checking_ = false;
+
   std::map<std::string, Trouble> troubles_;  // by key; the empty one is the stream's own
   std::size_t workers_ = 0;
   Gate gate_;
   bool retry_wanted_ = false;
-  bool stopping_ = false;
+  StopFlag stopping_;
 };
 
 }  // namespace gabion::replication

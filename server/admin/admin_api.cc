@@ -109,6 +109,9 @@ Result<object> answered_body(const AdminAnswer& answer) {
 }
 
 task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
+  if (const auto body = body_of(request)) {
+    if (const auto checked = check_dry_run(request.path, *body); !checked) co_return admin_error(checked.error());
+  }
   if (parts_ != nullptr && parts_->serving(request.path) != nullptr) co_return co_await answer_here(ctx, std::move(request));
   if (request.path == kOpenApiPath) {
     if (request.method == "GET") co_return answer_with(describe_admin_api());
@@ -149,8 +152,11 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
     co_return admin_error(Error(Errc::unavailable, std::move(why)));
   }
   auto answered = co_await ask_(ctx, node, std::move(request));
-  if (!answered) co_return admin_error(answered.error());
-  co_return std::move(*answered);
+  if (answered) co_return std::move(*answered);
+  if (answered.error().code != Errc::unavailable) co_return admin_error(answered.error());
+  // A standby never notices that its leader is gone.
+  const std::string why = co_await control_.why_no_leader(ctx);
+  co_return admin_error(Error(Errc::unavailable, fmt::format("{} ({})", why, answered.error().message)));
 }
 
 task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {

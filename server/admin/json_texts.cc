@@ -1,6 +1,9 @@
 #include "server/admin/json_texts.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace gabion::serve {
 
@@ -30,6 +33,16 @@ Result<std::uint64_t> unsigned_in(const boost::json::object& from, std::string_v
   const auto number = value->to_number<std::uint64_t>(code);
   if (code) return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number", name));
   return number;
+}
+
+Result<void> check_member_names(const boost::json::object& body, const std::vector<std::string>& names) {
+  for (const auto& member : body) {
+    const std::string_view name = member.key();
+    if (std::ranges::count(names, name) != 0) continue;
+    const std::string known = names.empty() ? "none" : fmt::format("{}", fmt::join(names, " "));
+    return Error(Errc::invalid, fmt::format("unknown member \"{}\"; this request takes: {}", name, known));
+  }
+  return {};
 }
 
 }  // namespace gabion::serve

@@ -15,8 +15,10 @@
 #include "server/admin/backup/restore_api.h"
 #include "server/admin/cluster/cluster_api.h"
 #include "server/admin/cluster/cluster_documents.h"
+#include "server/admin/cluster/compact_api.h"
 #include "server/admin/cluster/upgrade_api.h"
 #include "server/admin/disks/disks_api.h"
+#include "server/admin/health/clock_api.h"
 #include "server/admin/health/doctor_api.h"
 #include "server/admin/keys/key_documents.h"
 #include "server/admin/keys/keys_api.h"
@@ -43,11 +45,11 @@ std::vector<AdminOperation> all_admin_operations() {
   // A sealed node has this operation alone: see server/sealed.cc.
   std::vector<AdminOperation> all = {
       http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key.")};
-  for (const auto& part :
-       {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(), BucketsApi::operations(),
-        TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(), ReplicationApi::operations(),
-        BackupsApi::operations(), RestoreApi::operations(), AccountsApi::operations(), DisksApi::operations(),
-        KeysApi::operations(), UsageApi::operations(), DoctorApi::operations()}) {
+  for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
+                           BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(),
+                           ReplicationApi::operations(), BackupsApi::operations(), RestoreApi::operations(),
+                           AccountsApi::operations(), DisksApi::operations(), KeysApi::operations(), UsageApi::operations(),
+                           DoctorApi::operations(), ClockApi::operations(), CompactApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
   return all;
@@ -91,6 +93,19 @@ boost::json::object describe_operation(const AdminOperation& operation, boost::j
 }
 
 }  // namespace
+
+Result<void> check_dry_run(std::string_view path, const boost::json::object& body) {
+  for (const auto& member : body) {
+    const bool is_off = member.value().is_bool() && !member.value().get_bool();
+    if (is_off || !to_lower(member.key()).starts_with("dry") || !path.starts_with(kAdminPrefix)) continue;
+    for (const AdminOperation& operation : all_admin_operations()) {
+      if (operation.method != "POST" || !match_path(operation.path, path.substr(kAdminPrefix.size()))) continue;
+      if (operation.body_members != nullptr && std::ranges::count(operation.body_members(), "dryRun") != 0) return {};
+    }
+    return Error(Errc::invalid, "this request has no dry run, so nothing was done");
+  }
+  return {};
+}
 
 boost::json::object describe_admin_api() {
   boost::json::object out = boost::json::parse(kDescriptionHead).get_object();

@@ -5,10 +5,15 @@
 #include <boost/json/object.hpp>
 #include <string_view>
 
+#include "common/result.h"
+
 namespace gabion::serve {
 
 inline constexpr std::string_view kOpenApiPath = "/admin/v1/openapi.json";
 
 boost::json::object describe_admin_api();
+
+// `invalid` if the body asks for a dry run and the operation at `path` has none.
+Result<void> check_dry_run(std::string_view path, const boost::json::object& body);
 
 }  // namespace gabion::serve

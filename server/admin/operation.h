@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/result.h"
+#include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
 #include "server/admin/schema.h"
 
@@ -24,6 +25,11 @@ struct AdminOperation {
   Schema body = nullptr;
   std::vector<std::string> (*body_members)() = nullptr;
 };
+
+// For routes at which an ignored member would widen the request.
+inline Result<void> check_body(const AdminOperation& operation, const boost::json::object& body) {
+  return check_member_names(body, operation.body_members == nullptr ? std::vector<std::string>() : operation.body_members());
+}
 
 template <class Response>
 constexpr AdminOperation http_get(std::string_view path, std::string_view id, std::string_view summary) {

@@ -32,6 +32,7 @@ def body(directory):
         def ask(path, method="GET"):
             return json.loads(succeeds(client.request(method, f"/admin/v1/{path}")).body)
 
+        ask("clock/accept", "POST")
         wait_until(lambda: server.metric_sum("gabion_gc_entries_total") > 0, 120, "the held version is freed", step=0.2)
         wait_until(lambda: server.metric_sum("gabion_backup_lag_seconds") >= LATER, 30, "the metrics show the lag", step=0.2)
         away.rename(repository.path)
@@ -42,6 +43,14 @@ def body(directory):
         pruned = wait_until(lambda: ask("backups/main").get("prune"), 120, "the daily prune has run", step=0.2)
         check("error" not in pruned, f"the prune has failed: {pruned}")
         check_equal(len(ask("backups/main/points")["items"]), 2, "the ranges before and after the gap")
+
+        server.stop()
+        server.environment.update(shifted_environment(LATER + 8 * DAY))
+        server.start()
+        client.close()
+        client.shift = LATER + 8 * DAY
+        ask("clock/accept", "POST")
+        wait_until(lambda: "BACKUP_GAP" not in problems(ask("cluster")), 60, "the gap is no longer reported after a week", step=0.2)
 
 
 if __name__ == "__main__":

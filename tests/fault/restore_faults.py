@@ -89,6 +89,7 @@ def waits_and_cancel(server, repository, wanted):
     away.replace(repository.path)
     job = restore(server, *arguments)
     check_equal((job["name"], digests(server, "again")), (name, wanted["many"]), "after repeating the command")
+    check("RESTORE_WAITING" not in problems(admin_json(server, "cluster", "status")), "the finished restore is reported as waiting")
 
 
 def check_reported(server, job, bucket, wanted):

@@ -213,8 +213,12 @@ def restores(api, tenant):
     remote = {"endpoint": tenant.server.endpoint, "repositoryBucket": "repositories", "repositoryPrefix": "", "sessionToken": "",
               "region": "us-east-1", "accessKey": ROOT.access_key, "secretKey": ROOT.secret_key,
               "caCertificates": (tenant.server.directory / "chain.pem").read_text()}  # fmt: skip
-    ended(api("StartRestore", **remote, passphrase=PASSWORD, dryRun=True))
     local = {"directory": str(tenant.server.directory / "local"), "passphrase": PASSWORD, "dryRun": True}
+    one_key = {"backup": "local", "bucket": "saved", "key": "plan", "to": "one-key", "dryRun": True}
+    wishes = [{**saved, "inPlace": True, "at": at, "atAsGiven": "then", "dryRun": True, "confirmed": True}, local]
+    for start, more in (("StartRestore", []), ("StartUndeletion", wishes)):
+        for wish in (*more, one_key, {**remote, "passphrase": PASSWORD, "dryRun": True, "asOf": in_days(1)}):
+            ended(api(start, **wish))
     wait_until(lambda: api.attempt("CancelRestore", api("StartRestore", **local)["name"])[0] == 200, 90, "one is cancelled")
     wait_until(lambda: all(job["state"] != "running" for job in api("ListRestores")["items"]), 90, "the drill is over", step=0.1)
 
@@ -226,16 +230,21 @@ def backups(api, tenant):
     api("AddBackup", name="local", directory=str(tenant.server.directory / "local"), **wish)
     succeeds(tenant.server.s3().create_bucket("repositories"))
     api("AddRemote", name="itself", url=tenant.server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
-    api("AddBackup", name="remote", remote="itself/repositories", **wish)
+    api("AddBackup", name="remote", remote="itself/repositories", lockSeconds=0, readDays=7, **wish)
     restores(api, tenant)
-    api("RemoveBackup", "remote")
+    api("AddBackup", name="attached", remote="itself/repositories", passphrase=PASSWORD, readOnly=True, asOf=in_days(1))
+    check_equal(api("ReachBackup", "attached")["state"], "attached", "the state")
+    check_equal(api("ChangeBackup", "remote", keep="8d", lockSeconds=0, readDays=9)["readDays"], 9, "the setting")
+    api("SetBackupPassphrase", "remote", passphrase="another passphrase", keepOthers=True)
+    for name in ("attached", "remote"):
+        api("RemoveBackup", name)
     number = api("FlushBackup", "local")["number"]
     wait_until(lambda: api("GetBackup", "local")["flushesDone"] >= number, 90, "the backup is flushed", step=0.1)
     check(api("ListRestorePoints", "local")["items"] and api("GetCluster")["backups"], "the backup is not shown")
     order = api("DestroyData", tenant="acme", bucket="saved", object="plan")["id"]
     wait_until(lambda: api("GetDestruction", order)["done"], 90, "the object is destroyed", step=0.1)
     api("PurgeBackup", "local", order=order)
-    api("VerifyBackup", "local", readPercent=5)
+    api("VerifyBackup", "local", readPercent=5, acceptLoss=False)
     api("PruneBackup", "local")
     wait_until(lambda: all(map(api("ListBackups")["items"][0].get, ("purges", "verify", "prune"))), 90, "all is done", step=0.1)
     api("RemoveBackup", "local")
@@ -332,11 +341,11 @@ def traffic(api, second):
 def replication(api, server):
     make_certificate(server.directory, "remote")
     settings = {"url": server.endpoint, "region": "us-east-1", "tenant": "default", "accessKey": ROOT.access_key,
-                "secretKey": ROOT.secret_key, "sessionToken": "", "noCheck": False,
+                "secretKey": ROOT.secret_key, "sessionToken": "", "noCheck": False, "tryBucket": "origin",
                 "caText": (server.directory / "chain.pem").read_text()}  # fmt: skip
     api("AddRemote", name="itself", **settings)
     api("ChangeRemote", "itself", **settings)
-    check_equal(api("CheckRemote", "itself"), api("GetRemote", "itself"), "the remote")
+    check_equal(api("CheckRemote", "itself", tryBucket="origin"), api("GetRemote", "itself"), "the remote")
     check("itself" in [remote["name"] for remote in api("ListRemotes")["items"]], "the remote is not listed")
     for bucket in ("original", "replica"):
         versioned_bucket(server.s3(), bucket)
@@ -349,6 +358,8 @@ def replication(api, server):
 
 
 def grow(api, directory):
+    for operation in ("GetClock", "AcceptClock", "StartCompaction", "GetCompaction"):
+        api(operation)
     api("InitCluster", listen=f"127.0.0.1:{free_port()}")
     grant = api("CreateJoinToken", validSeconds=600)
     joining = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", grant["join"], "--token", grant["token"]]

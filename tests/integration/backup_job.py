@@ -184,7 +184,7 @@ def removed_and_added_again(server, repository):
 
     s3 = server.s3()
     flush(server)
-    before = shards()
+    before, ranges = shards(), sum(each["bucket"] == "data" for each in points(server))
     succeeds(s3.put("data", "held", stream(5, 30 * MIB)))
     succeeds(s3.delete("data", "held"))
     wait_until(lambda: shards() > before, 30, "the drives report the held version", step=0.1)
@@ -201,7 +201,7 @@ def removed_and_added_again(server, repository):
     repository.passphrase.write_text(right, encoding="utf-16")
     repository.add(server)
     check_equal(bytes_read(server), 0, "the bytes that were read again")
-    check_equal(len([each for each in points(server) if each["bucket"] == "data"]), 2, "the ranges of points")
+    check_equal(len([each for each in points(server) if each["bucket"] == "data"]), ranges + 1, "the ranges of points")
     succeeds(server.s3().put("data", "unasked", b"12345"))
     written = datetime.fromisoformat(moment())
     wait_until(lambda: datetime.fromisoformat(status(server)["protectedUntil"]) > written, 60, "a change is saved by itself", step=0.2)

@@ -64,6 +64,8 @@ def drain(first, voter):
     admin(first, "node", "drain", voter, "--allow-fewer-voters", "--yes")
     status = wait_status(first, lambda status: status["metadataMembers"] == 2, "the node has left the group", 180)
     check("METADATA_TOO_FEW_VOTERS" in problems(status), f"no warning with two voters: {status['problems']}")
+    admin(first, "node", "undrain", voter, "--yes")
+    wait_status(first, lambda status: "METADATA_TOO_FEW_VOTERS" not in problems(status), "the node is a voter again", 180)
 
 
 def body(directory):

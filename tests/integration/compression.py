@@ -72,7 +72,7 @@ def settings(server):
     check_equal((tenant["compress"], bucket["name"], bucket["compress"]), (False, "logs", True), "the settings")
     check(tenant["storedBytes"] * 3 < tenant["storedBytes"] + tenant["savedBytes"] == MIB, f"logs shrink threefold: {tenant}")
     total = admin(server, "capacity").stdout.splitlines()[-1].split("\t")
-    check_equal(total[-1], f"{tenant['savedBytes'] / KIB:.1f} KiB", "the savings in the table")
+    check_equal(total[6], f"{tenant['savedBytes'] / KIB:.1f} KiB", "the savings in the table")
     wait_until(lambda: "compress" in admin(server, "audit", "export").stdout, PATIENCE, "the audit log has the change", step=0.2)
 
     admin(server, "range", "split", "--bucket", "acme:logs", "--key", "m", "--yes", "--wait")

@@ -139,6 +139,7 @@ def unreadable_objects_are_listed(directory):
         check("\t".join(old) in admin.run("repair", "lost"), "the piped list")
         status = ask(admin, "cluster", "status")
         check(status["health"] == "error" and {"OBJECTS_LOST", "DATA_UNAVAILABLE"} <= codes(status), f"problems: {codes(status)}")
+        check("JOB_FAILED_BLOCKS" in codes(status), f"the failed scrub is not reported: {codes(status)}")
 
         check(acme.delete("photos", "deleted").ok and acme.put("photos", "replaced", b"small").ok, "delete and replace")
         team = DiskApi(acme).disk("team")

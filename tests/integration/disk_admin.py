@@ -50,7 +50,10 @@ def create_and_list(tenant):
     for name, size in (("a/one", 1000), ("two", 24)):
         succeeds(tenant.api.s3.put("team", name, b"x" * size))
     tenant.user("ann").disks()
-    expected = [["archive", "0", "0", "-", "365d"], ["home-ann", "0", "0", "ann", "30d"], ["team", "1024", "2", "-", "7d"]]
+    succeeds(tenant.api.s3.put("archive", "trashed", b"x" * 500))
+    succeeds(tenant.api.s3.delete("archive", "trashed"))
+    expected = [["archive", "0", "0", "-", "365d", "500"], ["home-ann", "0", "0", "ann", "30d", "0"],
+                ["team", "1024", "2", "-", "7d", "1024"]]
     check_equal(rows(tenant, "ls", "--bytes"), expected, "the disks")
     check_equal(Admin(tenant.server).run("disk", "ls"), "", "those of the default tenant")
 

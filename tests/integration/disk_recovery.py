@@ -13,7 +13,7 @@ from disk_schema import CheckedApi
 from disk_tenant import Tenant, run_cases, succeeds
 from outcome import check, check_equal, run_test, wait_until
 from s3 import object_path
-from server import Server, pause
+from server import ROOT, Server, pause
 from shifted import DAY, ShiftedClient, shifted_environment
 from swift_api import Account
 
@@ -302,6 +302,8 @@ def expired_cursors(tenant):
         tenant.server.stop()
         tenant.server.environment.update(shifted_environment(days * DAY))
         tenant.server.start()
+        operator = ShiftedClient("127.0.0.1", tenant.server.admin_port, ROOT, days * DAY)
+        check(operator.request("POST", "/admin/v1/clock/accept").ok, "the later time was not accepted")
         return CheckedApi(ShiftedClient("127.0.0.1", tenant.server.port, tenant.root, days * DAY))
 
     busy = after(80).disk("busy")

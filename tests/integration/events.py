@@ -6,6 +6,7 @@ import json
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
+from disaster import Repository, flush, moment, restore
 from outcome import check_equal, run_test, say, wait_until
 from server import ROOT, Server
 
@@ -101,6 +102,18 @@ def body(directory):
         wait_until(lambda: ("ObjectCreated:Put", "d.jpg") in hook.events(), PATIENCE, "the webhook is told of another bucket")
         check_equal({bucket for _, bucket in hook.tests}, {BUCKET}, "the buckets that it got a test of")
         say("no test where none is wanted")
+
+        Repository(directory).add(server)
+        flush(server)
+        before = moment()
+        flush(server)
+        s3.delete_object(Bucket=BUCKET, Key="c.jpg")
+        restore(server, "--bucket", BUCKET, "--in-place", "--at", before, "--yes")
+        s3.head_object(Bucket=BUCKET, Key="c.jpg")
+        s3.put_object(Bucket=BUCKET, Key="last.jpg", Body=b"1")
+        wait_until(lambda: ("ObjectCreated:Put", "last.jpg") in hook.events(), PATIENCE, "the event after a restore")
+        of_key = [event for event, key in hook.events() if key == "c.jpg"]
+        check_equal(of_key, ["ObjectCreated:Put", "ObjectRemoved:Delete"], "the events of a restored object")
 
         s3.put_bucket_versioning(Bucket=BUCKET, VersioningConfiguration={"Status": "Enabled"})
         s3.delete_object(Bucket=BUCKET, Key="a.jpg")

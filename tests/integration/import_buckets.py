@@ -134,7 +134,7 @@ def cuts_over(source, s3, target):
     gone = "the source no longer has it"
     expected = {key: gone for key in ("many/large", "plain/empty", "history/deleted", "locked/governance")}
     expected.update({"plain/described": "it differs in tags", "locked/compliance": "it differs in retention"})
-    expected["locked/free"] = "it differs in legal hold"
+    expected.update({"locked/free": "it differs in legal hold", "plain/": "its policy configuration differs"})
     check_equal(findings(target.document("verify", "--wait", code=10)["verification"]), expected, "the differences")
 
     source.stop()
@@ -206,7 +206,7 @@ class OddSource(BaseHTTPRequestHandler):
             headers = [("ETag", self.etag(key)), ("Content-Range", f"bytes {first}-{len(body) - 1}/{len(body)}")]
             self.answer(206, body[first:], headers)
         else:
-            self.answer(200, self.objects[key], [("ETag", self.etag(key))], cut=100_000 if key == "broken" else None)
+            self.answer(200, self.objects[key], [("ETag", self.etag(key))], cut=100_000 if key == "broken" and not query else None)
 
     do_HEAD = do_GET
 

@@ -16,6 +16,7 @@ from s3 import Credentials
 from server import Server
 
 KEYS = 1100  # more than a page
+HIDDEN_KEYS = ["p", "p-1", "p/q", "p/q/r", "z"]  # MinIO does not list the keys below an object
 POLICIES = {
     "plain-only": [{"Effect": "Allow", "Action": ["s3:*"], "Resource": ["arn:aws:s3:::plain/*"]}],
     "basic": [
@@ -99,6 +100,11 @@ def body(directory):
     s3.put_bucket_versioning(Bucket="many", VersioningConfiguration={"Status": "Suspended"})
     s3.put_object(Bucket="many", Key="d0/0 +", Body=b"null")
     s3.delete_object(Bucket="many", Key="d1/1 +")
+    s3.create_bucket(Bucket="hidden")
+    for name in HIDDEN_KEYS:
+        s3.put_object(Bucket="hidden", Key=name, Body=name.encode())
+    check_equal([each["Key"] for each in s3.list_objects_v2(Bucket="hidden")["Contents"]], ["p", "p-1", "z"], "what MinIO lists")
+    check_equal(s3.list_objects_v2(Bucket="hidden", Prefix="p/")["KeyCount"], 0, "what MinIO lists below an object")
     accounts = make_accounts(minio)
     minio.mc("admin", "cluster", "iam", "export", "minio")
 
@@ -107,9 +113,11 @@ def body(directory):
         target.add_remote("minio", minio.endpoint, MINIO_ROOT)
         say("copy")
         export = minio.directory / "minio-iam-info.zip"
-        done = target.run("start", "minio", "--tenant", "acme", "--follow", "--interval", "1", "--iam", export, "--wait")
+        options = ("--follow", "--interval", "1", "--iam", export, "--wait")
+        done = target.run("start", "minio", "--tenant", "acme", *options)
         say(done.stderr + done.stdout)
         check("policy consoleAdmin: actions that are not S3's are left out: admin:*" in done.stderr, "admin actions are named")
+        check("MinIO does not list a key such as p/q" in done.stdout, "the warning about hidden keys is missing")
         check_equal(target.document("verify", "--read", "--wait")["notes"], [], "the notes")
 
         say("cut over")
@@ -133,7 +141,7 @@ def body(directory):
             there, here = rights(minio.endpoint, credentials), rights(server.endpoint, credentials)
             check_equal((sorted(here - there), sorted(there - here)), ([], []), f"what {credentials.access_key} gains and loses")
         check_equal(
-            len(boto(server.endpoint, credentials_of("app")).list_buckets()["Buckets"]), 5, "the buckets of an application"
+            len(boto(server.endpoint, credentials_of("app")).list_buckets()["Buckets"]), 6, "the buckets of an application"
         )
 
 

@@ -219,7 +219,7 @@ def vault_token(directory):
             vault.tokens = {"another"}
             wait_until(lambda: server.metric_sum("gabion_vault_failing") == 1 and warned(), PATIENCE, "the revocation shows", step=0.3)
             token.write_text("another")
-            wait_until(lambda: server.metric_sum("gabion_vault_failing") == 0, PATIENCE, "the other token is tried")
+            wait_until(lambda: server.metric_sum("gabion_vault_failing") == 0 and not warned(), PATIENCE, "the other token is tried")
 
 
 def base64url(data):

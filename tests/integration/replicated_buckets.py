@@ -7,7 +7,7 @@ import random
 import threading
 import xml.etree.ElementTree as ET
 
-from operator_cli import admin, admin_json, problems, wait_status
+from operator_cli import admin, admin_json, problems, wait_code_gone, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from replication import (LOCK, ODD_KEYS, add_remote, change_attributes, check_kinds, check_same_histories, drain, histories, must,
                          put_document, put_rules, rule, set_versioning, standing, status_of, versioned_bucket, write_kinds)  # fmt: skip
@@ -154,6 +154,7 @@ def failures(a, b):
     must(put_document(target, "/fails", "object-lock", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"))
     admin(a, "replication", "retry", "fails", "--wait=120")
     check_same_histories(source, target, "fails")
+    wait_code_gone(a, "REPLICATION_FAILED")
 
 
 def refusals(a, b):
@@ -182,6 +183,7 @@ def refusals(a, b):
     wait_until(lambda: a.metric_sum("gabion_replication_pending_bytes") == 3 << 20 and a.metric_sum("gabion_replication_lag_seconds"), 30, "metrics")
     add_remote(a, "weak", b.endpoint, verb="set")
     drain(a, "waits")
+    wait_code_gone(a, "REPLICATION_WAITING")
     check_same_histories(source, b.s3(), "waits")
 
 

@@ -151,7 +151,8 @@ class Target:
         )
 
     def run(self, *arguments, code=0):
-        return admin(self.server, "import", *map(str, arguments), code=code)
+        notes = ["--accept-notes"] if "--wait" in arguments else []
+        return admin(self.server, "import", *map(str, arguments), *notes, code=code)
 
     def document(self, *arguments, code=0):
         return json.loads(self.run(*arguments, "--json", code=code).stdout)

@@ -18,7 +18,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         self.server.requests.append(f"{self.command} {self.target}")
         self.server.rule(self)
 
-    do_GET = do_PUT = do_POST = do_DELETE = serve
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
 
     def fetch(self):
         """The status, headers and body of the server's response."""
@@ -36,9 +36,10 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         for name, value in headers.items():
             if name.lower() not in ("content-length", "transfer-encoding"):
                 self.send_header(name, value)
-        self.send_header("Content-Length", str(len(body)))
+        lengths = [value for name, value in headers.items() if name.lower() == "content-length" and self.command == "HEAD"]
+        self.send_header("Content-Length", lengths[0] if lengths else str(len(body)))
         self.end_headers()
-        self.wfile.write(body[:cut_at])
+        self.wfile.write(b"" if self.command == "HEAD" else body[:cut_at])
         self.close_connection = cut_at is not None
 
     def forward(self):

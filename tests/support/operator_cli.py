@@ -10,6 +10,7 @@ from server import ROOT, Server, binary, clean_environment, free_port
 def admin(server, *arguments, code=0):
     """The finished process. With code=None any exit code is accepted."""
     environment = clean_environment(server.directory)
+    environment.update(server.admin_environment)
     environment.update(GABION_ROOT_ACCESS_KEY=ROOT.access_key, GABION_ROOT_SECRET_KEY=ROOT.secret_key)
     command = [binary(), "admin", "--endpoint", server.admin_endpoint, *arguments]
     done = subprocess.run(
@@ -23,6 +24,13 @@ def admin_json(server, *arguments):
     return json.loads(admin(server, "--json", *arguments).stdout)
 
 
+def recover(server, lost):
+    """The finished process of `gabion recover-metadata` on the drives of a stopped server."""
+    command = [binary(), "recover-metadata", "--lost", lost, "--yes", *map(str, server.drives)]
+    environment = clean_environment(server.directory) | server.credentials_environment
+    return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
+
+
 def wait_status(server, condition, what, seconds=90):
     """Waits until `cluster status` meets the condition, and returns that status."""
 
@@ -32,6 +40,14 @@ def wait_status(server, condition, what, seconds=90):
         return status if status and condition(status) else None
 
     return wait_until(met, seconds, what, step=0.3)
+
+
+def wait_code(server, code):
+    return wait_status(server, lambda status: code in problems(status), f"health reports {code}")
+
+
+def wait_code_gone(server, code):
+    wait_status(server, lambda status: code not in problems(status), f"{code} ends")
 
 
 def problems(status):

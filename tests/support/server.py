@@ -86,6 +86,7 @@ class Server:
         self.arguments, self.wrap = list(arguments), list(wrap)
         self.environment = dict(environment or {})
         self.credentials_environment = {"GABION_ROOT_ACCESS_KEY": ROOT.access_key, "GABION_ROOT_SECRET_KEY": ROOT.secret_key}
+        self.admin_environment = {}  # of `gabion admin`
         self.command = command or [binary()]
         self.log_path = self.directory / "server.log"
         self.config_path = None

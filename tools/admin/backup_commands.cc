@@ -14,6 +14,7 @@
 #include "tools/admin/backups.h"
 #include "tools/admin/change.h"
 #include "tools/admin/key_commands.h"
+#include "tools/admin/when.h"
 
 namespace gabion::admin {
 namespace {
@@ -30,9 +31,12 @@ Answer find_backup(Session& session, const std::string& name) {
   if (!name.empty()) return session.client.get(backup_path(name));
   Answer all = session.client.get("backups");
   if (all.exit != Exit::ok) return all;
-  const auto& items = list_of(all.body, "items");
+  boost::json::array items = list_of(all.body, "items");
+  const auto is_attached = [](const auto& item) { return item.is_object() && text_of(item.get_object(), "state") == "attached"; };
+  if (items.size() > 1) items.erase(std::remove_if(items.begin(), items.end(), is_attached), items.end());
   if (items.size() == 1 && items[0].is_object()) return {Exit::ok, "", items[0].get_object()};
-  if (items.empty()) return {Exit::not_found, "there is no backup; add one with: gabion admin backup add", {}};
+  if (list_of(all.body, "items").empty())
+    return {Exit::not_found, "there is no backup; add one with: gabion admin backup add", {}};
   return {Exit::usage, "there are several backups; name one (gabion admin backup ls)", {}};
 }
 
@@ -69,6 +73,7 @@ Result<void> add_backup_target(const std::string& target, const boost::json::obj
 }
 
 std::string backup_scope(const boost::json::object& backup) {
+  if (text_of(backup, "state") == "attached") return "-";
   if (backup.contains("bucket")) return "bucket " + text_of(backup, "bucket");
   return backup.contains("tenant") ? "tenant " + text_of(backup, "tenant") : "cluster";
 }
@@ -97,6 +102,10 @@ std::string backup_facts(const Session& session, const boost::json::object& back
     out += label + printable(value) + "\n";
   };
   for (const char* name : {"name", "state", "target"}) add(name, text_of(backup, name));
+  if (text_of(backup, "state") == "attached") {
+    for (const char* name : {"boundTo", "asOf"}) add(name, text_of(backup, name));
+    return out;
+  }
   add("scope", backup_scope(backup));
   for (const char* name : {"keep", "boundTo", "worker", "protectedUntil"}) add(name, text_of(backup, name));
   add("lag", backup_lag(backup));
@@ -110,6 +119,10 @@ std::string backup_facts(const Session& session, const boost::json::object& back
   for (const char* name : {"verify", "prune"}) {
     if (backup.contains(name)) add(name, outcome_line(object_of(backup, name)));
   }
+  add("allRead", text_of(backup, "allRead"));
+  if (const auto seconds = number_of(backup, "lockSeconds"); seconds != 0) add("lock", span_text(seconds));
+  add("lockedUntil", text_of(backup, "lockedUntil"));
+  if (object_of(backup, "lock").contains("error")) add("locking", outcome_line(object_of(backup, "lock")));
   if (const auto count = number_of(backup, "unreadableCount"); count != 0) add("unreadableCount", std::to_string(count));
   for (const auto& item : list_of(backup, "unreadable")) {
     if (!item.is_object()) continue;
@@ -165,30 +178,85 @@ int purge_repository(Session& session, const std::string& name, const std::strin
   });
 }
 
-}  // namespace
+Result<void> add_backup_settings(const BackupWish& wish, boost::json::object& body) {
+  if (!wish.keep.empty()) body["keep"] = wish.keep;
+  if (wish.read_days) body["readDays"] = *wish.read_days;
+  if (wish.lock.empty()) return {};
+  const auto days = parse_switch(wish.lock) == false ? 0 : parse_days(wish.lock);
+  if (!days) return Error(Errc::invalid, fmt::format("--lock takes whole days, such as 30d, or off; not '{}'", wish.lock));
+  body["lockSeconds"] = *days * 86'400;
+  return {};
+}
 
-int backup_add(Session& session, const BackupWish& wish) {
+Answer read_passphrase(const Session& session, const BackupWish& wish) {
   if (!session.client.is_private()) {
-    return session.fail(Exit::refused,
-                        "the passphrase would be sent unencrypted; use an https:// endpoint, or run this on a node");
+    return {Exit::refused, "the passphrase would be sent unencrypted; use an https:// endpoint, or run this on a node", {}};
   }
   const auto passphrase = read_secret_file(wish.passphrase_file);
-  if (!passphrase) return session.fail(Exit::usage, passphrase.error().message);
+  if (!passphrase) return {Exit::usage, passphrase.error().message, {}};
+  Answer read;
+  read.body["passphrase"] = *passphrase;
+  return read;
+}
+
+int show_changed_backup(Session& session, const Answer& answer) {
+  session.warn_of_notes(answer.body);
+  return session.show(answer, [&session](const auto& backup) { return backup_facts(session, backup); });
+}
+
+int define_backup(Session& session, const BackupWish& wish, boost::json::object body) {
+  const Answer read = read_passphrase(session, wish);
+  if (read.exit != Exit::ok) return session.fail(read);
   const Answer remotes = session.client.get("remotes");
   if (remotes.exit != Exit::ok) return session.fail(remotes);
-  boost::json::object body;
   if (const auto added = add_backup_target(wish.target, remotes.body, body); !added) {
     return session.fail(Exit::usage, added.error().message);
   }
   body["name"] = wish.name;
-  body["passphrase"] = *passphrase;
+  body["passphrase"] = read.body.at("passphrase");
+  if (!wish.node.empty()) body["node"] = wish.node;
+  return show_changed_backup(session, session.client.post("backups", body));
+}
+
+}  // namespace
+
+int backup_add(Session& session, const BackupWish& wish) {
+  boost::json::object body;
+  if (const auto added = add_backup_settings(wish, body); !added) return session.fail(Exit::usage, added.error().message);
   if (!wish.tenant.empty()) body["tenant"] = wish.tenant;
   if (!wish.bucket.empty()) body["bucket"] = wish.bucket;
-  if (!wish.keep.empty()) body["keep"] = wish.keep;
-  if (!wish.node.empty()) body["node"] = wish.node;
-  const int shown = session.show(session.client.post("backups", body),
-                                 [&session](const auto& backup) { return backup_facts(session, backup); });
+  const int shown = define_backup(session, wish, std::move(body));
   if (shown == kBackupOk) session.note("keep the passphrase outside this cluster: nothing can be restored without it\n");
+  return shown;
+}
+
+int backup_attach(Session& session, const BackupWish& wish) {
+  const auto as_of = time_of(wish.as_of, session.clock.wall());
+  if (!as_of) return session.fail(Exit::usage, as_of.error().message);
+  boost::json::object body;
+  body["readOnly"] = true;
+  if (!as_of->empty()) body["asOf"] = *as_of;
+  return define_backup(session, wish, std::move(body));
+}
+
+int backup_set(Session& session, const BackupWish& wish) {
+  boost::json::object body;
+  if (const auto added = add_backup_settings(wish, body); !added) return session.fail(Exit::usage, added.error().message);
+  if (body.empty()) return session.fail(Exit::usage, "give --keep, --lock or --read-days");
+  return show_changed_backup(session, request_of_backup(session, wish.name, "settings", body));
+}
+
+int backup_passphrase(Session& session, const BackupWish& wish) {
+  Answer read = read_passphrase(session, wish);
+  if (read.exit != Exit::ok) return session.fail(read);
+  read.body["keepOthers"] = wish.keep_others;
+  const int shown =
+      session.show(request_of_backup(session, wish.name, "passphrase", read.body), [](const auto&) { return std::string(); });
+  if (shown == kBackupOk) {
+    session.note(
+        "the passphrase opens the repository. A copy of it, such as a disk in rotation, has the earlier passphrases until "
+        "the backup next writes to it: keep those until then\n");
+  }
   return shown;
 }
 
@@ -200,7 +268,7 @@ int backup_list(Session& session, const BackupWish&) {
       const auto& backup = item.get_object();
       table.add({text_of(backup, "name"), text_of(backup, "state"), backup_lag(backup),
                  ago(text_of(object_of(backup, "drill"), "lastGood"), session.clock.wall()), backup_scope(backup),
-                 text_of(backup, "keep"), text_of(backup, "target")});
+                 or_dash(text_of(backup, "keep")), text_of(backup, "target")});
     }
     return table;
   });
@@ -210,7 +278,7 @@ int backup_remove(Session& session, const BackupWish& wish) {
   const Answer found = session.client.get(backup_path(wish.name));
   if (found.exit != Exit::ok) return session.fail(found);
   const std::string question = fmt::format("Stop backing up to {}?", printable(text_of(found.body, "target")));
-  if (!session.options.yes && !session.terminal.confirm(question)) {
+  if (text_of(found.body, "state") != "attached" && !session.options.yes && !session.terminal.confirm(question)) {
     return session.fail(Exit::refused, "the backup was not removed; confirm with --yes");
   }
   const int shown =
@@ -277,6 +345,15 @@ int backup_verify(Session& session, const BackupWish& wish) {
     }
     body["readPercent"] = part;
   }
+  if (wish.accept_loss) {
+    constexpr std::string_view kQuestion =
+        "This accepts the loss of damaged data, and drops all restore points of a bucket whose catalogue or keys are "
+        "unreadable. Continue?";
+    if (!session.options.yes && !session.terminal.confirm(kQuestion)) {
+      return session.fail(Exit::refused, "no loss was accepted; confirm with --yes");
+    }
+    body["acceptLoss"] = true;
+  }
   return follow_outcome(session, request_of_backup(session, wish.name, "verify", body), "verify");
 }
 
@@ -290,7 +367,7 @@ int purge_repositories(Session& session, const std::string& order) {
   const boost::json::object receipt = receipt_in(answer.body);
   int worst = kBackupOk;
   for (const auto& item : list_of(receipt, "repositories")) {
-    if (!item.is_object() || text_of(item.get_object(), "state") != "retained") continue;
+    if (!item.is_object() || text_of(item.get_object(), "state") == "unmanaged") continue;
     const int purged = purge_repository(session, text_of(item.get_object(), "backup"), text_of(receipt, "id"));
     if (purged == static_cast<int>(Exit::interrupted)) return purged;
     if (purged != kBackupOk) worst = purged;

@@ -43,6 +43,10 @@ std::string remains_text(const boost::json::object& backups) {
 
 std::string repositories_text(const boost::json::object& receipt) {
   std::string out;
+  for (const auto& item : list_of(receipt, "restored")) {
+    if (!item.is_object()) continue;
+    out += fmt::format("the data is readable again: {} restored it\n", text_of(item.get_object(), "restore"));
+  }
   for (const auto& item : list_of(receipt, "repositories")) {
     if (!item.is_object()) continue;
     const auto& repository = item.get_object();
@@ -51,7 +55,7 @@ std::string repositories_text(const boost::json::object& receipt) {
     if (state == "purged") {
       out += "is purged; copies of it are not\n";
     } else if (state == "unmanaged") {
-      out += "of a removed backup keeps the data until it is deleted\n";
+      out += "is not managed by a backup, and keeps the data until it is deleted\n";
     } else {
       out += fmt::format("keeps the data{}. To remove it: gabion admin backup purge {}\n", until.empty() ? "" : " until " + until,
                          text_of(receipt, "id"));

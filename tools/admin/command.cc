@@ -181,7 +181,8 @@ void Builder::node() {
   change("drain", Verb::drain, "Move all data off a node")
       ->add_flag("--allow-fewer-voters", given_->options.allow_fewer_voters, "drain even if the metadata loses a voter");
   change("undrain", Verb::undrain, "Stop draining a node and place data on it again");
-  change("give-up", Verb::give_up, "Mark a node as lost and rebuild its data on other nodes");
+  change("give-up", Verb::give_up, "Mark a node as lost and rebuild its data on other nodes")
+      ->add_flag("--accept-data-loss", given_->options.accept_data_loss, "give it up even if objects cannot be rebuilt");
   change("remove", Verb::remove, "Remove a drained or lost node from the cluster");
   verb(parent, "ok-to-stop", "Check that nodes can stop without losing a quorum or access to data; exits with 5 if not",
        [given = given_](Session& session) { return node_ok_to_stop(session, given->nodes); })
@@ -210,6 +211,7 @@ void Builder::drive() {
                        [given = given_](Session& session) { return drive_replace(session, given->name, given->path); });
   replace->add_option("DRIVE", given_->name, "drive name, e.g. n3/disk1, or drive ID")->required();
   replace->add_option("--with", given_->path, "an empty directory on the same node")->required();
+  replace->add_flag("--accept-data-loss", given_->options.accept_data_loss, "replace it even if objects cannot be rebuilt");
   plan_flags(replace);
 }
 
@@ -500,6 +502,8 @@ void Builder::build() {
   const AddVerb add_verb = [this](CLI::App* parent, const char* name, const char* help, Command command) {
     return verb(parent, name, help, std::move(command));
   };
+  add_clock_commands(app_, given_->options.yes, add_verb);
+  add_compact_command(app_, add_verb);
   add_doctor_command(app_, add_verb);
   add_inspection_commands(app_, add_verb);
   add_context_commands(app_, given_->target, [this](CLI::App* parent, const char* name, const char* help, Command command) {

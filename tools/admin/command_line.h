@@ -21,6 +21,10 @@ CLI::Validator typed_word(std::vector<std::string> words);
 
 // bucket, object, trace.
 void add_inspection_commands(CLI::App& app, const AddVerb& verb);
+// clock. `yes` is the option of the session.
+void add_clock_commands(CLI::App& app, bool& yes, const AddVerb& verb);
+// compact.
+void add_compact_command(CLI::App& app, const AddVerb& verb);
 // doctor.
 void add_doctor_command(CLI::App& app, const AddVerb& verb);
 // context. Its commands need no server. `target` lives as long as they do.

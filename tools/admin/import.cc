@@ -20,7 +20,7 @@ namespace {
 struct ImportWish {
   std::string remote, tenant, iam;
   std::vector<std::string> buckets;
-  bool follow = false, read = false, skip_attributes = false;
+  bool follow = false, read = false, skip_attributes = false, accept_notes = false;
   std::uint64_t interval_seconds = 30;
 };
 
@@ -66,6 +66,7 @@ std::string import_text(const Session& session, const boost::json::object& impor
   if (const std::uint64_t notes = number_of(import, "noteCount"); notes != 0) {
     out += fmt::format("Notes      {}\n{}", notes, findings_text(list_of(import, "notes"), notes));
   }
+  if (import.contains("warning")) out += fmt::format("Warning    {}\n", text_of(import, "warning"));
   return out;
 }
 
@@ -74,7 +75,7 @@ int show_import(Session& session, const Answer& answer) {
 }
 
 // `judged` is the member whose findings make the command fail.
-int show_or_await(Session& session, const Answer& answer, std::string_view judged) {
+int show_or_await(Session& session, const ImportWish& wish, const Answer& answer, std::string_view judged) {
   if (answer.exit != Exit::ok || !session.options.wait) return show_import(session, answer);
   const std::string remote = text_of(answer.body, "remote");
   Followed followed;
@@ -90,7 +91,12 @@ int show_or_await(Session& session, const Answer& answer, std::string_view judge
     if (flag_of(import, "busy")) return std::nullopt;
     const int shown = show_import(session, {Exit::ok, {}, import});
     const std::uint64_t count = number_of(object_of(import, judged), "findingCount");
-    if (count == 0) return shown;
+    if (count == 0 && (wish.accept_notes || number_of(import, "noteCount") == 0)) return shown;
+    if (count == 0) {
+      return session.fail(Exit::job_failed,
+                          "the pass is complete, but what the notes name was not carried over; once that is "
+                          "dealt with, pass --accept-notes");
+    }
     return session.fail(Exit::job_failed,
                         fmt::format("the pass is complete, but has {} finding{}", count, count == 1 ? "" : "s"));
   };
@@ -151,12 +157,12 @@ int import_start(Session& session, const ImportWish& wish) {
   if (started.exit != Exit::ok) return session.fail(started);
   const Answer accounts = files ? import_accounts(session, wish, *files) : Answer();
   if (accounts.exit != Exit::ok && accounts.exit != Exit::job_failed) return session.fail(accounts);
-  const int exit = show_or_await(session, started, "lastCopy");
+  const int exit = show_or_await(session, wish, started, "lastCopy");
   return exit == 0 && accounts.exit != Exit::ok ? session.fail(accounts.exit, accounts.message) : exit;
 }
 
 int import_status(Session& session, const ImportWish& wish) {
-  if (!wish.remote.empty() || session.options.wait) return show_or_await(session, meant_import(session, wish), "lastCopy");
+  if (!wish.remote.empty() || session.options.wait) return show_or_await(session, wish, meant_import(session, wish), "lastCopy");
   return session.show(session.client.get("imports"), [&](const boost::json::object& list) {
     std::string out;
     for (const boost::json::value& item : list_of(list, "items")) {
@@ -176,7 +182,7 @@ int import_verify(Session& session, const ImportWish& wish) {
   boost::json::object request;
   request["read"] = wish.read;
   request["skipAttributes"] = wish.skip_attributes;
-  return show_or_await(session, post_import_step(session, wish, "verify", request), "verification");
+  return show_or_await(session, wish, post_import_step(session, wish, "verify", request), "verification");
 }
 
 int import_finish(Session& session, const ImportWish& wish) {
@@ -188,7 +194,7 @@ int import_finish(Session& session, const ImportWish& wish) {
   }
   boost::json::object request;
   request["skipAttributes"] = wish.skip_attributes;
-  return show_or_await(session, post_import_step(session, wish, "finish", request), "lastCopy");
+  return show_or_await(session, wish, post_import_step(session, wish, "finish", request), "lastCopy");
 }
 
 int import_cancel(Session& session, const ImportWish& wish) {
@@ -203,11 +209,12 @@ void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb) {
   const auto command = [&](const char* name, const char* help, int (*run)(Session&, const ImportWish&)) {
     CLI::App* const added = verb(parent, name, help, [wish, run](Session& session) { return run(session, *wish); });
     added->add_option("REMOTE", wish->remote, "the source, as named by `remote add`")->required(run == import_start);
-    if (run != import_cancel)
-      added->add_flag("--wait{0}", options.wait_text, "wait until the pass ends; --wait=SECONDS sets a limit");
+    if (run == import_cancel) return added;
+    added->add_flag("--wait{0}", options.wait_text, "wait until the pass ends; --wait=SECONDS sets a limit");
+    added->add_flag("--accept-notes", wish->accept_notes, "with --wait, do not fail for what the notes name");
     return added;
   };
-  constexpr const char* kSkipHelp = "compare only the listings, not the metadata, tags and locks of each version";
+  constexpr const char* kSkipHelp = "compare only the listings, not the metadata, tags, ACLs and locks of each version";
   CLI::App* const start = command("start", "Copy buckets with their versions and settings in the background", import_start);
   start->add_option("--tenant", wish->tenant, "tenant that gets the buckets and accounts")->required();
   start->add_option("--bucket", wish->buckets, "bucket to import; repeatable; default: all")

@@ -9,6 +9,7 @@
 #include "common/span_text.h"
 #include "common/text.h"
 #include "common/text_file.h"
+#include "common/typed.h"
 #include "tools/admin/command_line.h"
 
 namespace gabion::admin {
@@ -19,6 +20,7 @@ constexpr Duration kReplicationLook = std::chrono::milliseconds(300);
 constexpr Duration kOrderPatience = std::chrono::minutes(2);  // another node may have to take over
 
 struct RemoteWish {
+  std::string try_bucket;
   std::string name;
   std::optional<std::string> url, region, tenant, ca_file, access_key;
   std::string secret_key_file, session_token_file;
@@ -74,6 +76,7 @@ Result<boost::json::object> remote_body(const RemoteWish& wish, bool is_new) {
     TRY(body["caText"], read_text_file(*wish.ca_file, kRemoteCaBytesMax));
   }
   TRY_OK(add_remote_credentials(wish, is_new, body));
+  if (!wish.try_bucket.empty()) body["tryBucket"] = wish.try_bucket;
   if (body.empty()) return Error(Errc::invalid, "nothing to change: give credentials, --url, --region, --tenant or --ca-file");
   if (wish.no_check) body["noCheck"] = true;
   return body;
@@ -82,6 +85,7 @@ Result<boost::json::object> remote_body(const RemoteWish& wish, bool is_new) {
 int tell_remote(Session& session, const Answer& answer, std::string_view done) {
   return session.show(answer, [&](const boost::json::object& remote) {
     session.note(fmt::format("the remote {} {}\n", text_of(remote, "name"), done));
+    session.warn_of_notes(remote);
     return std::string();
   });
 }
@@ -106,6 +110,11 @@ Table remote_table(const boost::json::object& body) {
   return table;
 }
 
+CLI::Option* add_bucket_to_try(CLI::App& command, RemoteWish& wish) {
+  return command.add_option("--bucket", wish.try_bucket,
+                            "try in this bucket what replication needs; writes and deletes an object");
+}
+
 void add_remote_options(CLI::App& command, RemoteWish& wish) {
   command.add_option("--access-key", wish.access_key, "access key at the remote; default: GABION_REMOTE_ACCESS_KEY");
   command.add_option("--secret-key-file", wish.secret_key_file, "file with its secret key; default: GABION_REMOTE_SECRET_KEY");
@@ -114,7 +123,7 @@ void add_remote_options(CLI::App& command, RemoteWish& wish) {
   command.add_option("--tenant", wish.tenant, "tenant whose buckets may replicate to it; default: none");
   command.add_option("--region", wish.region, "region to sign requests for; default: us-east-1, or what the server names");
   command.add_option("--ca-file", wish.ca_file, "PEM certificates to trust at the remote, besides the system's");
-  command.add_flag("--no-check", wish.no_check, "do not connect to the remote first");
+  command.add_flag("--no-check", wish.no_check, "do not connect to the remote first")->excludes(add_bucket_to_try(command, wish));
 }
 
 void add_remote_noun(CLI::App& app, const AddVerb& verb) {
@@ -135,9 +144,12 @@ void add_remote_noun(CLI::App& app, const AddVerb& verb) {
                         [wish](Session& s) { return write_remote(s, *wish, false); });
   set->add_option("--url", wish->url, "http[s]://HOST[:PORT]");
   add_remote_options(*set, *wish);
-  named("check", "Connect to a remote with its credentials", [wish](Session& s) {
-    return tell_remote(s, s.client.post(remote_path(*wish, "/check"), {}), "accepts its credentials");
+  CLI::App* check = named("check", "Connect to a remote with its credentials", [wish](Session& s) {
+    boost::json::object body;
+    if (!wish->try_bucket.empty()) body["tryBucket"] = wish->try_bucket;
+    return tell_remote(s, s.client.post(remote_path(*wish, "/check"), body), "accepts its credentials");
   });
+  add_bucket_to_try(*check, *wish);
   named("rm", "Remove a remote that nothing uses",
         [wish](Session& s) { return tell_remote(s, s.client.post(remote_path(*wish, "/remove"), {}), "was removed"); });
 }

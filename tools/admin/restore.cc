@@ -27,6 +27,7 @@ std::string restore_path(std::string_view name) { return "restores/" + percent_e
 std::string restore_subject(const object& job) {
   const std::string type = text_of(job, "type"), bucket = text_of(job, "bucket");
   if (type == "cluster") return "cluster";
+  if (type == "tenant") return "tenant " + text_of(job, "tenant");
   if (type == "drill") return "drill of " + text_of(job, "backup");
   const std::string what = job.contains("prefix") ? bucket + "/" + text_of(job, "prefix") : bucket;
   return type == "in-place" ? what + " in place" : what + " to " + text_of(job, "to");
@@ -191,6 +192,19 @@ int act_on_restore(Session& session, const RestoreWish& wish) {
   return follow(session, followed);
 }
 
+// A server trusts those anyway, and a bundle that has them is too large for a request.
+std::string without_system_authorities(std::string_view bundle) {
+  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----", kEnd = "-----END CERTIFICATE-----";
+  if (bundle.size() < 32 * KiB) return std::string(bundle);
+  const auto system = read_text_file("/etc/ssl/certs/ca-certificates.crt", 4 * MiB);
+  std::string rest;
+  for (std::size_t at = bundle.find(kBegin); at != std::string_view::npos; at = bundle.find(kBegin, at + 1)) {
+    const std::string_view certificate = bundle.substr(at, bundle.find(kEnd, at) - at);
+    if (!system || system->find(certificate) == std::string::npos) rest.append(certificate).append(kEnd).append("\n");
+  }
+  return rest;
+}
+
 Result<void> add_repository(const RestoreWish& wish, object& body) {
   if (wish.from.empty() || wish.passphrase_file.empty())
     return Error(Errc::invalid, "--cluster needs --from and --passphrase-file");
@@ -199,6 +213,7 @@ Result<void> add_repository(const RestoreWish& wish, object& body) {
   std::error_code code;
   if (!location.directory.empty()) location.directory = std::filesystem::absolute(location.directory, code).lexically_normal();
   if (code) return Error(Errc::invalid, fmt::format("{}: {}", wish.from, code.message()));
+  location.ca_text = without_system_authorities(location.ca_text);
   const std::pair<const char*, const std::string*> members[] = {
       {"directory", &location.directory},     {"endpoint", &location.endpoint},
       {"repositoryBucket", &location.bucket}, {"repositoryPrefix", &location.prefix},
@@ -222,17 +237,21 @@ Result<object> restore_request(const Session& session, const RestoreWish& wish) 
   if (wish.cluster) {
     if (!wish.name.empty()) return Error(Errc::invalid, "--cluster takes the repository from --from, not the name of a backup");
     TRY_OK(add_repository(wish, body));
+    TRY(const std::string as_of, time_of(wish.as_of, session.clock.wall()));
+    if (!as_of.empty()) body["asOf"] = as_of;
     return body;
   }
-  if (wish.name.empty() || wish.bucket.empty()) {
-    return Error(Errc::invalid, "name a backup and --bucket, or give --cluster, --status, --cancel or --resume");
+  if (wish.name.empty() || (wish.bucket.empty() && wish.tenant.empty())) {
+    return Error(Errc::invalid, "name a backup and --bucket or --tenant, or give --cluster, --status, --cancel or --resume");
   }
+  body["backup"] = wish.name;
+  if (!wish.tenant.empty()) body["tenant"] = wish.tenant;
+  if (wish.bucket.empty()) return body;
   if (wish.to.empty() && !wish.in_place) return Error(Errc::invalid, "give --to NEW for a new bucket, or --in-place");
   if (wish.in_place && wish.at.empty()) return Error(Errc::invalid, "--in-place needs --at: a time, or latest");
-  body["backup"] = wish.name;
   body["bucket"] = wish.bucket;
   body["inPlace"] = wish.in_place;
-  if (!wish.tenant.empty()) body["tenant"] = wish.tenant;
+  if (wish.key) body["key"] = *wish.key;
   if (!wish.prefix.empty()) body["prefix"] = wish.prefix;
   if (!wish.to.empty()) body["to"] = wish.to;
   return body;
@@ -249,14 +268,15 @@ int backup_restore(Session& session, const RestoreWish& wish) {
     return session.fail(Exit::refused,
                         "the passphrase would be sent unencrypted; use an https:// endpoint, or run this on a node");
   }
-  Answer answer = session.client.post("restores", *body);
+  const std::string path = wish.undelete ? "restores/undeletions" : "restores";
+  Answer answer = session.client.post(path, *body);
   if (answer.exit == Exit::ok && answer.body.contains("question")) {
     const std::string question = printable(text_of(answer.body, "question"));
     if (!session.terminal.confirm(question + " Continue?")) {
       return session.fail(Exit::no_change, question + " Nothing was restored; pass --yes to confirm without a terminal");
     }
     (*body)["confirmed"] = true;
-    answer = session.client.post("restores", *body);
+    answer = session.client.post(path, *body);
   }
   return report_start(session, answer, session.options.wait || session.options.dry_run);
 }

@@ -1,6 +1,7 @@
 // `gabion admin backup restore` and `drill`, as the commands in commands.h.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "tools/admin/session.h"
@@ -10,9 +11,10 @@ namespace gabion::admin {
 struct RestoreWish {
   std::string name;  // of the backup; with `status`, `cancel` and `resume`, of the restore
   std::string tenant, bucket, prefix, at, to;
-  bool in_place = false;
+  std::optional<std::string> key;
+  bool in_place = false, undelete = false;
   bool cluster = false;
-  std::string from, passphrase_file;
+  std::string from, passphrase_file, as_of;
   bool status = false, cancel = false, resume = false;
 };
 

@@ -18,6 +18,12 @@ int Session::show(const Answer& answer, const std::function<std::string(const bo
   return static_cast<int>(Exit::ok);
 }
 
+void Session::warn_of_notes(const boost::json::object& object) {
+  for (const auto& one : list_of(object, "notes")) {
+    if (one.is_string()) terminal.err("warning: " + printable(one.get_string()) + "\n");
+  }
+}
+
 int Session::show_table(const Answer& answer, const std::function<Table(const boost::json::object&)>& table) {
   return show(answer, [&](const boost::json::object& body) {
     const Table filled = table(body);

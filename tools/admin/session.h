@@ -20,6 +20,7 @@ struct Options {
   bool yes = false;
   bool dry_run = false;
   bool allow_fewer_voters = false;
+  bool accept_data_loss = false;
   std::string plan_id;
   std::string wait_text;  // what --wait was given; the next two are made from it
   bool wait = false;
@@ -38,6 +39,7 @@ class Session {
   int fail(const Answer& answer);
   int fail(Exit exit, std::string_view message);
   void note(std::string_view text);  // for people: to standard error unless --quiet
+  void warn_of_notes(const boost::json::object& object);  // its "notes", to standard error
   std::string size(std::uint64_t bytes) const;
   std::string size_of(const boost::json::object& object, std::string_view name) const;  // "-": nobody has told it yet
 

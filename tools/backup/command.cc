@@ -6,7 +6,9 @@
 #include <memory>
 
 #include "common/async.h"
+#include "common/exact_date.h"
 #include "common/text_file.h"
+#include "tools/admin/when.h"
 #include "tools/backup/backup.h"
 #include "tools/backup/commands.h"
 
@@ -21,7 +23,9 @@ using Command = task<Result<void>> (*)(Session&);
 
 // True: nothing was damaged or left out.
 task<Result<bool>> open_and_run(const Options& options, Command command, repository::Environment environment) {
-  CO_TRY(const repository::Location location, repository::parse_location(options.from));
+  CO_TRY(repository::Location location, repository::parse_location(options.from));
+  CO_TRY(const std::string as_of, admin::time_of(options.as_of, environment.clock->wall()));
+  location.as_of = parse_exact_date(as_of).value_or(0);
   CO_TRY(std::string passphrase, read_secret_file(options.passphrase_file));
   CO_TRY(auto target, repository::open_target(location, *environment.clock, environment.blocking));
   auto opened = co_await repository::Repository::open(environment, std::move(target), std::move(passphrase));
@@ -59,6 +63,7 @@ void add_backup_command(CLI::App& app, std::function<int()>& run) {
     CLI::App* verb = backup->add_subcommand(name, help);
     verb->add_option("--from", options->from, "the repository")->type_name("DIR|URL")->required();
     verb->add_option("--passphrase-file", options->passphrase_file, "a file with its passphrase")->type_name("FILE")->required();
+    verb->add_option("--as-of", options->as_of, "read a versioned bucket as it was at this time")->type_name("TIME");
     CLI::Option* bucket =
         verb->add_option("--bucket", options->bucket, "a bucket or disk, by its name or by the id that `ls` shows");
     verb->add_option("--tenant", options->tenant, "only the buckets of this tenant");

@@ -12,7 +12,7 @@
 namespace gabion::offline {
 
 struct Options {
-  std::string from, passphrase_file;
+  std::string from, passphrase_file, as_of;
   std::string bucket, tenant;
   std::string prefix, key, at;
   std::optional<std::uint64_t> version;

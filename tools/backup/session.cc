@@ -5,6 +5,7 @@
 #include <limits>
 #include <tuple>
 
+#include "common/exact_date.h"
 #include "common/text.h"
 #include "common/typed.h"
 #include "tools/admin/when.h"
@@ -26,7 +27,7 @@ void Session::complain(std::string_view text) {
 Result<std::optional<WallMicros>> Session::moment() const {
   if (options.at.empty()) return std::nullopt;
   TRY(const std::string text, admin::time_of(options.at, repository.environment().clock->wall()));
-  const auto time = parse_iso_date(text);
+  const auto time = parse_exact_date(text);
   if (!time) return Error(Errc::invalid, fmt::format("--at: \"{}\" is no time", options.at));
   return time;
 }

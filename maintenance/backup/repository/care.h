@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,16 @@ namespace gabion::repository {
 // empty.
 using Pace = std::function<task<Result<void>>(std::uint64_t bytes)>;
 
+// The damage of one bucket, or of the configuration snapshots, as repair.h needs it.
+struct Harm {
+  Harm() = default;
+  std::set<std::string> packs;  // raw names
+  bool in_contents = false;     // some of them are there, and only reading showed it
+  bool lacks_rows = false;      // the latest state is incomplete for another reason
+  bool has_holes = false;       // a part of the catalogue is unreadable, possibly only for earlier scans
+  bool is_unusable = false;     // it has no readable head, or a key is lost
+};
+
 struct Verified {
   static constexpr std::size_t kListedMax = 1000;
   Verified() = default;
@@ -25,13 +37,21 @@ struct Verified {
   std::uint64_t read_versions = 0;
   std::uint64_t read_bytes = 0;
   std::uint64_t damaged = 0;
-  std::vector<Damage> damage;  // the first kListedMax
+  std::uint64_t accepted = 0;        // versions whose loss an operator has accepted; they do not count as damaged
+  std::uint64_t replaced = 0;        // damaged small files that were replaced by their other copy
+  std::vector<Damage> damage;        // the first kListedMax
+  std::map<std::string, Harm> harm;  // by id
 };
 
 struct VerifyOptions {
   VerifyOptions() = default;
-  std::string bucket_id;                      // empty: the whole repository
-  double read_share = 0;                      // from 0 to 1: the chance of each version to have its content read
+  std::string bucket_id;  // empty: the whole repository
+  double read_share = 0;  // from 0 to 1: the chance of each version to have its content read
+  // Also read: all of these buckets, and the part `turn` of `turns` equal parts. Contents in damaged packs are always read.
+  std::set<std::string> read_buckets;
+  std::uint32_t turn = 0, turns = 0;
+  // For the backup that writes the repository: it replaces damaged small files, and does not report accepted losses.
+  bool repairs = false;
   std::function<void(const Damage&)> report;  // gets all damage as it is found. May be empty
 };
 
@@ -64,6 +84,10 @@ struct Removed {
 task<Result<Removed>> prune_bucket(Repository repository, std::string bucket_id, Keep keep, Pace pace);
 // Keeps the snapshots that the policy and the buckets' points need. Call it after the buckets.
 task<Result<Removed>> prune_config(Repository repository, Keep keep, Pace pace);
+
+// Replaces every configuration snapshot by what `edit` makes of it, and deletes the old files at once.
+using EditConfig = std::function<Result<std::string>(std::string_view)>;
+task<Result<Removed>> purge_config(Repository repository, EditConfig edit, Pace pace);
 
 // A purge deletes at once, including old versions at the target. denied: the target is locked, and the data may still be there.
 // For a tenant or a KMS key, call it for each of Repository::buckets() that is concerned. A writer that is opened after

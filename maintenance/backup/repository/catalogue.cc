@@ -30,6 +30,7 @@ std::string encode_row(Row row) {
   if (row.removed()) return {};
   row.clear_stored_key();
   row.clear_time_us();
+  row.clear_added();
   row.mutable_version();  // so that the value is never empty
   return row.SerializeAsString();
 }
@@ -67,6 +68,14 @@ std::string slice_key(const Extent& extent, std::uint32_t data_key) {
   slice += extent.witness();
   key.append(sha256(as_bytes(slice))).resize(kFilteredBytes);
   return key;
+}
+
+Runs runs_of_scan(const Head& head, std::uint32_t scan) {
+  Runs runs;
+  for (const Run& run : head.catalogue()) {
+    if (run.last_scan() == 0 || run.last_scan() >= scan) *runs.Add() = run;
+  }
+  return runs;
 }
 
 bool is_purged(const Shelf& shelf, const Row& row) {

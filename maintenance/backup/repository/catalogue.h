@@ -31,6 +31,9 @@ Result<Row> parse_row(std::string_view key, std::string_view value);
 // The start of an extent's key in the index: kFilteredBytes.
 std::string slice_key(const Extent& extent, std::uint32_t data_key);
 
+// Those of the catalogue that may have records of this scan or a later one.
+Runs runs_of_scan(const Head& head, std::uint32_t scan);
+
 // Whether a part of its content was purged with a KMS key.
 bool is_purged(const Shelf& shelf, const Row& row);
 Damage damage_of(const Shelf& shelf, const Cursor::Hole& hole);

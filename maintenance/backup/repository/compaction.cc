@@ -19,11 +19,18 @@ Compaction::Compaction(Shelf& shelf, History::Unwanted unwanted, Pace pace)
       pace_(std::move(pace)),
       live_(shelf, live_runs_, Filters::none),
       index_(shelf, index_runs_, Filters::bloom),
+      old_index_(shelf, *shelf.head().mutable_index(), Filters::bloom),
       packs_(shelf) {}
 
 task<Result<std::set<std::string>>> Compaction::run(Removed& removed) {
   CO_TRY(const auto files, co_await shelf_.target().list(shelf_.folder(kPacks), Target::kAll));
   for (const FileInfo& file : files) sizes_.emplace(shelf_.folder(kPacks) + "/" + file.name, file.size);
+  Head& head = shelf_.head();
+  *head.mutable_catalogue() = runs_of_scan(head, head.intervals().empty() ? head.scan() : head.intervals(0).scan());
+  if (shelf_.summary().wants_prune) {
+    head.clear_wants_prune();
+    head.clear_compact();
+  }
   CO_CHECK(co_await mark());
   CO_CHECK(co_await choose_packs());
   // An index that a writer has added to may name packs that no row names, so it is rebuilt even if no row goes.
@@ -34,6 +41,9 @@ task<Result<std::set<std::string>>> Compaction::run(Removed& removed) {
     CO_CHECK(rewritten);
     CO_CHECK(uploaded);
   }
+  auto& damaged = *head.mutable_damaged_packs();
+  const auto is_unused = [this](const DamagedPack& one) { return !used_.contains(shelf_.path(kPacks, one.pack())); };
+  damaged.erase(std::remove_if(damaged.begin(), damaged.end(), is_unused), damaged.end());
   removed.rows += dropped_;
   removed.rewritten_packs += emptied_.size();
   co_return std::move(used_);
@@ -60,6 +70,10 @@ task<Result<void>> Compaction::mark() {
       CO_CHECK(co_await shelf_.key(extent.stored().key()));
       for (const Piece& piece : extent.stored().pieces()) {
         const std::string path = shelf_.path(kPacks, piece.pack());
+        if (shelf_.damaged(piece) != nullptr) {
+          used_.insert(path);
+          continue;
+        }
         const auto size = sizes_.find(path);
         if (!unwanted_ && (size == sizes_.end() || size->second < std::uint64_t{piece.offset()} + piece.length())) {
           co_return Error(Errc::corrupt,
@@ -148,6 +162,11 @@ task<Result<void>> Compaction::rewrite_extent(Extent& extent, const Prefetched& 
     stored.clear_salt();
     co_return Result<void>();
   }
+  if (shelf_.is_damaged(stored)) {
+    CO_TRY(const auto found, co_await old_index_.find(slice_key(extent, stored.key())));
+    Stored again;
+    if (found && again.ParseFromString(*found) && !shelf_.is_damaged(again)) stored = std::move(again);
+  }
   std::string key = slice_key(extent, stored.key()) + stored.salt();
   const auto is_emptied = [this](const Piece& piece) { return emptied_.contains(piece.pack()); };
   if (std::ranges::any_of(stored.pieces(), is_emptied)) {
@@ -173,7 +192,7 @@ task<Result<void>> Compaction::rewrite_extent(Extent& extent, const Prefetched& 
     }
   }
   for (const Piece& piece : stored.pieces()) used_.insert(shelf_.path(kPacks, piece.pack()));
-  index_.put(std::move(key), stored.SerializeAsString());
+  if (!shelf_.is_damaged(stored)) index_.put(std::move(key), stored.SerializeAsString());
   co_return co_await index_.flush_if_full();
 }
 

@@ -1,5 +1,6 @@
 // A Compaction rewrites a bucket's catalogue and index without the records that no point needs, and copies what is still needed
-// out of sparse packs. It changes the shelf's head in memory, and deletes nothing. The shelf outlives it.
+// out of sparse packs. Rows in damaged packs get the copy that a writer has stored since. It changes the shelf's head in memory,
+// and deletes nothing. The shelf outlives it.
 #pragma once
 
 #include <map>
@@ -42,7 +43,7 @@ class Compaction {
   std::uint64_t dropped_ = 0;
   bool has_purged_ = false;  // pieces whose key is purged
   Runs index_runs_;
-  Sorter index_;
+  Sorter index_, old_index_;
   PackWriter packs_;
 };
 

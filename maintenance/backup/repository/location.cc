@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "client/s3/http_client.h"
+#include "client/s3/retry.h"
 #include "common/disk/disk.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -83,6 +84,7 @@ Result<Location> parse_location(std::string_view text) {
 
 Result<std::shared_ptr<Target>> open_target(const Location& location, Clock& clock, Executor blocking) {
   if (!location.directory.empty()) {
+    if (location.as_of != 0) return Error(Errc::invalid, "--as-of needs a repository in a versioned bucket");
     TRY(auto disk, PosixDisk::open_root(location.directory));
     return directory_target(std::move(disk), std::move(blocking));
   }
@@ -94,7 +96,11 @@ Result<std::shared_ptr<Target>> open_target(const Location& location, Clock& clo
   settings.session_token = location.session_token;
   settings.ca_text = location.ca_text;
   TRY(auto client, s3client::HttpClient::make(clock, std::move(settings)));
-  return s3_target(std::move(client), location.bucket, location.prefix, std::move(blocking));
+  S3Place place;
+  place.bucket = location.bucket;
+  place.prefix = location.prefix;
+  place.as_of = location.as_of;
+  return s3_target(s3client::with_retries(std::move(client), clock), std::move(place), clock, std::move(blocking));
 }
 
 }  // namespace gabion::repository

@@ -69,7 +69,7 @@ task<Result<Removed>> prune_bucket(Repository repository, std::string bucket_id,
   CO_TRY(const auto shelf, co_await load_newest(repository, std::move(bucket_id)));
   Head& head = shelf->head();
   if (head.purged_us() != 0) co_return Removed();
-  const WallMicros now = repository.environment().clock->wall();
+  const WallMicros now = repository.environment().clock->believed();
   const std::vector<Interval> kept = kept_points(shelf->summary(), keep, now);
   head.mutable_intervals()->Assign(kept.begin(), kept.end());
   if (head.info().deleted_us() != 0 && head.info().deleted_us() < window_start(keep, now)) {
@@ -86,7 +86,7 @@ task<Result<Removed>> prune_config(Repository repository, Keep keep, Pace pace) 
   if (!loaded && loaded.error().code == Errc::not_found) co_return removed;
   CO_TRY(const auto shelf, loaded);
 
-  const WallMicros now = repository.environment().clock->wall();
+  const WallMicros now = repository.environment().clock->believed();
   constexpr WallMicros kNever = std::numeric_limits<WallMicros>::max();
   std::set<std::pair<WallMicros, WallMicros>> needed = {{window_start(keep, now), kNever}};
   for (const WallMicros time : anniversaries(keep, now)) needed.emplace(time, time);
@@ -112,8 +112,27 @@ task<Result<Removed>> prune_config(Repository repository, Keep keep, Pace pace) 
     CO_CHECK(co_await cursor.next());
   }
   shelf->head().clear_catalogue();
+  shelf->head().clear_wants_prune();
   CO_CHECK(co_await writer.finish(*shelf->head().mutable_catalogue()));
   CO_CHECK(co_await sweep_later(*shelf, std::set<std::string>(), std::move(pace), removed));
+  co_return removed;
+}
+
+task<Result<Removed>> purge_config(Repository repository, EditConfig edit, Pace pace) {
+  CO_TRY(const auto shelf, co_await load_newest(std::move(repository), kConfigShelf));
+  Cursor cursor(*shelf, shelf->head().catalogue(), Cursor::OnDamage::fail, Cursor::Caching::no);
+  RunWriter writer(*shelf, Filters::none);
+  CO_CHECK(co_await cursor.seek(std::string(), std::string()));
+  while (cursor.valid()) {
+    CO_TRY(const std::string content, edit(cursor.value()));
+    CO_CHECK(co_await writer.add(cursor.key(), content));
+    CO_CHECK(co_await pace_by(pace, content.size()));
+    CO_CHECK(co_await cursor.next());
+  }
+  shelf->head().clear_catalogue();
+  CO_CHECK(co_await writer.finish(*shelf->head().mutable_catalogue()));
+  Removed removed;
+  CO_CHECK(co_await sweep_now(*shelf, std::set<std::string>(), std::move(pace), removed));
   co_return removed;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/exact_date.h"
 #include "common/text.h"
 #include "maintenance/backup/repository/catalogue.h"
 #include "maintenance/backup/repository/packs.h"
@@ -32,12 +33,11 @@ Result<Interval> interval_at(const SavedBucket& bucket, WallMicros& at) {
   at = std::min<WallMicros>(at, bucket.points.back().to_us());
   const auto found = std::ranges::find_if(bucket.points, [&](const Interval& point) { return point.to_us() >= at; });
   if (found->from_us() <= at) return *found;
-  // Times are shown in milliseconds, so the later one is rounded up into its interval.
-  const std::string later = iso_date(std::min<WallMicros>(found->from_us() + 999, found->to_us()));
+  const std::string later = exact_date(found->from_us());
   const std::string nearest = found == bucket.points.begin()
                                   ? "its earliest point is " + later
-                                  : fmt::format("its nearest points are {} and {}", iso_date((found - 1)->to_us()), later);
-  return Error(Errc::invalid, fmt::format("bucket {} cannot be restored as of {}: {}", name, iso_date(at), nearest));
+                                  : fmt::format("its nearest points are {} and {}", exact_date((found - 1)->to_us()), later);
+  return Error(Errc::invalid, fmt::format("bucket {} cannot be restored as of {}: {}", name, exact_date(at), nearest));
 }
 
 class ShelfReader final : public Reader {
@@ -50,7 +50,7 @@ class ShelfReader final : public Reader {
         scan_(scan),
         // Keys contain no zero byte, so the key after K is K + "\1".
         least_(std::max(query_.prefix, query_.after.empty() ? std::string() : query_.after + '\1')),
-        cursor_(*shelf_, shelf_->head().catalogue(), Cursor::OnDamage::skip,
+        cursor_(*shelf_, runs_of_scan(shelf_->head(), scan), Cursor::OnDamage::skip,
                 is_disk() ? Cursor::Caching::yes : Cursor::Caching::no) {
     enter(std::string(), 0);
     if (!bucket_.problem.empty()) {

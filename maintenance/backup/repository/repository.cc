@@ -9,6 +9,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/for_each_index.h"
+#include "maintenance/backup/repository/passphrases.h"
 #include "maintenance/backup/repository/runs.h"
 #include "maintenance/backup/repository/unlock.h"
 
@@ -74,10 +75,9 @@ task<Result<Repository>> Repository::create(Environment environment, std::shared
   if (ids.error().code != Errc::not_found) co_return ids.error();
 
   const SecretKey key = SecretKey::random(*environment.rng);
-  const std::string name = fmt::format("{}/{}", kUnlockFolder, hex_encode(as_bytes(random_bytes(*environment.rng, kNameBytes))));
-  const auto make = [&] { return make_unlock(key, passphrase, name, environment.tuning.scrypt_log2_n, *environment.rng); };
-  CO_TRY(std::string unlock, co_await offload(environment.blocking, make));
-  CO_CHECK(co_await put_twice(*target, name, to_bytes(std::move(unlock))));
+  const Repository unborn(environment, target, key);
+  CO_TRY(UnlockFiles unlock, co_await make_unlock_file(unborn, passphrase));
+  CO_CHECK(co_await set_unlock_files(unborn, std::move(unlock), std::set<std::string>()));
   // scrypt takes a while, and a format file must never replace that of another repository.
   const auto meanwhile = co_await read_ids(*target);
   if (meanwhile) co_return co_await open(std::move(environment), std::move(target), std::move(passphrase));
@@ -137,13 +137,36 @@ task<Result<SavedBucket>> Repository::bucket(std::string id) const {
   co_return shelf->summary();
 }
 
-task<Result<void>> Repository::put_config(WallMicros time, std::string content) const {
+task<Result<void>> Repository::put_config(WallMicros time, std::string content, WallMicros unknown_since) const {
   if (content.size() > kConfigMax) co_return Error(Errc::too_large, "a configuration snapshot has at most 128 MiB");
   CO_TRY(const auto shelf, co_await Shelf::load_to_write(*this, kConfigShelf, BucketInfo()));
   Sorter snapshots(*shelf, *shelf->head().mutable_catalogue(), Filters::none);
-  snapshots.put(config_key(time), std::move(content));
+  std::vector<std::string> keys = {config_key(time)};
+  {
+    Cursor later(*shelf, shelf->head().catalogue(), Cursor::OnDamage::skip, Cursor::Caching::no);
+    CO_CHECK(co_await later.seek(std::string(), std::string()));
+    while (later.valid() && later.key() < keys.front()) {
+      keys.emplace_back(later.key());
+      CO_CHECK(co_await later.next());
+    }
+  }
+  for (const std::string& key : keys) {
+    snapshots.put(key, content);
+    CO_CHECK(co_await snapshots.flush_if_full());
+  }
   CO_CHECK(co_await snapshots.flush());
+  end_intervals(shelf->head(), time - 1);
+  if (unknown_since != 0 && unknown_since + 1 < time) {
+    Interval& unknown = *shelf->head().add_intervals();
+    unknown.set_from_us(unknown_since + 1);
+    unknown.set_to_us(time - 1);
+  }
   co_return co_await shelf->commit();
+}
+
+task<Result<SavedBucket>> Repository::config_head() const {
+  CO_TRY(const auto shelf, co_await Shelf::load(*this, kConfigShelf));
+  co_return shelf->summary();
 }
 
 task<Result<Config>> Repository::config(std::optional<WallMicros> at) const {
@@ -166,6 +189,9 @@ task<Result<Config>> Repository::config(std::optional<WallMicros> at) const {
   std::string problem = holes.empty() ? (*shelf)->problem() : holes.front().problem;
   if (!found) co_return problem.empty() ? none : Error(Errc::corrupt, problem);
   found->problem = std::move(problem);
+  for (const Interval& unknown : (*shelf)->head().intervals()) {
+    if (at && unknown.from_us() <= *at && *at <= unknown.to_us()) found->unknown = unknown;
+  }
   co_return *std::move(found);
 }
 

@@ -20,6 +20,8 @@ namespace gabion::repository {
 
 inline constexpr std::uint32_t kFormat = 1;
 inline constexpr std::size_t kConfigMax = 128 * MiB;
+// A Row.missing that is no damage.
+inline constexpr std::string_view kContentGone = "it was deleted or destroyed before it was backed up";
 
 // Sizes that simulations make small. A reader needs none of them.
 struct Tuning {
@@ -57,9 +59,14 @@ struct SavedBucket {
   BucketInfo info;
   std::vector<Interval> points;  // ascending; empty until the first scan has ended
   WallMicros committed_us = 0;
+  std::string commit;        // the name of its newest readable commit, which no other commit has
+  std::string cursor;        // as the writer gave it
   WallMicros purged_us = 0;  // not 0: only the cluster, the bucket's id and its tenant are left
   std::string problem;       // not empty: its newest commit is unreadable. The fields are from an older one, or empty
+  bool wants_prune = false;  // to finish the repair of damage
 };
+// Stands for the configuration snapshots wherever an id names a bucket.
+inline constexpr const char* kConfigShelf = "config";
 // Names a bucket within a repository.
 std::string bucket_id(std::string_view cluster, std::uint64_t bucket);
 
@@ -67,7 +74,8 @@ struct Config {
   Config() = default;
   WallMicros time_us = 0;
   std::string content;
-  std::string problem;  // not empty: newer snapshots may be unreadable
+  std::string problem;              // not empty: newer snapshots may be unreadable
+  std::optional<Interval> unknown;  // around the time that was asked for: it changed in there, and nobody knows when
 };
 
 class Repository {
@@ -89,8 +97,10 @@ class Repository {
   task<Result<std::vector<SavedBucket>>> buckets() const;
   task<Result<SavedBucket>> bucket(std::string id) const;  // not_found
 
-  // Stores a snapshot of at most kConfigMax bytes. conflict: another writer stored one meanwhile.
-  task<Result<void>> put_config(WallMicros time, std::string content) const;
+  // Stores a snapshot of at most kConfigMax bytes. It replaces those of later times, which a wrong clock has stamped.
+  // `unknown_since`, unless 0: the last time at which the previous one is known to be right. conflict: another writer stored one.
+  task<Result<void>> put_config(WallMicros time, std::string content, WallMicros unknown_since = 0) const;
+  task<Result<SavedBucket>> config_head() const;  // only `commit` and `committed_us`; empty if there is no snapshot
   // The newest snapshot up to `at`, or else the oldest one. nullopt: the newest. not_found: there is none.
   task<Result<Config>> config(std::optional<WallMicros> at) const;
 

@@ -1,16 +1,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "client/s3/client.h"
 #include "common/async.h"
 #include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "common/text.h"
 #include "maintenance/backup/repository/files.h"
+#include "maintenance/backup/repository/past_listing.h"
 
 namespace gabion::repository {
 namespace {
 
-constexpr int kS3Attempts = 3;
 constexpr std::size_t kListPage = 1000;
 
 // A missing bucket must not look like a missing file, which is damage.
@@ -19,42 +22,60 @@ Error target_error(Error error) {
   return error;
 }
 
-template <class Call>
-auto attempt(Call call) -> decltype(call()) {
-  for (int left = kS3Attempts - 1;; --left) {
-    auto result = co_await call();
-    if (result) co_return result;
-    if (left == 0 || result.error().code != Errc::unavailable) co_return target_error(result.error());
-  }
-}
-
-task<Result<Bytes>> give_once(std::shared_ptr<Bytes> bytes) { co_return std::exchange(*bytes, Bytes()); }
-
-task<Result<std::string>> md5_of_range(Executor blocking, Bytes bytes, s3client::Range range) {
-  const auto work = [&] { return md5(bytes.view().subspan(range.offset, range.length)); };
-  co_return co_await offload(blocking, work);
-}
-
 class S3Target final : public Target {
  public:
-  S3Target(std::shared_ptr<s3client::Client> client, std::string bucket, std::string prefix, Executor blocking)
-      : client_(std::move(client)), bucket_(std::move(bucket)), prefix_(std::move(prefix)), blocking_(std::move(blocking)) {}
+  S3Target(std::shared_ptr<s3client::Client> client, S3Place place, Clock& clock, Executor blocking)
+      : client_(std::move(client)),
+        bucket_(std::move(place.bucket)),
+        prefix_(std::move(place.prefix)),
+        locks_for_(place.locks_for),
+        clock_(clock),
+        blocking_(std::move(blocking)) {
+    if (place.as_of != 0) past_.emplace(client_, bucket_, place.as_of);
+  }
 
   task<Result<void>> put(std::string name, Bytes content) override {
-    const auto call = [&] {
-      if (content.size() <= MiB) return client_->put(object(name), s3client::Body(content), s3client::PutOptions());
-      s3client::PutOptions options;
-      options.md5_of = [this, content](s3client::Range range) { return md5_of_range(blocking_, content, range); };
-      s3client::Body body([rest = std::make_shared<Bytes>(content)] { return give_once(rest); }, content.size());
-      return client_->put(object(name), std::move(body), std::move(options));
-    };
+    s3client::PutOptions options;
+    if (locks_for_ != 0) {
+      options.headers["x-amz-object-lock-mode"] = "COMPLIANCE";
+      options.headers["x-amz-object-lock-retain-until-date"] = iso_date(clock_.believed() + locks_for_);
+    }
+    if (content.size() > MiB) {
+      const auto digest = [&content] { return base64_encode(as_bytes(md5(content.view()))); };
+      std::string encoded = co_await offload(blocking_, digest);
+      options.final_headers["content-md5"] = std::move(encoded);
+    }
+    const auto call = [&] { return client_->put(object(name), s3client::Body(content), options); };
     CO_CHECK(co_await attempt(call));
     co_return Result<void>();
   }
 
+  WallMicros locks_for() const override { return locks_for_; }
+
+  task<Result<void>> lock(std::string name, WallMicros until) override {
+    const auto call = [&] { return client_->call(s3client::retention_request(object(name), "COMPLIANCE", until)); };
+    const auto locked = co_await attempt(call);
+    if (locked) co_return Result<void>();
+    // Servers refuse to shorten a lock.
+    const auto head = co_await client_->head(object(name));
+    if (head) {
+      const auto present = head->headers.find("x-amz-object-lock-retain-until-date");
+      if (present != head->headers.end() && parse_iso_date(present->second) >= until) co_return Result<void>();
+    }
+    co_return locked.error();
+  }
+
   task<Result<Bytes>> get(std::string name, std::uint64_t offset, std::size_t length) override {
     if (length == 0) co_return Bytes();
-    const auto call = [&] { return get_once(name, offset, length); };
+    s3client::ObjectName wanted = object(name);
+    if (past_) {
+      const std::size_t begin = wanted.key.rfind('/') + 1;
+      CO_TRY(const auto folder, co_await past_->folder(wanted.key.substr(0, begin)));
+      const auto file = folder->find(wanted.key.substr(begin));
+      if (file == folder->end()) co_return Error(Errc::not_found, name + " did not exist at that time");
+      wanted.version = file->second.version;
+    }
+    const auto call = [&] { return get_once(wanted, offset, length); };
     co_return co_await attempt(call);
   }
 
@@ -65,6 +86,13 @@ class S3Target final : public Target {
     options.limit = static_cast<std::uint32_t>(std::min(limit, kListPage));
     const auto call = [&] { return client_->list_objects(bucket_, options); };
     std::vector<FileInfo> files;
+    if (past_) {
+      CO_TRY(const auto then, co_await past_->folder(options.prefix));
+      for (auto file = then->begin(); file != then->end() && files.size() < limit; ++file) {
+        files.push_back({file->first, file->second.size});
+      }
+      co_return files;
+    }
     const auto add = [&](std::string_view key, std::uint64_t size) {
       if (key.size() <= options.prefix.size()) return;  // the marker that consoles make for a folder
       if (key.ends_with('/')) key.remove_suffix(1);
@@ -94,7 +122,7 @@ class S3Target final : public Target {
 
   task<Result<void>> erase_deleted(std::string folder) override {
     CO_TRY(const auto versions, co_await versions_below(prefix_ + folder + "/", true));
-    if (!versions) co_return Result<void>();
+    if (!versions) co_return co_await check_unversioned();
     // The oldest first, so that no version becomes current when its marker goes.
     for (auto version = versions->rbegin(); version != versions->rend(); ++version) {
       if (!version->latest || version->delete_marker) CO_CHECK(co_await remove_version(version->key, version->version));
@@ -103,11 +131,32 @@ class S3Target final : public Target {
   }
 
  private:
+  // The client repeats what a server turns down. Here every call may also be repeated after a broken connection.
+  template <class Call>
+  auto attempt(Call call) -> decltype(call()) {
+    constexpr int kAttempts = 3;
+    for (int number = 1;; ++number) {
+      auto result = co_await call();
+      if (result) co_return result;
+      const bool broke = result.error().code == Errc::unavailable && !s3client::is_refusal(result.error());
+      if (!broke || number == kAttempts) co_return target_error(result.error());
+    }
+  }
+
+  task<Result<void>> check_unversioned() {
+    s3client::Request request("GET", s3client::ObjectName(bucket_, {}));
+    request.query["versioning"];
+    const auto answer = co_await client_->call(std::move(request));
+    if (!answer) co_return answer.error().code == Errc::invalid ? Result<void>() : target_error(answer.error());
+    if (answer->body.find(">Enabled<") == std::string::npos) co_return Result<void>();
+    co_return Error(Errc::denied, "the target keeps old versions and does not list them as S3 does; delete them there");
+  }
+
   s3client::ObjectName object(const std::string& name) const { return {bucket_, prefix_ + name}; }
 
   // Client::get() refuses a range that reaches beyond the end, and the size of a file is not known here.
-  task<Result<Bytes>> get_once(std::string name, std::uint64_t offset, std::size_t length) {
-    s3client::Request request("GET", object(name));
+  task<Result<Bytes>> get_once(s3client::ObjectName name, std::uint64_t offset, std::size_t length) {
+    s3client::Request request("GET", std::move(name));
     request.headers["range"] = fmt::format("bytes={}-{}", offset, offset + length - 1);
     const auto download = co_await client_->send(std::move(request));
     if (!download && s3client::error_code(download.error()) == "InvalidRange") co_return Bytes();
@@ -156,17 +205,22 @@ class S3Target final : public Target {
   const std::shared_ptr<s3client::Client> client_;
   const std::string bucket_;
   const std::string prefix_;  // empty, or ends with a slash
+  const WallMicros locks_for_;
+  Clock& clock_;
   const Executor blocking_;
+  std::optional<PastListing> past_;
 };
 
 }  // namespace
 
-std::shared_ptr<Target> s3_target(std::shared_ptr<s3client::Client> client, std::string bucket, std::string_view prefix,
-                                  Executor blocking) {
+std::shared_ptr<Target> s3_target(std::shared_ptr<s3client::Client> client, S3Place place, Clock& clock, Executor blocking) {
+  std::string_view prefix = place.prefix;
   while (prefix.starts_with('/')) prefix.remove_prefix(1);
   while (prefix.ends_with('/')) prefix.remove_suffix(1);
-  return std::make_shared<S3Target>(std::move(client), std::move(bucket), prefix.empty() ? "" : std::string(prefix) + "/",
-                                    std::move(blocking));
+  place.prefix = prefix.empty() ? "" : std::string(prefix) + "/";
+  const bool is_past = place.as_of != 0;
+  auto target = std::make_shared<S3Target>(std::move(client), std::move(place), clock, std::move(blocking));
+  return is_past ? read_only_target(std::move(target)) : target;
 }
 
 }  // namespace gabion::repository

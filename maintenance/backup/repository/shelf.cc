@@ -45,6 +45,12 @@ task<Result<std::vector<std::string>>> shelf_ids(Repository repository) {
   co_return std::vector<std::string>(ids.begin(), ids.end());
 }
 
+void end_intervals(Head& head, WallMicros last) {
+  auto& intervals = *head.mutable_intervals();
+  while (!intervals.empty() && intervals.rbegin()->from_us() > last) intervals.RemoveLast();
+  if (!intervals.empty()) intervals.rbegin()->set_to_us(std::min<WallMicros>(intervals.rbegin()->to_us(), last));
+}
+
 task<Result<std::shared_ptr<Shelf>>> Shelf::load(Repository repository, std::string id) {
   auto shelf = std::make_shared<Shelf>(std::move(repository), std::move(id));
   CO_TRY(auto names, co_await shelf->newest_heads(1));
@@ -92,8 +98,11 @@ SavedBucket Shelf::summary() const {
   bucket.info = head_.info();
   bucket.points.assign(head_.intervals().begin(), head_.intervals().end());
   bucket.committed_us = head_.committed_us();
+  bucket.commit = head_name_;
+  bucket.cursor = head_.cursor();
   bucket.purged_us = head_.purged_us();
   bucket.problem = problem_;
+  bucket.wants_prune = head_.wants_prune() && !head_.wants_scan() && (head_.scan() == 0 || head_.scan_ended_us() != 0);
   return bucket;
 }
 
@@ -167,6 +176,16 @@ task<Result<std::uint32_t>> Shelf::key_for(std::string kms_key) {
 
 bool Shelf::is_purged(std::uint32_t key) const {
   return key < static_cast<std::uint32_t>(head_.keys_size()) && head_.keys(static_cast<int>(key)).purged();
+}
+
+const DamagedPack* Shelf::damaged(const Piece& piece) const {
+  const auto& packs = head_.damaged_packs();
+  const auto found = std::ranges::lower_bound(packs, piece.pack(), {}, &DamagedPack::pack);
+  return found != packs.end() && found->pack() == piece.pack() ? &*found : nullptr;
+}
+
+bool Shelf::is_damaged(const Stored& stored) const {
+  return std::ranges::any_of(stored.pieces(), [this](const Piece& piece) { return damaged(piece) != nullptr; });
 }
 
 task<Result<SecretKey>> Shelf::key(std::uint32_t number) {

@@ -15,7 +15,6 @@
 
 namespace gabion::repository {
 
-inline constexpr const char* kConfigShelf = "config";
 inline constexpr const char* kHeads = "heads";
 inline constexpr const char* kKeys = "keys";
 inline constexpr const char* kTables = "tables";
@@ -26,6 +25,8 @@ inline constexpr std::size_t kNameBytes = 16;
 std::optional<std::uint64_t> generation_of(std::string_view name);
 // Of all that have a head or a key, the configuration's included.
 task<Result<std::vector<std::string>>> shelf_ids(Repository repository);
+// Cuts off what the head's intervals have after that time.
+void end_intervals(Head& head, WallMicros last);
 
 class Shelf {
  public:
@@ -52,6 +53,8 @@ class Shelf {
   task<Result<std::uint32_t>> key_for(std::string kms_key);
   task<Result<SecretKey>> key(std::uint32_t number);
   bool is_purged(std::uint32_t key) const;
+  const DamagedPack* damaged(const Piece& piece) const;  // nullptr: its pack is not known to be
+  bool is_damaged(const Stored& stored) const;
 
   std::string folder(std::string_view kind) const;
   std::string path(std::string_view kind, std::string_view raw_name) const;

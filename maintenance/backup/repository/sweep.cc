@@ -14,15 +14,6 @@ namespace {
 constexpr WallMicros kUnusedForUs = WallMicros{24} * 3600 * 1'000'000;
 constexpr std::size_t kDeletionsAtOnce = 8;
 
-task<Result<void>> add_tables(Shelf& shelf, const Runs& runs, std::set<std::string>& used) {
-  for (const Run& run : runs) {
-    if (run.has_list()) used.insert(shelf.path(kTables, run.list().file()));
-    CO_TRY(const auto blocks, co_await blocks_of(shelf, run));
-    for (const Block& block : blocks->blocks()) used.insert(shelf.path(kTables, block.file()));
-  }
-  co_return Result<void>();
-}
-
 // Whether the repository may have written a file of this name. Others are left alone.
 bool is_own_file(std::string_view name) {
   if (name.ends_with(".tmp")) name.remove_suffix(4);
@@ -41,8 +32,11 @@ task<Result<std::vector<FileInfo>>> find_unused(Shelf& shelf, std::set<std::stri
       CO_CHECK(co_await add_tables(shelf, shelf.head().index(), used));
     }
     CO_TRY(const auto files, co_await shelf.target().list(shelf.folder(kind), Target::kAll));
+    const bool are_packs = std::string_view(kind) == kPacks;
+    if (are_packs) shelf.head().clear_pack_bytes();
     for (const FileInfo& file : files) {
       const std::string path = shelf.folder(kind) + "/" + file.name;
+      if (are_packs && used.contains(path)) shelf.head().set_pack_bytes(shelf.head().pack_bytes() + file.size);
       if (is_own_file(file.name) && !used.contains(std::string(original_name(path)))) unused.push_back({path, file.size});
     }
   }
@@ -84,6 +78,26 @@ task<Result<void>> erase_unused(Shelf& shelf, std::vector<FileInfo> unused, Pace
 
 }  // namespace
 
+task<Result<void>> add_tables(Shelf& shelf, const Runs& runs, std::set<std::string>& used) {
+  for (const Run& run : runs) {
+    if (run.has_list()) used.insert(shelf.path(kTables, run.list().file()));
+    CO_TRY(const auto blocks, co_await blocks_of(shelf, run));
+    for (const Block& block : blocks->blocks()) used.insert(shelf.path(kTables, block.file()));
+  }
+  co_return Result<void>();
+}
+
+task<Result<std::map<std::string, WallMicros, std::less<>>>> read_unused(Shelf& shelf) {
+  std::map<std::string, WallMicros, std::less<>> since;
+  Cursor cursor(shelf, shelf.head().unused(), Cursor::OnDamage::skip, Cursor::Caching::no);
+  CO_CHECK(co_await cursor.seek(std::string(), std::string()));
+  while (cursor.valid()) {
+    if (cursor.value().size() == sizeof(WallMicros)) since.emplace(cursor.key(), load_be64(cursor.value().data()));
+    CO_CHECK(co_await cursor.next());
+  }
+  co_return since;
+}
+
 task<Result<void>> pace_by(const Pace& pace, std::uint64_t bytes) {
   if (pace) co_return co_await pace(bytes);
   co_return Result<void>();
@@ -93,15 +107,10 @@ task<Result<void>> sweep_later(Shelf& shelf, std::set<std::string> packs, Pace p
   CO_TRY(auto unused, co_await find_unused(shelf, std::move(packs), all_kinds()));
   const WallMicros now = shelf.environment().clock->wall();
   std::map<std::string, WallMicros, std::less<>> since;
-  for (const FileInfo& file : unused) since.emplace(file.name, now);
-
-  // If this list is damaged, its files only wait another day.
-  Cursor earlier(shelf, shelf.head().unused(), Cursor::OnDamage::skip, Cursor::Caching::no);
-  CO_CHECK(co_await earlier.seek(std::string(), std::string()));
-  while (earlier.valid()) {
-    const auto found = since.find(earlier.key());
-    if (found != since.end() && earlier.value().size() == sizeof now) found->second = load_be64(earlier.value().data());
-    CO_CHECK(co_await earlier.next());
+  CO_TRY(const auto earlier, co_await read_unused(shelf));
+  for (const FileInfo& file : unused) {
+    const auto found = earlier.find(file.name);
+    since.emplace(file.name, found == earlier.end() ? now : std::min(found->second, now));
   }
   if (!since.empty()) CO_CHECK(co_await shelf.key_for(std::string()));
   RunWriter writer(shelf, Filters::none);
@@ -114,7 +123,9 @@ task<Result<void>> sweep_later(Shelf& shelf, std::set<std::string> packs, Pace p
   CO_CHECK(co_await writer.finish(*shelf.head().mutable_unused()));
   CO_CHECK(co_await shelf.commit());
 
-  removed.waiting_files += std::erase_if(unused, [&](const FileInfo& file) { return since.at(file.name) + kUnusedForUs > now; });
+  const WallMicros believed = shelf.environment().clock->believed();
+  const WallMicros wait = std::max(kUnusedForUs, shelf.target().locks_for());
+  removed.waiting_files += std::erase_if(unused, [&](const FileInfo& file) { return since.at(file.name) + wait > believed; });
   co_return co_await delete_files(shelf, unused, IfLocked::count, pace, removed);
 }
 

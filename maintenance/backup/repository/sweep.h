@@ -2,15 +2,21 @@
 // fences off every writer that was open before, so no later head can name such a file.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
 #include "maintenance/backup/repository/care.h"
-#include "maintenance/backup/repository/shelf.h"
+#include "maintenance/backup/repository/runs.h"
 
 namespace gabion::repository {
 
 task<Result<void>> pace_by(const Pace& pace, std::uint64_t bytes);
+
+// Adds the paths of the table files that the runs have.
+task<Result<void>> add_tables(Shelf& shelf, const Runs& runs, std::set<std::string>& used);
+// The paths of the files that the last prune found unused, and since when. If the list is damaged, it lacks some.
+task<Result<std::map<std::string, WallMicros, std::less<>>>> read_unused(Shelf& shelf);
 
 // `packs`: the paths of those that the catalogue names. A file is deleted once it has been unused for a day, so that readers of
 // older heads can finish.

@@ -1,6 +1,5 @@
 // A Target is where the files of a backup repository are kept: a directory, or a prefix of an S3 bucket. Names are relative and
-// have '/' between folders. Thread-safe; a call resumes on the caller's executor. Only a request that an S3
-// server fails is repeated, twice and at once.
+// have '/' between folders. Thread-safe; a call resumes on the caller's executor.
 //
 // Errors: not_found only for a file that does not exist, exhausted for a full target, denied for refused credentials or a locked
 // file, and unavailable or deadline for a target that is away.
@@ -47,13 +46,26 @@ class Target {
   virtual task<Result<void>> remove(std::string name) = 0;
   // Removes the old versions that are left of deleted files below `folder`. Fails if it cannot tell that none is left.
   virtual task<Result<void>> erase_deleted(std::string folder) = 0;
+  // For how many microseconds put() locks a file against deletion.
+  virtual WallMicros locks_for() const { return 0; }
+  // Locks the file until at least that time.
+  virtual task<Result<void>> lock(std::string, WallMicros) { co_return Error(Errc::invalid, "this target has no Object Lock"); }
 };
 
 // Calls to the disk run on `blocking`. Use PosixDisk::open_root() for a real directory.
 std::shared_ptr<Target> directory_target(std::shared_ptr<Disk> disk, Executor blocking);
-// `prefix` may be empty; slashes around it are ignored. Digests of large files are computed on `blocking`.
-std::shared_ptr<Target> s3_target(std::shared_ptr<s3client::Client> client, std::string bucket, std::string_view prefix,
-                                  Executor blocking);
+
+struct S3Place {
+  S3Place() = default;
+  std::string bucket;
+  std::string prefix;        // may be empty; slashes around it are ignored
+  WallMicros locks_for = 0;  // not 0: new files get Object Lock in compliance mode
+  WallMicros as_of = 0;      // not 0: read-only, and with the versions that were current then
+};
+// Digests of large files are computed on `blocking`. Give it a client with retries.
+std::shared_ptr<Target> s3_target(std::shared_ptr<s3client::Client> client, S3Place place, Clock& clock, Executor blocking);
+// Every call that would change something is denied.
+std::shared_ptr<Target> read_only_target(std::shared_ptr<Target> inner);
 
 // What `--from DIR|URL` names. A URL is http[s]://HOST[:PORT]/BUCKET[/PREFIX] or s3://BUCKET[/PREFIX].
 struct Location {
@@ -63,6 +75,7 @@ struct Location {
   std::string bucket, prefix;
   std::string region, access_key, secret_key, session_token;
   std::string ca_text;
+  WallMicros as_of = 0;  // see S3Place
 };
 
 // Takes what a URL lacks from the process's AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION,

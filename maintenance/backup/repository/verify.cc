@@ -1,8 +1,10 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 
+#include "common/crypto/crc.h"
 #include "common/encoding.h"
 #include "maintenance/backup/repository/catalogue.h"
 #include "maintenance/backup/repository/packs.h"
@@ -42,7 +44,12 @@ class Verifier {
       if (!shelf_->exists() && !options_.bucket_id.empty()) {
         co_return Error(Errc::not_found, fmt::format("the repository has no bucket with the id {}", id));
       }
-      if (!shelf_->problem().empty()) report_file(shelf_->problem());
+      id_ = id;
+      if (!shelf_->problem().empty()) {
+        report_file(shelf_->problem());
+        harm().lacks_rows = true;
+        harm().is_unusable = shelf_->head_name().empty();
+      }
       if (shelf_->head_name().empty()) continue;
       CO_CHECK(co_await check_files());
       if (id == kConfigShelf || shelf_->head().purged_us() != 0) continue;
@@ -53,7 +60,10 @@ class Verifier {
   }
 
  private:
+  Harm& harm() { return verified_.harm[id_]; }
+
   void report(Damage damage) {
+    if (shelf_) harm();
     if (options_.report) options_.report(damage);
     if (++verified_.damaged <= Verified::kListedMax) verified_.damage.push_back(std::move(damage));
   }
@@ -65,17 +75,37 @@ class Verifier {
     report(std::move(damage));
   }
 
-  // `last_written`: no other file vouches for this one, so its copy alone may be an interrupted write.
-  task<Result<void>> check_twin(Twin twin, bool last_written) {
+  // `last_written`: no other file vouches for this one, so its copy alone may be an interrupted write. Gives the number of good
+  // copies.
+  task<Result<int>> check_twin(Twin twin, bool last_written) {
     const auto original = co_await read_one(repository_.target(), twin, false);
     const auto copy = co_await read_one(repository_.target(), twin, true);
+    int good = 2;
     for (const Result<Bytes>* one : {&original, &copy}) {
       if (*one) continue;
       if (one->error().code != Errc::corrupt) co_return one->error();
       if (last_written && copy && one->error().message == twin.name + " is missing") continue;
+      --good;
       report_file(one->error().message + (original || copy ? "; its other copy is readable" : ""));
     }
-    co_return co_await pace_by(pace_, 2 * (original ? original->size() : 0));
+    CO_CHECK(co_await pace_by(pace_, 2 * (original ? original->size() : 0)));
+    co_return good;
+  }
+
+  // For a twin that is a whole file. False: both copies are lost.
+  task<Result<bool>> check_small_file(Twin twin, bool last_written) {
+    CO_TRY(const int good, co_await check_twin(twin, last_written));
+    if (good != 1 || !options_.repairs) co_return good != 0;
+    for (const bool copy : {false, true}) {
+      const auto stored = co_await repository_.target().get(copy ? copy_name(twin.name) : twin.name, 0, twin.length);
+      if (!stored) continue;
+      const auto decoded = co_await twin.decode(*stored);
+      if (!decoded) continue;
+      const auto written = co_await repository_.target().put(copy ? twin.name : copy_name(twin.name), *stored);
+      if (written) ++verified_.replaced;
+      break;
+    }
+    co_return true;
   }
 
   task<Result<void>> check_root() {
@@ -83,7 +113,7 @@ class Verifier {
     twin.name = kFormatFile;
     twin.length = kSmallFileMax;
     twin.decode = [id = repository_.id()](Bytes stored) { return decode_format(id, std::move(stored)); };
-    CO_CHECK(co_await check_twin(twin, true));
+    CO_CHECK(co_await check_small_file(twin, !options_.repairs));
     CO_TRY(const auto files, co_await repository_.target().list(kUnlockFolder, Target::kAll));
     std::set<std::string> names;
     for (const FileInfo& file : files) {
@@ -94,34 +124,50 @@ class Verifier {
     for (const std::string& name : names) {
       twin.name = fmt::format("{}/{}", kUnlockFolder, name);
       // One of several may be left from an interrupted creation.
-      CO_CHECK(co_await check_twin(twin, names.size() > 1));
+      CO_CHECK(co_await check_small_file(twin, names.size() > 1));
     }
     co_return Result<void>();
   }
 
-  task<Result<void>> check_frame(std::string file, std::uint32_t offset, std::uint32_t length) {
+  // False: both copies are lost.
+  task<Result<bool>> check_frame(std::string file, std::uint32_t offset, std::uint32_t length) {
     auto twin = co_await shelf_->table_frame(std::move(file), offset, length);
-    if (twin) co_return co_await check_twin(*std::move(twin), false);
-    co_return twin.error().code == Errc::corrupt ? Result<void>() : Result<void>(twin.error());  // reported with its key
+    if (!twin && twin.error().code == Errc::corrupt) co_return false;  // reported with its key
+    CO_CHECK(twin);
+    CO_TRY(const int good, co_await check_twin(*std::move(twin), false));
+    co_return good != 0;
+  }
+
+  // False: a part of it is lost.
+  task<Result<bool>> check_run(const Run& run) {
+    if (run.has_list()) CO_CHECK(co_await check_frame(run.list().file(), run.list().offset(), run.list().length()));
+    const auto blocks = co_await blocks_of(*shelf_, run);
+    if (!blocks && blocks.error().code == Errc::corrupt) co_return false;
+    CO_CHECK(blocks);
+    bool whole = true;
+    for (const Block& block : (*blocks)->blocks()) {
+      CO_TRY(const bool readable, co_await check_frame(block.file(), block.offset(), block.length()));
+      whole = whole && readable;
+      if (block.filter_length() == 0) continue;
+      CO_CHECK(co_await check_frame(block.file(), block.offset() + block.length(), block.filter_length()));
+    }
+    co_return whole;
   }
 
   task<Result<void>> check_files() {
     const Head& head = shelf_->head();
-    CO_CHECK(co_await check_twin(shelf_->head_file(shelf_->head_name()), true));
+    CO_CHECK(co_await check_small_file(shelf_->head_file(shelf_->head_name()), true));
     for (const DataKey& key : head.keys()) {
-      if (!key.purged()) CO_CHECK(co_await check_twin(shelf_->key_file(key), false));
+      if (key.purged()) continue;
+      CO_TRY(const bool readable, co_await check_small_file(shelf_->key_file(key), false));
+      if (!readable) harm().is_unusable = true;
     }
     for (const Runs* runs : {&head.catalogue(), &head.index(), &head.unused()}) {
       for (const Run& run : *runs) {
-        if (run.has_list()) CO_CHECK(co_await check_frame(run.list().file(), run.list().offset(), run.list().length()));
-        const auto blocks = co_await blocks_of(*shelf_, run);
-        if (!blocks && blocks.error().code == Errc::corrupt) continue;
-        CO_CHECK(blocks);
-        for (const Block& block : (*blocks)->blocks()) {
-          CO_CHECK(co_await check_frame(block.file(), block.offset(), block.length()));
-          if (block.filter_length() == 0) continue;
-          CO_CHECK(co_await check_frame(block.file(), block.offset() + block.length(), block.filter_length()));
-        }
+        CO_TRY(const bool whole, co_await check_run(run));
+        if (whole || runs != &head.catalogue()) continue;
+        harm().has_holes = true;
+        if (run.last_scan() == 0) harm().lacks_rows = true;
       }
     }
     co_return Result<void>();
@@ -143,7 +189,40 @@ class Verifier {
     }
   }
 
+  // Notes the packs that the problem names, or else all of the row. True if the loss is accepted.
+  bool note_packs(const Row& row, const std::string& problem) {
+    if (!row.missing().empty()) {
+      return row.missing().find(kContentGone) != std::string::npos || row.version().modified_us() <= shelf_->head().accepted_us();
+    }
+    std::vector<const Piece*> all, named;
+    for (const Extent& extent : row.extents()) {
+      for (const Piece& piece : extent.stored().pieces()) {
+        all.push_back(&piece);
+        const std::string path = shelf_->path(kPacks, piece.pack());
+        if (problem.find(path) != std::string::npos || !is_there(piece)) named.push_back(&piece);
+      }
+    }
+    bool accepted = !all.empty();
+    for (const Piece* piece : named.empty() ? all : named) {
+      const DamagedPack* const known = shelf_->damaged(*piece);
+      if (known != nullptr && known->accepted()) continue;
+      accepted = false;
+      harm().packs.insert(piece->pack());
+      if (known == nullptr && is_there(*piece)) harm().in_contents = true;
+    }
+    return accepted;
+  }
+
+  bool is_there(const Piece& piece) const {
+    const auto size = packs_.find(shelf_->path(kPacks, piece.pack()));
+    return size != packs_.end() && size->second >= std::uint64_t{piece.offset()} + piece.length();
+  }
+
   task<Result<void>> report_row(const Row& row, std::string problem) {
+    if (note_packs(row, problem) && options_.repairs) {
+      ++verified_.accepted;
+      co_return Result<void>();
+    }
     Damage damage = shelf_->damage(std::move(problem));
     damage.key = row.stored_key();
     damage.sequence = row.version().sequence();
@@ -166,10 +245,9 @@ class Verifier {
     for (const Extent& extent : row.extents()) {
       CO_CHECK(co_await shelf_->key(extent.stored().key()));
       for (const Piece& piece : extent.stored().pieces()) {
+        if (is_there(piece)) continue;
         const std::string path = shelf_->path(kPacks, piece.pack());
-        const auto size = packs_.find(path);
-        if (size == packs_.end()) co_return Error(Errc::corrupt, path + " is missing");
-        if (size->second < std::uint64_t{piece.offset()} + piece.length()) co_return Error(Errc::corrupt, path + " is cut short");
+        co_return Error(Errc::corrupt, path + (packs_.contains(path) ? " is cut short" : " is missing"));
       }
     }
     co_return Result<void>();
@@ -201,8 +279,14 @@ class Verifier {
     return identity;
   }
 
-  bool is_sampled() const {
+  bool is_sampled(const Row& row) const {
     constexpr std::uint64_t kScale = 1'000'000'000;
+    const auto is_suspect = [this](const Extent& extent) { return shelf_->is_damaged(extent.stored()); };
+    if (options_.read_buckets.contains(id_) || std::ranges::any_of(row.extents(), is_suspect)) return true;
+    // By the name of its first pack, so that the turns read whole packs and together all of them.
+    if (options_.turns != 0 && !row.extents().empty() && !row.extents(0).stored().pieces().empty()) {
+      if (crc32c(0, as_bytes(row.extents(0).stored().pieces(0).pack())) % options_.turns == options_.turn) return true;
+    }
     if (options_.read_share <= 0 || options_.read_share >= 1) return options_.read_share >= 1;
     return static_cast<double>(repository_.environment().rng->below(kScale)) < options_.read_share * kScale;
   }
@@ -234,7 +318,7 @@ class Verifier {
       if (!present && present.error().code != Errc::corrupt) co_return present;
       if (!present) {
         CO_CHECK(co_await report_row(row, present.error().message));
-      } else if (is_sampled()) {
+      } else if (is_sampled(row)) {
         sample_bytes += row.ByteSizeLong() + row.version().size();
         sample.push_back(std::move(row));
       }
@@ -247,6 +331,7 @@ class Verifier {
   Verified verified_;
   std::set<std::string> reported_;  // problems of files, which each of their frames would repeat
   std::shared_ptr<Shelf> shelf_;
+  std::string id_;                              // of the shelf
   std::map<std::string, std::uint64_t> packs_;  // their sizes, by path
   std::optional<std::map<std::string, std::pair<std::uint64_t, std::string>>> folders_;
 };

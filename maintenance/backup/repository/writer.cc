@@ -17,7 +17,10 @@ constexpr std::size_t kFramesPerStep = 4;
 constexpr std::size_t kGroupExtents = 512;
 constexpr std::size_t kGroupBytes = 16 * MiB;
 constexpr std::size_t kOpensAtOnce = 32;
+// Extents that are read together alternate in the pack, so each step makes a piece. A larger one would have too many.
+constexpr std::uint64_t kSharedExtentMax = 256 * MiB;
 constexpr std::size_t kSaltBytes = 16;
+constexpr WallMicros kClockSkewMax = 10'000'000;
 // The filters of a larger index do not fit into the cache. A small extent is then stored again, which costs less than the lookup.
 constexpr std::uint64_t kCachedSlicesMax = 8'000'000;
 constexpr std::uint64_t kAlwaysLookedUpFrom = 256 * KiB;
@@ -28,7 +31,8 @@ struct Transfer {
   std::size_t row = 0;
   int extent = 0;
   std::uint64_t length = 0;
-  std::string slice;  // see slice_key()
+  std::string slice;     // see slice_key()
+  std::string replaced;  // the salt of a damaged copy in the index
   SecretKey key;
   Stored stored;
   bool known = false;  // the index has it
@@ -40,6 +44,10 @@ struct Transfer {
   std::uint32_t sealed_frames = 0;
   std::string lost;  // why its content cannot be read
 };
+
+bool is_unfinished(const Transfer& transfer) {
+  return !transfer.known && transfer.lost.empty() && transfer.received < transfer.length;
+}
 
 Result<void> check_row(const Row& row) {
   std::uint64_t size = 0;
@@ -105,7 +113,9 @@ class ShelfWriter final : public Writer {
   const std::string& cursor() const override { return cursor_; }
   std::vector<Interval> points() const override { return committed_; }
 
+  bool wants_scan() const override { return head_.wants_scan(); }
   void begin_scan() override {
+    head_.clear_wants_scan();
     head_.set_scan(head_.scan() + 1);
     head_.clear_scan_ended_us();
   }
@@ -142,15 +152,20 @@ class ShelfWriter final : public Writer {
  private:
   void extend_points(WallMicros through) {
     if (head_.scan() == 0 || head_.scan_ended_us() == 0) return;
-    Interval* last = head_.intervals().empty() ? nullptr : &*head_.mutable_intervals()->rbegin();
-    if (last == nullptr || last->scan() != head_.scan()) {
-      const WallMicros from = std::max<WallMicros>(head_.scan_ended_us(), last == nullptr ? 0 : last->to_us() + 1);
-      if (through < from) return;
-      last = head_.add_intervals();
-      last->set_scan(head_.scan());
-      last->set_from_us(from);
+    const auto& points = head_.intervals();
+    if (points.empty() || points.rbegin()->scan() != head_.scan()) {
+      const WallMicros ended = head_.scan_ended_us();
+      if (through < ended) return;
+      // The points of an earlier scan must not hide those of this one because a clock was ahead.
+      if (!points.empty() && points.rbegin()->to_us() > ended + kClockSkewMax) end_intervals(head_, ended - 1);
+      const WallMicros from = std::max<WallMicros>(ended, points.empty() ? 0 : points.rbegin()->to_us() + 1);
+      Interval& first = *head_.add_intervals();
+      first.set_scan(head_.scan());
+      first.set_from_us(from);
+      first.set_to_us(from);
     }
-    last->set_to_us(std::max<WallMicros>(last->to_us(), through));
+    Interval& last = *head_.mutable_intervals()->rbegin();
+    last.set_to_us(std::max<WallMicros>(last.to_us(), through));
   }
 
   std::size_t step_bytes() const { return kFramesPerStep * frame_bytes_; }
@@ -161,7 +176,8 @@ class ShelfWriter final : public Writer {
     head_.clear_compact();
     for (std::size_t row = 0; row < rows_.size(); ++row) {
       CO_CHECK(check_row(rows_[row]));
-      for (int extent = 0; extent < rows_[row].extents_size(); ++extent) CO_CHECK(co_await enqueue(row, extent));
+      CO_TRY(const bool reused, co_await reuse_earlier_content(rows_[row]));
+      for (int extent = 0; !reused && extent < rows_[row].extents_size(); ++extent) CO_CHECK(co_await enqueue(row, extent));
     }
     CO_CHECK(co_await store_group());
     for (Row& row : rows_) {
@@ -178,7 +194,32 @@ class ShelfWriter final : public Writer {
     co_return Result<void>();
   }
 
-  // Small extents are gathered into groups, which are read at once. A large extent is a group of its own.
+  // A change of the storage class gives a version new manifests with the same bytes.
+  task<Result<bool>> reuse_earlier_content(Row& row) {
+    const metadata::Version& version = row.version();
+    if (version.class_since_us() == 0 || row.extents().empty() || !row.missing().empty()) co_return false;
+    if (row.added() || head_.intervals().empty()) co_return false;
+    std::string from = row.stored_key() + '\0', end = from;
+    append_be64(from, version.sequence());
+    append_be64(end, version.sequence() + 1);
+    Cursor cursor(*shelf_, head_.catalogue(), Cursor::OnDamage::skip, Cursor::Caching::yes);
+    CO_CHECK(co_await cursor.seek(std::move(from), std::move(end)));
+    const auto is_lost = [this](const Extent& extent) { return shelf_->is_damaged(extent.stored()); };
+    while (cursor.valid()) {
+      CO_TRY(Row earlier, parse_row(cursor.key(), cursor.value()));
+      const metadata::Version& then = earlier.version();
+      if (then.modified_us() == version.modified_us() && then.etag() == version.etag() && then.size() == version.size() &&
+          !earlier.extents().empty() && earlier.extents(0).kms_key() == row.extents(0).kms_key() &&
+          !is_purged(*shelf_, earlier) && std::ranges::none_of(earlier.extents(), is_lost)) {
+        row.mutable_extents()->Swap(earlier.mutable_extents());
+        co_return true;
+      }
+      CO_CHECK(co_await cursor.next());
+    }
+    co_return false;
+  }
+
+  // Extents are gathered into groups, which are read at once. A very large extent is a group of its own.
   task<Result<void>> enqueue(std::size_t row, int number) {
     Extent& extent = *rows_[row].mutable_extents(number);
     extent.clear_stored();
@@ -189,12 +230,13 @@ class ShelfWriter final : public Writer {
       uses_.push_back({row, number, same->second});
       co_return Result<void>();
     }
-    const bool large = extent.length() > step_bytes();
-    if (large || group_.size() >= kGroupExtents || group_bytes_ + extent.length() > kGroupBytes) CO_CHECK(co_await store_group());
+    const bool large = extent.length() > kSharedExtentMax;
+    const std::uint64_t step = std::min<std::uint64_t>(extent.length(), step_bytes());
+    if (large || group_.size() >= kGroupExtents || group_bytes_ + step > kGroupBytes) CO_CHECK(co_await store_group());
     CO_TRY(const SecretKey secret, co_await shelf_->key(key));
     places_.emplace(slice, group_.size());
     uses_.push_back({row, number, group_.size()});
-    group_bytes_ += extent.length();
+    group_bytes_ += step;
     Transfer& transfer = group_.emplace_back();
     transfer.row = row;
     transfer.extent = number;
@@ -209,17 +251,29 @@ class ShelfWriter final : public Writer {
   task<Result<void>> start(Transfer& transfer) {
     if (transfer.length >= kAlwaysLookedUpFrom || index_.stored_records() <= kCachedSlicesMax) {
       CO_TRY(const auto found, co_await index_.find(transfer.slice));
-      if (found) {
-        transfer.known = true;
-        if (!transfer.stored.ParseFromString(*found)) co_return Error(Errc::corrupt, "a record of the index is malformed");
+      Stored stored;
+      if (found && !stored.ParseFromString(*found)) co_return Error(Errc::corrupt, "a record of the index is malformed");
+      transfer.known = found && !shelf_->is_damaged(stored);
+      if (transfer.known) {
+        transfer.stored = std::move(stored);
         co_return Result<void>();
       }
+      transfer.replaced = stored.salt();
     }
     transfer.stored.set_salt(random_bytes(*shelf_->environment().rng, kSaltBytes));
     auto source = co_await open_(transfer.row, transfer.extent);
     if (!source) co_return absorb(transfer, source.error());
     transfer.source = *std::move(source);
-    co_return co_await fill(transfer, step_bytes());
+    co_return co_await advance(transfer);
+  }
+
+  // A large step is sealed while the next extent is read. Small ones are sealed together by pack_group().
+  task<Result<void>> advance(Transfer& transfer) {
+    if (!is_unfinished(transfer)) co_return Result<void>();
+    CO_CHECK(co_await fill(transfer, step_bytes()));
+    const auto seal = [&] { seal_plain(transfer, frame_bytes_); };
+    if (transfer.plain.size() >= frame_bytes_) co_await offload(shelf_->environment().blocking, seal);
+    co_return Result<void>();
   }
 
   task<Result<void>> pack_group() {
@@ -244,14 +298,16 @@ class ShelfWriter final : public Writer {
     const auto start_one = [this](std::size_t i) { return start(group_[i]); };
     CO_CHECK(co_await for_each_index(group_.size(), kOpensAtOnce, start_one));
     CO_CHECK(co_await pack_group());
-    for (Transfer& transfer : group_) {
-      if (transfer.known) continue;
-      while (transfer.lost.empty() && transfer.received < transfer.length) {
-        CO_CHECK(co_await fill(transfer, step_bytes()));
-        CO_CHECK(co_await pack_group());
-      }
+    const auto advance_one = [this](std::size_t i) { return advance(group_[i]); };
+    while (std::ranges::any_of(group_, is_unfinished)) {
+      CO_CHECK(co_await for_each_index(group_.size(), kOpensAtOnce, advance_one));
+      CO_CHECK(co_await pack_group());
+    }
+    for (const Transfer& transfer : group_) {
       written_.read_bytes += transfer.received;
-      if (transfer.lost.empty()) index_.put(transfer.slice + transfer.stored.salt(), transfer.stored.SerializeAsString());
+      if (transfer.known || !transfer.lost.empty()) continue;
+      index_.put(transfer.slice + (transfer.replaced.empty() ? transfer.stored.salt() : transfer.replaced),
+                 transfer.stored.SerializeAsString());
     }
     for (const Use& use : uses_) {
       const Transfer& transfer = group_[use.transfer];

@@ -17,8 +17,8 @@ namespace gabion::repository {
 
 // The next bytes of a stream; empty at its end.
 using Source = std::function<task<Result<Bytes>>()>;
-// Opens the plaintext of rows[row].extents(extent). It is called only for extents that are not stored yet, and for up to 32 small
-// ones at once. If it or its stream fails with not_found, corrupt or denied, the content is taken to be lost: the row is stored
+// Opens the plaintext of rows[row].extents(extent). It is called only for extents that are not stored yet, and for up to 32
+// at once. If it or its stream fails with not_found, corrupt or denied, the content is taken to be lost: the row is stored
 // with that message as Row.missing. Any other error ends the write.
 using OpenExtent = std::function<task<Result<Source>>(std::size_t row, int extent)>;
 
@@ -46,6 +46,8 @@ class Writer {
   virtual const std::string& cursor() const = 0;
   virtual std::vector<Interval> points() const = 0;
 
+  // Damage was found, and only a new scan stores everything again.
+  virtual bool wants_scan() const = 0;
   // Call it before the first row of each scan, including the first scan. Earlier points stay, and stored contents are reused.
   virtual void begin_scan() = 0;
   // The last row of the scan was read at `time`. Points begin there, once a commit's `through_us` has reached it.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "common/text.h"
@@ -12,6 +13,7 @@
 #include "gateway/data/keys/keys.h"
 #include "gateway/iam/directory.h"
 #include "gateway/iam/record_names.h"
+#include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/remotes/remotes.h"
 #include "metadata/cluster/classes.h"
@@ -25,9 +27,11 @@ constexpr int kRecordsInCommand = 500;
 constexpr std::size_t kBytesInCommand = 512 * KiB;
 constexpr WallMicros kDeletionNotice = gateway::data::kDeletionDaysMin * 86'400'000'000ULL;
 
-Error not_empty(std::string_view what, std::string_view name) {
+Error in_the_way(std::string_view what, std::string_view name) {
   return {Errc::denied,
-          fmt::format("a whole backup is restored only onto an empty cluster, and this one has the {} '{}'", what, name)};
+          fmt::format("this cluster has the {} '{}', and a restore of accounts overwrites nothing. Restore onto an empty "
+                      "cluster, or attach the repository and restore other tenants or single buckets",
+                      what, name)};
 }
 
 // Empty: the tenant has only what a new cluster has.
@@ -61,6 +65,29 @@ task<Result<void>> write_records(const Services& services, std::vector<metadata:
   co_return Result<void>();
 }
 
+Result<void> check_access_keys(const Services& services,
+                               const google::protobuf::RepeatedPtrField<gateway::iam::AccessKey>& keys) {
+  for (const gateway::iam::AccessKey& key : keys) {
+    if (services.directory.find(key.id(), "")) return in_the_way("access key", key.id());
+  }
+  return {};
+}
+
+Result<void> check_tenant(const Services& services, const Snapshot& snapshot, const gateway::iam::Tenant& tenant,
+                          bool undeletes) {
+  if (services.directory.has_tenant(tenant.name())) return in_the_way("tenant", tenant.name());
+  if (services.directory.was_deleted(tenant.name()) && !undeletes) {
+    return Error(Errc::denied,
+                 fmt::format("the tenant '{}' was deleted here; to bring it back, with whatever others have granted to "
+                             "that name, add --undelete",
+                             tenant.name()));
+  }
+  const std::string& other = tenant.names_of();
+  if (other.empty() || services.directory.has_tenant(other) || !tenant_id(snapshot, other).empty()) return {};
+  return Error(Errc::denied,
+               fmt::format("'{}' shares its bucket names with the tenant '{}'; restore that first", tenant.name(), other));
+}
+
 std::string name_of(const SavedKey& key) { return key.name().empty() ? key.tenant() : key.tenant() + "/" + key.name(); }
 
 // For each name, the key that has it: a destroyed one only if there is no other.
@@ -75,33 +102,75 @@ std::map<std::string, SavedKey> keys_by_name(const Snapshot& snapshot) {
 
 }  // namespace
 
-task<Result<void>> check_empty(const Services& services) {
+task<Result<bool>> is_empty(const Services& services) {
   CO_TRY(const auto buckets, co_await services.metadata.buckets(services.soon()));
-  for (const metadata::Bucket& bucket : buckets) {
-    if (!bucket.name().starts_with('$')) co_return not_empty("bucket", bucket.name());
-  }
   CO_CHECK(co_await services.directory.catch_up(services.soon()));
-  for (const gateway::iam::TenantPtr& tenant : services.directory.tenants()) {
-    if (tenant->name() != gateway::iam::kDefaultTenant) co_return not_empty("tenant", tenant->name());
-    if (const std::string name = first_account(tenant->data()); !name.empty()) co_return not_empty("account or access key", name);
-  }
-  co_return Result<void>();
+  const auto is_unused = [](const gateway::iam::TenantPtr& tenant) {
+    return tenant->name() == gateway::iam::kDefaultTenant && first_account(tenant->data()).empty();
+  };
+  const auto is_hidden = [](const metadata::Bucket& bucket) { return bucket.name().starts_with('$'); };
+  co_return std::ranges::all_of(buckets, is_hidden) && std::ranges::all_of(services.directory.tenants(), is_unused);
 }
 
-task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot) {
+task<Result<void>> check_free(const Services& services, const Snapshot& snapshot, bool undeletes) {
+  namespace iam = gateway::iam;
+  CO_TRY(const auto buckets, co_await services.metadata.buckets(services.soon()));
+  CO_CHECK(co_await services.directory.catch_up(services.soon()));
+  bool has_default = std::ranges::count(snapshot.buckets(), iam::kDefaultTenant, &metadata::Bucket::owner) != 0;
+  for (const metadata::Record& record : snapshot.accounts()) {
+    const iam::RecordName name = iam::parse_record_name(record.key());
+    has_default = has_default || name.tenant == iam::kDefaultTenant;
+    iam::Tenant tenant;
+    iam::User user;
+    if (name.kind == "user" && user.ParseFromString(record.value())) CO_CHECK(check_access_keys(services, user.keys()));
+    if (name.kind != "tenant" || !tenant.ParseFromString(record.value())) continue;
+    if (name.tenant != iam::kDefaultTenant) CO_CHECK(check_tenant(services, snapshot, tenant, undeletes));
+    CO_CHECK(check_access_keys(services, tenant.keys()));
+  }
+  std::set<std::string_view> names;
+  for (const metadata::Bucket& saved : snapshot.buckets()) names.insert(saved.name());
+  for (const metadata::Bucket& bucket : buckets) {
+    if (bucket.name().starts_with('$')) continue;
+    if (names.contains(bucket.name()) || (has_default && bucket.owner() == iam::kDefaultTenant)) {
+      co_return in_the_way("bucket", bucket.name());
+    }
+  }
+  const iam::TenantPtr operators = services.directory.tenant(iam::kDefaultTenant);
+  const std::string account = has_default && operators ? first_account(operators->data()) : std::string();
+  co_return account.empty() ? Result<void>() : in_the_way("account or access key", account);
+}
+
+task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot, bool merges, Notes& notes) {
   const Convert seal = [&](std::string& secret, const std::string& owner) {
     if (!secret.empty()) secret = services.directory.secrets().seal(secret, owner, services.rng);
   };
   std::vector<metadata::Record> records(snapshot.accounts().begin(), snapshot.accounts().end());
   for (metadata::Record& record : records) CO_CHECK(convert_account_secrets(record, seal));
+  std::erase_if(records, [&](const metadata::Record& record) {
+    const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
+    return name.kind == "gone" && services.directory.has_tenant(name.tenant);
+  });
+  for (const metadata::Record& record : snapshot.accounts()) {
+    gateway::iam::Tenant tenant;
+    if (gateway::iam::parse_record_name(record.key()).kind != "tenant" || !tenant.ParseFromString(record.value())) continue;
+    if (!services.directory.was_deleted(tenant.name())) continue;
+    metadata::Record& gone = records.emplace_back();
+    gone.set_key(gateway::iam::gone_record(tenant.name()));
+    gone.set_erased(true);
+  }
   // A tenant appears only when all that it has is there.
   std::ranges::stable_partition(
       records, [](const metadata::Record& record) { return gateway::iam::parse_record_name(record.key()).kind != "tenant"; });
   records.emplace_back().set_key(std::string(gateway::iam::kTenantsRecord));
   CO_TRY(const SecretKey secret, SecretKey::from_raw(snapshot.ids_secret()));
-  metadata::Record& ids = records.emplace_back();
-  ids.set_key(std::string(gateway::data::kIdsRecord));
-  ids.set_value(wrap_key(services.master, secret, gateway::data::kIdsPurpose, services.rng));
+  if (!merges) {
+    metadata::Record& ids = records.emplace_back();
+    ids.set_key(std::string(gateway::data::kIdsRecord));
+    ids.set_value(wrap_key(services.master, secret, gateway::data::kIdsPurpose, services.rng));
+  } else if (const auto own = unwrap(services.master, services.keys.known()->ids.value(), gateway::data::kIdsPurpose);
+             !own || *own != snapshot.ids_secret()) {
+    notes.emplace_back("clients see other version ids than before, as the backup is of another cluster");
+  }
   CO_CHECK(co_await write_records(services, std::move(records)));
   co_return co_await services.directory.catch_up(services.soon());
 }
@@ -157,12 +226,15 @@ task<Result<void>> restore_classes(const Services& services, const Snapshot& sna
   co_return Result<void>();
 }
 
-task<Result<void>> create_keys(const Services& services, const Snapshot& newest, std::string tenant) {
+task<Result<void>> create_keys(const Services& services, const Snapshot& newest, std::string tenant, bool undeletes) {
   CO_CHECK(co_await services.keys.catch_up(services.soon()));
   const auto keys = keys_by_name(newest);
   for (const auto& [name, key] : keys) {
     const bool is_wanted = tenant.empty() || (key.tenant() == tenant && key.state() != gateway::data::KEY_DESTROYED);
-    if (!is_wanted || services.keys.known()->named(name)) continue;
+    const gateway::data::KnownKeyPtr live = services.keys.known()->named(name);
+    const bool replaces =
+        undeletes && live && live->record.state() == gateway::data::KEY_DESTROYED && key.state() != gateway::data::KEY_DESTROYED;
+    if (!is_wanted || (live && !replaces)) continue;
     const auto made = co_await services.keys.create(services.soon(), key.tenant(), key.name());
     if (!made && made.error().code != Errc::already_exists) co_return made.error();
   }

@@ -11,17 +11,21 @@ namespace gabion::backup::restore {
 
 using Notes = std::vector<std::string>;  // what came out differently, for the operator
 
-// denied, naming something that it has, unless the cluster has no bucket and no account.
-task<Result<void>> check_empty(const Services& services);
+// Whether the cluster has no bucket and no account.
+task<Result<bool>> is_empty(const Services& services);
+// denied, naming it, if the cluster has a tenant, bucket or access key of the snapshot. The default tenant counts only if it has
+// accounts or buckets, and a deleted one unless the job `undeletes`.
+task<Result<void>> check_free(const Services& services, const Snapshot& snapshot, bool undeletes);
 
-// With the secret of version ids, which every node adopts within a second.
-task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot);
+// Unless it `merges`, with the secret of version ids, which every node adopts within a second.
+task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot, bool merges, Notes& notes);
 task<Result<void>> restore_remotes(const Services& services, const Snapshot& snapshot, Notes& notes);
 // A class that needs more drives than the cluster has gets the profile of STANDARD.
 task<Result<void>> restore_classes(const Services& services, const Snapshot& snapshot, Notes& notes);
 
 // Makes an enabled key for each name that has none. `tenant`: only its keys that are not destroyed; empty: all.
-task<Result<void>> create_keys(const Services& services, const Snapshot& newest, std::string tenant);
+// With `undeletes`, also in place of one that this cluster has destroyed.
+task<Result<void>> create_keys(const Services& services, const Snapshot& newest, std::string tenant, bool undeletes);
 // Gives each key its state in `then`. A key that has been destroyed since is destroyed again.
 task<Result<void>> restore_key_states(const Services& services, const Snapshot& then, const Snapshot& newest, Notes& notes);
 

@@ -253,6 +253,8 @@ Result<void> Capture::Reader::add_keys(Snapshot& out) const {
     saved.set_bucket_id(order->bucket_number());
     saved.set_object(order->object());
     saved.set_removed_us(order->removed_us());
+    saved.set_ordered_us(order->ordered_us());
+    saved.set_id(order->id());
   }
   return {};
 }

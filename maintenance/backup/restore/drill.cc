@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/buckets.h"
 #include "maintenance/backup/restore/pass.h"
 
@@ -104,6 +105,23 @@ task<Result<void>> drill_one_bucket(const Services& services, Tracker& tracker, 
   co_return Result<void>();
 }
 
+// The backup's worker knows which changes are still to be saved, so it compares the repository with the cluster.
+task<Result<void>> have_verified(const Services& services, Tracker& tracker) {
+  constexpr Duration kVerifyPoll = std::chrono::milliseconds(250);
+  const std::string& name = tracker.job().backup();
+  CO_TRY(const std::uint64_t number, co_await services.backups.ask_to_verify(services.soon(), name, 0, false));
+  for (;; co_await services.clock.sleep(kVerifyPoll)) {
+    CO_CHECK(tracker.check());
+    CO_TRY(const Backup backup, co_await services.backups.find(lagging(services.soon()), name));
+    const Outcome& verified = backup.status.verify();
+    if (verified.number() < number) continue;
+    Yield failure;
+    if (!verified.error().empty()) failure.fail("", "", "the verification failed: " + verified.error());
+    tracker.count(std::move(failure));
+    co_return Result<void>();
+  }
+}
+
 }  // namespace
 
 task<Result<void>> drill(const Services& services, Tracker& tracker, const Source& source) {
@@ -126,7 +144,7 @@ task<Result<void>> drill(const Services& services, Tracker& tracker, const Sourc
   for (const SourceBucket* const bucket : chosen.items) {
     CO_CHECK(co_await drill_one_bucket(services, tracker, source, *bucket, hidden, chosen.items.size()));
   }
-  co_return Result<void>();
+  co_return co_await have_verified(services, tracker);
 }
 
 task<Result<void>> clean_up_drill(const Services& services, const Job& job) {

@@ -1,4 +1,5 @@
-// The drill restores a random sample of a backup's latest state into a hidden bucket, reads it back, and deletes it.
+// The drill restores a random sample of a backup's latest state into a hidden bucket, reads it back, and deletes it. Then it has
+// the repository verified and compared with the cluster.
 #pragma once
 
 #include "maintenance/backup/restore/source.h"

@@ -14,7 +14,7 @@ namespace {
 using With = metadata::Metadata::With;
 
 // What clients can tell two versions apart by, besides their ids and times.
-std::string appearance(const metadata::Version& version) {
+std::string appearance(const metadata::Version& version, WallMicros now) {
   metadata::Version seen;
   seen.set_size(version.size());
   seen.set_etag(version.etag());
@@ -24,6 +24,14 @@ std::string appearance(const metadata::Version& version) {
   *seen.mutable_tags() = version.tags();
   seen.set_acl(version.acl());
   seen.set_encryption(version.encryption());
+  seen.set_delete_at_us(version.delete_at_us());
+  seen.mutable_lock()->set_legal_hold(version.lock().legal_hold());
+  if (version.lock().until_us() > now) {
+    seen.mutable_lock()->set_mode(version.lock().mode());
+    seen.mutable_lock()->set_until_us(version.lock().until_us());
+  }
+  seen.mutable_entry()->set_mode(version.entry().mode());
+  if (version.entry().has_mtime_ns()) seen.mutable_entry()->set_mtime_ns(version.entry().mtime_ns());
   if (version.has_link()) *seen.mutable_link() = version.link();
   return seen.SerializeAsString();
 }
@@ -79,6 +87,7 @@ task<Result<void>> InPlace::feed_deletions() {
   for (bool more = true; more;) {
     CO_TRY(const metadata::ObjectPage page, co_await services_.metadata.list_objects(services_.soon(), request));
     for (const metadata::ListedObject& live : page.objects) {
+      if (tracker_.job().exact() && live.key != request.prefix) co_return Result<void>();
       while (saved && saved->key < live.key) {
         CO_TRY(saved, co_await next_object());
       }
@@ -151,22 +160,25 @@ loader::Item InPlace::new_version(const repository::Entry& entry, const std::opt
   version.clear_modified_us();
   version.clear_posted_us();
   version.clear_source();
-  if (!target_.object_lock()) version.clear_lock();
-  if (version.delete_at_us() <= services_.clock.wall()) version.clear_delete_at_us();
   if (version.has_entry() && live) version.mutable_entry()->clear_node();
   return item;
 }
 
 task<Result<Yield>> InPlace::write(repository::Entry entry) const {
   Yield yield;
-  const metadata::Version& saved = entry.row.version();
+  metadata::Version& saved = *entry.row.mutable_version();
+  if (!target_.object_lock()) saved.clear_lock();
+  if (saved.delete_at_us() <= services_.clock.wall()) saved.clear_delete_at_us();
   yield.count_passed(saved);
   CO_TRY(const auto live, co_await newest_version(entry.key));
   if (live) {
     const std::string& owner = saved.owner().empty() ? target_.owner() : saved.owner();
-    entry.row.mutable_version()->set_acl(common_acl(saved.acl(), live->acl(), owner));
+    saved.set_acl(common_acl(saved.acl(), live->acl(), owner));
   }
-  const bool is_same = live && appearance(*live) == appearance(saved), is_later = live && live->modified_us() >= began_;
+  // A write without a mode keeps the present one.
+  if (live && live->entry().mode() != 0 && saved.entry().mode() == 0) saved.mutable_entry()->set_mode(live->entry().mode());
+  const WallMicros now = services_.clock.wall();
+  const bool is_same = live && appearance(*live, now) == appearance(saved, now), is_later = live && live->modified_us() >= began_;
   if (is_same && is_later) {
     yield.count_restored(saved);  // before an interruption
   } else if (is_same || is_later) {

@@ -7,13 +7,14 @@
 #include <functional>
 #include <utility>
 
+#include "common/backoff.h"
 #include "gateway/iam/directory.h"
 
 namespace gabion::backup::restore {
 namespace {
 
 constexpr int kLoadAttempts = 4;
-constexpr Duration kFirstLoadPause = std::chrono::milliseconds(250);
+constexpr Duration kFirstLoadPause = std::chrono::milliseconds(500), kLongestLoadPause = std::chrono::seconds(10);
 // A larger version takes long, and must not keep its batch's contents in memory meanwhile.
 constexpr std::uint64_t kPrefetchedMax = 4 * MiB;
 
@@ -68,6 +69,7 @@ class Pass::Stream final : public gateway::data::Reader {
 task<Result<void>> Pass::open(std::string prefix, std::string after, bool with_contents) {
   repository::Query query;
   query.at = tracker_.job().at_us();
+  is_exact_ = tracker_.job().exact() && prefix == tracker_.job().prefix();
   query.prefix = std::move(prefix);
   query.after = std::move(after);
   query.contents = with_contents;
@@ -90,6 +92,7 @@ task<Result<std::optional<repository::Entry>>> Pass::next() {
     for (const repository::Damage& damage : batch_.damage) damage_.fail(bucket_.saved.name(), damage.key, damage.problem);
     has_met_damage_ |= !batch_.damage.empty();
   }
+  if (is_exact_ && batch_.entries[place_].key != tracker_.job().prefix()) co_return entry;
   entry = std::move(batch_.entries[place_++]);
   if (entry->row.version().size() > kPrefetchedMax) entry->prefetched.reset();
   co_return entry;
@@ -120,6 +123,7 @@ loader::Item Pass::item_of(const repository::Entry& entry) {
   item.key = entry.key;
   item.version = entry.row.version();
   item.parts.assign(entry.row.parts().begin(), entry.row.parts().end());
+  item.cause = metadata::CAUSE_RESTORE;
   // An imported ETag need not be a digest.
   item.opaque_etag = item.version.has_source();
   return item;
@@ -148,6 +152,7 @@ task<Result<bool>> Pass::load(const metadata::Bucket& target, repository::Entry 
     std::unique_ptr<gateway::data::Reader> stream = std::make_unique<Stream>(reader_->content(entry), offset, tracker_, witness);
     co_return stream;
   };
+  Backoff backoff(kFirstLoadPause, kLongestLoadPause);
   for (int attempt = 1;; ++attempt) {
     CO_CHECK(tracker_.check());
     witness.failed = false;
@@ -156,7 +161,7 @@ task<Result<bool>> Pass::load(const metadata::Bucket& target, repository::Entry 
     if (loaded) break;
     const Error& error = loaded.error();
     if (is_passing(error) && attempt < kLoadAttempts) {
-      co_await services_.clock.sleep(kFirstLoadPause * (1 << attempt));
+      co_await services_.clock.sleep(backoff.next(services_.clock.now()));
       continue;
     }
     // One file that cannot be read must not hold up the rest, but a cluster that cannot write must not lose objects.

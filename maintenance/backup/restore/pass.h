@@ -59,6 +59,7 @@ class Pass {
   std::size_t place_ = 0;
   Yield damage_;
   bool has_met_damage_ = false;
+  bool is_exact_ = false;  // it ends after the key that is its prefix
 };
 
 }  // namespace gabion::backup::restore

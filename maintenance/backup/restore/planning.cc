@@ -11,6 +11,7 @@
 #include "gateway/objects/names.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/accounts.h"
+#include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/run.h"
 #include "maintenance/backup/restore/snapshot.h"
@@ -67,54 +68,100 @@ Error other_time(const Job& earlier) {
   return {Errc::conflict, fmt::format("{} has restored here as of {}{}", name, exact_date(earlier.at_us()), way_out)};
 }
 
-task<Result<void>> check_level(const Services& services) {
+task<Result<void>> check_level(const Services& services, metadata::Level needed) {
   CO_TRY(const auto current, co_await services.metadata.cluster_state(services.soon()));
-  if (current.state.level() >= metadata::kLevelImports) co_return Result<void>();
+  if (current.state.level() >= needed) co_return Result<void>();
   co_return Error(Errc::denied, "a restore needs a finished upgrade: run `gabion admin upgrade finish`");
 }
 
-// --- The cluster ---
+// The time of the repository's last news.
+WallMicros end_of(const std::vector<repository::SavedBucket>& buckets) {
+  WallMicros end = 0;
+  for (const repository::SavedBucket& bucket : buckets) {
+    end = std::max({end, bucket.info.deleted_us(), bucket.points.empty() ? 0 : bucket.points.back().to_us()});
+  }
+  return end;
+}
+
+// --- The cluster, or a tenant ---
 
 task<Result<WallMicros>> cluster_time(repository::Repository repository, repository::Config newest,
                                       std::optional<WallMicros> at) {
   CO_TRY(const auto buckets, co_await repository.buckets());
-  WallMicros end = newest.time_us;
-  for (const repository::SavedBucket& bucket : buckets) {
-    end = std::max({end, bucket.info.deleted_us(), bucket.points.empty() ? 0 : bucket.points.back().to_us()});
-  }
+  const WallMicros end = std::max(newest.time_us, end_of(buckets));
   if (!at) co_return end;
   std::vector<Range> ranges(1, Range(newest.time_us, end));
   for (const repository::SavedBucket& bucket : buckets) std::ranges::copy(ranges_of(bucket, end), std::back_inserter(ranges));
   if (!contains(ranges, *at)) co_return outside("the cluster", *at, std::move(ranges));
+  CO_TRY(const repository::Config then, co_await repository.config(at));
+  if (then.unknown) {
+    co_return Error(
+        Errc::invalid,
+        fmt::format("accounts, buckets or policies changed between {} and {}, while the backup was not running. Restore "
+                    "the cluster as of one of these two times, and then single buckets as of {}",
+                    exact_date(then.unknown->from_us() - 1), exact_date(then.unknown->to_us() + 1), exact_date(*at)));
+  }
   co_return *at;
 }
 
-task<Result<Plan>> plan_cluster(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
-  if (!wish.location.directory.empty()) job.set_node(services.self);
-  CO_TRY(const auto repository, co_await unlock_repository(services, wish.location, wish.passphrase, *job.mutable_location()));
+// Notes in the job how to open it again.
+task<Result<repository::Repository>> open_wished(const Services& services, const Wish& wish, Job& job) {
+  if (wish.backup.empty()) {
+    if (!wish.location.directory.empty()) job.set_node(services.self);
+    co_return co_await unlock_repository(services, wish.location, wish.passphrase, *job.mutable_location());
+  }
+  CO_TRY(const Backup backup, co_await services.backups.find(services.soon(), wish.backup));
+  job.set_backup(wish.backup);
+  job.set_node(backup.definition.node());
+  co_return co_await services.backups.open(services.soon(), backup.definition);
+}
+
+task<Result<Snapshot>> wished_snapshot(repository::Repository repository, const Job& job) {
+  CO_TRY(const repository::Config config, co_await repository.config(job.at_us()));
+  CO_TRY(Snapshot snapshot, parse_snapshot(config.content));
+  if (job.tenant().empty()) co_return snapshot;
+  if (tenant_id(snapshot, job.tenant()).empty()) {
+    co_return Error(Errc::not_found, fmt::format("the repository has no tenant '{}' as of {}; --at selects an earlier time",
+                                                 job.tenant(), exact_date(job.at_us())));
+  }
+  narrow_to_tenant(snapshot, job.tenant());
+  co_return snapshot;
+}
+
+task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
+  job.set_tenant(wish.tenant);
+  CO_TRY(const auto repository, co_await open_wished(services, wish, job));
   CO_TRY(repository::Config newest, co_await repository.config(std::nullopt));
   CO_CHECK(parse_snapshot(newest.content));
   CO_TRY(const WallMicros at, co_await cluster_time(repository, std::move(newest), wish.at));
   job.set_at_us(at);
+  CO_TRY(const Snapshot snapshot, co_await wished_snapshot(repository, job));
+  CO_TRY(const bool empty, co_await is_empty(services));
+  job.set_merges(!empty);
+  const auto room = co_await check_free(services, snapshot, job.undeletes());
+  if (!room && room.error().code != Errc::denied) co_return room.error();
   Plan plan;
-  const auto empty = co_await check_empty(services);
-  if (!empty && empty.error().code != Errc::denied) co_return empty.error();
   for (const Job& earlier : known | std::views::reverse) {
-    if (earlier.kind() != KIND_CLUSTER || earlier.dry_run() || job.dry_run() || (empty && earlier.state() != STATE_RUNNING))
-      continue;
-    if (earlier.location().repository_id() != job.location().repository_id()) {
-      co_return Error(Errc::conflict, fmt::format("{} has restored another repository here", job_name(earlier.id())));
+    const bool runs = earlier.state() == STATE_RUNNING;
+    if (earlier.kind() != KIND_CLUSTER || earlier.dry_run() || job.dry_run() || (room && !runs)) continue;
+    if (earlier.location().repository_id() != job.location().repository_id() || earlier.backup() != job.backup() ||
+        earlier.tenant() != job.tenant()) {
+      if (!runs) continue;
+      co_return Error(Errc::conflict, fmt::format("{} is restoring other accounts here; wait for it", job_name(earlier.id())));
     }
     if (!has_same_time(earlier, job)) co_return other_time(earlier);
+    if (earlier.state() == STATE_DONE && !job.tenant().empty()) break;
     plan.job = earlier;
     plan.job.set_node(job.node());
-    *plan.job.mutable_location() = job.location();
+    if (job.has_location()) *plan.job.mutable_location() = job.location();
     co_return plan;
   }
   if (!job.dry_run()) {
-    CO_CHECK(empty);
-    plan.question = fmt::format("This fills the cluster with the accounts and buckets of {} as of {}.",
-                                location_text(job.location()), exact_date(at));
+    CO_CHECK(room);
+    if (job.merges()) CO_CHECK(co_await check_level(services, metadata::kLevelRestores));
+    plan.question = fmt::format("This fills the cluster with the accounts and buckets of {}{} as of {}.",
+                                job.tenant().empty() ? "" : fmt::format("the tenant {} in ", job.tenant()),
+                                job.backup().empty() ? location_text(job.location()) : job.backup(), exact_date(at));
   }
   plan.job = std::move(job);
   co_return plan;
@@ -126,6 +173,7 @@ task<Result<Plan>> plan_cluster(const Services& services, Wish wish, Job job, co
 task<Result<metadata::Bucket>> choose_bucket(repository::Repository repository, WallMicros known_until,
                                              std::optional<WallMicros> at, Job& job) {
   CO_TRY(const auto buckets, co_await repository.buckets());
+  if (known_until == 0) known_until = end_of(buckets);
   const repository::SavedBucket* chosen = nullptr;
   std::vector<Range> all;
   std::string lacking = fmt::format("the backup {} has no bucket '{}'", job.backup(), job.bucket());
@@ -199,6 +247,7 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   job.set_backup(wish.backup);
   job.set_node(backup.definition.node());
   job.set_prefix(wish.prefix);
+  job.set_exact(wish.exact);
   CO_CHECK(name_buckets(services, wish, backup.definition, job));
   CO_TRY(const auto repository, co_await services.backups.open(services.soon(), backup.definition));
   CO_TRY(const metadata::Bucket saved, co_await choose_bucket(repository, backup.status.protected_until_us(), wish.at, job));
@@ -206,15 +255,18 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   if (!live && live.error().code != Errc::not_found) co_return live.error();
   Plan plan;
   if (const Job* const earlier = earlier_job(known, job, saved, live ? &*live : nullptr)) {
-    const bool is_same = earlier->source() == job.source() && earlier->prefix() == job.prefix() && has_same_time(*earlier, job);
+    const bool is_same = earlier->source() == job.source() && earlier->prefix() == job.prefix() &&
+                         earlier->exact() == job.exact() && has_same_time(*earlier, job);
     if (!is_same) co_return other_time(*earlier);
     plan.job = *earlier;
     co_return plan;
   }
   if (!live) {
     if (!services.directory.has_tenant(saved.owner())) {
-      co_return Error(Errc::not_found,
-                      fmt::format("the tenant '{}' no longer exists; restore onto an empty cluster", saved.owner()));
+      co_return Error(
+          Errc::not_found,
+          fmt::format("there is no tenant '{0}' here; restore it with: gabion admin backup restore {1} --tenant {0} --at TIME",
+                      saved.owner(), job.backup()));
     }
     job.set_kind(KIND_COPY);
   } else if (job.kind() == KIND_COPY) {
@@ -230,16 +282,27 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
 }  // namespace
 
 task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::vector<Job>& known) {
-  CO_CHECK(co_await check_level(services));
+  const bool is_new_kind =
+      wish.exact || wish.undeletes || wish.location.as_of != 0 || (!wish.backup.empty() && wish.bucket.empty());
+  CO_CHECK(co_await check_level(services, is_new_kind ? metadata::kLevelRestores : metadata::kLevelImports));
   Job job;
+  job.set_undeletes(wish.undeletes);
   job.set_at_text(wish.at_text.empty() && wish.at ? exact_date(*wish.at) : wish.at_text);
   job.set_dry_run(wish.dry_run);
-  if (wish.backup.empty()) co_return co_await plan_cluster(services, std::move(wish), std::move(job), known);
-  co_return co_await plan_bucket(services, std::move(wish), std::move(job), known);
+  const auto make = wish.bucket.empty() ? &plan_accounts : &plan_bucket;
+  CO_TRY(Plan plan, co_await make(services, std::move(wish), std::move(job), known));
+  if (plan.job.id() == 0 && plan.job.undeletes() && !plan.job.dry_run()) {
+    plan.question += plan.question.empty() ? "" : " ";
+    plan.question += "Data whose destruction was ordered comes back, and its receipts will say so.";
+  }
+  co_return plan;
 }
 
 task<Result<Plan>> plan_drill(const Services& services, std::string backup, const std::vector<Job>& known) {
   CO_TRY(const Backup found, co_await services.backups.find(services.soon(), backup));
+  if (found.definition.read_only()) {
+    co_return Error(Errc::denied, fmt::format("{} is only attached; check it with `gabion backup verify`", backup));
+  }
   if (found.status.protected_until_us() == 0) {
     co_return Error(Errc::conflict, fmt::format("the backup {} has not finished its first pass", backup));
   }

@@ -17,9 +17,11 @@ struct Wish {
   std::string backup;  // empty: the whole of the repository at `location`
   repository::Location location;
   std::string passphrase;
-  std::string tenant, bucket, prefix;  // `bucket` and `to` as clients name them
-  std::string to;                      // empty: in place
-  std::optional<WallMicros> at;        // nullopt: the latest
+  std::string tenant, bucket, prefix;  // `bucket` and `to` as clients name them. With `tenant` alone: that tenant
+  bool exact = false;                  // `prefix` is the only key
+  bool undeletes = false;
+  std::string to;                // empty: in place
+  std::optional<WallMicros> at;  // nullopt: the latest
   std::string at_text;
   bool dry_run = false;
 };

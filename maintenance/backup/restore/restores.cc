@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "common/log.h"
-#include "gateway/upkeep/claims.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/run.h"
 #include "maintenance/backup/restore/source.h"
@@ -15,7 +14,6 @@
 namespace gabion::backup::restore {
 namespace {
 
-constexpr Duration kLookGap = std::chrono::milliseconds(200);
 constexpr Duration kIdleLookInterval = std::chrono::seconds(3);
 constexpr Duration kLookTime = std::chrono::seconds(5);
 constexpr WallMicros kScheduleIntervalMax = 60'000'000;
@@ -42,26 +40,73 @@ WallMicros drill_due(const Backup& backup, const std::vector<Job>& known, WallMi
   return due;
 }
 
+// The lease of a restore is in the job's own record: `worker` names the node, which counts `beats` up with each save.
+class RestoreJob final : public gabion::jobs::LeasedJob {
+ public:
+  RestoreJob(const Services& services, Jobs& jobs, std::shared_ptr<const Job> listed)
+      : services_(services), jobs_(jobs), listed_(std::move(listed)), beats_(listed_->beats()), since_(services.clock.now()) {}
+
+  task<Result<bool>> acquire(Context, SharedStopFlag) override {
+    const Job seen = *listed_;
+    if (!is_free(seen)) co_return false;
+    const Jobs::Edit edit = [&](Job& job) -> Result<void> {
+      if (job.state() != STATE_RUNNING || job.attempt() != seen.attempt() || job.beats() != seen.beats()) {
+        return Error(Errc::conflict, "the job has changed");
+      }
+      job.set_worker(services_.self);
+      job.set_beats(job.beats() + 1);
+      return {};
+    };
+    auto taken = co_await jobs_.change(services_.soon(), seen.id(), edit);
+    if (!taken && taken.error().code != Errc::conflict) co_return taken.error();
+    if (!taken) co_return false;
+    taken_ = *std::move(taken);
+    co_return true;
+  }
+
+  // The tracker's saves renew the lease.
+  task<Result<bool>> renew(Context ctx) override {
+    CO_TRY(const Job now, co_await jobs_.find(lagging(ctx), taken_.id()));
+    co_return now.beats() < taken_.beats() || (now.worker() == services_.self && now.attempt() == taken_.attempt());
+  }
+
+  task<void> run(SharedStopFlag stopping) override {
+    Tracker tracker(services_, jobs_, taken_, std::move(stopping));
+    co_await run_job(services_, jobs_, tracker);
+  }
+
+  // A job stays with its node, which continues it after a restart.
+  task<void> release() override { co_return; }
+
+ private:
+  // As with Claims, by this node's monotonic clock.
+  bool is_free(const Job& job) {
+    if (job.worker() == services_.self) return true;
+    if (job.node() != 0 && job.node() != services_.self && !job.has_ended_as()) return false;
+    if (std::exchange(beats_, job.beats()) != job.beats()) since_ = services_.clock.now();
+    return services_.clock.now() - since_ >= gateway::upkeep::Claims::kPatience;
+  }
+
+  const Services& services_;
+  Jobs& jobs_;
+  const std::shared_ptr<const Job> listed_;
+  std::uint64_t beats_;  // unchanged since `since_`
+  TimePoint since_;
+  Job taken_;
+};
+
 }  // namespace
 
 Restores::Restores(Services services, WallMicros day)
-    : services_(std::move(services)), day_(day), jobs_(services_), background_(services_.clock, kIdleLookInterval, kLookGap) {}
-
-Restores::~Restores() = default;
-
-void Restores::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
-
-task<void> Restores::stop() {
-  co_await background_.stop();
-  for (const auto& [id, tracker] : running_) tracker->stop();
-  co_await gate_.close();
-}
+    : services_(std::move(services)),
+      day_(day),
+      jobs_(services_),
+      runner_(services_.clock,
+              {"restore", [this](Context ctx) { return list_running(ctx); },
+               [this](const std::string& name) { return std::make_unique<RestoreJob>(services_, jobs_, listed_.at(name)); },
+               kIdleLookInterval}) {}
 
 // --- Operators ---
-
-void Restores::wake() { background_.wake(); }
 
 task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
   const auto runs = [](const Job& each) { return each.state() == STATE_RUNNING; };
@@ -86,7 +131,7 @@ task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
     run_again(job, services_.self);
     begun = co_await jobs_.add(services_.soon(), std::move(job), known);
   }
-  wake();
+  runner_.wake();
   co_return begun;
 }
 
@@ -117,7 +162,7 @@ task<Result<Job>> Restores::cancel(std::uint64_t id) {
     return {};
   };
   auto cancelled = co_await jobs_.change(services_.soon(), id, edit);
-  wake();
+  runner_.wake();
   co_return cancelled;
 }
 
@@ -135,7 +180,7 @@ task<Result<Job>> Restores::turn_rules_on(std::uint64_t id) {
     return {};
   };
   auto changed = co_await jobs_.change(services_.soon(), id, edit);
-  wake();
+  runner_.wake();
   co_return changed;
 }
 
@@ -153,62 +198,24 @@ task<Result<void>> Restores::reseal(Context ctx) {
 
 // --- The worker ---
 
-task<void> Restores::cycle() {
-  const auto looked = co_await look();
-  const std::string problem = looked || background_.stopping() ? "" : looked.error().message;
-  if (std::exchange(logged_, problem) == problem || problem.empty()) co_return;
-  LOG(warn, "restore", "cannot look for restores and drills, will retry", field("error", problem));
-}
-
-task<Result<void>> Restores::look() {
-  Context ctx;
-  ctx.deadline = services_.clock.now() + kLookTime;
+task<Result<gabion::jobs::JobRunner::Names>> Restores::list_running(Context ctx) {
   CO_TRY(const std::vector<Job> known, co_await jobs_.list(lagging(ctx)));
-  for (const Job& job : known) {
-    if (job.state() != STATE_RUNNING) sightings_.erase(job.id());
-    if (const auto own = running_.find(job.id()); own != running_.end()) {
-      const bool is_replaced = job.attempt() != own->second->job().attempt() || job.worker() != services_.self;
-      if (job.state() != STATE_RUNNING || is_replaced) own->second->stop();
-    } else if (job.state() == STATE_RUNNING && is_free(job)) {
-      CO_CHECK(co_await take(job));
-    }
+  if (services_.clock.now() >= schedule_at_) {
+    schedule_at_ = services_.clock.now() + std::chrono::microseconds(std::min(day_, kScheduleIntervalMax));
+    auto scheduled = co_await jobs_.forget_old(ctx);
+    if (scheduled) scheduled = co_await schedule_drills(known);
+    if (!scheduled) LOG(warn, "restore", "cannot schedule the drills, will retry", field("error", scheduled.error().message));
   }
-  if (services_.clock.now() < schedule_at_) co_return Result<void>();
-  schedule_at_ = services_.clock.now() + std::chrono::microseconds(std::min(day_, kScheduleIntervalMax));
-  CO_CHECK(co_await jobs_.forget_old(ctx));
-  co_return co_await schedule_drills(known);
-}
-
-// As with Claims, by this node's monotonic clock.
-bool Restores::is_free(const Job& job) {
-  if (job.worker() == services_.self) return true;
-  if (job.node() != 0 && job.node() != services_.self && !job.has_ended_as()) return false;
-  const TimePoint now = services_.clock.now();
-  const auto [at, is_new] = sightings_.try_emplace(job.id(), Sighting{job.beats(), now});
-  if (at->second.beats != job.beats()) at->second = {job.beats(), now};
-  return now - at->second.since >= gateway::upkeep::Claims::kPatience;
-}
-
-task<Result<void>> Restores::take(Job seen) {
-  const Jobs::Edit edit = [&](Job& job) -> Result<void> {
-    if (job.state() != STATE_RUNNING || job.beats() != seen.beats()) return Error(Errc::conflict, "the job has changed");
-    job.set_worker(services_.self);
-    job.set_beats(job.beats() + 1);
-    return {};
-  };
-  auto taken = co_await jobs_.change(services_.soon(), seen.id(), edit);
-  if (!taken) co_return taken.error().code == Errc::conflict ? Result<void>() : taken.error();
-  const auto tracker = std::make_shared<Tracker>(services_, jobs_, *std::move(taken));
-  running_.emplace(seen.id(), tracker);
-  const Executor executor = co_await asio::this_coro::executor;
-  spawn(executor, gate_, "restore", run(tracker));
-  co_return Result<void>();
-}
-
-task<void> Restores::run(std::shared_ptr<Tracker> tracker) {
-  co_await run_job(services_, jobs_, *tracker);
-  running_.erase(tracker->job().id());
-  wake();
+  gabion::jobs::JobRunner::Names names;
+  for (const Job& job : known) {
+    if (job.state() != STATE_RUNNING) continue;
+    names.push_back(job_name(job.id()));
+    std::shared_ptr<Job>& listed = listed_[names.back()];
+    if (!listed) listed = std::make_shared<Job>();
+    *listed = job;
+  }
+  std::erase_if(listed_, [&](const auto& entry) { return std::ranges::find(names, entry.first) == names.end(); });
+  co_return names;
 }
 
 task<Result<void>> Restores::schedule_drills(const std::vector<Job>& known) {
@@ -219,7 +226,7 @@ task<Result<void>> Restores::schedule_drills(const std::vector<Job>& known) {
     const Definition& definition = backup.definition;
     if (definition.removed_us() != 0 || backup.status.protected_until_us() == 0) continue;
     if ((definition.node() != 0 && definition.node() != services_.self) ||
-        services_.clock.wall() < drill_due(backup, known, day_))
+        services_.clock.believed() < drill_due(backup, known, day_))
       continue;
     // One at a time. If another node has started one since `known` was read, this fails with conflict.
     CO_TRY(Plan plan, co_await plan_drill(services_, definition.name(), known));

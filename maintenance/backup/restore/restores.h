@@ -8,23 +8,20 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
 #include "maintenance/backup/restore/jobs.h"
 #include "maintenance/backup/restore/planning.h"
+#include "maintenance/jobs/runner.h"
 
 namespace gabion::backup::restore {
-
-class Tracker;
 
 class Restores {
  public:
   // `day` is how long a day is for the drill's schedule.
   Restores(Services services, WallMicros day);
-  ~Restores();
 
   // `executor` runs one handler at a time, and stop() is called on it.
-  void start(const Executor& executor);
-  task<void> stop();
+  void start(const Executor& executor) { runner_.start(executor); }
+  task<void> stop() { return runner_.stop(); }
 
   const Services& services() const { return services_; }
   Jobs& jobs() { return jobs_; }
@@ -38,30 +35,17 @@ class Restores {
   task<Result<void>> reseal(Context ctx);
 
  private:
-  struct Sighting {
-    std::uint64_t beats = 0;
-    TimePoint since;
-  };
-
   task<Result<Job>> begin(Job job, const std::vector<Job>& known);
-  void wake();
-  task<void> cycle();
-  task<Result<void>> look();
-  bool is_free(const Job& job);
-  task<Result<void>> take(Job seen);
-  task<void> run(std::shared_ptr<Tracker> tracker);
+  task<Result<gabion::jobs::JobRunner::Names>> list_running(Context ctx);
   task<Result<void>> schedule_drills(const std::vector<Job>& known);
 
   const Services services_;
   const WallMicros day_;
   Jobs jobs_;
-  gateway::data::Background background_;
   // On the executor.
-  std::map<std::uint64_t, std::shared_ptr<Tracker>> running_;
-  std::map<std::uint64_t, Sighting> sightings_;  // of jobs that other nodes run
+  std::map<std::string, std::shared_ptr<Job>> listed_;  // the running jobs as they were read last, by name
   TimePoint schedule_at_;
-  std::string logged_;
-  Gate gate_;
+  gabion::jobs::JobRunner runner_;
 };
 
 }  // namespace gabion::backup::restore

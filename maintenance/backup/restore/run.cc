@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "common/async.h"
+#include "common/backoff.h"
+#include "common/encoding.h"
 #include "common/log.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/accounts.h"
@@ -51,9 +53,11 @@ class Run {
   task<Result<void>> run_phase(const Source& source);
   task<Result<void>> for_each_bucket(const Source& source, BucketStep step);
   task<Result<void>> survey(const Source& source, const SourceBucket& bucket);
+  task<Result<void>> correct_receipts(const Source& source);
   task<Result<void>> restore_configuration(const Source& source);
   task<Result<void>> make_bucket(const Source& source, const SourceBucket& bucket);
   task<Result<void>> load_bucket(const Source& source, const SourceBucket& bucket);
+  task<Result<void>> check_bucket(const Source& source, const SourceBucket& bucket, metadata::BucketId target);
   task<Result<void>> change_in_place(const Source& source);
   task<Result<void>> link_disks(const Source& source);
   task<Result<void>> turn_rules_on();
@@ -97,7 +101,7 @@ task<bool> Run::keep_saved() {
 task<bool> Run::work() {
   const bool is_drill = job_.kind() == KIND_DRILL;
   Result<void> done;
-  Duration backoff = kFirstRetryPause;
+  Backoff backoff(kFirstRetryPause, kRetryPauseMax);
   for (int attempts = 1;; ++attempts) {
     done = co_await attempt();
     if (done || !tracker_.check() || !is_passing(done.error()) || (is_drill && attempts == kDrillAttempts)) break;
@@ -105,8 +109,7 @@ task<bool> Run::work() {
       LOG(warn, "restore", "a restore waits", field("job", job_name(job_.id())), field("error", done.error().message));
     }
     tracker_.set_problem(done.error().message);
-    co_await pause(backoff);
-    backoff = std::min(2 * backoff, kRetryPauseMax);
+    co_await pause(backoff.next(services_.clock.now()));
   }
   if (is_drill) {
     const auto ended = co_await end_drill(done ? "" : done.error().message);
@@ -153,6 +156,7 @@ task<Result<void>> Run::run_phase(const Source& source) {
       for (const std::string& problem : source.damage) damage.fail("", "", problem);
       tracker_.count(std::move(damage));
       notes = source.notes;
+      if (!job_.dry_run()) CO_CHECK(co_await correct_receipts(source));
       break;
     }
     case PHASE_ACCOUNTS: co_return co_await restore_configuration(source);
@@ -203,18 +207,32 @@ task<Result<void>> Run::survey(const Source& source, const SourceBucket& bucket)
   co_return Result<void>();
 }
 
+// Before any data comes back.
+task<Result<void>> Run::correct_receipts(const Source& source) {
+  for (const SavedOrder& order : source.lifted) {
+    Outcome undeletion;
+    undeletion.set_order(hex_encode(as_bytes(order.id())));
+    undeletion.set_number(job_.id());
+    undeletion.set_finished_us(job_.started_us());
+    undeletion.set_summary(job_.bucket().empty() ? order.bucket() : job_.bucket());
+    tracker_.note(fmt::format("the receipt {} now says that its data was restored", undeletion.order()));
+    CO_CHECK(co_await services_.backups.write_undeletion(services_.soon(), std::move(undeletion)));
+  }
+  co_return Result<void>();
+}
+
 task<Result<void>> Run::restore_configuration(const Source& source) {
   Notes notes;
   CO_CHECK(co_await restore_classes(services_, source.then, notes));
   add_notes(notes);
-  CO_CHECK(co_await restore_accounts(services_, source.then));
+  CO_CHECK(co_await restore_accounts(services_, source.then, job_.merges(), notes));
   CO_CHECK(co_await restore_remotes(services_, source.then, notes));
   add_notes(notes);
-  co_return co_await create_keys(services_, source.newest, "");
+  co_return co_await create_keys(services_, source.newest, "", job_.undeletes());
 }
 
 task<Result<void>> Run::make_bucket(const Source& source, const SourceBucket& bucket) {
-  if (job_.kind() == KIND_COPY) CO_CHECK(co_await create_keys(services_, source.newest, bucket.saved.owner()));
+  if (job_.kind() == KIND_COPY) CO_CHECK(co_await create_keys(services_, source.newest, bucket.saved.owner(), job_.undeletes()));
   const auto made = co_await create_bucket(services_, bucket.saved, target_name(bucket), creation_time(job_, bucket.saved));
   if (!made && (is_passing(made.error()) || job_.kind() == KIND_COPY)) co_return made.error();
   if (!made) {
@@ -246,10 +264,35 @@ task<Result<void>> Run::load_bucket(const Source& source, const SourceBucket& bu
   if (bucket.id.empty()) co_return Result<void>();
   CO_TRY(auto target, co_await target_of(bucket));
   Result<void> done = bucket_gone(bucket.saved.name());
-  if (target) done = co_await copy_versions(services_, tracker_, source, bucket, *std::move(target));
+  if (target) done = co_await copy_versions(services_, tracker_, source, bucket, *target);
+  if (target && done) done = co_await check_bucket(source, bucket, target->id());
   if (done || is_passing(done.error()) || job_.kind() != KIND_CLUSTER) co_return done;
   Yield failure;
   failure.fail(bucket.saved.name(), "", done.error().message);
+  tracker_.count(std::move(failure));
+  co_return Result<void>();
+}
+
+// Clients may have added objects meanwhile, and some may have expired. A job with failures has said what it lacks.
+task<Result<void>> Run::check_bucket(const Source& source, const SourceBucket& bucket, metadata::BucketId target) {
+  if (job_.progress().tally().failed() != 0) co_return Result<void>();
+  metadata::CountRequest request;
+  request.buckets.push_back(target);
+  CO_TRY(const metadata::CountPage counts, co_await services_.metadata.counts(services_.soon(), std::move(request)));
+  const metadata::BucketCount restored = counts.counts.front();
+  Pass pass(services_, tracker_, source, bucket);
+  CO_CHECK(co_await pass.open(job_.prefix(), "", false));
+  std::uint64_t saved = 0;
+  for (;;) {
+    CO_TRY(const auto entry, co_await pass.next());
+    if (!entry) break;
+    const WallMicros expiry = job_.kind() == KIND_CLUSTER ? entry->row.version().delete_at_us() : 0;
+    if (is_current_object(*entry) && !pass.is_destroyed(*entry) && (expiry == 0 || expiry > services_.clock.wall())) ++saved;
+  }
+  if (!restored.complete || restored.objects >= saved) co_return Result<void>();
+  Yield failure;
+  failure.fail(bucket.saved.name(), "",
+               fmt::format("it has {} objects, and the repository has {}; did a client delete some?", restored.objects, saved));
   tracker_.count(std::move(failure));
   co_return Result<void>();
 }
@@ -321,7 +364,8 @@ task<void> run_job(const Services& services, Jobs& jobs, Tracker& tracker) {
 }
 
 WallMicros creation_time(const Job& job, const metadata::Bucket& saved) {
-  return job.target() == job.bucket() ? saved.created_us() : job.started_us();
+  // A destruction order holds for every bucket of its tenant that is older.
+  return job.target() == job.bucket() && !job.undeletes() ? saved.created_us() : job.started_us();
 }
 
 }  // namespace gabion::backup::restore

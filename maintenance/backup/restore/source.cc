@@ -11,6 +11,7 @@
 #include "gateway/iam/directory.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/snapshot.h"
 
@@ -54,7 +55,8 @@ task<Result<void>> add_all_buckets(Source& source, WallMicros at) {
   for (const metadata::Bucket& saved : source.then.buckets()) {
     const repository::SavedBucket* const stored = by_id[repository::bucket_id(source.then.cluster(), saved.id())];
     if (source.destroyed.covers(saved) || (stored != nullptr && stored->purged_us != 0)) {
-      source.notes.push_back(fmt::format("the bucket {} is left out, as it was destroyed", saved.name()));
+      source.notes.push_back(fmt::format(
+          "the bucket {} is left out, as it was destroyed; unless it was purged, --undelete restores it", saved.name()));
     } else if (stored == nullptr || stored->info.deleted_us() == 0 || stored->info.deleted_us() > at) {
       source.buckets.push_back(describe_bucket(saved, stored, at));
     }
@@ -101,7 +103,9 @@ task<Result<void>> set_rights(const Services& services, Source& source, const Jo
 task<Result<void>> add_one_bucket(const Services& services, Source& source, const Job& job) {
   CO_TRY(const repository::SavedBucket stored, co_await source.repository.bucket(job.source()));
   if (stored.purged_us != 0 || source.destroyed.covers(stored.info.bucket())) {
-    co_return Error(Errc::denied, fmt::format("the bucket '{}' was destroyed, and is not restored", job.bucket()));
+    co_return Error(Errc::denied,
+                    fmt::format("the bucket '{}' was destroyed, and is not restored{}", job.bucket(),
+                                stored.purged_us != 0 ? "" : "; if that was a mistake, add --undelete and an earlier --at"));
   }
   // The snapshot of a bucket's last moment may lack it already.
   if (find_saved(source.then, stored.info) == nullptr && !stored.points.empty()) {
@@ -118,6 +122,32 @@ task<Result<void>> add_one_bucket(const Services& services, Source& source, cons
   co_return Result<void>();
 }
 
+// Those for the job's buckets that were carried out after its time.
+std::vector<SavedOrder> lift_orders_of(const Job& job, const Source& source, Snapshot& snapshot) {
+  if (!job.undeletes()) return {};
+  return lift_orders(snapshot, [&](const SavedOrder& order) {
+    if (order.removed_us() != 0 && order.removed_us() < job.at_us()) return false;
+    if (order.bucket().empty() && job.bucket().empty()) return !tenant_id(source.then, order.tenant()).empty();
+    return std::ranges::any_of(source.then.buckets(), [&](const metadata::Bucket& bucket) {
+      const bool is_named = order.bucket().empty() || (order.bucket() == bucket.name() && order.bucket_id() == bucket.id());
+      return is_named && order.tenant() == bucket.owner() && (job.bucket().empty() || job.bucket() == bucket.name());
+    });
+  });
+}
+
+// This cluster may have orders that the repository has not heard of yet.
+task<Result<void>> add_live_orders(const Services& services, Source& source, const Job& job) {
+  Capture capture({services.metadata, services.data, services.remotes, services.master, services.clock}, "", "");
+  CO_TRY(const std::string live, co_await capture.destructions(services.soon()));
+  CO_TRY(Snapshot orders, parse_snapshot(live));
+  source.lifted = lift_orders_of(job, source, orders);
+  if (std::ranges::count(source.lifted, WallMicros{0}, &SavedOrder::removed_us) != 0) {
+    co_return Error(Errc::unavailable, "the destruction is still under way");
+  }
+  source.destroyed.add(orders);
+  co_return Result<void>();
+}
+
 }  // namespace
 
 task<Result<repository::Repository>> unlock_repository(const Services& services, repository::Location location,
@@ -130,6 +160,7 @@ task<Result<repository::Repository>> unlock_repository(const Services& services,
   out.set_prefix(location.prefix);
   out.set_region(location.region);
   out.set_ca_text(location.ca_text);
+  out.set_as_of_us(location.as_of);
   out.set_repository_id(opened.id());
   Credentials credentials;
   credentials.set_repository_key(std::string(as_text(opened.key().view())));
@@ -157,6 +188,7 @@ task<Result<repository::Repository>> open_repository(const Services& services, c
   location.prefix = stored.prefix();
   location.region = stored.region();
   location.ca_text = stored.ca_text();
+  location.as_of = stored.as_of_us();
   location.access_key = credentials.access_key();
   location.secret_key = credentials.secret_key();
   location.session_token = credentials.session_token();
@@ -182,14 +214,13 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
   Source source(*std::move(opened));
   CO_TRY(source.newest, co_await read_snapshot(source, std::nullopt));
   CO_TRY(source.then, co_await read_snapshot(source, job.at_us()));
-  source.destroyed.add(source.newest);
-  source.destroyed.add(source.then);
-  if (job.kind() != KIND_CLUSTER) {
-    // This cluster may have orders that the repository has not heard of yet.
-    Capture capture({services.metadata, services.data, services.remotes, services.master, services.clock}, "", "");
-    CO_TRY(const std::string live, co_await capture.destructions(services.soon()));
-    CO_TRY(const Snapshot orders, parse_snapshot(live));
-    source.destroyed.add(orders);
+  for (Snapshot* const snapshot : {&source.then, &source.newest}) {
+    if (!job.tenant().empty()) narrow_to_tenant(*snapshot, job.tenant());
+    lift_orders_of(job, source, *snapshot);
+    source.destroyed.add(*snapshot);
+  }
+  if (job.kind() != KIND_CLUSTER || job.merges() || job.undeletes() || !job.tenant().empty()) {
+    CO_CHECK(co_await add_live_orders(services, source, job));
   }
   if (job.kind() == KIND_CLUSTER && source.then.SerializeAsString() != source.newest.SerializeAsString()) {
     source.notes.emplace_back(

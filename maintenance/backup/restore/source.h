@@ -36,6 +36,7 @@ struct Source {
   Destroyed destroyed;
   std::vector<SourceBucket> buckets;  // by name, without those that were destroyed
   std::vector<std::string> damage, notes;
+  std::vector<SavedOrder> lifted;  // orders of this cluster that the job overrides
 };
 
 // Of a drill: all buckets of the newest snapshot.

@@ -57,11 +57,12 @@ void Yield::count_restored(const metadata::Version& version) {
   tally.set_bytes(tally.bytes() + version.size());
 }
 
-Tracker::Tracker(const Services& services, Jobs& jobs, Job job)
+Tracker::Tracker(const Services& services, Jobs& jobs, Job job, SharedStopFlag stopping)
     : services_(services),
       jobs_(jobs),
       job_(std::move(job)),
       saved_at_(services.clock.now()),
+      stopping_(std::move(stopping)),
       read_(job_.progress().tally().bytes()) {}
 
 void Tracker::count(Yield yield) {
@@ -88,10 +89,13 @@ void Tracker::finish(State state) {
   job_.set_finished_us(services_.clock.wall());
 }
 
-Result<void> Tracker::check() const { return stopped_ ? Error(Errc::cancelled, "the restore was stopped") : Result<void>(); }
+Result<void> Tracker::check() const {
+  return stopping_->is_set() ? Error(Errc::cancelled, "the restore was stopped") : Result<void>();
+}
 
 task<Result<void>> Tracker::pace() {
-  while (unsaved_.size() > kUnsavedFindingsMax && !stopped_) co_await services_.clock.sleep(std::chrono::milliseconds(50));
+  while (unsaved_.size() > kUnsavedFindingsMax && !stopping_->is_set())
+    co_await services_.clock.sleep(std::chrono::milliseconds(50));
   co_return check();
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/stop_flag.h"
 #include "maintenance/backup/restore/jobs.h"
 
 namespace gabion::backup::restore {
@@ -28,7 +29,7 @@ struct Yield {
 
 class Tracker {
  public:
-  Tracker(const Services& services, Jobs& jobs, Job job);
+  Tracker(const Services& services, Jobs& jobs, Job job, SharedStopFlag stopping);
 
   const Job& job() const { return job_; }
   // A change must keep it a point from which the job can continue.
@@ -42,7 +43,7 @@ class Tracker {
 
   // cancelled once the job is no longer this node's or the node stops. Thread-safe, as the next two.
   Result<void> check() const;
-  void stop() { stopped_ = true; }
+  void stop() { stopping_->set(); }
   void count_read(std::uint64_t bytes) { read_ += bytes; }
 
   // Waits while many findings are not saved. Returns check().
@@ -59,7 +60,7 @@ class Tracker {
   std::deque<Finding> unsaved_;
   std::string saved_;
   TimePoint saved_at_;
-  std::atomic<bool> stopped_{false};
+  const SharedStopFlag stopping_;
   std::atomic<std::uint64_t> read_;  // Tally.bytes at the start, and what was read since
 };
 

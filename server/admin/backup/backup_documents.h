@@ -10,13 +10,30 @@
 
 namespace gabion::serve::doc {
 
-struct BackupRequest {
+// In a change, what is absent stays.
+struct BackupSettings {
+  std::optional<std::string> keep;
+  std::optional<std::uint64_t> lock_seconds;  // of Object Lock on the needed files; 0: none
+  std::optional<std::uint64_t> read_days;     // in which all contents are read once; 0: never
+};
+BOOST_DESCRIBE_STRUCT(BackupSettings, (), (keep, lock_seconds, read_days))
+
+struct BackupRequest : BackupSettings {
   std::string name, passphrase;
   std::optional<std::string> directory;  // an absolute path, or else:
   std::optional<std::string> remote;     // REMOTE/BUCKET or REMOTE/BUCKET/PREFIX
-  std::optional<std::string> tenant, bucket, keep, node;
+  std::optional<std::string> tenant, bucket, node;
+  std::optional<bool> read_only;  // attaches a repository, to restore from it
+  std::optional<Time> as_of;      // of that, at a versioned remote: it is read as it was then
 };
-BOOST_DESCRIBE_STRUCT(BackupRequest, (), (name, passphrase, directory, remote, tenant, bucket, keep, node))
+BOOST_DESCRIBE_STRUCT(BackupRequest, (BackupSettings),
+                      (name, passphrase, directory, remote, tenant, bucket, node, read_only, as_of))
+
+struct BackupPassphrase {
+  std::string passphrase;
+  std::optional<bool> keep_others;
+};
+BOOST_DESCRIBE_STRUCT(BackupPassphrase, (), (passphrase, keep_others))
 
 struct UnreadableVersion {
   std::string bucket, key, reason;
@@ -45,7 +62,7 @@ struct Backup {
   std::optional<std::string> tenant, bucket;
   std::optional<std::string> bound_to, worker;  // nodes
   Time created;
-  std::string state;  // starting, scanning, current, waiting or removing
+  std::string state;  // starting, scanning, current, waiting, removing or attached
   std::optional<Time> protected_until;
   std::uint64_t lag_seconds = 0, buckets = 0, buckets_scanning = 0, versions = 0, bytes = 0;
   std::optional<std::string> error;
@@ -56,11 +73,16 @@ struct Backup {
   std::optional<BackupOutcome> verify, prune;
   std::vector<BackupOutcome> purges;
   std::optional<BackupDrill> drill;
+  std::uint64_t lock_seconds = 0, read_days = 0;
+  std::optional<Time> locked_until, all_read, as_of;
+  std::optional<BackupOutcome> lock;
+  std::vector<std::string> notes;  // of the request that added or changed it
 };
 BOOST_DESCRIBE_STRUCT(Backup, (),
                       (name, target, keep, tenant, bucket, bound_to, worker, created, state, protected_until, lag_seconds,
                        buckets, buckets_scanning, versions, bytes, error, failing_since, gap, unreadable_count, unreadable,
-                       flushes_done, flushes_failed, verify, prune, purges, drill))
+                       flushes_done, flushes_failed, verify, prune, purges, drill, lock_seconds, read_days, locked_until,
+                       all_read, as_of, lock, notes))
 
 struct BackupList {
   std::vector<Backup> items;
@@ -76,8 +98,9 @@ BOOST_DESCRIBE_STRUCT(BackupTicket, (), (name, number))
 
 struct BackupVerifyRequest {
   std::optional<double> read_percent;
+  std::optional<bool> accept_loss;  // gives up what is damaged and cannot be saved again
 };
-BOOST_DESCRIBE_STRUCT(BackupVerifyRequest, (), (read_percent))
+BOOST_DESCRIBE_STRUCT(BackupVerifyRequest, (), (read_percent, accept_loss))
 
 struct BackupPurgeRequest {
   std::string order;

@@ -38,6 +38,7 @@ struct Import {
   std::uint64_t copied_versions = 0, copied_bytes = 0, updated_versions = 0, removed_versions = 0;
   std::optional<std::string> bucket;  // of the pass under way
   std::optional<ImportPass> pass, last_copy, verification;
+  std::optional<std::string> warning;
   std::uint64_t note_count = 0;
   std::vector<ImportFinding> notes;
   std::optional<std::string> error;  // why it waits
@@ -45,8 +46,8 @@ struct Import {
 };
 BOOST_DESCRIBE_STRUCT(Import, (),
                       (remote, tenant, buckets, state, busy, started, follow_seconds, passes, copied_versions, copied_bytes,
-                       updated_versions, removed_versions, bucket, pass, last_copy, verification, note_count, notes, error,
-                       failing_since))
+                       updated_versions, removed_versions, bucket, pass, last_copy, verification, warning, note_count, notes,
+                       error, failing_since))
 
 struct ImportList {
   std::vector<Import> items;

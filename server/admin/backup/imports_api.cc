@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/json.hpp>
 #include <utility>
@@ -86,6 +87,11 @@ doc::Import shown_import(const importer::Import& import) {
   out.removed_versions = progress.removed_versions();
   if (progress.has_last_copy()) out.last_copy = shown_pass(progress.last_copy());
   if (progress.has_verification()) out.verification = shown_pass(progress.verification());
+  if (progress.from_minio()) {
+    out.warning =
+        "MinIO does not list a key such as p/q while it has the key p. If your applications write such keys, they were neither "
+        "copied nor verified: copy them by name before you retire the source.";
+  }
   out.note_count = progress.notes().count();
   out.notes = shown_findings(progress.notes());
   if (progress.serial() != order.serial()) return out;
@@ -94,6 +100,18 @@ doc::Import shown_import(const importer::Import& import) {
   out.error = doc::text_if_set(printable(progress.error()));
   if (out.error) out.failing_since = doc::Time{progress.failing_since_us()};
   return out;
+}
+
+ServiceJobView import_job_view(const doc::Import& import) {
+  ServiceJobView job{
+      "import", import.remote, import.error ? "waiting" : doc::to_json(import.state).get_string().c_str(),
+      import.error.value_or(fmt::format("{} versions copied to the tenant {}", import.copied_versions, import.tenant)),
+      "gabion admin import status " + import.remote};
+  job.started = import.started.micros;
+  for (const auto& pass : {import.last_copy, import.verification, import.pass}) {
+    if (pass) job.failed = std::max(job.failed, pass->finding_count);
+  }
+  return job;
 }
 
 ImportAnswer list_imports(ImportCall call) {
@@ -209,6 +227,7 @@ bool ImportsApi::serves(std::string_view path) const {
 task<Result<boost::json::object>> ImportsApi::answer(Context ctx, std::string method, std::string path,
                                                      boost::json::object body) {
   CO_TRY(const auto found, find_route(kImportRoutes, method, path));
+  CO_CHECK(check_body(found.route->operation, body));
   ImportCall call{imports_, accounts_, ctx, found.names.empty() ? std::string() : found.names.front(), std::move(body)};
   co_return co_await found.route->run(std::move(call));
 }
@@ -217,6 +236,7 @@ task<Result<void>> ImportsApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto imports, co_await imports_.list(ctx));
   for (const importer::Import& import : imports) {
     const doc::Import shown = shown_import(import);
+    view.service_jobs.push_back(import_job_view(shown));
     if (!shown.error) continue;
     view.reported.push_back(
         {Health::warn, "IMPORT_WAITING",

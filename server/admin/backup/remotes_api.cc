@@ -17,6 +17,7 @@ struct RemoteCall {
   Context ctx;
   std::string name;
   boost::json::object body;
+  std::vector<std::string> notes = {};  // of a check
 };
 
 doc::Remote remote_document(const remotes::Remote& remote) {
@@ -30,6 +31,12 @@ doc::Remote remote_document(const remotes::Remote& remote) {
   out.has_ca = !remote.settings.ca_text.empty();
   out.changed.micros = remote.changed;
   return out;
+}
+
+task<Result<void>> try_remote(RemoteCall& call, const remotes::Remote& remote) {
+  CO_TRY(std::string bucket, text_in(call.body, "tryBucket"));
+  CO_TRY(call.notes, co_await call.remotes.check(remote, std::move(bucket)));
+  co_return Result<void>();
 }
 
 task<Result<void>> apply_remote_settings(RemoteCall& call, remotes::Remote& remote) {
@@ -52,7 +59,7 @@ task<Result<void>> apply_remote_settings(RemoteCall& call, remotes::Remote& remo
   }
   CO_TRY(const bool unchecked, flag_in(call.body, "noCheck"));
   if (unchecked) co_return Result<void>();
-  co_return co_await call.remotes.check(remote);
+  co_return co_await try_remote(call, remote);
 }
 
 task<Result<boost::json::object>> list_remotes(RemoteCall& call) {
@@ -64,7 +71,9 @@ task<Result<boost::json::object>> list_remotes(RemoteCall& call) {
 
 task<Result<boost::json::object>> show_remote(RemoteCall& call) {
   CO_TRY(const remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
-  co_return doc::write(remote_document(remote));
+  doc::Remote out = remote_document(remote);
+  if (!call.notes.empty()) out.notes = call.notes;
+  co_return doc::write(out);
 }
 
 task<Result<boost::json::object>> add_remote(RemoteCall& call) {
@@ -85,8 +94,8 @@ task<Result<boost::json::object>> change_remote(RemoteCall& call) {
 
 task<Result<boost::json::object>> check_remote(RemoteCall& call) {
   CO_TRY(const remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
-  CO_CHECK(co_await call.remotes.check(remote));
-  co_return doc::write(remote_document(remote));
+  CO_CHECK(co_await try_remote(call, remote));
+  co_return co_await show_remote(call);
 }
 
 task<Result<boost::json::object>> remove_remote(RemoteCall& call) {
@@ -108,7 +117,8 @@ constexpr std::array kRemoteRoutes = {
     RemoteRoute{http_post<doc::Remote, doc::RemoteSettings>("remotes/{name}", "ChangeRemote",
                                                             "Change a remote's credentials or other settings."),
                 change_remote},
-    RemoteRoute{http_post<doc::Remote>("remotes/{name}/check", "CheckRemote", "Connect to a remote with its credentials."),
+    RemoteRoute{http_post<doc::Remote, doc::RemoteCheck>("remotes/{name}/check", "CheckRemote",
+                                                         "Connect to a remote with its credentials."),
                 check_remote},
     RemoteRoute{http_post<doc::RemoteRemoved>("remotes/{name}/remove", "RemoveRemote", "Forget a remote that nothing uses."),
                 remove_remote},

@@ -86,6 +86,19 @@ Result<void> select_standings(const std::vector<std::string>& names, const std::
                                             names[1], destination.empty() ? "" : " to ", destination));
 }
 
+ServiceJobView replication_job_view(const replication::Progress& progress, WallMicros now) {
+  const std::string bucket = replicated_bucket(progress);
+  const bool waits = !progress.problem().empty();
+  const std::string detail = waits ? progress.problem() : span_text(replication::lag_seconds(progress, now)) + " behind";
+  ServiceJobView job{"replication", fmt::format("{}/{}", progress.tenant(), bucket),
+                     progress.scan_us() != 0 ? "scanning" : "running",
+                     fmt::format("to {}: {}", replication::destination_of(progress), detail),
+                     fmt::format("gabion admin replication status {} --tenant {}", bucket, progress.tenant())};
+  if (waits) job.state = "waiting";
+  job.failed = replication::failed_count(progress);
+  return job;
+}
+
 void add_replication_problems(const replication::Progress& progress, WallMicros now, std::vector<Problem>& out) {
   const std::string what = fmt::format("replication of {} to {}", progress.bucket_name(), replication::destination_of(progress));
   const std::string bucket = fmt::format("{} --tenant {}", replicated_bucket(progress), progress.tenant());
@@ -140,7 +153,9 @@ task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::strin
 task<Result<void>> ReplicationApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto destinations, co_await overview_.destinations(ctx));
   for (const replication::Progress& progress : destinations) {
-    if (!progress.ended()) add_replication_problems(progress, clock_.wall(), view.reported);
+    if (progress.ended()) continue;
+    add_replication_problems(progress, clock_.wall(), view.reported);
+    view.service_jobs.push_back(replication_job_view(progress, clock_.wall()));
   }
   co_return Result<void>();
 }

@@ -17,8 +17,9 @@ struct Remote {
   std::string access_key;
   bool has_session_token = false, has_ca = false;
   Time changed;
+  std::optional<std::vector<std::string>> notes;  // what a check found lacking
 };
-BOOST_DESCRIBE_STRUCT(Remote, (), (name, url, region, tenant, access_key, has_session_token, has_ca, changed))
+BOOST_DESCRIBE_STRUCT(Remote, (), (name, url, region, tenant, access_key, has_session_token, has_ca, changed, notes))
 
 struct RemoteList {
   std::vector<Remote> items;
@@ -27,15 +28,22 @@ BOOST_DESCRIBE_STRUCT(RemoteList, (), (items))
 
 // In a change, what is absent stays, and an empty text removes it. A new access key needs its secret key, and ends the old token.
 struct RemoteSettings {
+  std::optional<std::string> try_bucket;  // see RemoteCheck
   std::optional<std::string> url, region, tenant, ca_text, access_key, secret_key, session_token;
   std::optional<bool> no_check;
 };
-BOOST_DESCRIBE_STRUCT(RemoteSettings, (), (url, region, tenant, ca_text, access_key, secret_key, session_token, no_check))
+BOOST_DESCRIBE_STRUCT(RemoteSettings, (),
+                      (url, region, tenant, ca_text, access_key, secret_key, session_token, no_check, try_bucket))
 
 struct NewRemote : RemoteSettings {
   std::string name;
 };
 BOOST_DESCRIBE_STRUCT(NewRemote, (RemoteSettings), (name))
+
+struct RemoteCheck {
+  std::optional<std::string> try_bucket;  // writes and deletes an object there, to try what replication needs
+};
+BOOST_DESCRIBE_STRUCT(RemoteCheck, (), (try_bucket))
 
 struct RemoteRemoved {
   std::string name;

@@ -57,6 +57,8 @@ doc::Restore restore_document(const restoring::Job& job) {
   doc::Restore out;
   out.name = restoring::job_name(job.id());
   out.type = restore_word(restoring::Kind_Name(job.kind()));
+  out.tenant = doc::text_if_set(job.tenant());
+  if (out.tenant) out.type = "tenant";
   out.state = restore_word(restoring::State_Name(job.state()));
   out.phase = restore_word(restoring::Phase_Name(progress.phase()));
   out.dry_run = job.dry_run();
@@ -86,6 +88,22 @@ doc::Restore restore_document(const restoring::Job& job) {
   return out;
 }
 
+ServiceJobView restore_job_view(const restoring::Job& job) {
+  const doc::Restore shown = restore_document(job);
+  const bool waits = job.state() == restoring::STATE_RUNNING && shown.problem;
+  const std::string subject =
+      fmt::format("{}{} from {}", shown.dry_run ? "dry run: " : "", shown.bucket.value_or(shown.tenant.value_or("all buckets")),
+                  shown.backup.value_or(shown.from.value_or("")));
+  return {job.kind() == restoring::KIND_DRILL ? "drill" : "restore",
+          shown.name,
+          waits ? "waiting" : shown.state,
+          shown.problem.value_or(subject),
+          "gabion admin backup restore --status " + shown.name,
+          job.started_us(),
+          shown.fraction,
+          shown.failed};
+}
+
 Result<object> restore_json(const Result<restoring::Job>& job) {
   if (!job) return job.error();
   return doc::write(restore_document(*job));
@@ -107,8 +125,11 @@ Result<void> read_restore_location(const object& body, restoring::Wish& wish) {
   if (!is_directory && !is_bucket) {
     return Error(Errc::invalid, "give backup, or an absolute directory, or endpoint and repositoryBucket");
   }
+  TRY(const std::string as_of, text_in(body, "asOf"));
+  location.as_of = parse_exact_date(as_of).value_or(0);
+  if (!as_of.empty() && location.as_of == 0) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", as_of));
   if (!wish.bucket.empty() || !wish.tenant.empty() || !wish.prefix.empty() || !wish.to.empty()) {
-    return Error(Errc::invalid, "a repository that no backup names is restored as a whole");
+    return Error(Errc::invalid, "a repository that no backup names is restored as a whole; attach it to restore a part");
   }
   return {};
 }
@@ -130,20 +151,30 @@ Result<restoring::Wish> restore_wish(const object& body) {
       return Error(Errc::invalid, fmt::format("unknown member '{}'", std::string_view(member.key())));
     }
   }
+  TRY(std::string key, text_in(body, "key"));
+  if (key.empty() && body.contains("key")) return Error(Errc::invalid, "the key is empty");
+  if (!key.empty() && !wish.prefix.empty()) return Error(Errc::invalid, "give either key or prefix");
+  wish.exact = !key.empty();
+  if (wish.exact) wish.prefix = std::move(key);
   TRY(wish.dry_run, flag_in(body, "dryRun"));
   TRY(const bool in_place, flag_in(body, "inPlace"));
   wish.at = parse_exact_date(at);
   if (!at.empty() && !wish.at) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", at));
   if (wish.backup.empty()) {
     TRY_OK(read_restore_location(body, wish));
-  } else if (wish.bucket.empty() || in_place != wish.to.empty()) {
-    return Error(Errc::invalid, "give bucket, and either to or inPlace");
+    return wish;
+  }
+  if (body.contains("asOf")) return Error(Errc::invalid, "asOf needs an S3 location; or attach the repository with it");
+  const bool is_tenant = wish.bucket.empty() && !wish.tenant.empty() && wish.prefix.empty() && wish.to.empty() && !in_place;
+  if (!is_tenant && (wish.bucket.empty() || in_place != wish.to.empty())) {
+    return Error(Errc::invalid, "give tenant alone, or bucket and either to or inPlace");
   }
   return wish;
 }
 
-task<Result<object>> start_restore(RestoreCall& call) {
+task<Result<object>> start_job(RestoreCall& call, bool undeletes) {
   CO_TRY(restoring::Wish wish, restore_wish(call.body));
+  wish.undeletes = undeletes;
   CO_TRY(const bool confirmed, flag_in(call.body, "confirmed"));
   const restoring::Services& services = call.restores.services();
   if (!wish.backup.empty()) {
@@ -151,7 +182,7 @@ task<Result<object>> start_restore(RestoreCall& call) {
     if (const std::uint32_t node = found.definition.node(); node != 0 && node != services.self) {
       AdminRequest request;
       request.method = "POST";
-      request.path = kRestoresPath;
+      request.path = std::string(kRestoresPath) + (undeletes ? "/undeletions" : "");
       request.body = boost::json::serialize(call.body);
       CO_TRY(const AdminAnswer answer, co_await call.ask(call.ctx, NodeId{node}, std::move(request)));
       co_return answered_body(answer);
@@ -161,6 +192,11 @@ task<Result<object>> start_restore(RestoreCall& call) {
   if (plan.question.empty()) co_return doc::write(restore_document(plan.job));
   co_return doc::write(doc::RestoreQuestion{std::move(plan.question)});
 }
+
+task<Result<object>> start_restore(RestoreCall& call) { return start_job(call, false); }
+
+// It has a path of its own, so that the audit log shows it.
+task<Result<object>> start_undeletion(RestoreCall& call) { return start_job(call, true); }
 
 task<Result<object>> start_drill(RestoreCall& call) {
   CO_TRY(std::string name, text_in(call.body, "backup"));
@@ -216,9 +252,13 @@ struct RestoreRoute {
 constexpr std::array kRestoreRoutes = {
     RestoreRoute{http_get<doc::RestoreList>("restores", "ListRestores", "Running and recent restores and drills."),
                  list_restores},
+    RestoreRoute{
+        http_post<doc::Either<doc::Restore, doc::RestoreQuestion>, doc::BackupRestoreRequest>(
+            "restores", "StartRestore", "Restore a bucket, a tenant or the cluster, or continue an interrupted restore."),
+        start_restore},
     RestoreRoute{http_post<doc::Either<doc::Restore, doc::RestoreQuestion>, doc::BackupRestoreRequest>(
-                     "restores", "StartRestore", "Restore a bucket or the cluster, or continue an interrupted restore."),
-                 start_restore},
+                     "restores/undeletions", "StartUndeletion", "The same, against a deletion or an order to destroy."),
+                 start_undeletion},
     RestoreRoute{
         http_post<doc::Restore, doc::DrillRequest>("restores/drills", "StartDrill", "Restore a sample of a backup as a test."),
         start_drill},
@@ -250,6 +290,7 @@ task<Result<void>> RestoreApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto jobs, co_await restores_.jobs().list(ctx));
   for (const restoring::Job& job : jobs) {
     const std::string name = restoring::job_name(job.id());
+    view.service_jobs.push_back(restore_job_view(job));
     if (job.state() == restoring::STATE_RUNNING && !job.problem().empty() && job.kind() != restoring::KIND_DRILL) {
       view.reported.push_back({Health::warn, "RESTORE_WAITING", fmt::format("the restore {} waits: {}", name, job.problem()),
                                "gabion admin backup restore --status " + name});

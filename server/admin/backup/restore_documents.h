@@ -10,21 +10,22 @@
 
 namespace gabion::serve::doc {
 
-// Either `backup` with a bucket, or for the whole cluster a repository's directory or S3 location and its passphrase.
+// Either `backup` with a tenant or a bucket, or for the whole cluster a repository's directory or S3 location and its passphrase.
 struct BackupRestoreRequest {
-  std::optional<std::string> backup, tenant, bucket, prefix, to;
+  std::optional<std::string> backup, tenant, bucket, prefix, key, to;
   std::optional<bool> in_place;
   std::optional<std::string> directory, passphrase;
   std::optional<std::string> endpoint, repository_bucket, repository_prefix, access_key, secret_key, session_token, region,
       ca_certificates;
   std::optional<Time> at;                  // absent: the latest
   std::optional<std::string> at_as_given;  // a request that repeats it continues the earlier restore
+  std::optional<Time> as_of;               // a versioned S3 location is read as it was then
   std::optional<bool> dry_run, confirmed;
 };
 BOOST_DESCRIBE_STRUCT(BackupRestoreRequest, (),
                       (backup, tenant, bucket, prefix, to, in_place, directory, passphrase, endpoint, repository_bucket,
                        repository_prefix, access_key, secret_key, session_token, region, ca_certificates, at, at_as_given,
-                       dry_run, confirmed))
+                       dry_run, confirmed, key, as_of))
 
 struct DrillRequest {
   std::string backup;
@@ -39,11 +40,11 @@ BOOST_DESCRIBE_STRUCT(RestoreQuestion, (), (question))
 
 struct Restore {
   std::string name;
-  std::string type;   // cluster, copy, in-place or drill
+  std::string type;   // cluster, tenant, copy, in-place or drill
   std::string state;  // running, done, incomplete, failed or cancelled
   std::string phase;
   bool dry_run = false;
-  std::optional<std::string> backup, from, bucket, prefix, to, current_bucket, node, problem;
+  std::optional<std::string> backup, from, tenant, bucket, prefix, to, current_bucket, node, problem;
   std::string at;  // RFC 3339, to the microsecond
   Time started;
   std::optional<Time> finished;
@@ -56,7 +57,7 @@ struct Restore {
 BOOST_DESCRIBE_STRUCT(Restore, (),
                       (name, type, state, phase, dry_run, backup, from, bucket, prefix, to, current_bucket, node, problem, at,
                        started, finished, fraction, total_versions, total_bytes, versions, bytes, unchanged, deleted, destroyed,
-                       failed, held_buckets, finding_pages, notes))
+                       failed, held_buckets, finding_pages, notes, tenant))
 
 struct RestoreList {
   std::vector<Restore> items;

@@ -5,6 +5,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/narrowing.h"
 #include "metadata/level.h"
 #include "ring/ring.h"
 #include "tests/support/sim/data_tasks.h"
@@ -46,8 +47,18 @@ backup::Work backup_work(Site& site, Process& process) {
   const auto snapshots = [needs](const backup::Definition&) -> backup::Snapshots {
     return [capture = std::make_shared<backup::restore::Capture>(needs, "", "")](Context ctx) { return capture->snapshot(ctx); };
   };
-  return {process.backups, process.metadata, process.blocks, process.keys, site.world.clock(), kSelf, std::chrono::seconds(2), 2,
-          snapshots,       process.versions, process.bytes};
+  return {process.backups,
+          process.metadata,
+          process.blocks,
+          process.keys,
+          site.world.clock(),
+          kSelf,
+          std::chrono::seconds(2),
+          2,
+          snapshots,
+          backup::restore::redact_snapshot,
+          process.versions,
+          process.bytes};
 }
 
 ring::Ring ring_of(Rng& rng, erasure::Profile profile) {

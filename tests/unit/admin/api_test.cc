@@ -2,9 +2,12 @@
 #include "server/admin/admin_api.h"
 
 #include <boost/json.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/async.h"
 #include "fake_control.h"
+#include "server/admin/admin_part.h"
 #include "server/admin/health/cluster_health.h"
 #include "tests/support/helpers/run.h"
 
@@ -256,6 +259,29 @@ TEST_CASE("an audit log that fails or has lost records is a warning, and so is a
   }
   CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records since it started",
                                           "the clock of n4 is 2h slow; the node uses cluster time instead"});
+}
+
+TEST_CASE("a status that lacks a part, and rows of other keys, are reported for as long as they last") {
+  struct Part final : serve::AdminPart {
+    bool serves(std::string_view) const override { return false; }
+    task<Result<boost::json::object>> answer(Context, std::string, std::string, boost::json::object body) override {
+      co_return body;
+    }
+    task<Result<void>> report(Context, serve::ClusterView&) override { co_return outcome; }
+    Result<void> outcome;
+  } part;
+  serve::AdminParts parts;
+  parts.add(part);
+  asio::thread_pool thread(1);
+  for (const bool is_broken : {true, false}) {
+    serve::ClusterView view = example_view();
+    part.outcome = is_broken ? Error(Errc::unavailable, "no leader") : Result<void>();
+    view.nodes[1].foreign_rows = is_broken ? 3 : 0;  // a restart resets the counter
+    block_on(thread.get_executor(), parts.report(Context(), view));
+    for (const char* const code : {"STATUS_INCOMPLETE", "METADATA_MISMATCH"}) {
+      CHECK(std::ranges::count(serve::problems(view), code, &serve::Problem::code) == (is_broken ? 1 : 0));
+    }
+  }
 }
 
 TEST_CASE("more drives down than parity is an error, not a warning") {

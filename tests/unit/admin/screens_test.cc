@@ -162,9 +162,9 @@ TEST_CASE("drives, ring, capacity, raft") {
   rig.control.cluster.nodes.resize(1);
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
-        "NODE   RAW        USED      USED%  FREE      FREE AT 4+2  SAVED\n"
-        "n1     100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     -\n"
-        "total  100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     0 B\n");
+        "NODE   RAW        USED      USED%  FREE      FREE AT 4+2  SAVED  RECLAIMABLE  STORED\n"
+        "n1     100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     -      0 B          -\n"
+        "total  100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     0 B    0 B          3.0 GiB\n");
   // A new leader knows of no figures before the node has reported to it.
   rig.control.cluster.drives[0].capacity = 0;
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
@@ -175,9 +175,9 @@ TEST_CASE("drives, ring, capacity, raft") {
         "01000000000000000000000000000000  -\n");
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
-        "NODE   RAW  USED  USED%  FREE  FREE AT 4+2  SAVED\n"
-        "n1     -    -     -      -     -            -\n"
-        "total  -    -     -      -     -            0 B\n");
+        "NODE   RAW  USED  USED%  FREE  FREE AT 4+2  SAVED  RECLAIMABLE  STORED\n"
+        "n1     -    -     -      -     -            -      -            -\n"
+        "total  -    -     -      -     -            0 B    -            3.0 GiB\n");
   CHECK(rig.admin(admin::raft_status) == Exit::ok);
   CHECK(rig.out ==
         "GROUP  TERM  COMMITTED  APPLIED  MEMBER  ROLE     MATCHED  BEHIND\n"

@@ -1,0 +1,101 @@
+// How the worker notices that the repository lacks files, or that it or the cluster was put back to an earlier copy.
+#include <algorithm>
+
+#include "common/for_each_index.h"
+#include "common/log.h"
+#include "maintenance/backup/passphrases.h"
+#include "maintenance/backup/repository/repair.h"
+#include "maintenance/backup/worker.h"
+
+namespace gabion::backup {
+
+void Worker::doubt_repository() {
+  knows_saved_ = false;
+  compare_all_at_ = survey_at_ = TimePoint::min();
+}
+
+// Any older copy of the whole repository lacks the latest commit, so that one bucket usually stands for all.
+task<Result<std::vector<std::string>>> Worker::compare_buckets(repository::Repository repository, bool all) {
+  constexpr std::size_t kBucketsComparedAtOnce = 16;
+  constexpr Duration kCompareAllInterval = std::chrono::hours(1);
+  all = all || !buckets_.contains(last_committed_);
+  std::map<metadata::BucketId, std::string> expected;
+  for (const auto& [id, bucket] : buckets_) {
+    if (bucket.cursor.id().empty() || bucket.busy || (!all && id != last_committed_)) continue;
+    expected.emplace(id, bucket.cursor.SerializeAsString());
+  }
+  std::vector<metadata::BucketId> ids;
+  ids.reserve(expected.size());
+  for (const auto& [id, cursor] : expected) ids.push_back(id);
+  std::vector<std::string> lacking;
+  const auto compare = [&](std::size_t i) -> task<Result<void>> {
+    const auto saved = co_await repository.bucket(repository::bucket_id(cluster_, ids[i]));
+    if (!saved && saved.error().code != Errc::not_found) co_return saved.error();
+    const auto now = buckets_.find(ids[i]);
+    if (now == buckets_.end() || now->second.busy || now->second.retry.backoff.has_failed()) co_return Result<void>();
+    const std::string& cursor = expected.at(ids[i]);
+    if (now->second.cursor.SerializeAsString() != cursor || (saved && saved->cursor == cursor)) co_return Result<void>();
+    lacking.push_back(now->second.info.bucket().name());
+    enqueue(ids[i]);
+    co_return Result<void>();
+  };
+  CO_CHECK(co_await for_each_index(ids.size(), kBucketsComparedAtOnce, compare));
+  if (!all && !lacking.empty()) co_return co_await compare_buckets(std::move(repository), true);
+  if (all) compare_all_at_ = work_.clock.now() + kCompareAllInterval;
+  if (!buckets_.contains(last_committed_) && !ids.empty()) last_committed_ = ids.front();
+  if (lacking.empty()) co_return lacking;
+  knows_saved_ = false;
+  LOG(warn, "backup", "the repository lacks what was saved to it; saving that again", field("backup", definition_.name()),
+      field("buckets", lacking.size()));
+  co_return lacking;
+}
+
+task<Result<void>> Worker::find_missing_files(repository::Repository repository) {
+  constexpr std::size_t kBucketsListedAtOnce = 8;
+  const auto unlocks = co_await apply_unlock_files(repository, definition_);
+  if (!unlocks && unlocks.error().code != Errc::denied) co_return unlocks;  // a lock ends in time
+  CO_TRY(const bool has_configuration, co_await repository::seems_whole(repository, repository::kConfigShelf));
+  if (!has_configuration) {
+    const auto newest = co_await repository.config(std::nullopt);
+    configuration_is_damaged_ = !newest || !newest->problem.empty();
+    CO_CHECK(co_await save_configuration(repository));
+  }
+  std::vector<metadata::BucketId> ids;
+  ids.reserve(buckets_.size());
+  for (const auto& [id, bucket] : buckets_) ids.push_back(id);
+  const auto look = [&](std::size_t i) -> task<Result<void>> {
+    CO_TRY(const bool whole, co_await repository::seems_whole(repository, repository::bucket_id(cluster_, ids[i])));
+    const auto bucket = buckets_.find(ids[i]);
+    if (bucket != buckets_.end() && (!whole || !bucket->second.damage.empty())) bucket->second.suspect = true;
+    co_return Result<void>();
+  };
+  co_return co_await for_each_index(ids.size(), kBucketsListedAtOnce, look);
+}
+
+// A bucket that is no longer followed is scanned again, and the times since its last commit count as a gap.
+task<Result<void>> Worker::check_epochs(const std::vector<repository::SavedBucket>& saved) {
+  std::uint64_t latest = status_.epoch();
+  for (const repository::SavedBucket& bucket : saved) {
+    BucketCursor cursor;
+    if (bucket.info.cluster() != cluster_ || !cursor.ParseFromString(bucket.cursor)) continue;
+    if (cursor.id() != definition_.id() || cursor.epoch() <= status_.epoch()) continue;
+    LOG(warn, "backup", "the repository has changes that this cluster lacks: the cluster was put back or cloned",
+        field("backup", definition_.name()), field("bucket", bucket.info.bucket().name()));
+    CO_CHECK(co_await stop_following(work_, definition_, bucket.info.bucket().id()));
+    status_.set_gap_us(work_.clock.wall());
+    latest = std::max<std::uint64_t>(latest, cursor.epoch());
+  }
+  status_.set_epoch(latest);
+  co_return Result<void>();
+}
+
+// A cluster whose metadata is full must still be backed up, so the wait for the status is short.
+task<void> Worker::begin_epoch() {
+  constexpr Duration kPatience = std::chrono::seconds(2), kPoll = std::chrono::milliseconds(10);
+  status_.set_epoch(status_.epoch() + 1);
+  changed_ = true;
+  const TimePoint end = work_.clock.now() + kPatience;
+  while (!stopping() && reported_epoch_ != status_.epoch() && work_.clock.now() < end) co_await work_.clock.sleep(kPoll);
+}
+
+}  // namespace gabion::backup

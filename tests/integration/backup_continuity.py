@@ -1,0 +1,126 @@
+"""The repository or the server is put back, the target is away, and the clock jumps. A backup that is current has everything."""
+
+import os
+import shutil
+import time
+
+from disaster import Repository, flush, moment
+from operator_cli import admin, problems, wait_status
+from outcome import check, check_equal, run_test, say
+from replication import must
+from server import Server, pause
+from shifted import DAY, SharedShift
+from swift_api import Account
+from trio import Snapshot
+
+INVALID, FAILED = 2, 10
+
+
+def check_recovery(repository, directory, objects, users=()):
+    with Server(directory, drives=1) as server:
+        repository.restore(server, "--yes", "--wait")
+        s3 = server.s3()
+        for (bucket, key), content in objects.items():
+            answer = s3.get(bucket, key)
+            check_equal(answer.body if answer.ok else None, content, f"{bucket}/{key} after the recovery")
+        check(all(user in admin(server, "user", "ls").stdout for user in users), "a user is missing after the recovery")
+
+
+def put(server, objects, bucket, key):
+    server.s3().create_bucket(bucket)
+    objects[bucket, key] = os.urandom(20_000)
+    must(server.s3().put(bucket, key, objects[bucket, key]))
+
+
+def disks_in_rotation(server, repository, objects, directory):
+    other = shutil.copytree(repository.path, directory / "other")
+    for day in ("tuesday", "wednesday"):
+        put(server, objects, "docs", day)
+        put(server, objects, day, "x")
+        admin(server, "user", "create", day)
+        flush(server)
+        away = repository.path.rename(directory / "away")
+        other.rename(repository.path)
+        away.rename(other)
+        flush(server)
+        check_recovery(repository, directory / day, objects, [day])
+
+
+def folders_are_gone(server, repository, objects, directory):
+    for folder in repository.path.glob("*/*-*"):
+        shutil.rmtree(folder)
+    flush(server)
+    check_recovery(repository, directory, objects)
+
+
+def server_put_back(server, repository, objects, directory):
+    server.stop()
+    snapshot = Snapshot(server.drives, directory / "snapshot")
+    put(server.start(), objects, "docs", "forgotten")
+    flush(server)
+    server.stop()
+    snapshot.put_back()
+    objects["docs", "forgotten"] = None
+    put(server.start(), objects, "docs", "instead")
+    flush(server)
+    check("BACKUP_GAP" in problems(wait_status(server, bool, "a status")), "the other history is not reported")
+    check_recovery(repository, directory / "recovered", objects)
+
+
+def target_away(server, repository, _, directory):
+    away = repository.path.rename(directory.with_name("unmounted"))
+    must(server.s3().create_bucket("made-in-the-outage"))
+    pause(8)
+    during = moment()
+    away.rename(repository.path)
+    flush(server)
+    with Server(directory, drives=1) as empty:
+        refusal = repository.restore(empty, "--at", during, "--yes", "--wait", code=INVALID).stderr
+    check("while the backup was not running" in refusal, refusal)
+
+
+def mistaken_expiry(server, *_):
+    swift = Account.of(server)
+    before = moment()
+    swift.must("POST", "docs/monday", {"X-Delete-At": str(int(time.time()) + 3600)})
+    flush(server)
+    admin(server, "backup", "restore", "main", "--bucket", "docs", "--at", before, "--in-place", "--yes", "--wait")
+    check("x-delete-at" not in swift.must("HEAD", "docs/monday").headers, "the object still expires")
+
+
+def damaged_pack(server, repository, *_):
+    pack = max(repository.path.glob("packs/*/*"), key=lambda path: path.stat().st_size)
+    intact = pack.read_bytes()
+    pack.write_bytes(intact[:5000] + bytes([intact[5000] ^ 1]) + intact[5001:])
+    admin(server, "backup", "verify", "main", "--read", "100%", code=FAILED)
+    admin(server, "backup", "verify", "main", code=FAILED)
+    pack.write_bytes(intact)
+    admin(server, "backup", "verify", "main", "--read", "100%")
+    wait_status(server, lambda status: "BACKUP_CHECK_FAILED" not in problems(status), "the alarm has ended")
+
+
+def main(directory):
+    clock, repository, objects = SharedShift(directory / "shift"), Repository(directory), {}
+
+    def clock_ahead(server, repository, objects, directory):
+        clock.set(700 * DAY)
+        pause(3)
+        server.admin_environment = clock.environment
+        admin(server, "user", "create", "during-the-jump")
+        flush(server)
+        clock.set(0)
+        pause(3)
+        admin(server, "user", "create", "after-the-jump")
+        put(server, objects, "docs", "after-the-jump")
+        flush(server)
+        check_recovery(repository, directory, objects, ["during-the-jump", "after-the-jump"])
+
+    with Server(directory / "server", drives=1, arguments=["--backup-interval", "1"], environment=clock.environment) as server:
+        put(server, objects, "docs", "monday")
+        repository.add(server)
+        for case in (disks_in_rotation, folders_are_gone, server_put_back, target_away, mistaken_expiry, damaged_pack, clock_ahead):
+            say(case.__name__)
+            case(server, repository, objects, directory / case.__name__)
+
+
+run_test(main)

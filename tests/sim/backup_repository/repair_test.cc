@@ -1,0 +1,107 @@
+// Files are lost at random, with the repair that a backup does.
+#include <array>
+#include <catch2/catch_test_macros.hpp>
+
+#include "maintenance/backup/repository/repair.h"
+#include "tests/sim/backup_repository/rig.h"
+
+namespace gabion::test {
+namespace {
+
+Verified verify_for_repair(Rig& rig) {
+  VerifyOptions options;
+  options.read_share = 1;
+  options.repairs = true;
+  return MUST(rig.world.run(verify(*rig.repository, std::move(options), Pace())));
+}
+
+void repair(Rig& rig, Loss loss) {
+  for (const auto& [id, harm] : verify_for_repair(rig).harm) {
+    rig.wait(1);
+    if (MUST(rig.world.run(note_harm(*rig.repository, id, harm, loss)))) rig.must_back_up(true);
+  }
+  if (loss == Loss::accept) rig.must_prune("1d");
+}
+
+// True if a file of the kind is gone with all its copies.
+bool lose_files(Rig& rig, const std::string& kind) {
+  bool is_lost = false;
+  for (const std::string& file : rig.files_in(kind)) {
+    if (file.ends_with(".copy") || rig.dice.below(3) != 0) continue;
+    MUST(rig.disk->remove(file));
+    is_lost = is_lost || kind == "packs/" || (rig.dice.below(2) == 0 && rig.disk->remove(file + ".copy"));
+  }
+  return is_lost;
+}
+
+}  // namespace
+
+TEST_CASE("a full read that coincides with the daily verification reads everything") {
+  Rig rig(1, false);
+  for (int round = 0; round < 4; ++round) {
+    rig.change(30);
+    rig.must_back_up();
+  }
+  VerifyOptions both;
+  both.read_share = 1;
+  both.turns = 30;
+  const Verified verified = MUST(rig.world.run(verify(*rig.repository, std::move(both), Pace())));
+  CHECK(verified.read_versions == verify_for_repair(rig).read_versions);
+}
+
+TEST_CASE("a new scan is the latest point although a clock was ahead during the previous one") {
+  for (const WallMicros ahead : {3'000'000ULL, 400 * 86'400'000'000ULL}) {
+    INFO("ahead by " << ahead);
+    Rig rig(1, false);
+    Commit commit;
+    commit.through_us = rig.now() + ahead;  // times in the journal never go back
+    for (const char* key : {"abandoned", "current"}) {
+      const auto writer = MUST(rig.world.run(Writer::open(*rig.repository, rig.info)));
+      const std::vector<Row> rows(1, make_row(key, 1, 2, 100));
+      writer->begin_scan();
+      MUST(rig.world.run(writer->write(rows, leaves_of(rows, rig.opened))));
+      writer->end_scan(rig.now());
+      MUST(rig.world.run(writer->commit(commit)));
+      const Contents latest = MUST(rig.read(Query()));
+      REQUIRE(latest.size() == 1);
+      CHECK(latest.begin()->first.first == key);
+      rig.wait(1'000'000);
+    }
+  }
+}
+
+TEST_CASE("after any loss of files the latest point is whole again, and no earlier one is silently wrong") {
+  for (std::uint64_t seed = 1; seed <= number_from("GABION_SIM_SEEDS", 24); ++seed) {
+    INFO("seed " << seed);
+    Rig rig(seed, seed % 2 == 0);
+    for (int round = 0; round < 4; ++round) {
+      rig.change(30);
+      rig.must_back_up();
+    }
+    const WallMicros before = rig.points().back().to_us();
+    const std::string kind = std::array{"packs/", "tables/", "keys/"}[seed % 3];
+    if (lose_files(rig, kind) && kind != "tables/") CHECK(!MUST(rig.world.run(seems_whole(*rig.repository, rig.id))));
+    repair(rig, kind == "keys/" ? Loss::accept : Loss::keep);
+    CHECK(MUST(rig.read(Query())) == rig.expected(rig.now()));
+    repair(rig, Loss::accept);
+    CHECK(verify_for_repair(rig).damaged == 0);
+    CHECK(MUST(rig.world.run(seems_whole(*rig.repository, rig.id))));
+
+    Query earlier;
+    earlier.at = before;
+    const auto then = rig.read(earlier);
+    if (then) {
+      Contents expected = rig.expected(before);
+      for (const auto& [version, content] : *then) {
+        if (content.starts_with('!') && expected.contains(version)) expected[version] = content;
+      }
+      CHECK(*then == expected);
+    }
+    CHECK((then || kind != "packs/"));
+    rig.change(30);
+    rig.must_back_up();
+    CHECK(MUST(rig.read(Query())) == rig.expected(rig.now()));
+  }
+}
+
+}  // namespace gabion::test
