@@ -5,6 +5,7 @@ endfunction()
 
 gabion_web(cluster_nodes)
 gabion_web(standalone_admin)
+gabion_web(backup)
 gabion_web(tenant)
 gabion_web(account)
 gabion_web(openid ${CMAKE_CURRENT_BINARY_DIR}/openid)

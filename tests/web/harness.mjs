@@ -127,7 +127,7 @@ export async function inspect(page, name) {
 }
 
 /** Signed requests to the S3 port. `disk` calls the disk API and returns its JSON; `s3` returns a successful Response. */
-export function client({ access_key, secret_key }) {
+export function client({ access_key, secret_key }, endpoint = given.s3) {
   const aws = new AwsClient({
     accessKeyId: access_key,
     secretAccessKey: secret_key,
@@ -136,7 +136,7 @@ export function client({ access_key, secret_key }) {
     retries: 3,
   });
   const s3 = async (method, path, body, headers) => {
-    const response = await aws.fetch(`${given.s3}/${path}`, { method, body, headers });
+    const response = await aws.fetch(`${endpoint}/${path}`, { method, body, headers });
     if (!response.ok) assert.fail(`${method} ${path}: ${response.status} ${await response.text()}`);
     return response;
   };

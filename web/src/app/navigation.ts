@@ -1,17 +1,22 @@
 // The areas of the application, and the menu that each role sees.
 import {
   Activity,
+  Archive,
   Building2,
   ChartColumn,
+  Cloud,
   Cylinder,
   Folder,
   FolderSearch,
   HardDrive,
   HeartPulse,
+  History,
+  Import,
   KeyRound,
   Link,
   ListChecks,
   Receipt,
+  Repeat,
   ScrollText,
   Server as ServerIcon,
   ShieldCheck,
@@ -27,6 +32,7 @@ import { t } from "./texts";
 export type AreaLoader = () => Promise<{ default: ComponentType }>;
 
 const loadFiles = () => import("../files/index");
+const loadBackup = () => import("../backup/index");
 
 /** By the first segment of a route. Each is a chunk that loads when it is first shown. */
 export const AREAS = new Map<string, AreaLoader>([
@@ -38,6 +44,11 @@ export const AREAS = new Map<string, AreaLoader>([
   ["account", () => import("../account/index")],
   ["tenant", () => import("../tenant/index")],
   ["cluster", () => import("../cluster/index")],
+  ["backups", loadBackup],
+  ["restores", loadBackup],
+  ["replication", loadBackup],
+  ["imports", loadBackup],
+  ["remotes", loadBackup],
 ]);
 
 /** The item with the longest path that begins the route is marked as current. */
@@ -81,6 +92,13 @@ export function sectionsFor(server: Server, session: Session): Section[] {
       operator && ["cluster/jobs", t("jobs"), ListChecks],
       operator && ["cluster/tenants", t("tenants"), Building2],
       operator && ["cluster/audit", t("audit"), ScrollText],
+    ]),
+    section(t("backupAndTransfer"), [
+      operator && ["backups", t("backups"), Archive],
+      operator && ["restores", t("restores"), History],
+      operator && ["replication", t("replication"), Repeat],
+      operator && ["imports", t("imports"), Import],
+      operator && ["remotes", t("remotes"), Cloud],
     ]),
   ].filter(({ items }) => items.length > 0);
 }

@@ -37,4 +37,11 @@ export const t = defineTexts({
   jobs: ["Jobs", "任务"],
   tenants: ["Tenants", "租户管理"],
   audit: ["Audit log", "审计日志"],
+
+  backupAndTransfer: ["Backup and transfer", "备份与迁移"],
+  backups: ["Backups", "备份"],
+  restores: ["Restores", "恢复"],
+  replication: ["Replication", "复制"],
+  imports: ["Imports", "导入"],
+  remotes: ["Remotes", "远端"],
 });

@@ -1,5 +1,5 @@
 import type * as Admin from "../generated/admin";
-import { Badge, Card, Command, formatDuration, formatRelative, Name, Table } from "../kit";
+import { Badge, Card, Command, formatDuration, formatRelative, href, Name, Table } from "../kit";
 import { commandLine } from "./action";
 import { t } from "./texts";
 
@@ -11,7 +11,7 @@ const STATES = {
   removing: ["backupRemoving", undefined],
 } as const;
 
-function BackupState({ state }: { state: string }) {
+export function BackupState({ state }: { state: string }) {
   if (!Object.hasOwn(STATES, state)) return <Badge>{state}</Badge>;
   const [text, tone] = STATES[state as keyof typeof STATES];
   return <Badge tone={tone}>{t(text)}</Badge>;
@@ -25,7 +25,14 @@ export function BackupsCard({ backups }: { backups: Admin.BackupSummary[] }) {
         rows={backups}
         rowKey={(one) => one.name}
         columns={[
-          { title: t("backup"), cell: (one) => <Name>{one.name}</Name> },
+          {
+            title: t("backup"),
+            cell: (one) => (
+              <a href={href(["backups", one.name])}>
+                <Name>{one.name}</Name>
+              </a>
+            ),
+          },
           { title: t("state"), cell: (one) => <BackupState state={one.state} /> },
           { title: t("backupLag"), cell: (one) => (one.protectedUntil ? formatDuration(one.lagSeconds) : t("backupIncomplete")) },
           { title: t("lastGoodDrill"), cell: (one) => (one.lastGoodDrill ? formatRelative(one.lastGoodDrill) : t("noDrill")) },

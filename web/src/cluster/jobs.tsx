@@ -152,6 +152,34 @@ function JobLists({ jobs, allPaused, reload }: { jobs: Admin.Job[]; allPaused: b
   );
 }
 
+/** Backups, restores, imports and replication. Their own pages and commands control them. */
+function ServiceJobs({ jobs }: { jobs: Admin.JobList }) {
+  if (jobs.services.length === 0 && !jobs.incomplete) return null;
+  const done = (job: Admin.ServiceJob) => (job.fraction === undefined ? "" : `${Math.floor(job.fraction * 100)}%`);
+  return (
+    <Card title={t("serviceJobs")}>
+      {jobs.incomplete && (
+        <Notice tone="warning">
+          <ServerText>{jobs.incomplete}</ServerText>
+        </Notice>
+      )}
+      <Table
+        label={t("serviceJobs")}
+        rows={jobs.services}
+        rowKey={(job) => `${job.command} ${job.detail}`}
+        columns={[
+          { title: t("job"), cell: (job) => <ServerText>{`${job.type} ${job.name}`}</ServerText> },
+          { title: t("state"), cell: (job) => <span lang="en">{job.state}</span> },
+          { title: t("done"), cell: done, kind: "number", optional: true },
+          { title: t("failedVersions"), cell: (job) => formatNumber(job.failed), kind: "number" },
+          { title: t("details"), cell: (job) => <ServerText>{job.detail}</ServerText> },
+          { title: t("statusCommand"), cell: (job) => <code>{job.command}</code>, optional: true },
+        ]}
+      />
+    </Card>
+  );
+}
+
 export function JobsPage() {
   const work = useLoad(() => Promise.all([get("jobs"), get("repair")]), [], PROGRESS_MS);
   const removeOrphans = () =>
@@ -183,6 +211,7 @@ export function JobsPage() {
           <>
             <BackgroundCard repair={repair} reload={work.reload} />
             <JobLists jobs={jobs.items} allPaused={repair.paused} reload={work.reload} />
+            <ServiceJobs jobs={jobs} />
           </>
         )}
       </Loaded>

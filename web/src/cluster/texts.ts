@@ -214,6 +214,9 @@ export const t = defineTexts({
   cancelled: ["Cancelled", "已取消"],
   jobsInProgress: ["Jobs in progress", "进行中的任务"],
   endedJobs: ["Recent jobs", "最近的任务"],
+  serviceJobs: ["Backups, restores, imports and replication", "备份、恢复、导入与复制"],
+  failedVersions: ["Failed", "失败"],
+  statusCommand: ["Command", "命令"],
   noJobs: ["No job is running", "没有正在运行的任务"],
   noJobsHint: [
     "Jobs start when nodes or drives change, or when you start a scrub.",

@@ -112,6 +112,18 @@ export function Checkbox({ label, hint, disabled, value, onChange }: Bound<boole
   );
 }
 
+export type Bind<Draft> = <Key extends keyof Draft>(key: Key) => { value: Draft[Key]; onChange: (value: Draft[Key]) => void };
+
+/** The values of a form. `bind("name")` gives the properties that tie a field to one of them. */
+export function useDraft<Draft extends object>(initial: Draft | (() => Draft)) {
+  const [draft, setDraft] = useState(initial);
+  const bind = <Key extends keyof Draft>(key: Key) => ({
+    value: draft[key],
+    onChange: (value: Draft[Key]) => setDraft((before) => ({ ...before, [key]: value })),
+  });
+  return [draft, bind] as const;
+}
+
 export interface FormProps {
   /** The form is busy until this settles, and shows what it throws. */
   onSubmit: () => unknown;

@@ -3,8 +3,8 @@ import { Pencil } from "lucide";
 import { admin } from "../api/admin";
 import type * as Admin from "../generated/admin";
 import { Button, Card, Facts, FormDialog, Loaded, Meter, TextField } from "../kit";
-import { common, formatBytes, formatNumber, openDialog, parseBytes, toast, useLoad } from "../kit";
-import { caller, exactBytes, parseCount, useDraft } from "./shared";
+import { common, formatBytes, formatNumber, openDialog, parseBytes, toast, useDraft, useLoad } from "../kit";
+import { caller, exactBytes, parseCount } from "./shared";
 import { t } from "./texts";
 
 type Limits = Partial<Admin.LimitList["items"][number]>;

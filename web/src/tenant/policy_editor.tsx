@@ -2,9 +2,8 @@
 import { Plus } from "lucide";
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { Button, FormDialog, Select, TextArea, TextField, common, messageOf, openDialog, toast } from "../kit";
+import { Button, FormDialog, Select, TextArea, TextField, common, messageOf, openDialog, toast, useDraft } from "../kit";
 import { type Inputs, TEMPLATES, TEMPLATES_OF } from "./policy_templates";
-import { useDraft } from "./shared";
 import { t } from "./texts";
 
 function parsePolicy(text: string): { Statement: unknown } {

@@ -54,16 +54,6 @@ export function exactBytes(bytes: number): string {
   return `${formatNumber(bytes)} B`;
 }
 
-/** The values of a form. `bind("name")` gives the properties that tie a field to one of them. */
-export function useDraft<Draft extends object>(initial: Draft | (() => Draft)) {
-  const [draft, setDraft] = useState(initial);
-  const bind = <Key extends keyof Draft>(key: Key) => ({
-    value: draft[key],
-    onChange: (value: Draft[Key]) => setDraft((before) => ({ ...before, [key]: value })),
-  });
-  return [draft, bind] as const;
-}
-
 export function Group({ title, children }: { title: string; children: ComponentChildren }) {
   return (
     <fieldset class="tenant-group stack">

@@ -1,9 +1,9 @@
 // Who may use a bucket: its policy, and the block on public access.
 import { Pencil, Plus, Trash2 } from "lucide";
 import { xmlText } from "../../api/xml";
-import { Button, Card, Checkbox, Form, Loaded, Notice, attempt, common, confirm, toast, useLoad } from "../../kit";
+import { Button, Card, Checkbox, Form, Loaded, Notice, attempt, common, confirm, toast, useDraft, useLoad } from "../../kit";
 import { PolicyText, editPolicy } from "../policy_editor";
-import { orElse, useDraft } from "../shared";
+import { orElse } from "../shared";
 import { element, field, readSetting, readXml, writeSetting } from "./configuration";
 import { t } from "./texts";
 

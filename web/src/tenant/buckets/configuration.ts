@@ -1,7 +1,7 @@
 // Reading and writing the settings of a bucket. S3 replaces a whole document, so an edit sends back all that it did not change.
 import { type Reply, ApiError } from "../../api/http";
 import { s3 } from "../../api/s3";
-import { escapeXml, parseXml, xmlAll } from "../../api/xml";
+import { escapeXml, parseXml, xmlAll, xmlText } from "../../api/xml";
 import { t as shared } from "../texts";
 
 /** The error code that says that a bucket does not have a setting. */
@@ -13,6 +13,7 @@ const ABSENT = {
   policy: "NoSuchBucketPolicy",
   lifecycle: "NoSuchLifecycleConfiguration",
   cors: "NoSuchCORSConfiguration",
+  replication: "ReplicationConfigurationNotFoundError",
 };
 type Setting = keyof typeof ABSENT;
 
@@ -58,23 +59,35 @@ export function edited(rule: Element | undefined, before: Parts, after: Parts): 
   return [...kept.map(toXml), ...changed.map((name) => after[name])].join("");
 }
 
-const RULE_LISTS = { lifecycle: ["LifecycleConfiguration", "Rule"], cors: ["CORSConfiguration", "CORSRule"] } as const;
+const RULE_LISTS = {
+  lifecycle: ["LifecycleConfiguration", "Rule"],
+  cors: ["CORSConfiguration", "CORSRule"],
+  replication: ["ReplicationConfiguration", "Rule"],
+} as const;
 export type RuleList = keyof typeof RULE_LISTS;
 
 // A part of the lifecycle configuration that travels in a header.
 const TRANSITION_SIZE = "x-amz-transition-default-minimum-object-size";
 
 /** A configuration cannot mix rules with a Filter and old ones with a bare Prefix, so the old form becomes a Filter. */
-function withFilter(rule: Element): Element {
-  for (const prefix of xmlAll(rule, "Prefix")) prefix.replaceWith(parseXml(element("Filter", toXml(prefix))));
+function withFilter(rule: Element, list: RuleList): Element {
+  for (const prefix of xmlAll(rule, "Prefix")) {
+    prefix.replaceWith(parseXml(element("Filter", toXml(prefix))));
+    // The old form of a replication rule sends delete markers without saying so.
+    if (list === "replication" && xmlAll(rule, "DeleteMarkerReplication").length === 0) {
+      rule.append(parseXml(element("DeleteMarkerReplication", field("Status", "Enabled"))));
+    }
+  }
   return rule;
 }
 
 export async function readRules(bucket: string, list: RuleList, signal?: AbortSignal) {
   const reply = await readSetting(bucket, list, signal);
   const transitionSize = reply?.headers.get(TRANSITION_SIZE);
+  const root = parseXml(reply?.text ?? "<None/>");
   return {
-    rules: reply ? [...parseXml(reply.text).children].map(withFilter) : [],
+    rules: xmlAll(root, RULE_LISTS[list][1]).map((rule) => withFilter(rule, list)),
+    role: list === "replication" ? field("Role", xmlText(root, "Role")) : "",
     headers: transitionSize ? { [TRANSITION_SIZE]: transitionSize } : undefined,
   };
 }
@@ -85,11 +98,11 @@ export async function readRules(bucket: string, list: RuleList, signal?: AbortSi
  */
 export async function changeRule(bucket: string, list: RuleList, old: Element | undefined, content?: string): Promise<void> {
   const [rootName, ruleName] = RULE_LISTS[list];
-  const { rules, headers } = await readRules(bucket, list);
+  const { rules, role, headers } = await readRules(bucket, list);
   const texts = rules.map(toXml);
   const index = old ? texts.indexOf(toXml(old)) : texts.length;
   if (index < 0) throw new Error(shared("changedMeanwhile"));
   texts.splice(index, 1, content === undefined ? "" : element(ruleName, content));
   const body = texts.join("");
-  await writeSetting(bucket, list, body && element(rootName, body), headers);
+  await writeSetting(bucket, list, body && element(rootName, role, body), headers);
 }

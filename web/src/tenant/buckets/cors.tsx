@@ -1,7 +1,7 @@
 import { Globe } from "lucide";
 import { xmlAll, xmlText } from "../../api/xml";
-import { Checkbox, FormDialog, Name, TextArea, TextField, common } from "../../kit";
-import { Group, parseCount, useDraft } from "../shared";
+import { Checkbox, FormDialog, Name, TextArea, TextField, common, useDraft } from "../../kit";
+import { Group, parseCount } from "../shared";
 import { type Parts, edited, field } from "./configuration";
 import { Lines, type RuleDialogProps, Rules } from "./rules";
 import { t } from "./texts";

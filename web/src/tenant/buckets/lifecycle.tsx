@@ -1,7 +1,7 @@
 import { CalendarClock, Plus, X } from "lucide";
 import type { ComponentChildren } from "preact";
-import { Badge, Button, Checkbox, FormDialog, Name, Notice, Select, TextField, common } from "../../kit";
-import { Group, explained, useDraft } from "../shared";
+import { Badge, Button, Checkbox, FormDialog, Name, Notice, Select, TextField, common, useDraft } from "../../kit";
+import { Group, explained } from "../shared";
 import { t as shared } from "../texts";
 import { edited } from "./configuration";
 import { type Move, describeActions, describeFilter, draftOf, partsOf } from "./lifecycle_rule";

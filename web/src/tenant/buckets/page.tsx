@@ -11,6 +11,7 @@ import { Cors } from "./cors";
 import { Lifecycle } from "./lifecycle";
 import { diskNames } from "./list";
 import { Protection } from "./protection";
+import { Replication } from "./replication";
 import { t } from "./texts";
 
 async function deleteBucket(name: string) {
@@ -80,6 +81,7 @@ export function BucketPage({ name }: { name: string }) {
                 ["access", t("access"), [<BucketPolicy bucket={name} />, <PublicAccessBlock bucket={name} />]],
                 ["lifecycle", t("lifecycle"), <Lifecycle bucket={name} disk={disk} />],
                 ["cors", t("cors"), <Cors bucket={name} />],
+                !disk && ["replication", t("replication"), <Replication bucket={name} />],
                 mayViewUsage() && ["quota", t("quota"), <LimitsCard of="bucket" name={name} />],
               ]}
             />

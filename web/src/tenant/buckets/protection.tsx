@@ -2,8 +2,8 @@
 import { Pencil } from "lucide";
 import { xmlText } from "../../api/xml";
 import { Badge, Button, Card, FormDialog, Loaded, Notice, Select, TextField } from "../../kit";
-import { common, confirm, openDialog, toast, useLoad } from "../../kit";
-import { parseCount, useDraft } from "../shared";
+import { common, confirm, openDialog, toast, useDraft, useLoad } from "../../kit";
+import { parseCount } from "../shared";
 import { element, field, readXml, writeSetting } from "./configuration";
 import { t } from "./texts";
 

@@ -1,4 +1,4 @@
-// A card that lists, adds, edits and deletes the lifecycle or CORS rules of a bucket.
+// A card that lists, adds, edits and deletes the lifecycle, CORS or replication rules of a bucket.
 import { Pencil, Plus, Trash2 } from "lucide";
 import type { ComponentChildren, ComponentType } from "preact";
 import { xmlText } from "../../api/xml";

@@ -169,6 +169,38 @@ export const t = defineTexts({
     "此集群没有该存储类别。请另选一个，或请运维人员定义。",
   ],
 
+  replication: ["Replication", "复制"],
+  replicationRules: ["Replication rules", "复制规则"],
+  replicationHint: [
+    "Copy existing and new versions to another server. This is not a backup: overwrites are copied too.",
+    "将现有版本和新版本复制到另一台服务器。这不是备份，覆盖操作同样会被复制。",
+  ],
+  noReplicationHint: [
+    "This bucket needs versioning, and an operator must add the other server as a remote for your tenant.",
+    "此存储桶须启用版本控制，且运维人员须为你的租户将目标服务器添加为远端。",
+  ],
+  destination: ["Destination", "目标"],
+  remote: ["Remote", "远端"],
+  remoteHint: ["The name that the operator has given to the other server.", "运维人员为目标服务器设置的名称。"],
+  targetBucket: ["Bucket at the remote", "远端的存储桶"],
+  targetBucketHint: ["It must exist, with versioning enabled.", "必须已存在并启用版本控制。"],
+  withTags: ["With tags", "含标签条件"],
+  taggedHint: [
+    "This rule also selects by tags. Change its filter with an S3 client.",
+    "此规则还按标签筛选，请使用 S3 客户端修改筛选条件。",
+  ],
+  priority: ["Priority", "优先级"],
+  priorityHint: [
+    "If several rules for a destination match, the highest number decides.",
+    "同一目标有多条规则匹配时，以数字最大的为准。",
+  ],
+  sendMarkers: ["Replicate delete markers", "复制删除标记"],
+  sendMarkersHint: [
+    "An object that is deleted here then also appears deleted there.",
+    "在此处删除的对象在目标端也会显示为已删除。",
+  ],
+  ruleOff: ["Inactive", "已停用"],
+
   corsRules: ["CORS rules", "跨域规则"],
   corsHint: [
     "Let pages on other websites use this bucket. The first matching rule applies.",

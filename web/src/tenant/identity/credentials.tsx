@@ -17,8 +17,8 @@ import {
   Notice,
   TextField,
 } from "../../kit";
-import { common, confirm, openDialog, useLoad } from "../../kit";
-import { caller, orElse, useDraft } from "../shared";
+import { common, confirm, openDialog, useDraft, useLoad } from "../../kit";
+import { caller, orElse } from "../shared";
 import { removeSecondFactors, secondFactorsOf } from "./accounts";
 import { t } from "./texts";
 

@@ -1,9 +1,9 @@
 import { KeyRound, Pencil } from "lucide";
 import { iam } from "../../api/iam";
 import { Button, Card, Facts, FormDialog, Name, Select, TextField } from "../../kit";
-import { attempt, common, formatDuration, navigate, openDialog } from "../../kit";
+import { attempt, common, formatDuration, navigate, openDialog, useDraft } from "../../kit";
 import { PolicyDialog, PolicyText, editPolicy } from "../policy_editor";
-import { Sections, pageOf, useDraft } from "../shared";
+import { Sections, pageOf } from "../shared";
 import { type Entity, checkedName, create, getEntity, named } from "./accounts";
 import { HolderList, HolderPage } from "./holder";
 import { Boundary, Policies } from "./permissions";

@@ -3,8 +3,8 @@ import { useState } from "preact/hooks";
 import type { Query } from "../../api/http";
 import { iamList } from "../../api/iam";
 import { xmlText } from "../../api/xml";
-import { Badge, Card, Form, Loaded, Name, Select, Table, TextArea, TextField, useLoad } from "../../kit";
-import { orElse, useDraft } from "../shared";
+import { Badge, Card, Form, Loaded, Name, Select, Table, TextArea, TextField, useDraft, useLoad } from "../../kit";
+import { orElse } from "../shared";
 import { listEntities } from "./accounts";
 import { t } from "./texts";
 

@@ -1,9 +1,9 @@
 import { User } from "lucide";
 import { useState } from "preact/hooks";
 import { iam, selfServicePolicy } from "../../api/iam";
-import { Checkbox, FormDialog, Select, TextField, common, messageOf, navigate } from "../../kit";
+import { Checkbox, FormDialog, Select, TextField, common, messageOf, navigate, useDraft } from "../../kit";
 import { LimitsCard } from "../limits";
-import { Sections, caller, mayViewUsage, pageOf, useDraft } from "../shared";
+import { Sections, caller, mayViewUsage, pageOf } from "../shared";
 import { BUILTIN_PREFIX, checkedName, create } from "./accounts";
 import { Credentials, randomPassword, setPassword, showSignIn } from "./credentials";
 import { HolderList, HolderPage } from "./holder";
