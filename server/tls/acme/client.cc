@@ -16,7 +16,7 @@ namespace {
 using boost::json::array;
 using boost::json::object;
 
-constexpr int kNonceTries = 5;
+constexpr int kNonceTries = 15;
 constexpr int kLooks = 60;
 constexpr Duration kFirstPause = std::chrono::milliseconds(500), kLongestPause = std::chrono::seconds(8);
 constexpr Duration kLongestAskedPause = std::chrono::minutes(1);

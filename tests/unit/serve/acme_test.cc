@@ -144,7 +144,7 @@ struct World {
 
 TEST_CASE("a certificate is got by answering for the host, also when nonces are refused") {
   World w;
-  w.server.stale_nonces = 3;
+  w.server.stale_nonces = 10;
   const auto chain = w.obtain();
   REQUIRE(chain.has_value());
   CHECK(*chain == w.server.chain);
