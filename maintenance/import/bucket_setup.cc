@@ -258,7 +258,6 @@ task<Result<void>> BucketSetup::compare(Setting setting) const {
   co_return Result<void>();
 }
 
-// Lifecycle rules are copied last, by `finish`.
 task<Result<void>> BucketSetup::compare_settings(std::string versioning) const {
   if (!job_.progress.after().empty()) co_return Result<void>();
   if (versioning == "Enabled" && pair_.record.versioning() != metadata::VERSIONING_ENABLED) {
@@ -267,6 +266,7 @@ task<Result<void>> BucketSetup::compare_settings(std::string versioning) const {
   for (const Setting& setting : kCopiedSettings) CO_CHECK(co_await compare(setting));
   CO_CHECK(co_await compare(kEncryptionSetting));
   if (pair_.lists_versions) CO_CHECK(co_await compare(kLockSetting));
+  if (job_.order.was_finished()) CO_CHECK(co_await compare(kLifecycleSetting));  // `finish` copies it
   co_return Result<void>();
 }
 

@@ -182,6 +182,11 @@ task<Result<void>> KeyImport::explain_gap(SourceVersion& source, const s3client:
   co_return Error(Errc::conflict, "newer versions are imported already: delete all versions of the key here to import it again");
 }
 
+bool KeyImport::source_has_gone_back() const {
+  if (source_.empty() || local_.empty() || imports_.back() || is_matched_.back()) return false;
+  return stored_form(source_.back()).modified_us() / 1'000'000 < local_.back().modified / 1'000'000;
+}
+
 task<Result<void>> KeyImport::copy_missing() {
   std::size_t first_new = source_.size();
   while (first_new != 0 && !imports_[first_new - 1] && job_.step() != STEP_VERIFY) --first_new;
@@ -194,6 +199,12 @@ task<Result<void>> KeyImport::copy_missing() {
     CO_TRY(const auto newest, co_await read_local(local_.back()));
     if (!newest || !(is_matched_.back() || is_import(newest->version))) {
       report(source_.back().version, "the key was written here, and is left as it is");
+      co_return Result<void>();
+    }
+    if (source_has_gone_back()) {
+      report(source_.back().version,
+             "the source has an older version than the one imported, as after a restore of a snapshot; the newer one is kept. "
+             "To take the older one, delete all versions of the key here");
       co_return Result<void>();
     }
     newest_sequence_ = newest->version.sequence();
@@ -318,7 +329,8 @@ task<Result<void>> KeyImport::run() {
     if (imports_[i] && !source_[i].delete_marker) CO_CHECK(co_await attempt(source_[i], work));
   }
   CO_CHECK(co_await copy_missing());
-  if (job_.step() != STEP_COPY) CO_CHECK(co_await remove_surplus());
+  const bool keeps_all = job_.step() == STEP_COPY || (job_.step() == STEP_FINISH && source_has_gone_back());
+  if (!keeps_all) CO_CHECK(co_await remove_surplus());
   co_return Result<void>();
 }
 

@@ -35,6 +35,8 @@ class KeyImport {
   task<Result<std::optional<metadata::Object>>> read_local(const metadata::ListedVersion& listed) const;
   bool is_import(const metadata::Version& version) const { return version.source().origin() == bucket_.origin; }
 
+  // The source has replaced the newest version here by an earlier one.
+  bool source_has_gone_back() const;
   task<Result<void>> copy_missing();
   task<Result<void>> copy(SourceVersion& source, const s3client::Listed& listed);
   task<Result<void>> explain_gap(SourceVersion& source, const s3client::Listed& listed);

@@ -156,6 +156,10 @@ def cuts_over(source, s3, target):
         check_same(s3, target.s3, bucket)
     check_equal(target.s3.get_bucket_lifecycle_configuration(Bucket="plain")["Rules"], [EXPIRY_RULE], "the lifecycle rules")
     check_equal(error_of(target.s3.get_bucket_policy, Bucket="plain"), "NoSuchBucketPolicy", "the policy that the source dropped")
+    target.run("verify", "--wait")
+    target.s3.delete_bucket_lifecycle(Bucket="plain")
+    differences = findings(target.document("verify", "--wait", code=10)["verification"])
+    check_equal(differences, {"plain/": "its lifecycle configuration differs"}, "the differences after the last pass")
     admin(target.server, "scrub", "start", "--deep", "--wait")
 
 
@@ -164,7 +168,7 @@ class OddSource(BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
     objects = {key: key.encode() * 40_000 for key in ("z", "a", "broken", "made-up", "word", "failing", "../out")}
-    unlisted, ranges = set(), []
+    unlisted, ranges, years = set(), [], {}
 
     def log_message(self, *arguments):
         pass
@@ -183,9 +187,9 @@ class OddSource(BaseHTTPRequestHandler):
 
     def listing(self, prefix):
         keys = [key for key in self.objects if key.startswith(prefix) and (prefix or key not in self.unlisted)]
-        entry = "<Contents><Key>{}</Key><LastModified>2020-01-02T03:04:05.678Z</LastModified>"
+        entry = "<Contents><Key>{}</Key><LastModified>{}-01-02T03:04:05.678Z</LastModified>"
         entry += '<ETag>"{}"</ETag><Size>{}</Size></Contents>'
-        entries = "".join(entry.format(key, self.etag(key), len(self.objects[key])) for key in keys)
+        entries = "".join(entry.format(key, self.years.get(key, 2020), self.etag(key), len(self.objects[key])) for key in keys)
         self.answer(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode())
 
     def do_GET(self):
@@ -228,6 +232,10 @@ def odd_source(target):
     OddSource.unlisted.add("a")
     status = target.document("finish", "odd", "--yes", "--wait")
     check_equal((status["copiedVersions"], status["removedVersions"]), (5, 0), "order and gaps of a listing do no harm")
+    OddSource.objects["z"], OddSource.years["z"] = b"from a snapshot", 2019
+    target.start("odd")
+    status = target.document("finish", "odd", "--yes", "--wait", code=10)
+    check("an older version" in findings(status["lastCopy"])["odd/z"], "the source that was put back is not named")
     OddSource.objects.clear()
     target.start("odd")
     status = target.document("finish", "odd", "--yes", "--wait", code=10)
