@@ -125,6 +125,7 @@ task<Result<void>> Worker::survey() {
     const auto looked = co_await find_missing_files(repository);
     if (!looked) doubt_repository();
     CO_CHECK(looked);
+    doubts_locks_ = true;
   }
   repository_ = std::move(repository);
   for (auto& [id, bucket] : buckets_) {

@@ -84,6 +84,7 @@ class Worker {
   task<void> keep_caring();
   void finish(Outcome& into, Outcome outcome, std::uint64_t number);
   task<void> keep_locked();
+  task<void> compare_locks();
   task<Result<std::uint64_t>> extend_locks(WallMicros until);
   task<Outcome> prune();
   task<Result<void>> purge_wanted();
@@ -133,6 +134,7 @@ class Worker {
   std::uint64_t purges_seen_ = 0;
   std::uint64_t surveys_begun_ = 0;
   bool configuration_is_damaged_ = false;  // the next survey stores a snapshot in any case
+  bool doubts_locks_ = false;              // each thorough survey sets it
   TimePoint reverify_at_ = TimePoint::min(), schedule_at_ = TimePoint::min(), relock_at_ = TimePoint::min();
   std::optional<metadata::BucketId> cared_for_;  // it is being pruned or purged
 };

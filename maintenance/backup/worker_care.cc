@@ -99,6 +99,7 @@ task<void> Worker::keep_locked() {
     status_.clear_locked_until_us();
     co_return;
   }
+  if (repository_ && std::exchange(doubts_locks_, false)) co_await compare_locks();
   const WallMicros now = work_.clock.believed(), until = now + lock_span(definition_);
   const bool is_due = status_.locked_until_us() < now + definition_.lock_seconds() * 1'000'000 + kRelockEarly;
   if (!is_due || !repository_ || work_.clock.now() < relock_at_) co_return;
@@ -111,6 +112,14 @@ task<void> Worker::keep_locked() {
     relock_at_ = TimePoint::min();
   }
   finish(*status_.mutable_lock(), std::move(outcome), 0);
+}
+
+// An older copy of the repository has older locks.
+task<void> Worker::compare_locks() {
+  const auto until = co_await repository::locks_last_until(*repository_);
+  if (!until || *until / 1'000'000 >= status_.locked_until_us() / 1'000'000) co_return;
+  status_.set_locked_until_us(*until);
+  changed_ = true;
 }
 
 task<Result<std::uint64_t>> Worker::extend_locks(WallMicros until) {

@@ -10,6 +10,7 @@ from outcome import check, check_equal, run_test, wait_until
 from replication import add_remote, histories, must, versioned_bucket
 from s3 import object_path
 from server import ROOT, Server, pause
+from trio import Snapshot
 
 INVALID = 2
 
@@ -54,7 +55,15 @@ def main(directory):
                 flush(old)
                 if days == 60:
                     check(days_locked(s3) >= 7, "a new file has no lock")
+                    far.stop()
+                    snapshot = Snapshot(far.drives, directory / "snapshot")
+                    s3 = far.start().s3()
                 set_lock(old, s3, days)
+            far.stop()
+            snapshot.put_back()
+            s3 = far.start().s3()
+            flush(old)
+            wait_until(lambda: days_locked(s3) >= 60, 60, "the locks of the older copy are extended", 0.2)
             admin(old, "backup", "prune", "main")
             admin(old, "backup", "verify", "main")
         pause(1.1)  # listings have whole seconds

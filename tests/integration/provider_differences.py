@@ -16,7 +16,7 @@ from meddler import Meddler
 from operator_cli import admin
 from outcome import Failed, check, check_equal, run_test, say
 from providers import Provider, as_rule, error, once, query_of, rejects_parameters
-from replication import MIB, add_remote, drain, histories, must, put_rules, rule, status_of, tags_of, versioned_bucket
+from replication import MIB, add_remote, drain, histories, must, put_document, put_rules, rule, status_of, tags_of, versioned_bucket
 from server import Server
 
 INVALID, STILL_RUNNING, FAILED = 2, 7, 10
@@ -72,11 +72,14 @@ def backup(rig, provider):
     check(packs(), "the backup has no pack")
     order = json.loads(admin(server, "destroy", "bucket", bucket, "--confirm", bucket).stdout)["id"]
     purge = admin(server, "backup", "purge", order, WAIT, code=None)
-    admin(server, "backup", "rm", name, "--yes")
     if provider.versioned and not provider.lists_versions:
         check_named(purge, "old versions")
+        suspended = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
+        must(put_document(rig.far.s3(), f"/{bucket}", "versioning", suspended))
+        check_named(admin(server, "backup", "purge", order, WAIT, code=None), "old versions")
     else:
         check_equal((purge.returncode, packs()), (0, []), f"the exit code and the packs after a purge ({purge.stderr})")
+    admin(server, "backup", "rm", name, "--yes")
 
 
 def locked_backup(rig, provider):

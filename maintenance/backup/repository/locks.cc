@@ -41,8 +41,7 @@ task<Result<void>> lock_files(Target& target, const std::vector<std::string>& pa
 }  // namespace
 
 task<Result<std::uint64_t>> extend_locks(Repository repository, WallMicros until, std::set<std::string> retired, Pace pace) {
-  std::vector<std::string> paths(1, kFormatFile);
-  paths.push_back(copy_name(kFormatFile));
+  std::vector<std::string> paths(1, copy_name(kFormatFile));
   CO_TRY(const auto unlocks, co_await repository.target().list(kUnlockFolder, Target::kAll));
   for (const FileInfo& file : unlocks) {
     if (!retired.contains(std::string(original_name(file.name)))) paths.push_back(std::string(kUnlockFolder) + "/" + file.name);
@@ -55,7 +54,13 @@ task<Result<std::uint64_t>> extend_locks(Repository repository, WallMicros until
     CO_CHECK(co_await lock_files(repository.target(), paths, until, pace));
     count += paths.size();
   }
-  co_return count;
+  // The last, as its lock stands for those of all files.
+  CO_CHECK(co_await lock_files(repository.target(), std::vector<std::string>(1, kFormatFile), until, pace));
+  co_return count + 1;
+}
+
+task<Result<WallMicros>> locks_last_until(Repository repository) {
+  co_return co_await repository.target().locked_until(kFormatFile);
 }
 
 }  // namespace gabion::repository

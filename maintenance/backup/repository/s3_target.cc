@@ -57,12 +57,15 @@ class S3Target final : public Target {
     const auto locked = co_await attempt(call);
     if (locked) co_return Result<void>();
     // Servers refuse to shorten a lock.
-    const auto head = co_await client_->head(object(name));
-    if (head) {
-      const auto present = head->headers.find("x-amz-object-lock-retain-until-date");
-      if (present != head->headers.end() && parse_iso_date(present->second) >= until) co_return Result<void>();
-    }
-    co_return locked.error();
+    const auto present = co_await locked_until(std::move(name));
+    co_return present && *present >= until ? Result<void>() : locked.error();
+  }
+
+  task<Result<WallMicros>> locked_until(std::string name) override {
+    const auto call = [&] { return client_->head(object(name)); };
+    CO_TRY(const auto head, co_await attempt(call));
+    const auto until = head.headers.find("x-amz-object-lock-retain-until-date");
+    co_return until == head.headers.end() ? 0 : parse_iso_date(until->second).value_or(0);
   }
 
   task<Result<Bytes>> get(std::string name, std::uint64_t offset, std::size_t length) override {
@@ -148,7 +151,8 @@ class S3Target final : public Target {
     request.query["versioning"];
     const auto answer = co_await client_->call(std::move(request));
     if (!answer) co_return answer.error().code == Errc::invalid ? Result<void>() : target_error(answer.error());
-    if (answer->body.find(">Enabled<") == std::string::npos) co_return Result<void>();
+    const auto says = [&](std::string_view status) { return answer->body.find(status) != std::string::npos; };
+    if (!says(">Enabled<") && !says(">Suspended<")) co_return Result<void>();
     co_return Error(Errc::denied, "the target keeps old versions and does not list them as S3 does; delete them there");
   }
 

@@ -50,6 +50,8 @@ class Target {
   virtual WallMicros locks_for() const { return 0; }
   // Locks the file until at least that time.
   virtual task<Result<void>> lock(std::string, WallMicros) { co_return Error(Errc::invalid, "this target has no Object Lock"); }
+  // 0: the file has no lock.
+  virtual task<Result<WallMicros>> locked_until(std::string) { co_return 0; }
 };
 
 // Calls to the disk run on `blocking`. Use PosixDisk::open_root() for a real directory.

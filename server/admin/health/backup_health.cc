@@ -64,8 +64,12 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
   }
   if (!status.verify().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to verify: " + status.verify().error(), "verify");
   if (!status.prune().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to prune: " + status.prune().error(), "prune");
-  if (!status.lock().error().empty())
+  const std::uint64_t lock_seconds = backup.definition.lock_seconds();
+  if (!status.lock().error().empty()) {
     warn("BACKUP_CHECK_FAILED", "failed to extend its locks: " + status.lock().error(), "status");
+  } else if (status.locked_until_us() != 0 && backup::seconds_since(now, status.locked_until_us()) < lock_seconds) {
+    warn("BACKUP_CHECK_FAILED", fmt::format("has not yet locked all its files for {}", span_text(lock_seconds)), "status");
+  }
   const std::uint64_t untested = backup::drill_age_seconds(backup, now);
   if (!backup.drill.error().empty()) {
     warn("BACKUP_DRILL_FAILED", "failed its drill: " + backup.drill.error(), "drill");
