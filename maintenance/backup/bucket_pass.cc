@@ -130,6 +130,12 @@ task<Result<void>> BucketPass::take_batch() {
   const WallMicros asked = work_.clock.wall();
   CO_TRY(FeedBatch batch, co_await next_batch());
   const WallMicros answered = work_.clock.wall();
+  // A scan of a bucket that is gone, as after the cluster was put back, would make its latest point an empty one.
+  if (batch.scan_began && order_.info.deleted_us() != 0) {
+    order_.progress({.gap = batch.gap});
+    caught_up_ = true;
+    co_return Result<void>();
+  }
   if (batch.scan_began) {
     writer_.begin_scan();
     cursor_.clear_unreadable();

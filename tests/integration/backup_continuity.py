@@ -4,6 +4,7 @@ import os
 import shutil
 import time
 
+from backups import points, saved
 from disaster import Repository, flush, moment
 from operator_cli import admin, problems, wait_status
 from outcome import check, check_equal, run_test, say
@@ -67,6 +68,35 @@ def server_put_back(server, repository, objects, directory):
     check_recovery(repository, directory / "recovered", objects)
 
 
+def numbers_given_again(server, repository, _, directory):
+    """A bucket's number is its position in the log, and the server that was put back uses the same positions again."""
+
+    def make_buckets(stem):
+        names = [f"{stem}-{number}" for number in range(12)]
+        for name in names:
+            must(server.s3().create_bucket(name))
+        for name in names:
+            must(server.s3().put(name, "name", name.encode()))
+        flush(server)
+        return names
+
+    server.stop()
+    snapshot = Snapshot(server.drives, directory / "snapshot")
+    server.start()
+    lost = make_buckets("lost")
+    before = max(point["until"] for point in points(server) if point["bucket"] in lost)
+    server.stop()
+    snapshot.put_back()
+    server.start()
+    shelves = len(list(repository.path.glob("heads/*")))
+    made = make_buckets("made")
+    say(f"{shelves + len(made) - len(list(repository.path.glob('heads/*')))} numbers were given again")
+    check({*lost, *made} <= {point["bucket"] for point in points(server)}, "a bucket has no points")
+    for name in lost:
+        check_equal(saved(server, name), {"name": name.encode()}, name)
+    check(all(point["from"] > before for point in points(server) if point["bucket"] in made), "a new bucket has a lost one's points")
+
+
 def target_away(server, repository, _, directory):
     away = repository.path.rename(directory.with_name("unmounted"))
     must(server.s3().create_bucket("made-in-the-outage"))
@@ -118,7 +148,8 @@ def main(directory):
     with Server(directory / "server", drives=1, arguments=["--backup-interval", "1"], environment=clock.environment) as server:
         put(server, objects, "docs", "monday")
         repository.add(server)
-        for case in (disks_in_rotation, folders_are_gone, server_put_back, target_away, mistaken_expiry, damaged_pack, clock_ahead):
+        for case in (disks_in_rotation, folders_are_gone, server_put_back, target_away, mistaken_expiry, damaged_pack, clock_ahead,
+                     numbers_given_again):  # fmt: skip
             say(case.__name__)
             case(server, repository, objects, directory / case.__name__)
 

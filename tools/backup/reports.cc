@@ -33,7 +33,8 @@ std::string_view state_of(const repository::SavedBucket& bucket) {
 }
 
 task<Result<void>> list_buckets(Session& session) {
-  CO_TRY(const auto buckets, co_await session.repository.buckets());
+  CO_TRY(auto buckets, co_await session.repository.buckets());
+  buckets = repository::with_former_buckets(std::move(buckets));
   admin::Table table({"TENANT", "BUCKET", "KIND", "STATE", "FROM", "TO", "ID"});
   for (const repository::SavedBucket& saved : buckets) {
     const metadata::Bucket& bucket = saved.info.bucket();

@@ -41,6 +41,7 @@ task<Result<repository::SavedBucket>> Session::choose_bucket() {
     if (bucket.id == wanted) co_return bucket;
     if (!bucket.problem.empty() && bucket.info.bucket().name().empty()) unreadable = bucket.problem;
   }
+  buckets = repository::with_former_buckets(std::move(buckets));
   // A bucket of a tenant is recorded as NAME or as TENANT:NAME.
   std::erase_if(buckets, [&](const repository::SavedBucket& saved) {
     const metadata::Bucket& bucket = saved.info.bucket();
@@ -71,13 +72,19 @@ task<Result<repository::SavedBucket>> Session::choose_bucket() {
 
 task<Result<void>> Session::walk(std::string prefix, bool contents, Visit visit) {
   CO_TRY(const repository::SavedBucket bucket, co_await choose_bucket());
+  CO_TRY(const auto wished, moment());
+  // The id may also have the points of former buckets.
+  WallMicros at = wished.value_or(std::numeric_limits<WallMicros>::max());
+  if (const auto point = repository::interval_at(bucket, at); !point) {
+    co_return bucket.problem.empty() ? point.error() : Error(Errc::corrupt, bucket.problem);
+  }
   repository::Query query;
-  CO_TRY(query.at, moment());
+  query.at = at;
   query.prefix = std::move(prefix);
   query.contents = contents;
   CO_TRY(const auto reader, co_await repository::Reader::open(repository, bucket.id, query));
-  if (query.at > reader->at()) tell(fmt::format("the last point is {}, and is used instead", iso_date(reader->at())));
-  if (const WallMicros deleted = bucket.info.deleted_us(); deleted != 0 && query.at.value_or(deleted) >= deleted) {
+  if (wished > reader->at()) tell(fmt::format("the last point is {}, and is used instead", iso_date(reader->at())));
+  if (const WallMicros deleted = bucket.info.deleted_us(); deleted != 0 && wished.value_or(deleted) >= deleted) {
     tell(fmt::format("the bucket was deleted at {}: --at selects an earlier time", iso_date(deleted)));
   }
   for (bool more = true; more;) {

@@ -21,25 +21,6 @@ std::string end_of_prefix(std::string prefix) {
   return prefix;
 }
 
-// The interval that `at` is read from. A time after the last point becomes that point.
-Result<Interval> interval_at(const SavedBucket& bucket, WallMicros& at) {
-  const std::string& name = bucket.info.bucket().name();
-  if (bucket.purged_us != 0) return Error(Errc::invalid, fmt::format("the bucket was purged at {}", iso_date(bucket.purged_us)));
-  if (bucket.points.empty()) {
-    return Error(Errc::invalid, fmt::format("bucket {} has no point to restore: {}", name,
-                                            bucket.info.deleted_us() != 0 ? "it was deleted, and none is kept any more"
-                                                                          : "its first full backup has not finished"));
-  }
-  at = std::min<WallMicros>(at, bucket.points.back().to_us());
-  const auto found = std::ranges::find_if(bucket.points, [&](const Interval& point) { return point.to_us() >= at; });
-  if (found->from_us() <= at) return *found;
-  const std::string later = exact_date(found->from_us());
-  const std::string nearest = found == bucket.points.begin()
-                                  ? "its earliest point is " + later
-                                  : fmt::format("its nearest points are {} and {}", exact_date((found - 1)->to_us()), later);
-  return Error(Errc::invalid, fmt::format("bucket {} cannot be restored as of {}: {}", name, exact_date(at), nearest));
-}
-
 class ShelfReader final : public Reader {
  public:
   ShelfReader(std::shared_ptr<Shelf> shelf, Query query, WallMicros at, std::uint32_t scan)
@@ -180,6 +161,24 @@ class ShelfReader final : public Reader {
 };
 
 }  // namespace
+
+Result<Interval> interval_at(const SavedBucket& bucket, WallMicros& at) {
+  const std::string& name = bucket.info.bucket().name();
+  if (bucket.purged_us != 0) return Error(Errc::invalid, fmt::format("the bucket was purged at {}", iso_date(bucket.purged_us)));
+  if (bucket.points.empty()) {
+    return Error(Errc::invalid, fmt::format("bucket {} has no point to restore: {}", name,
+                                            bucket.info.deleted_us() != 0 ? "it was deleted, and none is kept any more"
+                                                                          : "its first full backup has not finished"));
+  }
+  at = std::min<WallMicros>(at, bucket.points.back().to_us());
+  const auto found = std::ranges::find_if(bucket.points, [&](const Interval& point) { return point.to_us() >= at; });
+  if (found->from_us() <= at) return *found;
+  const std::string later = exact_date(found->from_us());
+  const std::string nearest = found == bucket.points.begin()
+                                  ? "its earliest point is " + later
+                                  : fmt::format("its nearest points are {} and {}", exact_date((found - 1)->to_us()), later);
+  return Error(Errc::invalid, fmt::format("bucket {} cannot be restored as of {}: {}", name, exact_date(at), nearest));
+}
 
 task<Result<std::unique_ptr<Reader>>> Reader::open(Repository repository, std::string bucket_id, Query query) {
   CO_TRY(auto shelf, co_await Shelf::load_readable(std::move(repository), std::move(bucket_id)));

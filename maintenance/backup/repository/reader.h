@@ -23,6 +23,9 @@ struct Query {
   bool contents = false;  // small contents are fetched with their batch, in a few large reads
 };
 
+// The interval that `at` is read from. A time after the last point becomes that point.
+Result<Interval> interval_at(const SavedBucket& bucket, WallMicros& at);
+
 struct Entry {
   Entry() = default;
   // For a disk, the path. Every folder row is an entry whose key ends with '/', hidden and deleted ones too.

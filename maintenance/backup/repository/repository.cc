@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
+#include <utility>
 
 #include "common/async.h"
 #include "common/crypto/digest.h"
@@ -62,6 +64,22 @@ std::string config_key(WallMicros time) {
 std::string describe(const Damage& damage) {
   if (damage.key.empty()) return damage.bucket.empty() ? damage.problem : fmt::format("{}: {}", damage.bucket, damage.problem);
   return fmt::format("{}/{} (version {}): {}", damage.bucket, damage.key, damage.sequence, damage.problem);
+}
+
+std::vector<SavedBucket> with_former_buckets(std::vector<SavedBucket> buckets) {
+  std::vector<SavedBucket> all;
+  for (SavedBucket& bucket : buckets) {
+    for (const FormerBucket& former : std::exchange(bucket.former, {})) {
+      SavedBucket lost = bucket;
+      lost.info = former.info();
+      const auto is_later = [&](const Interval& point) { return point.scan() > former.last_scan(); };
+      std::erase_if(lost.points, is_later);
+      std::erase_if(bucket.points, std::not_fn(is_later));
+      if (!lost.points.empty()) all.push_back(std::move(lost));
+    }
+    all.push_back(std::move(bucket));
+  }
+  return all;
 }
 
 std::string bucket_id(std::string_view cluster, std::uint64_t bucket) {

@@ -64,7 +64,10 @@ struct SavedBucket {
   WallMicros purged_us = 0;  // not 0: only the cluster, the bucket's id and its tenant are left
   std::string problem;       // not empty: its newest commit is unreadable. The fields are from an older one, or empty
   bool wants_prune = false;  // to finish the repair of damage
+  std::vector<FormerBucket> former;
 };
+// For choosing by name: former buckets become entries of their own, ahead of the one that has their id now, each with its points.
+std::vector<SavedBucket> with_former_buckets(std::vector<SavedBucket> buckets);
 // Stands for the configuration snapshots wherever an id names a bucket.
 inline constexpr const char* kConfigShelf = "config";
 // Names a bucket within a repository.

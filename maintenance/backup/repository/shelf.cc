@@ -22,6 +22,20 @@ task<Result<Bytes>> open_frame(Executor blocking, SecretKey key, std::string nam
 
 Error lost_race() { return {Errc::conflict, "another writer has changed this part of the repository meanwhile"}; }
 
+// A cluster that was put back gives the number of a lost bucket to a new one. The points up to here stay those of the lost one.
+void remember_former_bucket(Head& head, const BucketInfo& next) {
+  const auto& points = head.intervals();
+  auto& former = *head.mutable_former();
+  while (!former.empty() && (points.empty() || former.begin()->last_scan() < points.begin()->scan()))
+    former.erase(former.begin());
+  if (points.empty() || head.info().bucket().created_us() == next.bucket().created_us()) return;
+  FormerBucket& lost = *former.Add();
+  *lost.mutable_info() = head.info();
+  if (lost.info().deleted_us() == 0) lost.mutable_info()->set_deleted_us(points.rbegin()->to_us() + 1);
+  lost.set_last_scan(head.scan());
+  head.set_wants_scan(true);
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> generation_of(std::string_view name) {
@@ -85,6 +99,7 @@ task<Result<std::shared_ptr<Shelf>>> Shelf::load_readable(Repository repository,
 task<Result<std::shared_ptr<Shelf>>> Shelf::load_to_write(Repository repository, std::string id, BucketInfo info) {
   CO_TRY(auto shelf, co_await load(std::move(repository), std::move(id)));
   if (shelf->exists() && shelf->head_name_.empty()) co_return Error(Errc::corrupt, shelf->problem_);
+  remember_former_bucket(shelf->head_, info);
   *shelf->head_.mutable_info() = std::move(info);
   shelf->head_.clear_purged_us();
   if (!shelf->exists()) CO_CHECK(co_await shelf->commit());
@@ -97,6 +112,7 @@ SavedBucket Shelf::summary() const {
   bucket.id = id_;
   bucket.info = head_.info();
   bucket.points.assign(head_.intervals().begin(), head_.intervals().end());
+  bucket.former.assign(head_.former().begin(), head_.former().end());
   bucket.committed_us = head_.committed_us();
   bucket.commit = head_name_;
   bucket.cursor = head_.cursor();

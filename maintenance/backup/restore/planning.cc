@@ -172,7 +172,8 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
 // Several buckets may have had the name. Sets the job's time and source.
 task<Result<metadata::Bucket>> choose_bucket(repository::Repository repository, WallMicros known_until,
                                              std::optional<WallMicros> at, Job& job) {
-  CO_TRY(const auto buckets, co_await repository.buckets());
+  CO_TRY(auto buckets, co_await repository.buckets());
+  buckets = repository::with_former_buckets(std::move(buckets));
   if (known_until == 0) known_until = end_of(buckets);
   const repository::SavedBucket* chosen = nullptr;
   std::vector<Range> all;

@@ -65,7 +65,9 @@ task<Result<void>> add_all_buckets(Source& source, WallMicros at) {
 }
 
 const metadata::Bucket* find_saved(const Snapshot& snapshot, const repository::BucketInfo& info) {
-  const auto found = std::ranges::find(snapshot.buckets(), info.bucket().id(), &metadata::Bucket::id);
+  const auto found = std::ranges::find_if(snapshot.buckets(), [&](const metadata::Bucket& one) {
+    return one.id() == info.bucket().id() && one.created_us() == info.bucket().created_us();
+  });
   return found == snapshot.buckets().end() ? nullptr : &*found;
 }
 
@@ -101,7 +103,10 @@ task<Result<void>> set_rights(const Services& services, Source& source, const Jo
 }
 
 task<Result<void>> add_one_bucket(const Services& services, Source& source, const Job& job) {
-  CO_TRY(const repository::SavedBucket stored, co_await source.repository.bucket(job.source()));
+  CO_TRY(const repository::SavedBucket latest, co_await source.repository.bucket(job.source()));
+  const auto with_id = repository::with_former_buckets(std::vector(1, latest));
+  const repository::SavedBucket& stored = *std::find_if(
+      with_id.begin(), with_id.end() - 1, [&](const auto& former) { return job.at_us() <= former.points.back().to_us(); });
   if (stored.purged_us != 0 || source.destroyed.covers(stored.info.bucket())) {
     co_return Error(Errc::denied,
                     fmt::format("the bucket '{}' was destroyed, and is not restored{}", job.bucket(),

@@ -59,6 +59,7 @@ task<Result<object>> show_backup(BackupCall& call) {
 }
 
 doc::RestorePointList points_json(const backup::Backup& backup, std::vector<repository::SavedBucket> saved) {
+  saved = repository::with_former_buckets(std::move(saved));
   const auto rank = [](const repository::SavedBucket& one) {
     return std::tuple(one.info.bucket().owner(), one.info.bucket().name(), one.info.bucket().created_us());
   };

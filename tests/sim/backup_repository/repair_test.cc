@@ -1,4 +1,4 @@
-// Files are lost at random, with the repair that a backup does.
+// Files are lost at random, with the repair that a backup does; the repository and the cluster are put back.
 #include <array>
 #include <catch2/catch_test_macros.hpp>
 
@@ -34,6 +34,16 @@ bool lose_files(Rig& rig, const std::string& kind) {
   return is_lost;
 }
 
+std::shared_ptr<sim::SimDisk> copy_of(Rig& rig) {
+  auto copy = std::make_shared<sim::SimDisk>(rig.world.rng());
+  const auto target = directory_target(copy, rig.world.executor());
+  for (const std::string& file : rig.disk->files()) {
+    Bytes content = MUST(rig.world.run(rig.target->get(file, 0, rig.disk->file_size(file))));
+    MUST(rig.world.run(target->put(file, std::move(content))));
+  }
+  return copy;
+}
+
 }  // namespace
 
 TEST_CASE("a full read that coincides with the daily verification reads everything") {
@@ -66,6 +76,46 @@ TEST_CASE("a new scan is the latest point although a clock was ahead during the 
       REQUIRE(latest.size() == 1);
       CHECK(latest.begin()->first.first == key);
       rig.wait(1'000'000);
+    }
+  }
+}
+
+TEST_CASE("a bucket keeps its name and its points when a later one gets its number") {
+  Rig rig(1, false);
+  rig.change(30);
+  rig.must_back_up();
+  const WallMicros before = rig.now();
+  rig.wait(kHourUs);
+  rig.info.mutable_bucket()->set_name("later");
+  rig.info.mutable_bucket()->set_created_us(rig.now());
+  rig.must_back_up(true);
+  rig.must_back_up();
+  const auto both = with_former_buckets(MUST(rig.world.run(rig.repository->buckets())));
+  REQUIRE(both.size() == 2);
+  CHECK(both[0].info.bucket().name() == "photos");
+  CHECK(both[0].info.deleted_us() != 0);
+  CHECK(both[1].info.bucket().name() == "later");
+  WallMicros at = before;
+  CHECK(interval_at(both[0], at).has_value());
+  CHECK(!interval_at(both[1], at).has_value());
+}
+
+TEST_CASE("with two disks in rotation, older copies and clocks that jump, every point of a repository is right") {
+  for (std::uint64_t seed = 1; seed <= number_from("GABION_SIM_SEEDS", 12); ++seed) {
+    INFO("seed " << seed);
+    Rig rig(seed, seed % 2 == 0);
+    std::shared_ptr<sim::SimDisk> other = copy_of(rig);
+    for (int round = 0; round < 10; ++round) {
+      const std::uint64_t event = rig.dice.below(5);
+      if (event == 0) other = copy_of(rig);
+      if (event == 1 || event == 2) std::swap(other, rig.disk);
+      if (event == 3) rig.wait(rig.dice.below(400) * kOneDayUs);
+      MUST(rig.reopen());
+      rig.change(15);
+      rig.must_back_up(rig.dice.below(4) == 0);
+      if (event == 4) rig.must_prune("30d");
+      CHECK(MUST(rig.read(Query())) == rig.expected(rig.now()));
+      rig.check();
     }
   }
 }
