@@ -61,7 +61,8 @@ BucketPass::BucketPass(const Work& work, const Definition& definition, repositor
       rows_(work, writer, row_options()) {
   // The cursor of an earlier backup into this repository belongs to another follower.
   if (cursor_.ParseFromString(writer.cursor()) && cursor_.id() == definition.id() && position_.ParseFromString(cursor_.feed())) {
-    return;
+    if (cursor_.writer() == order.writer || cursor_.epoch() <= order.first_epoch) return;
+    order.progress({.gap = true});
   }
   cursor_.Clear();
   position_.Clear();
@@ -194,6 +195,7 @@ task<Result<void>> BucketPass::commit(bool in_any_case) {
   const bool deleted = order_.info.deleted_us() != 0;
   if (!in_any_case && !deleted && cursor_.SerializeAsString() == writer_.cursor()) co_return Result<void>();
   cursor_.set_epoch(order_.epoch);
+  cursor_.set_writer(order_.writer);
   commit.cursor = cursor_.SerializeAsString();
   CO_CHECK(co_await writer_.commit(std::move(commit)));
   if (deleted) co_return co_await feed_.stop(work_.soon());

@@ -21,7 +21,9 @@ struct PassOrder {
   PassOrder() = default;
   repository::BucketInfo info;  // with deleted_us, it stops following once it has caught up
   bool thorough = false;        // it commits and releases even without changes, and tries unreadable versions again
-  std::uint64_t epoch = 0;      // for the cursor
+  std::uint64_t epoch = 0;      // for the cursor, as the next
+  std::uint64_t writer = 0;
+  std::uint64_t first_epoch = 0;  // another writer's cursor with a later epoch belongs to another copy of the cluster
   SharedStopFlag stopping;
   std::function<void(const Progress&)> progress;
 };

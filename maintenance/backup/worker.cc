@@ -39,7 +39,7 @@ Worker::Worker(const Work& work, Backup backup)
   status_.set_node(work.self);
   mark_ = {status_.protected_until_us(), status_.flushes_done()};
   survey_retry_.error = status_.error();
-  reported_epoch_ = status_.epoch();
+  first_epoch_ = reported_epoch_ = status_.epoch();
 }
 
 void Worker::start(const Executor& executor) {
@@ -115,8 +115,10 @@ task<Result<void>> Worker::survey() {
   CO_TRY(repository::Repository repository, std::move(opened));
   CO_TRY(const auto changed, co_await changed_buckets());
   CO_TRY(const auto existing, co_await work_.metadata.buckets(work_.soon()));
+  CO_CHECK(co_await keep_claim(repository));
   CO_CHECK(co_await save_configuration(repository));
-  const bool thorough = mark.flushes > mark_.flushes || work_.clock.now() >= compare_all_at_;
+  const TimePoint now = work_.clock.now();
+  const bool thorough = mark.flushes > mark_.flushes || now >= compare_all_at_ || now < contested_until_;
   CO_CHECK(co_await compare_buckets(repository, thorough));
   if (!knows_saved_) CO_CHECK(co_await follow_saved(repository, existing));
   if (!changed || !changed->empty()) co_await begin_epoch();
@@ -261,6 +263,8 @@ task<void> Worker::pass(metadata::BucketId id) {
   order.info = bucket.info;
   order.thorough = needs_thorough_pass(bucket, mark);
   order.epoch = reported_epoch_;
+  order.writer = claim_.writer();
+  order.first_epoch = first_epoch_;
   order.stopping = stopping_;
   Progress sum;
   order.progress = [this, &bucket, &sum](const Progress& progress) {

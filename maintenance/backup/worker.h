@@ -55,6 +55,10 @@ class Worker {
     BucketCursor cursor;
   };
 
+  static constexpr std::string_view kSecondWriter =
+      "another running copy of this cluster, such as a clone, backs up to this repository. Remove the backup from the copy. If "
+      "this is the original, stop the copy and restart this node";
+
   static std::string digest_of(std::string_view snapshot);
   bool stopping() const { return stopping_->is_set(); }
 
@@ -72,6 +76,7 @@ class Worker {
   task<Result<std::vector<std::string>>> compare_buckets(repository::Repository repository, bool all);
   task<Result<void>> find_missing_files(repository::Repository repository);
   task<Result<void>> check_epochs(const std::vector<repository::SavedBucket>& saved);
+  task<Result<void>> keep_claim(repository::Repository repository);
   task<void> begin_epoch();
   void doubt_repository();
 
@@ -119,7 +124,11 @@ class Worker {
   std::string configuration_commit_;
   metadata::BucketId last_committed_ = 0;
   TimePoint compare_all_at_ = TimePoint::min();
-  std::uint64_t reported_epoch_ = 0;
+  std::uint64_t reported_epoch_ = 0, first_epoch_ = 0;
+  Claim claim_;                               // its epoch is 0 until it has been written
+  std::optional<TimePoint> displaced_since_;  // by another writer's claim
+  bool has_yielded_ = false;                  // to that writer, for as long as this worker runs
+  TimePoint contested_until_ = TimePoint::min();
   std::map<metadata::GroupId, metadata::ChangePosition> positions_;
   metadata::ChangePosition directory_position_;
   Mark mark_;  // of the latest survey

@@ -71,7 +71,8 @@ task<void> Worker::keep_caring() {
 }
 
 task<Result<repository::Repository>> Worker::open_for_care() {
-  return work_.backups.open(work_.soon(), definition_, is_set_function(stopping_));
+  if (has_yielded_ || displaced_since_) co_return Error(Errc::conflict, std::string(kSecondWriter));
+  co_return co_await work_.backups.open(work_.soon(), definition_, is_set_function(stopping_));
 }
 
 repository::Pace Worker::pace() {

@@ -1,8 +1,9 @@
-// How the worker notices that the repository lacks files, or that it or the cluster was put back to an earlier copy.
+// How the worker notices that the repository lacks files, or that it or the cluster was put back or cloned.
 #include <algorithm>
 
 #include "common/for_each_index.h"
 #include "common/log.h"
+#include "maintenance/backup/claim.h"
 #include "maintenance/backup/passphrases.h"
 #include "maintenance/backup/repository/repair.h"
 #include "maintenance/backup/worker.h"
@@ -89,10 +90,42 @@ task<Result<void>> Worker::check_epochs(const std::vector<repository::SavedBucke
   co_return Result<void>();
 }
 
+// A new worker takes the repository over. If its predecessor is still running and does not lose its lease, the two belong to
+// different copies of the cluster: the predecessor takes the repository back, and the new worker yields.
+task<Result<void>> Worker::keep_claim(repository::Repository repository) {
+  constexpr Duration kLeaseLossTime = std::chrono::seconds(10), kLastCommitTime = std::chrono::seconds(30);
+  CO_TRY(const Claim found, co_await read_claim(repository.target(), definition_.id()));
+  if (claim_.writer() == 0) claim_.set_writer(repository.environment().rng->below(UINT64_MAX) + 1);
+  const bool is_own = found.writer() == claim_.writer();
+  const bool is_displaced = !is_own && claim_.epoch() != 0 && found.epoch() >= claim_.epoch();
+  const TimePoint now = work_.clock.now();
+  displaced_since_ = is_displaced ? std::optional(displaced_since_.value_or(now)) : std::nullopt;
+  has_yielded_ = has_yielded_ || (is_displaced && found.contested());
+  if (has_yielded_ || (displaced_since_ && now < *displaced_since_ + kLeaseLossTime)) {
+    co_return Error(Errc::conflict, std::string(kSecondWriter));
+  }
+  if (is_own) co_return Result<void>();
+  if (is_displaced) {
+    LOG(warn, "backup", "another copy of this cluster has written to the repository", field("backup", definition_.name()));
+    status_.set_gap_us(work_.clock.wall());
+    contested_until_ = now + 2 * work_.interval + kLastCommitTime;
+    knows_saved_ = false;
+  }
+  Claim next = claim_;
+  next.set_epoch(std::max(status_.epoch(), found.epoch()) + 1);
+  next.set_contested(is_displaced);
+  // A full target must still be pruned, so the next survey tries again.
+  const auto written = co_await write_claim(repository.target(), definition_.id(), next);
+  if (!written) co_return is_displaced ? written : Result<void>();
+  claim_ = std::move(next);
+  displaced_since_.reset();
+  co_return Result<void>();
+}
+
 // A cluster whose metadata is full must still be backed up, so the wait for the status is short.
 task<void> Worker::begin_epoch() {
   constexpr Duration kPatience = std::chrono::seconds(2), kPoll = std::chrono::milliseconds(10);
-  status_.set_epoch(status_.epoch() + 1);
+  status_.set_epoch(std::max(status_.epoch(), claim_.epoch()) + 1);
   changed_ = true;
   const TimePoint end = work_.clock.now() + kPatience;
   while (!stopping() && reported_epoch_ != status_.epoch() && work_.clock.now() < end) co_await work_.clock.sleep(kPoll);

@@ -4,9 +4,9 @@ import os
 import shutil
 import time
 
-from backups import points, saved
+from backups import points, saved, wait_problem
 from disaster import Repository, flush, moment
-from operator_cli import admin, problems, wait_status
+from operator_cli import admin, problems, wait_code_gone, wait_status
 from outcome import check, check_equal, run_test, say
 from replication import must
 from server import Server, pause
@@ -68,6 +68,24 @@ def server_put_back(server, repository, objects, directory):
     check_recovery(repository, directory / "recovered", objects)
 
 
+def cloned_server(server, repository, objects, directory):
+    server.stop()
+    drive = shutil.copytree(server.drives[0], directory / "drive")
+    put(server.start(), objects, "docs", "of-the-original")
+    flush(server)
+    with Server(directory / "clone", drives=[drive], arguments=server.arguments) as clone:
+        must(clone.s3().put("docs", "of-the-clone", b"text"))
+        objects["docs", "of-the-clone"] = None
+        flush(clone)
+        for each in (server, clone):
+            wait_problem(each, "BACKUP_FAILING", "such as a clone")
+        wait_code_gone(server, "BACKUP_FAILING")
+        check("such as a clone" in admin(clone, "backup", "prune", "main", code=FAILED).stderr, "the clone prunes")
+        put(server, objects, "docs", "beside-the-clone")
+        flush(server)
+        check_recovery(repository, directory / "recovered", objects)
+
+
 def numbers_given_again(server, repository, _, directory):
     """A bucket's number is its position in the log, and the server that was put back uses the same positions again."""
 
@@ -115,6 +133,8 @@ def mistaken_expiry(server, *_):
     swift.must("POST", "docs/monday", {"X-Delete-At": str(int(time.time()) + 3600)})
     flush(server)
     admin(server, "backup", "restore", "main", "--bucket", "docs", "--at", before, "--in-place", "--yes", "--wait")
+    typo = ("backup", "restore", "main", "--bucket", "docs", "--key", "mondya", "--at", before, "--in-place", "--yes", "--wait")
+    check("has nothing under 'mondya'" in admin(server, *typo, code=FAILED).stderr, "a key that never existed is restored")
     check("x-delete-at" not in swift.must("HEAD", "docs/monday").headers, "the object still expires")
 
 
@@ -149,7 +169,7 @@ def main(directory):
         put(server, objects, "docs", "monday")
         repository.add(server)
         for case in (disks_in_rotation, folders_are_gone, server_put_back, target_away, mistaken_expiry, damaged_pack, clock_ahead,
-                     numbers_given_again):  # fmt: skip
+                     cloned_server, numbers_given_again):  # fmt: skip
             say(case.__name__)
             case(server, repository, objects, directory / case.__name__)
 

@@ -58,6 +58,14 @@ def flipped_bit(server, repository, bucket):
     check_saved(server, bucket, "after a flipped bit")
 
 
+def drill_meets_damage(server, repository, bucket):
+    shelf = fill(server, repository, bucket)
+    flip(next(repository.path.glob(f"packs/{shelf}/*")))
+    admin(server, "backup", "drill", "main", "--wait", code=JOB_FAILED)
+    wait_code_gone(server, "BACKUP_CHECK_FAILED")
+    admin(server, "backup", "drill", "main", "--wait")
+
+
 def packs_are_gone(server, repository, bucket):
     lose(repository.path / "packs" / fill(server, repository, bucket))
     flush(server)
@@ -175,7 +183,7 @@ def main(directory):
         transition(server, aging)
     with Server(directory / "server", drives=1, arguments=arguments[:2], environment=clock.environment) as server:
         repository.add(server)
-        for case in (flipped_bit, packs_are_gone, single_copies, unlock_files_are_gone, old_version_is_lost, catalogue_is_gone,
+        for case in (flipped_bit, drill_meets_damage, packs_are_gone, single_copies, unlock_files_are_gone, old_version_is_lost, catalogue_is_gone,
                      keys_are_gone, configuration_is_gone):  # fmt: skip
             say(case.__name__)
             case(server, repository, case.__name__.replace("_", "-"))

@@ -145,6 +145,17 @@ task<Result<void>> verify(Session& session) {
     sum.read_bytes += verified.read_bytes;
     sum.damaged += verified.damaged;
   }
+  CO_TRY(const auto saved, co_await session.repository.buckets());
+  for (const repository::SavedBucket& bucket : saved) {
+    const bool is_chosen = ids.front().empty() || std::ranges::count(ids, bucket.id) != 0;
+    const bool is_gone = bucket.purged_us != 0 || bucket.info.deleted_us() != 0;
+    if (!is_chosen || is_gone || !bucket.problem.empty() || !bucket.points.empty()) continue;
+    repository::Damage damage;
+    damage.bucket = bucket.info.bucket().name();
+    damage.problem = "the repository has no complete pass of this bucket";
+    options.report(damage);
+    ++sum.damaged;
+  }
   CO_CHECK(printed);
   if (sum.damaged != 0) session.complain("the repository is damaged");
   const json::object summary{{"buckets", sum.buckets},

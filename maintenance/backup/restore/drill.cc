@@ -109,7 +109,9 @@ task<Result<void>> drill_one_bucket(const Services& services, Tracker& tracker, 
 task<Result<void>> have_verified(const Services& services, Tracker& tracker) {
   constexpr Duration kVerifyPoll = std::chrono::milliseconds(250);
   const std::string& name = tracker.job().backup();
-  CO_TRY(const std::uint64_t number, co_await services.backups.ask_to_verify(services.soon(), name, 0, false));
+  // Only a verification that reads damaged contents has them saved again.
+  const double share = tracker.progress().tally().failed() == 0 ? 0 : 1;
+  CO_TRY(const std::uint64_t number, co_await services.backups.ask_to_verify(services.soon(), name, share, false));
   for (;; co_await services.clock.sleep(kVerifyPoll)) {
     CO_CHECK(tracker.check());
     CO_TRY(const Backup backup, co_await services.backups.find(lagging(services.soon()), name));

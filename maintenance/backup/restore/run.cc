@@ -38,6 +38,14 @@ std::vector<Phase> phases_of(const Job& job) {
   return {PHASE_SURVEY, PHASE_ACCOUNTS, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_KEY_STATES, PHASE_END};
 }
 
+// At the end of a phase. A restore in place of a prefix that was empty has a purpose if it deletes something.
+bool has_found_nothing(const Job& job) {
+  const Progress& progress = job.progress();
+  if (job.prefix().empty() || progress.phase() != (job.kind() == KIND_IN_PLACE ? PHASE_DELETIONS : PHASE_SURVEY)) return false;
+  return progress.total_versions() == 0 && progress.tally().deleted() == 0 && progress.tally().failed() == 0 &&
+         !progress.keeps_unknown();
+}
+
 class Run {
  public:
   Run(const Services& services, Jobs& jobs, Tracker& tracker)
@@ -138,6 +146,9 @@ task<Result<void>> Run::attempt() {
   const std::vector<Phase> phases = phases_of(job_);
   while (job_.progress().phase() != PHASE_END) {
     CO_CHECK(co_await run_phase(source));
+    if (has_found_nothing(job_)) {
+      co_return Error(Errc::not_found, fmt::format("the backup has nothing under '{}' at that time", job_.prefix()));
+    }
     tracker_.enter(*std::ranges::upper_bound(phases, job_.progress().phase()));
   }
   co_return Result<void>();
