@@ -272,7 +272,7 @@ task<Result<void>> BucketSetup::compare_settings(std::string versioning) const {
 
 task<Result<BucketPair>> BucketSetup::run() {
   if (!gateway::objects::is_valid_bucket_name(pair_.name)) co_return Error(Errc::invalid, "a bucket cannot have this name here");
-  pair_.origin = fmt::format("import:{}/{}", job_.order.remote(), pair_.name);
+  pair_.origin = origin_of(job_, pair_.name);
   CO_TRY(Text versioning, co_await read_versioning());
   std::string status;
   if (versioning) {

@@ -113,6 +113,8 @@ task<Result<jobs::JobRunner::Names>> Imports::list_work(Context ctx) {
 // For each pass, as the operator may have changed the remote's credentials.
 task<Result<void>> Imports::Worker::connect(Job& job) {
   CO_TRY(auto client, co_await imports_.remotes_.client(job.soon(), job.order.remote()));
+  CO_TRY(const remotes::Remote remote, co_await imports_.remotes_.find(job.soon(), job.order.remote()));
+  job.source_url = remote.settings.url;
   job.source = s3client::with_stopping(std::move(client), is_set_function(job.stopping));
   co_return Result<void>();
 }

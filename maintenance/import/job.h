@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -47,6 +48,8 @@ struct Job {
   const Order order;
   Progress progress;
   std::shared_ptr<s3client::Client> source;
+  std::string source_url;
+  std::map<std::string, WallMicros> source_buckets;  // their creation times, if the source lets them be listed
   const SharedStopFlag stopping = std::make_shared<StopFlag>();
 };
 
@@ -62,6 +65,11 @@ struct BucketPair {
   bool has_acls = false;    // the source's objects may have ACLs
   bool takes_acls = false;  // they count here
 };
+
+// An origin names the remote and the bucket, then the server's address and the bucket's creation time. A name can be given to
+// another server, a server can move, and AWS changes creation times, so the name and one of the other two must agree.
+std::string origin_of(const Job& job, const std::string& bucket);
+bool is_same_origin(std::string_view stored, std::string_view origin);
 
 Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason);
 void add_to(Tally& sum, const Tally& more);

@@ -198,7 +198,7 @@ task<Result<void>> KeyImport::copy_missing() {
   if (!local_.empty()) {
     CO_TRY(const auto newest, co_await read_local(local_.back()));
     if (!newest || !(is_matched_.back() || is_import(newest->version))) {
-      report(source_.back().version, "the key was written here, and is left as it is");
+      report(source_.back().version, "the key was written here or imported from another server, and is left as it is");
       co_return Result<void>();
     }
     if (source_has_gone_back()) {

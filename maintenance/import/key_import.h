@@ -33,7 +33,7 @@ class KeyImport {
   task<Result<Fate>> attempt(const s3client::Listed& listed, const Work& work);
   // Absent: the version has changed or gone since it was listed.
   task<Result<std::optional<metadata::Object>>> read_local(const metadata::ListedVersion& listed) const;
-  bool is_import(const metadata::Version& version) const { return version.source().origin() == bucket_.origin; }
+  bool is_import(const metadata::Version& version) const { return is_same_origin(version.source().origin(), bucket_.origin); }
 
   // The source has replaced the newest version here by an earlier one.
   bool source_has_gone_back() const;

@@ -149,12 +149,15 @@ task<Result<void>> pass_bucket(Job& job, std::string name) {
   co_return Result<void>();
 }
 
-task<Result<std::vector<std::string>>> bucket_names(const Job& job) {
+task<Result<std::vector<std::string>>> bucket_names(Job& job) {
   std::vector<std::string> names(job.order.buckets().begin(), job.order.buckets().end());
+  const auto listed = co_await job.source->list_buckets();
+  job.source_buckets.clear();
+  // The credentials may be limited to the buckets that are named.
+  if (!listed) co_return names.empty() ? Result<std::vector<std::string>>(listed.error()) : names;
+  for (const s3client::ListedBucket& bucket : *listed) job.source_buckets[bucket.name] = bucket.created;
   if (!names.empty()) co_return names;
-  CO_TRY(auto listed, co_await job.source->list_buckets());
-  for (s3client::ListedBucket& bucket : listed) names.push_back(std::move(bucket.name));
-  std::ranges::sort(names);
+  for (const auto& [name, created] : job.source_buckets) names.push_back(name);
   co_return names;
 }
 

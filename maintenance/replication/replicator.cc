@@ -83,6 +83,8 @@ struct Replicator::Running {
   const SharedStopFlag stopping = std::make_shared<StopFlag>();
   bool ended = false;
   TimePoint fence_due = TimePoint::min();
+  std::string url;  // where its progress was made
+  bool has_moved() const { return !url.empty() && !link.url.empty() && url != link.url; }
 };
 
 // All streams have one lease.
@@ -160,7 +162,9 @@ task<Result<void>> Replicator::reconcile(Context ctx, Gate& gate, const StopFlag
     if (stopping.is_set() || needs_.cluster.clock.now() > ctx.deadline) break;
     if (const auto running = running_.find(name); running != running_.end()) {
       // An order is carried out by a new stream, which launch() prepares for it.
-      if (claims_.find(order_record(name)).revision != 0) running->second->stop();
+      // So is a remote's new address. The stream itself reports a remote that cannot be read.
+      const auto refreshed = co_await refresh(running->second->link, wanted.route.remote);
+      if (claims_.find(order_record(name)).revision != 0 || (refreshed && running->second->has_moved())) running->second->stop();
     } else if (auto launched = co_await launch(ctx, gate, name, wanted); !launched) {
       outcome = std::move(launched);
     }
@@ -220,9 +224,16 @@ task<Result<void>> Replicator::launch(Context ctx, Gate& gate, const std::string
     co_return Error(Errc::corrupt, fmt::format("the records of the replication {} cannot be decoded", name));
   }
   CO_TRY(const auto cluster, co_await needs_.cluster.metadata.cluster_state(lagging(ctx)));
+  std::unique_ptr<Link>& link = links_[wanted.route.remote];
+  if (!link) link = std::make_unique<Link>();
+  auto made = std::make_unique<Running>(*this, name, wanted, *link);
+  Running& running = *made;
+  running.url = progress.url();
+  const bool has_moved = running.has_moved();  // perhaps to another server
+  if (has_moved) running.url = link->url;
   const bool retries = given.revision != 0;
   // Failures that are not listed can only be found by another pass.
-  const bool rescans = order.resync() || (retries && progress.unlisted() != 0);
+  const bool rescans = has_moved || order.resync() || (retries && progress.unlisted() != 0);
   if (rescans || progress.ended() || progress.rules() != wanted.route.fingerprint) {
     restart(progress, order.replicas() || progress.replicas(), now);
   }
@@ -231,10 +242,6 @@ task<Result<void>> Replicator::launch(Context ctx, Gate& gate, const std::string
   progress.set_rules(wanted.route.fingerprint);
   progress.set_ended(false);
 
-  std::unique_ptr<Link>& link = links_[wanted.route.remote];
-  if (!link) link = std::make_unique<Link>();
-  auto made = std::make_unique<Running>(*this, name, wanted, *link);
-  Running& running = *made;
   running.revision = stored.revision;
   CO_CHECK(co_await save(running, progress));
   if (retries) CO_CHECK(co_await claims_.erase(ctx, order_record(name), given.revision));
@@ -288,9 +295,22 @@ task<Result<void>> Replicator::end_unwanted(Context ctx) {
 task<Result<void>> Replicator::save(Running& running, Progress progress) {
   const std::string record = progress_record(running.name);
   const Context ctx = needs_.cluster.soon();
-  if (!running.link.url.empty()) progress.set_url(running.link.url);
+  if (running.url.empty()) running.url = running.link.url;
+  progress.set_url(running.url);
   CO_CHECK(co_await claims_.write(ctx, record, running.revision, progress.SerializeAsString()));
   running.revision = claims_.find(record).revision;
+  co_return Result<void>();
+}
+
+task<Result<void>> Replicator::refresh(Link& link, std::string name) {
+  const TimePoint now = needs_.cluster.clock.now();
+  if (link.read && now - *link.read <= kRemoteAgeMax) co_return Result<void>();
+  const Context ctx = needs_.cluster.soon();
+  CO_TRY(const remotes::Remote remote, co_await needs_.remotes.find(ctx, name));
+  CO_TRY(link.client, co_await needs_.remotes.client(ctx, name));
+  link.tenant = remote.tenant;
+  link.url = remote.settings.url;
+  link.read = now;
   co_return Result<void>();
 }
 
@@ -298,14 +318,7 @@ task<Result<std::shared_ptr<s3client::Client>>> Replicator::connect(Running& run
   Link& link = running.link;
   const std::string& name = running.wanted.route.remote;
   const TimePoint now = needs_.cluster.clock.now();
-  if (!link.read || now - *link.read > kRemoteAgeMax) {
-    const Context ctx = needs_.cluster.soon();
-    CO_TRY(const remotes::Remote remote, co_await needs_.remotes.find(ctx, name));
-    CO_TRY(link.client, co_await needs_.remotes.client(ctx, name));
-    link.tenant = remote.tenant;
-    link.url = remote.settings.url;
-    link.read = now;
-  }
+  CO_CHECK(co_await refresh(link, name));
   if (link.tenant != running.wanted.bucket.owner()) {
     co_return Error(Errc::denied, fmt::format("the remote {} is not for the tenant {}", name, running.wanted.bucket.owner()));
   }

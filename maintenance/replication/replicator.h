@@ -47,6 +47,7 @@ class Replicator {
   task<Result<void>> launch(Context ctx, Gate& gate, const std::string& name, const Wanted& wanted);
   task<Result<void>> end_unwanted(Context ctx);
   task<Result<void>> save(Running& running, Progress progress);
+  task<Result<void>> refresh(Link& link, std::string name);
   task<Result<std::shared_ptr<s3client::Client>>> connect(Running& running);
   task<void> run(Running& running);
 

@@ -52,8 +52,13 @@ Sender::Sender(const Needs& needs, const Item& item, const Rule& rule)
 
 task<Result<Delivered>> Sender::send(bool careful) {
   if (needs_customer_key(item_.version)) co_return Error(Errc::invalid, "the object is encrypted with a customer's key (SSE-C)");
-  const auto delivered = co_await deliver(careful || item_.kind != Item::Kind::added);
-  if (delivered) co_return delivered;
+  const auto named = co_await check_name();
+  auto delivered = named ? co_await deliver(careful || item_.kind != Item::Kind::added) : Result<Delivered>(named.error());
+  if (delivered) {
+    const auto kept = co_await check_name();
+    if (kept) co_return delivered;
+    delivered = kept.error();
+  }
   if (own_error_) {
     const Errc code = own_error_->code;
     if (code == Errc::not_found) co_return Delivered();
@@ -124,6 +129,17 @@ task<Result<std::vector<s3client::Listed>>> Sender::list_versions(std::uint32_t 
   CO_TRY(auto page, co_await needs_.client.list_versions(name_.bucket, std::move(options)));
   std::erase_if(page.entries, [&](const s3client::Listed& entry) { return entry.key != name_.key; });
   co_return std::move(page.entries);
+}
+
+// Some servers drop an empty part of a key: they answer for "/a" with the object "a", and list only that.
+task<Result<void>> Sender::check_name() {
+  if (!name_.key.starts_with('/') && name_.key.find("//") == std::string::npos) co_return Result<void>();
+  const auto there = co_await describe("");
+  if (!there) co_return s3client::retry_helps(there.error()) ? Result<void>(there.error()) : Result<void>();
+  const auto listed = co_await list_versions(1);
+  if (!listed && listed.error().code != Errc::invalid) co_return listed.error();
+  if (listed && !listed->empty()) co_return Result<void>();
+  co_return own_error_.emplace(Errc::invalid, "the target drops a leading or doubled slash, and so takes this key for another");
 }
 
 task<Result<Sender::Position>> Sender::find_position() {

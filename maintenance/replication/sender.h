@@ -55,6 +55,7 @@ class Sender {
   task<Result<Delivered>> deliver(bool careful);
   task<Result<Replica>> describe(std::string version);
   task<Result<std::vector<s3client::Listed>>> list_versions(std::uint32_t limit);
+  task<Result<void>> check_name();
   task<Result<Position>> find_position();
   task<Result<Delivered>> update_noncurrent();
   task<Result<Delivered>> update(Replica replica, bool is_current);

@@ -249,7 +249,13 @@ task<Result<void>> Stream::save(bool at_once) {
 
 task<void> Stream::check_target() {
   const Witness next = next_witness_;
-  const auto keeps = co_await keeps_witness();
+  Result<bool> keeps = true;
+  while (keeps && !before_pauses_.empty()) {
+    auto earlier = before_pauses_.extract(before_pauses_.begin());
+    keeps = co_await keeps_witness(earlier.mapped());
+    if (!keeps) before_pauses_.insert(std::move(earlier));
+  }
+  if (keeps) keeps = co_await keeps_witness(progress_.witness());
   checked_at_ = needs_.clock.now();
   checking_ = false;
   if (keeps && !*keeps) progress_.clear_witness();
@@ -258,11 +264,20 @@ task<void> Stream::check_target() {
   if (next_witness_.version() == next.version()) next_witness_.Clear();
 }
 
+void Stream::note_witness(const std::string& key, const std::string& version) {
+  constexpr Duration kRestartTimeMin = std::chrono::milliseconds(100);
+  constexpr std::size_t kPausesChecked = 4;
+  const TimePoint now = needs_.clock.now(), before = std::exchange(sent_at_, now);
+  if (!next_witness_.version().empty() && now - before >= kRestartTimeMin) before_pauses_.emplace(now - before, next_witness_);
+  if (before_pauses_.size() > kPausesChecked) before_pauses_.erase(before_pauses_.begin());
+  next_witness_.set_key(key);
+  next_witness_.set_version(version);
+}
+
 // False: the target has lost it, or a lifecycle rule there may remove it.
-task<Result<bool>> Stream::keeps_witness() {
+task<Result<bool>> Stream::keeps_witness(Witness witness) {
   CO_TRY(const auto client, co_await needs_.connect());
-  if (!progress_.has_witness()) co_return false;
-  const Witness witness = progress_.witness();
+  if (witness.version().empty()) co_return false;
   const auto current = co_await client->head(s3client::ObjectName(route_.target, witness.key()));
   if (current && current->version == witness.version()) co_return !current->headers.contains("x-amz-expiration");
   if (!current && s3client::retry_helps(current.error())) co_return current.error();
@@ -350,10 +365,7 @@ task<bool> Stream::send_version(const Item& item, bool careful) {
     troubles_.erase(item.key);
     if (delivered) {
       count(*delivered);
-      if (!delivered->version.empty() && delivered->version != "null") {
-        next_witness_.set_key(item.key);
-        next_witness_.set_version(delivered->version);
-      }
+      if (!delivered->version.empty() && delivered->version != "null") note_witness(item.key, delivered->version);
     } else {
       note_failure(item, delivered.error());
     }

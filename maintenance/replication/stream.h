@@ -85,13 +85,14 @@ class Stream {
   task<Result<void>> save(bool at_once);
 
   task<void> check_target();
-  task<Result<bool>> keeps_witness();
+  task<Result<bool>> keeps_witness(Witness witness);
 
   task<void> work();
   task<void> send_key(std::string key);
   task<bool> send_version(const Item& item, bool careful);
   task<Result<Delivered>> attempt(const Item& item, const Rule& rule, bool careful);
   task<void> back_off(const std::string& key, const Error& error, Backoff& backoff);
+  void note_witness(const std::string& key, const std::string& version);
   void count(const Delivered& delivered);
   void note_failure(const Item& item, const Error& error);
   void forget_failures(const std::function<bool(const FailedVersion&)>& which);
@@ -119,7 +120,9 @@ class Stream {
   TimePoint next_count_ = TimePoint::min();
 
   Witness next_witness_;  // takes the place of Progress.witness once the target has shown that it still has that one
-  TimePoint checked_at_ = TimePoint::min();
+  // A target that is put back pauses. These were sent last before the longest pauses since the last check.
+  std::multimap<Duration, Witness> before_pauses_;
+  TimePoint sent_at_ = TimePoint::min(), checked_at_ = TimePoint::min();
   bool checking_ = false;
 
   std::map<std::string, Trouble> troubles_;  // by key; the empty one is the stream's own

@@ -114,7 +114,8 @@ def follows(s3, target):
     s3.delete_object(Bucket="history", Key="file")
     passes = target.document("status", "old")["passes"]
     status = target.wait("old", lambda it: it["passes"] >= passes + 3, "further passes")
-    check_equal(findings(status["lastCopy"]), {"plain/dir0": "the key was written here, and is left as it is"}, "a client wins")
+    reason = "the key was written here or imported from another server, and is left as it is"
+    check_equal(findings(status["lastCopy"]), {"plain/dir0": reason}, "a client wins")
     check_equal(target.s3.get_object(Bucket="plain", Key="dir0")["Body"].read(), b"replaced here", "the client's object")
     check_same(s3, target.s3, "history")
     check("import old" in admin(target.server, "remote", "remove", "old", code=6).stderr, "the remote is in use")

@@ -7,7 +7,7 @@ from pathlib import Path
 from disaster import Repository, flush
 from meddler import Exchange, Meddler
 from operator_cli import admin, wait_code
-from outcome import check, check_equal, run_test, say
+from outcome import check, check_equal, run_test, say, wait_until
 from replication import add_remote, drain, histories, must, put_document, put_rules, rule, status_of, versioned_bucket
 from server import ROOT, Server, pause
 from swift_api import Account
@@ -117,6 +117,59 @@ def target_put_back(server, far, _, directory):
     check_equal(sorted(far.s3().list("mirror")), ["a", "b"], "the replicas after the remedy")
 
 
+def target_put_back_while_busy(server, far, _, directory):
+    must(server.s3().put("mirror", "c", b"text"))
+    drain(server, "mirror")
+    far.stop()
+    snapshot = Snapshot(far.drives, directory)
+    far.start()
+    must(server.s3().put("mirror", "lost", b"text"))
+    drain(server, "mirror")
+    far.stop()
+    snapshot.put_back()
+    far.start()
+    must(server.s3().put("mirror", "later", b"text"))
+    wait_code(server, "REPLICATION_FAILED")
+    admin(server, "replication", "retry", "mirror", "--wait")
+    check("lost" in far.s3().list("mirror"), "the replica is missing after the remedy")
+
+
+def slash_is_dropped(server, far, proxy, _):
+    def forward(exchange):
+        if exchange.command == "HEAD" and exchange.target == "/slashes//name":
+            exchange.respond(200, {"ETag": '"of-name"', "Content-Length": "5"}, b"")
+        else:
+            exchange.forward()
+
+    for each in (server, far):
+        versioned_bucket(each.s3(), "slashes")
+    must(put_rules(server.s3(), "slashes", rule("far:slashes")))
+    must(server.s3().put("slashes", "name", b"plain"))
+    drain(server, "slashes")
+    proxy.rule = forward
+    must(server.s3().put("slashes", "/name", b"with a slash"))
+    wait_until(lambda: status_of(server.s3(), "slashes", "/name") == "FAILED", 30, "the key has failed")
+    check("PUT /slashes//name" not in proxy.requests, "the replica of the other key was replaced")
+    proxy.rule = Exchange.forward
+    admin(server, "replication", "retry", "slashes", "--wait")
+
+
+def name_of_another_server(server, far, proxy, directory):
+    start = ("import", "start", "far", "--tenant", "default", "--bucket", "site-data", "--wait")
+    with Server(directory, drives=1) as other:
+        for source, key in ((far, "first"), (other, "second")):
+            pause(1)  # buckets are told apart by the second of their creation
+            must(source.s3().create_bucket("site-data"))
+            must(source.s3().put("site-data", key, b"text"))
+        versioned_bucket(other.s3(), "mirror")
+        admin(server, *start)
+        admin(server, "remote", "set", "far", "--url", other.endpoint)
+        admin(server, "import", "finish", "--wait", "--yes")
+        check_equal(sorted(server.s3().list("site-data")), ["first", "second"], "the objects of both servers")
+        wait_until(lambda: sorted(other.s3().list("mirror")) == sorted(server.s3().list("mirror")), 30, "the new target is filled")
+    admin(server, "remote", "set", "far", "--url", proxy.url)
+
+
 def acls_and_settings(server, far, proxy, _):
     proxy.rule = Exchange.forward
     must(far.s3().request("PUT", "/site", headers={"x-amz-object-ownership": "ObjectWriter"}))
@@ -161,8 +214,9 @@ def tags_without_a_count(server, far, proxy, _):
 def main(directory):
     with Server(directory / "far", drives=1) as far, Server(directory / "near", drives=1) as server, Meddler(far.port) as proxy:
         add_remote(server, "far", proxy.url, "--tenant", "default")
-        for case in (newer_object_at_the_target, swift_post, undelete, throttled_parts, target_put_back, acls_and_settings,
-                     unreadable_acl, tags_without_a_count, throttled_backup):  # fmt: skip
+        for case in (newer_object_at_the_target, swift_post, undelete, throttled_parts, target_put_back,
+                     target_put_back_while_busy, slash_is_dropped, acls_and_settings, unreadable_acl, tags_without_a_count,
+                     name_of_another_server, throttled_backup):  # fmt: skip
             say(case.__name__)
             case(server, far, proxy, directory / case.__name__)
 
