@@ -42,9 +42,13 @@ task<Outcome<>> list_children(const Service& service, Request& request) {
 task<Outcome<>> list_nodes(const Service& service, Request& request) {
   CO_TRY(const auto query, request.page_query());
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.nodes(request, query));
-  json::array nodes;
-  for (const objects::Entry& entry : page.entries) nodes.push_back(node_json(request.version_ids, entry.state()));
+  json::array nodes, stored;
+  for (const objects::Entry& entry : page.entries) {
+    nodes.push_back(node_json(request.version_ids, entry.state()));
+    stored.emplace_back(entry.version().modified_us());
+  }
   json::object body;
+  body["stored_us"] = std::move(stored);
   body["nodes"] = std::move(nodes);
   body["cursor"] = page.cursor;
   set_next(page, body);

@@ -1,5 +1,7 @@
 #include "gateway/files/trash.h"
 
+#include <set>
+
 #include "gateway/files/steps.h"
 #include "gateway/objects/versions.h"
 
@@ -62,9 +64,33 @@ struct Purge {
   std::vector<objects::Removal> due = {};
   std::optional<objects::Removal> marker = {};  // of the key that is being listed
   std::uint64_t erased = 0;
+  std::set<std::string> spared = {};  // none is below another
+
+  // What another deletion has removed from the folder is another item of the trash.
+  task<Outcome<>> spare_other_items(const Entry& folder) {
+    const auto visit = [&](const std::vector<Entry>& page) -> task<Outcome<>> {
+      for (const Entry& entry : page) {
+        if (deletion_of(entry) != deletion_of(folder)) {
+          spared.insert(entry.path());
+        } else if (entry.state().is_folder()) {
+          CO_CHECK(co_await spare_other_items(entry));
+        }
+      }
+      co_return Outcome<>();
+    };
+    co_return co_await for_each_page(layer, call, folder, true, visit);
+  }
+
+  bool is_spared(const std::string& key) const {
+    const auto after = spared.upper_bound(key);
+    if (after == spared.begin()) return false;
+    const std::string& nearest = *std::prev(after);
+    return nearest == key || (nearest.ends_with('/') && key.starts_with(nearest));
+  }
 
   void add(const metadata::ListedVersion& version) {
     if (version.current) end_key();
+    if (is_spared(version.key)) return;
     if (version.current ? !version.delete_marker : !marker || marker->object.key != version.key) return;
     objects::Removal& removal = version.current ? marker.emplace() : due.emplace_back();
     removal.object = objects::ObjectRef(version.key, objects::version_text(call.version_ids, version.version_id));
@@ -138,6 +164,7 @@ task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const s
   if (!is_folder) request.before = request.prefix + '\x01';
   request.limit = kVersionsPerPage;
   Purge purging{layer, call};
+  if (is_folder && !path.empty()) CO_CHECK(co_await purging.spare_other_items(top.subject));
   for (bool more = true; more;) {
     CO_CHECK(co_await keep_client_waiting(call));
     CO_TRY(metadata::VersionPage page, co_await layer.objects.list_versions(call, request));

@@ -17,7 +17,7 @@ const std::string& deletion_of(const Entry& entry);
 // kNameTaken if something else has its name now.
 task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion);
 
-// Erases the deleted file or folder at `path` for good, with its history and whatever was deleted from the folder earlier. An
+// Erases the deleted file or folder at `path` for good, with its history and what was deleted with the folder. An
 // empty path is the whole trash. Returns the number of files and earlier versions that were erased.
 task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path);
 

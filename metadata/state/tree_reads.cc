@@ -240,7 +240,9 @@ class TreeReader {
       TreeEntry& entry = *page_.add_entries();
       TRY_OK(describe_node(rows->value(), entry));
       entry.clear_path();
+      const WallMicros stored = entry.version().modified_us();
       entry.clear_version();
+      entry.mutable_version()->set_modified_us(stored);
     }
     if (rows->valid()) page_.mutable_next()->set_text(page_.entries().rbegin()->state().node());
     return rows->status();
@@ -256,6 +258,27 @@ class TreeReader {
     });
   }
 
+  // A hidden row stands for what was deleted with it. It may also be left only as the parent of other items.
+  Result<bool> stands_for_something(const Version& folder) {
+    if (!tree::is_hidden(folder)) return true;
+    std::vector<std::uint64_t> unread(1, folder.entry().folder());
+    for (std::size_t seen = 0; !unread.empty();) {
+      const std::string first = keys::rows_from(disk_, tree::stored_key(unread.back(), {}));
+      unread.pop_back();
+      const auto rows = store_->iterate(Table::objects, keys::successor(first));
+      for (rows->seek(first); rows->valid(); skip_prefix(*rows, std::string(rows->key()))) {
+        Version row;
+        TRY_OK(parse_row(rows->value(), row));
+        if (++seen == kRowsScannedMax) return true;
+        if (row.entry().deletion() != folder.entry().deletion()) continue;
+        if (!tree::is_hidden(row)) return true;
+        unread.push_back(row.entry().folder());
+      }
+      TRY_OK(rows->status());
+    }
+    return false;
+  }
+
   Result<void> trash() {
     return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
       if (!has_delete_marker(rows.value())) return {};
@@ -264,6 +287,8 @@ class TreeReader {
       if (tree::is_live(row)) return {};
       TRY(const Folder* const parent, folder(tree::folder_in(key)));
       if (!parent->is_live && parent->deletion == row.entry().deletion()) return {};
+      TRY(const bool is_item, stands_for_something(row));
+      if (!is_item) return {};
       return add_entry(key, std::move(row), rows);
     });
   }

@@ -104,6 +104,18 @@ def folder_deleted_file_by_file(_tenant, disk):
     check_equal((disk.contents(), ids(disk)), (PROJECT, before), "the restored folder")
 
 
+def erases_one_item(_tenant, disk):
+    earlier = {"project/src/earlier": b"file", "project/old/": None, "project/old/a": b"in a folder"}
+    disk.fill({**PROJECT, **earlier})
+    for path in ("project/src/earlier", "project/old/", "project/"):
+        disk.delete(path)
+    disk.must("DELETE", "trash", path="project/")
+    check_equal(trashed(disk), ["project/old/", "project/src/earlier"], "the trash after one of its items was erased")
+    for path in trashed(disk):
+        disk.do("restore", path=path)
+    check_equal(disk.contents(), {"project/": None, "project/src/": None, **earlier}, "the other items")
+
+
 def name_reused(_tenant, disk):
     disk.fill({**PROJECT, "file": b"old", "other/": None, "other/x": b"x"})
     replica = Replica(disk)
@@ -347,7 +359,7 @@ def restored_snapshot(tenant):
         check_equal(len(disk.changes(kept)[0]), count, "the changes since a cursor that the snapshot has")
 
 
-CASES = [every_protocol, folder_as_one_item, folder_deleted_file_by_file, name_reused, history_across_moves, stolen_device]
+CASES = [every_protocol, folder_as_one_item, erases_one_item, folder_deleted_file_by_file, name_reused, history_across_moves, stolen_device]
 REWINDS = [ransomware, swaps, inversion, replaced, one_folder]
 
 
