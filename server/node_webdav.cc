@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "gateway/usage/books.h"
+#include "gateway/webdav/set_aside.h"
 #include "gateway/webdav/webdav_handler.h"
 #include "server/storage.h"
 
@@ -32,12 +33,13 @@ struct NodeWebDav::Parts {
   explicit Parts(Needs needs)
       : pages(needs.storage),
         locks(pages, needs.clock, needs.rng),
-        handler({needs.layer, locks, running}, metrics, std::move(needs.names_bucket),
+        handler({needs.layer, locks, running, set_aside}, metrics, std::move(needs.names_bucket),
                 [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; }) {}
 
   LockBooks pages;
   gateway::webdav::Locks locks;
   gateway::webdav::Running running;
+  gateway::webdav::SetAside set_aside;
   gateway::webdav::WebDavMetrics metrics;
   gateway::webdav::WebDavHandler handler;
 };

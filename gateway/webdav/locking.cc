@@ -7,6 +7,7 @@
 #include "gateway/files/files.h"
 #include "gateway/webdav/bodies.h"
 #include "gateway/webdav/conditions.h"
+#include "gateway/webdav/set_aside.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -47,12 +48,14 @@ task<Outcome<>> refresh_lock(const Service& service, Request& request) {
 task<Outcome<ByteView>> no_bytes() { co_return ByteView(); }
 
 // Locking a free name creates an empty file. Returns false if another client has just created one.
-task<Outcome<bool>> create_locked_file(const Service& service, const Request& request, const Lock& lock, std::string parent) {
+task<Outcome<bool>> create_locked_file(const Service& service, const Request& request, const Resource& target, const Lock& lock,
+                                       std::string parent) {
   files::NewFile file;
   file.path = lock.root();
   file.length = 0;
   file.options.conditions.emplace().set_if_none_match_any(true);
   file.options.conditions->set_if_parent(std::move(parent));
+  co_await bring_back(service, target, *file.options.conditions);
   const auto stored = co_await files::store_file(service.layer, request, &no_bytes, std::move(file));
   if (stored || stored.error().code == &objects::kNameTaken) co_return stored.has_value();
   const Locks::Edit undo = [&](LockTable& table) {
@@ -105,7 +108,7 @@ task<Outcome<>> lock_resource(const Service& service, Request& request) {
   CO_CHECK(co_await service.locks.change(request, add));
   bool created = false;
   if (!target.entry) {
-    CO_TRY(created, co_await create_locked_file(service, request, lock, std::move(parent)));
+    CO_TRY(created, co_await create_locked_file(service, request, target, lock, std::move(parent)));
   }
   request.exchange.set_header("Lock-Token", fmt::format("<{}>", lock.token()));
   co_return co_await respond_with_lock(service, request, created ? 201 : 200, lock);

@@ -12,10 +12,13 @@
 
 namespace gabion::gateway::webdav {
 
+class SetAside;
+
 struct Service {
   const objects::Layer& layer;
   Locks& locks;
   Running& running;
+  SetAside& set_aside;
 };
 
 struct Method {

@@ -13,6 +13,7 @@
 #include "gateway/webdav/conditions.h"
 #include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
+#include "gateway/webdav/set_aside.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -99,9 +100,11 @@ class Transfer {
     if (const auto revision = checked_revision(request_, target); revision && source_.is_file()) {
       conditions.set_if_sequence(*revision);
     }
+    if (source_.is_file()) co_await bring_back(service_, target, conditions, entry_.state().node());
     const auto placed = co_await (renames ? rename(key, conditions) : copy(call, key, conditions));
     if (!placed && clears) co_return co_await after_clearing(target, placed.error(), renames);
     if (!placed) co_return !overwrites_ && placed.error().code == &objects::kNameTaken ? exists() : placed.error();
+    if (renames) service_.set_aside.note_move(source_, key, service_.layer.clock().now());
     if (source_.is_file()) co_await correct_type(target, *placed);
     co_return target.entry.has_value();
   }

@@ -13,6 +13,7 @@
 #include "gateway/webdav/conditions.h"
 #include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
+#include "gateway/webdav/set_aside.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -174,6 +175,7 @@ task<Outcome<>> put(const Service& service, Request& request) {
   StatedDigests digests;
   CO_CHECK(digests.read(request.head));
   objects::ByteSource source = [&] { return read_upload(service, request, target, digests); };
+  co_await bring_back(service, target, conditions);
   const bool must_be_new = conditions.if_none_match_any();
   const auto version = co_await files::store_file(service.layer, request, std::move(source), std::move(file));
   if (!version && must_be_new && version.error().code == &objects::kNameTaken) co_return Failure(s3::kPreconditionFailed);

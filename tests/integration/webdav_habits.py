@@ -371,11 +371,39 @@ def free_space(world, disk, dav):
     check_equal(space(world.mount(disk.name, "bob"), "own"), (None, None), "the space for a user who may read one file")
 
 
+def saves_by_rename(_, disk, dav):
+    def by_move(name, aside):
+        dav.expect(201, "PUT", "new.tmp", b"second")
+        dav.transfer(201, "MOVE", name, aside, overwrite="F")
+        dav.transfer(201, "MOVE", "new.tmp", name, overwrite="F")
+
+    def by_put(name, aside):
+        dav.transfer(201, "MOVE", name, aside)
+        dav.expect(201, "PUT", name, b"second", if_none_match="*")
+
+    def by_lock(name, aside):
+        dav.transfer(201, "MOVE", name, aside)
+        dav.expect(204, "PUT", name, b"second", If=f"({dav.lock(name, 201)})")
+
+    for save, name, aside in ((by_move, "a.docx", "~WRL0001.tmp"), (by_move, "a.xlsx", "1A2B3C4D"), (by_put, "a.txt", "a.txt~"),
+                              (by_lock, "a.c", "a.c.bak"), (by_put, "draft", "filed")):
+        dav.expect(201, "PUT", name, b"first")
+        node = disk.entry(name)["id"]
+        save(name, aside)
+        check_equal((disk.read(name), disk.read(aside)), (b"second", b"first"), f"{name} and its backup")
+        follows_name = aside != "filed"
+        check_equal(disk.entry(name if follows_name else aside)["id"], node, f"the node of {name}")
+        check_equal(len(b"first") in [version.get("size") for version in disk.history(name)], follows_name, f"the history of {name}")
+    dav.transfer(201, "MOVE", "filed", "filed.bak")
+    dav.transfer(201, "MOVE", "filed.bak", "filed", overwrite="F")
+    check_equal((disk.entry("filed")["id"], "filed.bak" in disk.walk()), (node, False), "a save that was rolled back")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         world = World(server)
         for case in (addresses, unusual_names, roots, denied_paths, origins, content_types, placeholders, lock_tokens, late_locks,
-                     checksums, named_keys, concurrent_properties, folder_times, free_space):
+                     checksums, named_keys, concurrent_properties, folder_times, saves_by_rename, free_space):
             name = case.__name__.replace("_", "-")
             case(world, DiskApi.of(server, world.root).create(name), world.mount(name))
             say(name)
