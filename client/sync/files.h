@@ -80,7 +80,7 @@ class Files {
   // Does not block.
   virtual LocalChanges take_changes() = 0;
 
-  // Errc::conflict also while a program has the file open for writing and has written to it in the last 30 seconds.
+  // Errc::conflict also while a program has the file open for writing and it may be inconsistent.
   virtual Result<std::unique_ptr<FileReader>> open(const Seen& file) = 0;
   // `name` has only letters, digits, '.' and '-'. Fails with Errc::exhausted if the rest of `size` bytes does not fit.
   virtual Result<std::unique_ptr<StagedWriter>> stage(const std::string& name, std::uint64_t size) = 0;

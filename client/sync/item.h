@@ -73,7 +73,7 @@ struct Placing {
 enum class Queue : std::uint8_t {
   none,
   changed,
-  gone_locally,
+  gone_locally,  // or reverted: see is_reverted()
   gone_remotely,
   unsyncable,     // at rest, and shown to the user
   conflict_copy,  // likewise
@@ -92,5 +92,14 @@ struct Item {
   std::optional<Placing> placing;
   bool operator==(const Item&) const = default;
 };
+
+// The local file was replaced by one that was given an earlier time, as by a copy from a backup.
+inline bool is_reverted(const Item& item) {
+  constexpr std::int64_t kSecondNs = 1'000'000'000;
+  if (!item.synced || !item.local || !item.remote || item.remote->content != item.synced->content) return false;
+  const std::int64_t mtime_ns = item.local->stamp.attributes.mtime_ns;
+  return item.local->digest != item.synced->digest && mtime_ns < item.synced->local_attributes.mtime_ns &&
+         mtime_ns / kSecondNs < item.local->stamp.ctime_ns / kSecondNs;
+}
 
 }  // namespace gabion::sync

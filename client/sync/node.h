@@ -54,6 +54,7 @@ struct RemoteNode {
   std::string digest;   // empty unless it is what hashing the same bytes here would give
   std::uint64_t size = 0;
   Attributes attributes;
+  std::int64_t stored_us = 0;  // by the server's clock; only in a listing, and 0 if the server does not tell
 };
 
 }  // namespace gabion::sync

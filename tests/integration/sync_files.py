@@ -1,6 +1,8 @@
 """gabion-sync keeps folders and a disk the same: edits, renames, attributes, conflicts, ignore rules, selective sync, odd names,
 and a git checkout with a build. Arguments choose cases."""
 
+import contextlib
+import sqlite3
 import json
 import os
 import re
@@ -13,6 +15,7 @@ from disk_tenant import Tenant, succeeds
 from outcome import check, check_equal, need, run_test, wait_until
 from relay import Relay
 from server import Server, pause
+from shifted import shifted_environment
 from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
 
 
@@ -181,6 +184,8 @@ def selective_sync(scene):
     wait_until(lambda: not (laptop.folder / "videos").exists(), SECONDS, "the excluded folder goes")
     check_equal(laptop.wait_state("idle")["excluded"], ["[old]", "videos"], "the exclusions")
     laptop.says("excluded", "why", "~/Gabion/videos/a")
+    check_equal(laptop.trash(), [], "what the excluded files still take up")
+    laptop.says("neither in", "exclude", "~/Gabion/Vidoes", code=4)
     laptop.says("as a whole", "include", "~/Gabion/videos/a", code=2)
     laptop.says("not excluded", "include", "~/Gabion/work", code=4)
     laptop.stop()
@@ -195,6 +200,61 @@ def selective_sync(scene):
     tree = laptop.tree()
     check_same_tree(tree, scene.disk.contents(), "after including")
     check(everything.keys() <= tree.keys() and b"edited" in tree.values(), f"after including, the folder has {tree}")
+
+
+def rules_of_subfolders(scene):
+    scene.disk.fill({"app/": None, "app/.gabionignore": b".env\n/build/\n"})
+    laptop = scene.computer("laptop")
+    laptop.write({"app/.env": b"secret", "app/build/a.o": b"o", "app/src/.env": b"secret", "app/src/build/b": b"b", ".env": b"top"})
+    laptop.sync()
+    want = {".env", "app/", "app/.gabionignore", "app/src/", "app/src/build/", "app/src/build/b"}
+    check_equal(set(scene.disk.contents()), want, "the disk after a first sync")
+    laptop.start().sync()
+    (laptop.folder / "app").rename(laptop.folder / "moved")
+    laptop.write({"moved/src/build/.env": b"secret"})
+    laptop.sync()
+    check_equal(set(scene.disk.contents()), {name.replace("app", "moved") for name in want}, "the disk after a move")
+    laptop.write({"moved/.gabionignore": b"\0", "moved/src/later": b"waits"})
+    check("not a text file" in laptop.sync(code=1), "the file is not named")
+    check(not {"moved/src/later", "moved/.env"} & set(scene.disk.contents()), "files left a folder whose rules are unknown")
+    laptop.write({"moved/.gabionignore": b".env\n"})
+    wait_until(lambda: {"moved/src/later", "moved/build/a.o"} <= set(scene.disk.walk()), SECONDS, "the new rules apply")
+    check(b"secret" not in scene.disk.contents().values(), "an ignored file was uploaded")
+
+
+def moved_folder(scene):
+    laptop = scene.computer("laptop")
+    laptop.write({"kept": b"kept", "deleted": b"deleted", "videos/a": b"a"})
+    laptop.sync()
+    laptop.run("exclude", "~/Gabion/videos")
+    laptop.sync()
+    laptop.folder = laptop.folder.rename(laptop.home / "Elsewhere")
+    (laptop.folder / "deleted").unlink()
+    check("keeps its state" in laptop.add(scene.url, scene.tenant.root), "the move is not recognized")
+    laptop.sync()
+    check_equal((laptop.tree(), sorted(scene.disk.walk())), ({"kept": b"kept"}, ["kept", "videos/", "videos/a"]), "both sides")
+
+
+def open_database(scene):
+    laptop = scene.computer("laptop")
+    with contextlib.closing(sqlite3.connect(laptop.folder / "notes.db")) as database:
+        database.executescript("pragma journal_mode = wal; create table notes (text); insert into notes values ('first')")
+        for path in laptop.folder.glob("notes.db*"):
+            shutil.chown(path, laptop.folder.stat().st_uid)
+        check("database that is open" in laptop.sync(code=1), "the status does not explain the wait")
+        check_equal(scene.disk.contents(), {}, "the disk while the database is open")
+    laptop.sync()
+    check_equal(list(scene.disk.contents()), ["notes.db"], "the disk after it was closed")
+
+
+def wrong_clock(scene):
+    laptop = scene.computer("laptop")
+    laptop.write({"up": b"up"})
+    scene.disk.put("down", b"down")
+    shifted = shifted_environment(1200)
+    shifted["LD_PRELOAD"] = shutil.copy(shifted["LD_PRELOAD"], laptop.home)  # where an ordinary user can read it
+    check("ld.so" not in laptop.run("run", "--once", environment=shifted), "the clock was not shifted")
+    check_same_tree(laptop.tree(), scene.disk.contents(), "the folder and the disk")
 
 
 def odd_names(scene):
@@ -267,7 +327,8 @@ def git_checkout_and_build(scene):
 
 
 CASES = [first_sync_merges, changes_travel_while_running, renames_transfer_nothing, save_by_rename_keeps_history,
-         times_and_executable_bit, conflicts_keep_both, ignore_rules, selective_sync, odd_names, git_checkout_and_build]
+         times_and_executable_bit, conflicts_keep_both, ignore_rules, selective_sync, rules_of_subfolders, moved_folder,
+         open_database, wrong_clock, odd_names, git_checkout_and_build]
 
 
 def body(directory):

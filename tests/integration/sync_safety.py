@@ -159,8 +159,52 @@ def restored_server(scene):
         laptop.sync()
         check_same_tree(laptop.tree(), disk.contents(), "the folder and the restored disk")
         tree = laptop.tree()
+        check_equal([name for name in tree if name.startswith("a")], ["a.txt"], "the copies of the file that was edited")
         check({b"after the backup", b"edited after the backup", b"b", b"c"} <= set(tree.values()), f"something is lost: {tree}")
         check_equal(sum(name.startswith("since/") for name in tree), 31, "what was written since the restore")
+
+
+def disk_made_again(scene):
+    laptop, name = synced(scene), scene.disk.name
+    scene.tenant.admin("destroy", "bucket", name, "--confirm", name)
+    wait_until(lambda: not scene.disk.s3.request("HEAD", f"/{name}").ok, SECONDS, "the disk is gone")
+    disk = scene.tenant.api.create(name)
+    for _ in range(2):
+        check("gabion-sync remove" in laptop.sync(code=9), "the way out is not named")
+    check_equal((disk.contents(), laptop.tree()), ({}, FILES), "the new disk and the folder")
+    laptop.run("remove", laptop.folder)
+    laptop.add(scene.url, scene.tenant.root)
+    laptop.sync()
+    check_same_tree(disk.contents(), FILES, "the disk after the folder was added again")
+
+
+def refused_download(scene):
+    laptop, large = synced(scene), os.urandom(2 << 20)
+    (laptop.folder / "docs").chmod(0o500)
+    succeeds(scene.disk.s3.put(scene.disk.name, "docs/large", large))
+    laptop.start().wait_state("failed")
+    laptop.sync(code=1)
+    (laptop.folder / "docs").chmod(0o700)
+    laptop.wait_file("docs/large", large)
+    check(laptop.status()["received_bytes"] < 2 * len(large), "the file was downloaded again")
+
+
+def trash_gives_way(scene):
+    laptop = scene.bare_computer("laptop")
+    laptop.folder.mkdir()
+    if not can_mount(laptop.folder):
+        return
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "gabion", laptop.folder], check=True)
+    try:
+        laptop.add(scene.url, scene.tenant.root)
+        laptop.start()
+        for _ in range(6):
+            content = os.urandom(2 << 20)
+            succeeds(scene.disk.s3.put(scene.disk.name, "deck", content))
+            laptop.wait_file("deck", content)
+        laptop.stop()
+    finally:
+        subprocess.run(["umount", "--lazy", laptop.folder], check=True)
 
 
 def mass_deletion(scene):
@@ -386,7 +430,8 @@ def login_to_another_tenant(scene):
 
 CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another_tenant,
          missing_folder, unreadable_folder, unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running,
-         restored_server, mass_deletion, full_quota, revoked_key, server_away, hostile_server]
+         restored_server, disk_made_again, refused_download, trash_gives_way, mass_deletion,
+         full_quota, revoked_key, server_away, hostile_server]
 
 
 def body(directory):

@@ -69,7 +69,7 @@ std::string progress_text(const json::value& progress) {
 
 std::vector<std::string> detail_lines(const json::value& folder, std::size_t limit) {
   constexpr std::pair<std::string_view, std::string_view> kLists[] = {
-      {"held_on_server", "Deleted here, but not yet on the server"},
+      {"held_on_server", "Deleted or reverted here, but not yet on the server"},
       {"held_locally", "Deleted on the server, but not yet here"},
       {"failures", "Failed"},
       {"unsyncable", "Cannot be synced"},
@@ -89,8 +89,7 @@ std::vector<std::string> detail_lines(const json::value& folder, std::size_t lim
     if (count > shown) lines.push_back(fmt::format("    and {} more", fmt::group_digits(count - shown)));
   }
   if (text_of(folder, "state") == "held") {
-    lines.emplace_back(
-        "  Run \"gabion-sync approve-deletes\" to delete them, or \"gabion-sync reject-deletes\" to get them back.");
+    lines.emplace_back("  Run \"gabion-sync approve-deletes\" to go on, or \"gabion-sync reject-deletes\" to get them back.");
   }
   return lines;
 }

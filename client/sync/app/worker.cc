@@ -25,6 +25,7 @@ constexpr Duration kRetryDelay = std::chrono::seconds(2);
 constexpr Duration kRetryDelayMax = std::chrono::minutes(1);
 // While an editor saves an ignore file, it is empty or absent for a moment. Nothing must be uploaded by those rules.
 constexpr Duration kRulesSettle = std::chrono::seconds(1);
+constexpr WallMicros kFileTimeLag = 20'000;
 constexpr std::size_t kRecentEvents = 20;
 
 bool is_at_rest(Phase phase) { return phase == Phase::idle || phase == Phase::stopped; }
@@ -55,6 +56,7 @@ struct Worker::OpenFolder {
   RuleFilter filter;
   bool has_rules = false;
   TimePoint rules_settle_at;
+  std::optional<WallMicros> excludes_since;  // until the copies of excluded files have left the trash too
   std::optional<remote::Session> session;
   std::optional<Engine> engine;
 };
@@ -157,6 +159,8 @@ Result<> Worker::open() {
   TRY(opened->store, open_database(database_path()));
   opened->files = make_linux_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
   opened->filter.set_exclusions(folder_.excluded);
+  // File times lag behind the clock by a tick.
+  if (!folder_.excluded.empty()) opened->excludes_since = surroundings_.clock.wall() - kFileTimeLag;
 
   remote::SessionOptions options;
   if (server_) options.server = *server_;
@@ -190,6 +194,10 @@ Result<> Worker::serve() {
       limit = unsettled;
     } else if (readiness && is_active_) {
       TRY(limit, open_->engine->step());
+      if (open_->excludes_since && open_->engine->phase() == Phase::idle) {
+        open_->files->erase_from_trash(folder_.excluded, *open_->excludes_since);
+        open_->excludes_since.reset();
+      }
     }
     if (is_stopping()) break;  // the step may have failed for no other reason
     limit = std::min(limit, publish_if_due(readiness));
@@ -205,7 +213,8 @@ Result<> Worker::load_rules() {
   const auto files = open_->files->read_ignore_files(conflicting_rules(*open_->store));
   if (!files && files.error().code == Errc::not_found) {
     return Error(Errc::not_found,
-                 fmt::format("{} Bring it back, or run \"gabion-sync add\" again to merge the disk into this path.",
+                 fmt::format("{} Bring it back, or run \"gabion-sync add\" again: with its new path if it was moved, or with "
+                             "this one to merge the disk into it.",
                              files.error().message));
   }
   if (!files) return Error(Errc::unavailable, files.error().message);

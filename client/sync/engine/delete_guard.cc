@@ -35,9 +35,33 @@ void DeleteGuard::review() {
   approved_ = std::min(approved_, waiting);
   // Time does not lift a hold: otherwise a slow deletion would get through in portions.
   if (!holds_ && since_ + kGuardPeriod < clock_.wall()) done_ = 0;
+  if (!holds_ && reverted_at_ + kGuardPeriod < clock_.wall()) reverted_.clear();
   const std::uint64_t total = done_ + waiting - approved_;
-  holds_ = waiting > approved_ && total > deletes_max_ && total * 100 > (store_.size() + done_) * kGuardPercent &&
-           !planted(Bug::sync_no_delete_guard);
+  const bool is_mass = total > deletes_max_ && total * 100 > (store_.size() + done_) * kGuardPercent;
+  holds_ = waiting > approved_ && (is_mass || looks_like_old_copy()) && !planted(Bug::sync_no_delete_guard);
+}
+
+// One file may be reverted on purpose. Not so with a second one, or while files disappear.
+bool DeleteGuard::looks_like_old_copy() const {
+  constexpr std::size_t kExaminedMax = 1000;
+  std::set<Key> reverted = reverted_;
+  bool has_reverted = false, has_deleted = false;
+  for (const ItemPtr& item : store_.queued(queue_, 0, kExaminedMax)) {
+    (is_reverted(*item) ? has_reverted : has_deleted) = true;
+    if (is_reverted(*item)) reverted.insert(item->key);
+  }
+  if (!has_reverted) return false;
+  store_.for_children(Side::local, kMissing, [&](const ItemPtr&) {
+    has_deleted = true;
+    return false;
+  });
+  return has_deleted || reverted.size() > 1;
+}
+
+void DeleteGuard::count_revert(Key key) {
+  if (approved_ > 0) return;
+  reverted_.insert(key);
+  reverted_at_ = clock_.wall();
 }
 
 void DeleteGuard::count_deletion() {
@@ -51,6 +75,7 @@ void DeleteGuard::count_deletion() {
 void DeleteGuard::approve() {
   approved_ = store_.size_of(queue_).items;
   done_ = 0;
+  reverted_.clear();
   holds_ = false;
 }
 

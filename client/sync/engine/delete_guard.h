@@ -1,7 +1,9 @@
-// DeleteGuard holds back mass deletions in one direction until the user approves them. Its state is kept in the Store.
+// DeleteGuard holds back mass deletions in one direction, and what looks like an old copy of the folder, until the user
+// approves them. Its state is kept in the Store.
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "client/sync/store.h"
@@ -18,12 +20,15 @@ class DeleteGuard {
   void review();
   bool holds() const { return holds_; }
   void count_deletion();
+  void count_revert(Key key);
   // Allows as many deletions as are waiting.
   void approve();
   // Writes the state to the store.
   void save();
 
  private:
+  bool looks_like_old_copy() const;
+
   Store& store_;
   const Clock& clock_;
   Queue queue_;
@@ -35,6 +40,8 @@ class DeleteGuard {
   std::uint64_t done_ = 0;
   std::uint64_t approved_ = 0;
   bool holds_ = false;
+  std::set<Key> reverted_;  // lately; not stored
+  WallMicros reverted_at_ = 0;
 };
 
 }  // namespace gabion::sync

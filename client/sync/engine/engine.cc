@@ -136,7 +136,8 @@ struct Engine::Parts {
   Problems list(Queue queue) const {
     Problems problems;
     for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
-      add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : "");
+      const std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
+      add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : otherwise);
     }
     if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;
     return problems;
@@ -251,7 +252,7 @@ Explanation Engine::explain(const std::string& path) {
     explanation.state += fmt::format(" The last attempt failed: {}", retry->reason);
   }
   for (const DeleteGuard* guard : {&parts.remote_guard, &parts.local_guard}) {
-    if (guard->holds() && item->queue == guard->queue()) explanation.state += " The deletion waits for approval.";
+    if (guard->holds() && item->queue == guard->queue()) explanation.state += " That waits for approval.";
   }
   return explanation;
 }

@@ -41,6 +41,13 @@ Result<> Executor::run() {
 void Executor::change_state(const Op& op) {
   if (op.type == Op::Type::unsync) return unsync(*op.item);
   if (op.type == Op::Type::bind) return bind(*op.item, *op.other);
+  if (op.type == Op::Type::keep_name) {
+    Item aside;
+    aside.local = op.item->local;
+    tree_.transfer_local(*op.other, *op.item);
+    tree_.add(std::move(aside));
+    return;
+  }
   if (op.type == Op::Type::wake_children) return tree_.wake_children(Side::local, op.item->key);
   if (op.type == Op::Type::detach) {
     scanner_.mark(op.item->local->place.parent);

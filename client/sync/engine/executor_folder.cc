@@ -76,6 +76,7 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
   Event event{ports_.clock.wall(), Event::What::downloaded, join_path(parent->path, target.name), {}};
   if (change.type == Op::Type::download) {
     TRY_OK(place_download(item, current, *parent));
+    if (target.name == kSharedIgnoreFile) scanner_.mark(target.parent);
   } else if (change.type == Op::Type::make_folder) {
     TRY(const Stamp stamp, ports_.files.make_folder(*parent, target.name));
     item.local = Local{target, 0, Skip::none, {stamp.identity, 0, 0, {}}, {}};
@@ -113,7 +114,8 @@ Result<> Executor::place_download(Item& item, const std::optional<Seen>& current
   const auto stamp = current ? ports_.files.replace(staged, remote.attributes, *current)
                              : ports_.files.place(staged, remote.attributes, parent, remote.place.name);
   // It may be the download that is gone.
-  if (!stamp && stamp.error().code != Errc::conflict && stamp.error().code != Errc::invalid) {
+  const auto is = [&](Errc code) { return stamp.error().code == code; };
+  if (!stamp && !is(Errc::conflict) && !is(Errc::invalid) && !is(Errc::denied) && !is(Errc::exhausted)) {
     ports_.files.discard(staged);
     downloads_.erase(item.key);
   }

@@ -1,6 +1,9 @@
 #include "client/sync/engine/planner.h"
 
+#include <algorithm>
+
 #include "client/sync/names.h"
+#include "common/aside_name.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -49,6 +52,7 @@ class Planner {
     const bool is_there = there.state == State::included;
     if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
     if (!is_there) return gone_remotely(item);
+    if (const ItemPtr saved = saved_over(*item)) return {Type::keep_name, item, saved};
 
     Op for_place = merge_place(item, here);
     if (is_active(for_place) || item->kind == Kind::folder) return for_place;
@@ -57,6 +61,17 @@ class Planner {
   }
 
  private:
+  // The new file that a program has put in the place of this one, after renaming that aside.
+  ItemPtr saved_over(const Item& item) const {
+    if (item.kind != Kind::file || !item.synced || !item.local || !item.remote) return nullptr;
+    const Place &was = item.synced->place, &is = item.local->place;
+    if (is.parent != was.parent || is == item.remote->place || !is_aside_name(was.name, is.name)) return nullptr;
+    if (std::ranges::count(item.sent, Sent::Change::move, &Sent::change) != 0) return nullptr;
+    ItemPtr next = tree_.at(Side::local, was);
+    const bool is_new = next && next->kind == Kind::file && !next->synced && !next->remote && next->sent.empty();
+    return is_new ? next : nullptr;
+  }
+
   // The server's copy of an ignored or excluded item is treated as absent.
   bool is_on_server(const Item& item) const { return tree_.locate(Side::remote, item).state == State::included; }
 
@@ -84,13 +99,25 @@ class Planner {
     if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::remote, item->local->place);
     if (occupant) return free_remote_name(item, occupant);
-    return {lacks_rules() ? Type::wait : Type::create, item};
+    return {lacks_rules(*item) ? Type::wait : Type::create, item};
   }
 
   // The disk has ignore rules that have not reached this computer, so what is new here may have to stay here.
-  bool lacks_rules() const {
-    const ItemPtr rules = tree_.at(Side::remote, {kRoot, std::string(kSharedIgnoreFile)});
-    return rules && rules->kind == Kind::file && is_on_server(*rules) && (!rules->synced || remote_edited(*rules));
+  bool lacks_rules(const Item& item) const {
+    for (ItemPtr folder = tree_.get(item.local->place.parent); folder && folder->local;
+         folder = folder->key == kRoot ? nullptr : tree_.get(folder->local->place.parent)) {
+      const Place place{folder->key, std::string(kSharedIgnoreFile)};
+      const ItemPtr there = tree_.at(Side::remote, place);
+      if (there && there->kind == Kind::file && is_on_server(*there) && (!there->synced || remote_edited(*there))) return true;
+      if (folder->key == kRoot || item.local->place == place) continue;
+      // A download is known before the scanner has read it.
+      const auto rules = tree_.folder_rules().find(folder->key);
+      const bool is_known = rules != tree_.folder_rules().end();
+      const ItemPtr here = tree_.at(Side::local, place);
+      if (is_known && (!rules->second.filter || rules->second.unsettled_since)) return true;
+      if (here && here->kind == Kind::file && (!is_known || rules->second.stamp != here->local->stamp)) return true;
+    }
+    return false;
   }
 
   Op only_remote(const ItemPtr& item, const Location& there) const {
@@ -237,6 +264,7 @@ class Planner {
   // `item` wants the name that `occupant` has on the server. If the occupant is to keep it, its own plan renames the item.
   Op free_remote_name(const ItemPtr& item, const ItemPtr& occupant) const {
     if (!is_on_server(*occupant)) return {Type::unsyncable, item, nullptr, "An ignored entry has its name on the server."};
+    if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
     if (planted(Bug::sync_no_swap)) return {Type::wait, item};
     const bool is_stuck = pushes_move(*occupant) && tree_.path(Side::local, *occupant) &&
                           !can_move(Side::remote, *occupant, occupant->local->place);

@@ -27,6 +27,7 @@ struct Op {
     unsync,         // the two sides become unrelated items, so that each is copied to the other
     detach,         // an ignored item stays on both sides without a merge base
     bind,           // `other` is the local side of the item
+    keep_name,      // likewise, and its former local side becomes a new item
     wake_children,  // the local ones
 
     // Jobs

@@ -18,7 +18,8 @@ RemoteObserver::RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const
       guard_(guard),
       clock_(clock),
       cursor_(tree.store().setting("cursor")),
-      is_listing_(tree.store().setting("listed").empty()) {}
+      is_listing_(tree.store().setting("listed").empty()),
+      is_foreign_(!tree.store().setting("foreign").empty()) {}
 
 Result<bool> RemoteObserver::observe() {
   if (!expects_news_ && !feed_.has_news(cursor_)) return true;
@@ -35,7 +36,7 @@ Result<> RemoteObserver::read_listing() {
   auto page = feed_.list(std::exchange(next_page_, {}));
   if (!page) return std::move(page).error();
   if (is_first) {
-    forget_server(false);
+    forget_server();
     listed_at_ = page->cursor;
   }
   for (const RemoteNode& node : page->nodes) apply(node);
@@ -49,7 +50,10 @@ Result<> RemoteObserver::read_listing() {
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
   if (page.refusal != FeedPage::Refusal::none) {
-    if (page.refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) forget_server(true);
+    if (page.refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) {
+      is_foreign_ = true;
+      tree_.store().set("foreign", "1");
+    }
     is_listing_ = true;
     cursor_.clear();
     tree_.store().set("cursor", cursor_);
@@ -59,6 +63,7 @@ Result<> RemoteObserver::read_feed() {
   for (const RemoteNode& node : page.changes) apply(node);
   if (page.cursor != cursor_) tree_.store().set("cursor", page.cursor);
   cursor_ = page.cursor;
+  if (is_foreign_ && !page.more) TRY_OK(merge_with_foreign_disk());
   expects_news_ = page.more;
   if (is_listing_ && !page.more) {
     // A listing does not say why a node is absent, so it is no reason to delete the local copy.
@@ -76,15 +81,55 @@ Result<> RemoteObserver::read_feed() {
   return {};
 }
 
-// A foreign server may have gone back in time. Its older files must not count as edits, so the merge base goes too.
-void RemoteObserver::forget_server(bool is_foreign) {
+void RemoteObserver::forget_server() {
+  earlier_.clear();
+  is_another_disk_ = false;
   tree_.edit_all([&](Item& item) {
     item.remote.reset();
     item.placing.reset();
-    if (!is_foreign) return;
-    item.synced.reset();
-    item.sent.clear();
+    if (is_foreign_) item.sent.clear();
   });
+}
+
+// Node ids are random, and survive a snapshot and a backup.
+bool RemoteObserver::is_another_disk() {
+  bool was_synced = false, has_synced_node = false;
+  tree_.edit_all([&](const Item& item) {
+    was_synced |= item.synced.has_value();
+    has_synced_node |= item.synced && item.remote;
+  });
+  return was_synced && !has_synced_node;
+}
+
+// The disk may have gone back in time. Its older files must not count as edits, so the merge base goes.
+Result<> RemoteObserver::merge_with_foreign_disk() {
+  is_another_disk_ = is_another_disk_ || is_another_disk();
+  if (is_another_disk_) {
+    return Error(
+        Errc::conflict,
+        "The disk has none of the files that were synced, so it may be another one of the same name. To merge the folder "
+        "with it, run \"gabion-sync remove\" and \"gabion-sync add\".");
+  }
+  tree_.edit_all([&](Item& item) {
+    const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);
+    if (!base || !earlier_.contains(item.key) || !item.remote) return;
+    if (const auto path = tree_.path(Side::local, item); !path || path != tree_.path(Side::remote, item)) return;
+    // The local file then counts as an edit of the server's.
+    const Remote& remote = *item.remote;
+    item.synced = Synced{Place(), remote.content, remote.digest, remote.attributes, remote.attributes};
+  });
+  earlier_.clear();
+  is_foreign_ = false;
+  tree_.store().set("foreign", "");
+  return {};
+}
+
+// Both the server's clock and that of its writer put it before the version that was last synced.
+void RemoteObserver::note_if_earlier(const Item& item, const RemoteNode& node) {
+  earlier_.erase(item.key);
+  if (!is_foreign_ || !item.synced || node.kind != Kind::file || node.stored_us <= 0) return;
+  const std::int64_t synced_ns = item.synced->remote_attributes.mtime_ns;
+  if (node.attributes.mtime_ns < synced_ns && node.stored_us < synced_ns / 1000) earlier_.insert(item.key);
 }
 
 // In a listing, a node may come before its folder.
@@ -134,6 +179,8 @@ void RemoteObserver::apply(const RemoteNode& node) {
   }
   if (item.remote == remote) return;
   if (item.key == 0) item.key = tree_.store().new_key();
+  note_if_earlier(item, node);
+  is_another_disk_ = is_another_disk_ && !item.synced;
   item.id = node.id;
   item.kind = node.kind;
   if (!item.remote || item.remote->revision != remote.revision) confirm_sent(item, remote);

@@ -2,6 +2,7 @@
 // confirms the client's own requests, so a lost response and a crash need no recovery of their own.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "client/sync/engine/delete_guard.h"
@@ -23,7 +24,10 @@ class RemoteObserver {
  private:
   Result<> read_listing();
   Result<> read_feed();
-  void forget_server(bool is_foreign);
+  void forget_server();
+  bool is_another_disk();
+  Result<> merge_with_foreign_disk();
+  void note_if_earlier(const Item& item, const RemoteNode& node);
   void apply(const RemoteNode& node);
   void confirm_sent(Item& item, const Remote& remote);
   Key key_of_folder(const std::string& id);
@@ -36,6 +40,9 @@ class RemoteObserver {
   std::string next_page_;
   std::string listed_at_;  // the cursor of the listing's first page
   bool is_listing_;        // until the feed has been read to its end after the listing
+  bool is_foreign_;        // the server has disowned the cursor, and the merge base is not dropped yet
+  bool is_another_disk_ = false;
+  std::set<Key> earlier_;  // the files of which a foreign disk has an earlier version
   bool expects_news_ = true;
 };
 

@@ -1,6 +1,7 @@
 #include "client/sync/engine/scanner.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "client/sync/names.h"
@@ -13,6 +14,7 @@ constexpr Duration kDebounce = std::chrono::milliseconds(100);
 constexpr Duration kMissingGrace = std::chrono::milliseconds(700);
 constexpr Duration kMissingGraceMax = std::chrono::seconds(10);
 constexpr Duration kUnreadableRetry = std::chrono::seconds(30);
+constexpr Duration kRulesSettle = std::chrono::seconds(1);
 constexpr Duration kRescanInterval = std::chrono::hours(1);
 constexpr Duration kRestMax = std::chrono::seconds(5);
 constexpr std::size_t kEntriesPerStep = 20000;
@@ -24,6 +26,26 @@ bool is_same_entry(const Item& item, const Entry& entry) {
 void set_stamp(Local& local, const Stamp& stamp) {
   if (local.stamp != stamp) local.digest.clear();
   local.stamp = stamp;
+}
+
+// The conflict copies come first, so that the file itself takes precedence.
+Result<std::vector<std::string>> read_ignore_files(Files& files, const std::string& folder, const std::vector<Entry>& entries) {
+  std::vector<std::string> texts;
+  auto entry =
+      std::ranges::lower_bound(entries, kSharedIgnoreFile, {}, [](const Entry& each) -> std::string_view { return each.name; });
+  for (; entry != entries.end() && entry->name.starts_with(kSharedIgnoreFile); ++entry) {
+    if (entry->kind != Kind::file || (entry->name != kSharedIgnoreFile && !is_conflict_name(entry->name))) continue;
+    if (entry->stamp.size > kIgnoreFileBytesMax) return Error(Errc::too_large, "Its .gabionignore is larger than 256 KiB.");
+    std::string text(entry->stamp.size, '\0');
+    const auto read = [&]() -> Result<> {
+      TRY(const auto reader, files.open({join_path(folder, entry->name), Kind::file, entry->stamp}));
+      TRY_OK(reader->read(0, std::as_writable_bytes(std::span(text))));
+      return reader->check_unchanged();
+    }();
+    if (!read) return Error(read.error().code, "Cannot read its .gabionignore. " + read.error().message);
+    texts.insert(texts.begin(), std::move(text));
+  }
+  return texts;
 }
 
 }  // namespace
@@ -113,19 +135,53 @@ std::size_t Scanner::read(Key key) {
     return 0;
   }
   listed_.insert(key);
-  classify(seen->path, *entries);
+  std::ranges::sort(*entries, {}, &Entry::name);
+  if (key != kRoot) read_rules(key, seen->path, *entries);
+  classify(folder, seen->path, *entries);
   reconcile(key, *entries);
   return entries->size();
 }
 
-void Scanner::classify(const std::string& folder, std::vector<Entry>& entries) const {
-  std::ranges::sort(entries, {}, &Entry::name);
+void Scanner::read_rules(Key key, const std::string& folder, const std::vector<Entry>& entries) {
+  Result<std::vector<std::string>> files = read_ignore_files(files_, folder, entries);
+  if (files && files->empty() && !tree_.folder_rules().contains(key)) return;
+  auto& known = tree_.edit_folder_rules();
+  // While an editor saves the file, it is empty or absent for a moment. So its former rules stay for a second.
+  if (const auto before = known.find(key);
+      before != known.end() && before->second.filter && files && before->second.files != *files) {
+    const TimePoint since = before->second.unsettled_since.value_or(clock_.now());
+    before->second.unsettled_since = since;
+    if (clock_.now() < since + kRulesSettle) return mark(key);
+  }
+  if (files && files->empty()) {
+    known.erase(key);
+    has_new_rules_ |= !reads_everything_;
+    return;
+  }
+  FolderRules& rules = known[key];
+  rules.unsettled_since.reset();
+  const auto own = std::ranges::find(entries, kSharedIgnoreFile, &Entry::name);
+  rules.stamp = own == entries.end() ? Stamp() : own->stamp;
+  if (files && rules.filter && rules.files == *files) return;
+  auto filter = files ? tree_.filter().of_subfolder(*files) : Result<std::unique_ptr<Filter>>(files.error());
+  if (!filter) {
+    rules.filter.reset();
+    unreadable_[key] = filter.error().message + " Nothing new is uploaded from this folder.";
+    return;
+  }
+  has_new_rules_ |= !reads_everything_;
+  rules.files = *std::move(files);
+  rules.filter = *std::move(filter);
+}
+
+void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vector<Entry>& entries) const {
+  const std::vector<ScopedFilter> filters = tree_.filters_in(item);
   std::string path = join_path(folder, "");
   const std::size_t prefix = path.size();
   for (Entry& entry : entries) {
     path.resize(prefix);
     path.append(entry.name);
-    const Verdict verdict = tree_.filter().judge(path, entry.kind == Kind::folder);
+    const Verdict verdict = tree_.judge(filters, path, entry.kind == Kind::folder);
     if (verdict == Verdict::clutter && entry.kind == Kind::file) {
       entry.skip = Skip::clutter;
     } else if (verdict == Verdict::clutter || verdict == Verdict::ignored) {
@@ -265,6 +321,7 @@ Result<> Scanner::end_round() {
   is_in_round_ = false;
   reads_everything_ = false;
   ++rounds_;
+  if (std::exchange(has_new_rules_, false)) mark_everything();
   return {};
 }
 

@@ -41,7 +41,8 @@ class Scanner {
   void begin_round();
   // Returns the number of entries.
   std::size_t read(Key key);
-  void classify(const std::string& folder, std::vector<Entry>& entries) const;
+  void read_rules(Key key, const std::string& folder, const std::vector<Entry>& entries);
+  void classify(const ItemPtr& item, const std::string& folder, std::vector<Entry>& entries) const;
   void reconcile(Key folder, const std::vector<Entry>& entries);
   void attach(Key folder, const Entry& entry);
   ItemPtr find_placed(Key folder, const Entry& entry) const;
@@ -74,6 +75,7 @@ class Scanner {
   std::uint64_t rounds_ = 0;
   bool is_in_round_ = false;
   bool is_complete_ = true;
+  bool has_new_rules_ = false;  // by which the folders below them have not been read
   bool reads_everything_ = true;
   std::deque<Key> round_;
   std::map<Key, std::optional<std::string>> postponed_;  // with the path that did not lead to the folder

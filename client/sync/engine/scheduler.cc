@@ -101,7 +101,8 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
   }
 
   const Item& item = *op.item;
-  if (executor_.is_busy(item.key) || (op.type == Op::Type::bind && executor_.is_busy(op.other->key))) return false;
+  const bool takes_other = op.type == Op::Type::bind || op.type == Op::Type::keep_name;
+  if (executor_.is_busy(item.key) || (takes_other && executor_.is_busy(op.other->key))) return false;
   const bool changes_state_only = op.type < Op::Type::hash;
   if (!changes_state_only) {
     if (const auto retry = failures_.find(item); retry && retry->at > clock_.now()) {
@@ -130,12 +131,14 @@ bool Scheduler::is_being_written(const Item& item, Findings& findings) {
 }
 
 bool Scheduler::is_held(const Op& op) {
-  if (op.type != Op::Type::delete_remotely && op.type != Op::Type::delete_locally) return false;
+  const bool reverts = op.type == Op::Type::upload && is_reverted(*op.item);
+  if (op.type != Op::Type::delete_remotely && op.type != Op::Type::delete_locally && !reverts) return false;
   if (!std::exchange(are_guards_reviewed_, true)) {
     guards_.remote.review();
     guards_.local.review();
   }
-  const DeleteGuard& guard = op.type == Op::Type::delete_remotely ? guards_.remote : guards_.local;
+  DeleteGuard& guard = op.type == Op::Type::delete_locally ? guards_.local : guards_.remote;
+  if (reverts && !guard.holds()) guard.count_revert(op.item->key);
   return op.item->queue == guard.queue() && guard.holds();
 }
 

@@ -1,5 +1,8 @@
 #include "client/sync/engine/tree.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "client/sync/names.h"
 #include "common/text.h"
 
@@ -24,15 +27,15 @@ Queue queue_for(const Item& item) {
   if (item.kind == Kind::other) {
     return item.local->skip == Skip::ignored || item.local->skip == Skip::clutter ? Queue::none : Queue::unsyncable;
   }
-  if (item.synced && !item.local) return Queue::gone_locally;
+  if ((item.synced && !item.local) || is_reverted(item)) return Queue::gone_locally;
   if (item.synced && !item.remote) return Queue::gone_remotely;
   if (!is_settled(item)) return Queue::changed;
   return is_conflict_name(item.local->place.name) ? Queue::conflict_copy : Queue::none;
 }
 
-Location::State state_of(const Filter& filter, std::string_view path, std::string_view name, bool is_folder) {
+Location::State state_of(Verdict verdict, std::string_view path, std::string_view name) {
   if (!is_valid_name(name) || path == kPrivateFolder) return Location::State::invalid;
-  switch (filter.judge(path, is_folder)) {
+  switch (verdict) {
     case Verdict::included: return Location::State::included;
     case Verdict::excluded: return Location::State::excluded;
     case Verdict::ignored:
@@ -115,18 +118,49 @@ std::optional<std::string> Tree::path(Side side, const Item& item) const {
   return path;
 }
 
+void Tree::add_filter(std::vector<ScopedFilter>& filters, Key folder, std::size_t length) const {
+  const auto rules = folder_rules_.find(folder);
+  if (rules != folder_rules_.end() && rules->second.filter) filters.push_back({rules->second.filter.get(), length + 1});
+}
+
+std::vector<ScopedFilter> Tree::filters_in(const ItemPtr& folder) const {
+  std::vector<ScopedFilter> filters;
+  auto chain = folder_rules_.empty() || folder->key == kRoot ? std::nullopt : ancestors(Side::local, *folder);
+  if (!chain) return filters;
+  chain->insert(chain->begin(), folder);
+  std::size_t length = 0;
+  for (std::size_t i = chain->size(); i-- > 0; ++length) {
+    length += (*chain)[i]->local->place.name.size();
+    add_filter(filters, (*chain)[i]->key, length);
+  }
+  return filters;
+}
+
+Verdict Tree::judge(const std::vector<ScopedFilter>& filters, std::string_view path, bool is_folder) const {
+  const Verdict verdict = filter_.judge(path, is_folder);
+  if (verdict != Verdict::included) return verdict;
+  // A subfolder's ignore file is synced whatever it says, or the other computers would lack its rules.
+  if (path.substr(path.rfind('/') + 1) == kSharedIgnoreFile) return verdict;
+  const auto ignores = [&](const ScopedFilter& each) {
+    return each.filter->judge(path.substr(each.offset), is_folder) == Verdict::ignored;
+  };
+  return std::ranges::any_of(filters, ignores) ? Verdict::ignored : verdict;
+}
+
 Location Tree::locate(Side side, const Item& item) const {
   Location location;
   const auto chain = ancestors(side, item);
   if (!chain) return location;
   location.state = Location::State::included;
   if (item.key == kRoot) return location;
+  std::vector<ScopedFilter> filters;
   for (std::size_t i = chain->size() + 1; i-- > 0;) {
     const Item& step = i == 0 ? item : *(*chain)[i - 1];
     const std::string& name = place_on(side, step).name;
     location.path.append(name);
     if (location.state == Location::State::included) {
-      location.state = state_of(filter_, location.path, name, step.kind == Kind::folder);
+      location.state = state_of(judge(filters, location.path, step.kind == Kind::folder), location.path, name);
+      if (i != 0) add_filter(filters, step.key, location.path.size());
       location.inherited = i != 0;
     }
     if (i != 0) location.path.push_back('/');
@@ -191,9 +225,13 @@ void Tree::transfer_local(const Item& from, Item to) {
       if (!found) continue;
       Item child = *found;
       child.local->place.parent = to.key;
+      // It has not been moved out of the folder in which the server deleted it.
+      if (child.synced && !child.remote && child.synced->place.parent == from.key) child.synced->place.parent = to.key;
       save(std::move(child));
     }
   }
+  folder_rules_.erase(to.key);
+  if (auto rules = folder_rules_.extract(from.key)) folder_rules_[to.key] = std::move(rules.mapped());
   Item rest = from;
   to.local = std::exchange(rest.local, std::nullopt);
   rest.synced.reset();
@@ -208,6 +246,7 @@ void Tree::drop_local(Key top, Base base) {
     keys.pop_back();
     if (!found || !found->local) continue;
     if (found->kind == Kind::folder) {
+      folder_rules_.erase(found->key);
       const std::vector<Key> below = children(Side::local, found->key);
       keys.insert(keys.end(), below.begin(), below.end());
     }

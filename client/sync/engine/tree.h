@@ -1,6 +1,8 @@
 // Tree is the items of a Store as trees: paths, ancestors, and the edits that keep every item on the right queue.
 #pragma once
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,12 +36,36 @@ inline bool has_side(Side side, const Item& item) {
 // The merge base of an item whose two sides agree.
 Synced agreed_base(const Item& item);
 
+// The ignore files of a subfolder, as the last scan of it has found them.
+struct FolderRules {
+  std::vector<std::string> files;
+  std::shared_ptr<const Filter> filter;           // null: they cannot be read
+  Stamp stamp = {};                               // of .gabionignore itself
+  std::optional<TimePoint> unsettled_since = {};  // they have changed, and may change again
+};
+
+// One subfolder's filter, and where the paths below that folder begin in a whole path.
+struct ScopedFilter {
+  const Filter* filter = nullptr;
+  std::size_t offset = 0;
+};
+
 class Tree {
  public:
   Tree(Store& store, const Filter& filter);
 
   Store& store() const { return store_; }
   const Filter& filter() const { return filter_; }
+  // Kept by key, so that they follow a move. The first scan fills them in.
+  std::map<Key, FolderRules>& edit_folder_rules() {
+    ++version_;
+    return folder_rules_;
+  }
+  const std::map<Key, FolderRules>& folder_rules() const { return folder_rules_; }
+  // Those of a local folder and of the folders above it.
+  std::vector<ScopedFilter> filters_in(const ItemPtr& folder) const;
+  // A subfolder's rules can only add to what is ignored.
+  Verdict judge(const std::vector<ScopedFilter>& filters, std::string_view path, bool is_folder) const;
   // Grows with every change.
   std::uint64_t version() const { return version_; }
 
@@ -79,8 +105,12 @@ class Tree {
   // From the item up to, but without, the root.
   std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item) const;
 
+  // `length` is that of the folder's path.
+  void add_filter(std::vector<ScopedFilter>& filters, Key folder, std::size_t length) const;
+
   Store& store_;
   const Filter& filter_;
+  std::map<Key, FolderRules> folder_rules_;
   std::uint64_t version_ = 0;
 };
 

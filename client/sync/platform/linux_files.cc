@@ -32,6 +32,7 @@ class LinuxFolder final : public LinuxFiles {
         anchor_(std::move(options.path), std::move(options.id), calls),
         flusher_(anchor_),
         staging_(flusher_),
+        open_files_(clock),
         watcher_(clock, calls),
         late_writes_(std::move(options.device), clock, flusher_),
         next_purge_(clock.now()) {}
@@ -64,7 +65,7 @@ class LinuxFolder final : public LinuxFiles {
 
   Result<std::unique_ptr<FileReader>> open(const Seen& file) override {
     TRY(FolderTree tree, anchor_.open());
-    return open_seen_file(std::move(tree), file, clock_.wall());
+    return open_seen_file(std::move(tree), file, open_files_);
   }
 
   Result<std::unique_ptr<StagedWriter>> stage(const std::string& name, std::uint64_t size) override {
@@ -124,6 +125,11 @@ class LinuxFolder final : public LinuxFiles {
     return wait;
   }
 
+  void erase_from_trash(const std::vector<std::string>& paths, WallMicros since) override {
+    const Result<FolderTree> tree = find_root();
+    if (tree) sync::erase_from_trash(*tree, paths, since);
+  }
+
   std::size_t polled_folders() const override { return watcher_.polled(); }
 
   Result<IgnoreFiles> read_ignore_files(const std::vector<std::string>& conflict_copies) override {
@@ -177,15 +183,17 @@ class LinuxFolder final : public LinuxFiles {
     if (!std::exchange(has_recovered_, true)) late_writes_.recover(*tree);
     late_writes_.check_due(*tree);
     if (clock_.now() < next_purge_ || purge_trash(*tree, clock_.wall())) return;
+    trim_trash(*tree, 0);
     Staging::purge(*tree, clock_.wall());
     next_purge_ = clock_.now() + kPurgeInterval;
   }
 
   const Clock& clock_;
-  // These three synchronise themselves.
+  // These four synchronise themselves.
   FolderAnchor anchor_;
   Flusher flusher_;
   Staging staging_;
+  OpenFiles open_files_;
 
   FolderWatcher watcher_;
   LateWrites late_writes_;

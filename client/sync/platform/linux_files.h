@@ -30,6 +30,9 @@ class LinuxFiles : public Files {
   // it before each wait, also during a pause, and do not wait longer than it says.
   virtual FolderWait tend() = 0;
 
+  // See trash.h.
+  virtual void erase_from_trash(const std::vector<std::string>& paths, WallMicros since) = 0;
+
   // How many folders are read at intervals because the kernel's limit on inotify watches is reached.
   virtual std::size_t polled_folders() const = 0;
 

@@ -116,6 +116,15 @@ Result<bool> RuleFilter::load(const IgnoreFiles& files) {
   return true;
 }
 
+Result<std::unique_ptr<Filter>> RuleFilter::of_subfolder(const std::vector<std::string>& files) const {
+  std::vector<Rule> rules;
+  for (const std::string& bytes : files) TRY_OK(append_rules(rules, kSharedIgnoreFile, bytes));
+  if (rules.size() > UINT16_MAX) return Error(Errc::too_large, "The conflict copies of .gabionignore have too many rules.");
+  auto filter = std::make_unique<RuleFilter>();
+  filter->use(std::move(rules));
+  return std::unique_ptr<Filter>(std::move(filter));
+}
+
 void RuleFilter::set_exclusions(std::vector<std::string> paths) {
   exclusions_ = std::move(paths);
   std::ranges::sort(exclusions_);

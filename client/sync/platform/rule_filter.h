@@ -9,13 +9,11 @@
 
 #include "client/sync/filter.h"
 #include "client/sync/platform/pattern.h"
-#include "common/bytes.h"
 #include "common/result.h"
 
 namespace gabion::sync {
 
 inline constexpr std::string_view kLocalIgnoreFile = ".gabion/ignore";
-inline constexpr std::size_t kIgnoreFileBytesMax = 256 * KiB;
 inline constexpr std::size_t kIgnoreRulesMax = 10'000;  // in each file
 
 // The bytes of the files; empty for one that does not exist.
@@ -38,6 +36,7 @@ class RuleFilter final : public Filter {
 
   Verdict judge(std::string_view path, bool is_folder) const override;
   const std::vector<std::string>& exclusions() const override { return exclusions_; }
+  Result<std::unique_ptr<Filter>> of_subfolder(const std::vector<std::string>& files) const override;
 
  private:
   struct Rule {

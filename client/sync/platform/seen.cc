@@ -11,11 +11,9 @@ namespace gabion::sync {
 namespace {
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
-constexpr std::int64_t kWriterPatienceNs = 30 * kSecondNs;
 constexpr std::int64_t kTickNsMax = 20'000'000;
 
 Error outside_the_folder() { return {Errc::invalid, "The path does not lie in the synced folder."}; }
-Error being_written() { return {Errc::conflict, "Another program is writing the file."}; }
 
 bool is_as_seen(const Inode& inode, const Seen& seen) {
   if (inode.skip == Skip::other_device) return false;
@@ -94,15 +92,11 @@ Result<FoundEntry> find_unchanged(const FolderTree& tree, const Seen& entry, Lea
   return found;
 }
 
-Result<std::unique_ptr<FileReader>> open_seen_file(FolderTree tree, const Seen& file, WallMicros now) {
+Result<std::unique_ptr<FileReader>> open_seen_file(FolderTree tree, const Seen& file, OpenFiles& open_files) {
   if (!is_user_path(file.path)) return outside_the_folder();
   TRY_OK(outwait_tick(file.stamp));
   TRY(FileHandle opened, tree.open(file.path, O_RDONLY));
-  const std::int64_t now_ns = static_cast<std::int64_t>(now) * 1000;
-  if (file.stamp.ctime_ns > now_ns - kWriterPatienceNs && file.stamp.ctime_ns < now_ns + kWriterPatienceNs) {
-    if (tree.has_writer(opened)) return being_written();
-    FolderTree::end_lease(opened);
-  }
+  TRY_OK(open_files.admit(tree, file, opened));
   std::unique_ptr<FileReader> reader = std::make_unique<SeenFileReader>(std::move(tree), std::move(opened), file.stamp);
   TRY_OK(reader->check_unchanged());
   return reader;

@@ -3,8 +3,8 @@
 
 #include <memory>
 
+#include "client/sync/platform/open_files.h"
 #include "client/sync/platform/tree.h"
-#include "common/clock.h"
 
 namespace gabion::sync {
 
@@ -27,6 +27,6 @@ enum class Lease {
 Result<FoundEntry> find_unchanged(const FolderTree& tree, const Seen& entry, Lease lease = Lease::release);
 
 // Files::open().
-Result<std::unique_ptr<FileReader>> open_seen_file(FolderTree tree, const Seen& file, WallMicros now);
+Result<std::unique_ptr<FileReader>> open_seen_file(FolderTree tree, const Seen& file, OpenFiles& open_files);
 
 }  // namespace gabion::sync

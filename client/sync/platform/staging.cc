@@ -13,6 +13,7 @@
 
 #include "client/sync/names.h"
 #include "client/sync/platform/listing.h"
+#include "client/sync/platform/trash.h"
 #include "common/text.h"
 
 namespace gabion::sync {
@@ -126,12 +127,11 @@ Result<FileHandle> open_download(const FileHandle& folder, const std::string& na
   return file;
 }
 
-Result<> check_room(const FileHandle& folder, std::uint64_t needed) {
+std::uint64_t lacking_bytes(const FileHandle& folder, std::uint64_t needed) {
   struct statvfs space{};
   // Some file systems do not know their size.
-  if (::fstatvfs(folder.get(), &space) != 0 || space.f_blocks == 0 || needed <= space.f_bavail * space.f_frsize) return {};
-  return Error(Errc::exhausted, fmt::format("The drive is full: the download needs {}, and {} is free.", format_size(needed),
-                                            format_size(space.f_bavail * space.f_frsize)));
+  if (::fstatvfs(folder.get(), &space) != 0 || space.f_blocks == 0) return 0;
+  return needed - std::min<std::uint64_t>(needed, space.f_bavail * space.f_frsize);
 }
 
 }  // namespace
@@ -171,9 +171,14 @@ Result<std::unique_ptr<StagedWriter>> Staging::stage(FolderTree tree, const std:
   }
   TRY(FileHandle file, open_download(folder, name));
   TRY(const Inode inode, tree.stat(file));
-  if (Result<> room = check_room(folder, size - std::min(size, inode.stamp.size)); !room) {
+  const std::uint64_t needed = size - std::min(size, inode.stamp.size);
+  if (lacking_bytes(folder, needed) != 0) {
+    const std::scoped_lock lock(mutex_);
+    trim_trash(tree, lacking_bytes(folder, needed));
+  }
+  if (const std::uint64_t lacking = lacking_bytes(folder, needed); lacking != 0) {
     if (inode.stamp.size == 0) delete_download(folder.get(), name);
-    return room.error();
+    return Error(Errc::exhausted, fmt::format("The drive is full: the download needs {} more.", format_size(lacking)));
   }
   return std::make_unique<DownloadWriter>(std::move(tree), std::move(folder), std::move(file), name, inode.stamp.size, flusher_);
 }

@@ -3,8 +3,10 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <memory>
 #include <utility>
@@ -73,7 +75,68 @@ void delete_below(const FolderTree& tree, int parent, const char* name, int& bud
   if (::unlinkat(parent, name, AT_REMOVEDIR) == 0) --budget;
 }
 
+struct TrashedFile {
+  std::string path;
+  Stamp stamp;
+};
+
+// The oldest days come first.
+void find_trashed(const FolderTree& tree, const std::string& path, std::vector<TrashedFile>& files) {
+  constexpr std::size_t kTrashedFilesMax = 100'000;
+  const Result<FileHandle> folder = tree.open(path, O_RDONLY | O_DIRECTORY);
+  if (!folder) return;
+  const Result<std::vector<Entry>> entries = read_entries(tree, *folder);
+  if (!entries) return;
+  for (const Entry& entry : *entries) {
+    if (files.size() == kTrashedFilesMax) return;
+    if (entry.kind == Kind::folder) find_trashed(tree, join_path(path, entry.name), files);
+    // The move to the trash has set the change time.
+    const bool is_untouched = entry.stamp.attributes.mtime_ns < entry.stamp.ctime_ns;
+    if (entry.kind == Kind::file && is_untouched && entry.stamp.size != 0)
+      files.push_back({join_path(path, entry.name), entry.stamp});
+  }
+}
+
+bool delete_if_unused(const FolderTree& tree, const TrashedFile& file) {
+  const Result<FileHandle> folder = tree.open_folder(parent_path(file.path));
+  if (!folder) return false;
+  const std::string name = last_name(file.path);
+  const Result<FileHandle> opened = tree.open_below(folder->get(), name, O_RDONLY);
+  if (!opened || tree.has_writer(*opened)) return false;
+  const Result<Inode> inode = tree.stat(*opened);
+  return inode && inode->stamp == file.stamp && ::unlinkat(folder->get(), name.c_str(), 0) == 0;
+}
+
 }  // namespace
+
+void trim_trash(const FolderTree& tree, std::uint64_t lacking) {
+  constexpr std::uint64_t kTrashShare = 10;
+  const Result<FileHandle> trash = tree.open(kTrashPath, O_RDONLY | O_DIRECTORY);
+  struct statvfs space{};
+  if (!trash || ::fstatvfs(trash->get(), &space) != 0 || space.f_blocks == 0) return;
+  std::vector<TrashedFile> files;
+  find_trashed(tree, std::string(kTrashPath), files);
+  std::uint64_t size = 0;
+  for (const TrashedFile& file : files) size += file.stamp.size;
+  const std::uint64_t limit =
+      std::min<std::uint64_t>(space.f_blocks * space.f_frsize / kTrashShare, size - (lacking <= size ? lacking : 0));
+  std::ranges::sort(files, {}, [](const TrashedFile& file) { return file.stamp.ctime_ns; });
+  for (auto file = files.begin(); file != files.end() && size > limit; ++file) {
+    if (delete_if_unused(tree, *file)) size -= file->stamp.size;
+  }
+}
+
+void erase_from_trash(const FolderTree& tree, const std::vector<std::string>& paths, WallMicros since) {
+  std::vector<TrashedFile> files;
+  find_trashed(tree, std::string(kTrashPath), files);
+  for (const TrashedFile& file : files) {
+    const std::string_view former = std::string_view(file.path).substr(file.path.find('/', kTrashPath.size() + 1) + 1);
+    const auto covers = [&](const std::string& path) { return former == path || former.starts_with(path + '/'); };
+    if (file.stamp.ctime_ns / 1000 >= static_cast<std::int64_t>(since) && std::ranges::any_of(paths, covers)) {
+      delete_if_unused(tree, file);
+    }
+  }
+}
 
 bool is_in_trash(std::string_view path) {
   return path.starts_with(join_path(kTrashPath, "")) && is_user_path(path.substr(kTrashPath.size() + 1));

@@ -1,7 +1,8 @@
-// The local trash: .gabion/trash/DATE/PATH, with the date in UTC. For the engine's thread.
+// The local trash: .gabion/trash/DATE/PATH, with the date in UTC. For the engine's thread, except for trim_trash().
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "client/sync/platform/flusher.h"
 #include "client/sync/platform/tree.h"
@@ -22,5 +23,10 @@ Result<TrashPlace> find_trash_place(const FolderTree& tree, std::string_view pat
 
 // Deletes some of what has been in the trash for more than 30 days. Returns whether there may be more.
 bool purge_trash(const FolderTree& tree, WallMicros now);
+// Deletes the oldest files until the trash has at most a tenth of the drive, and until `lacking` bytes are freed if that many
+// can be. A file that was written in the trash, or is open for writing, may exist nowhere else and stays.
+void trim_trash(const FolderTree& tree, std::uint64_t lacking);
+// With the same exceptions, deletes the files that have come into the trash since that time from these paths or from below them.
+void erase_from_trash(const FolderTree& tree, const std::vector<std::string>& paths, WallMicros since);
 
 }  // namespace gabion::sync

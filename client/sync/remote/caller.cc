@@ -4,6 +4,7 @@
 
 #include "client/sync/remote/responses.h"
 #include "common/encoding.h"
+#include "common/text.h"
 
 namespace gabion::sync::remote {
 namespace {
@@ -64,18 +65,31 @@ Caller::Caller(Upstream& upstream, int retries)
       connection_(upstream.server, upstream.traffic, upstream.clock) {}
 
 Outcome<Response> Caller::attempt(const Request& request) {
+  TRY(Response response, sign_and_perform(request));
+  const auto is_skewed = [&] {
+    const auto refusal = parse_refusal(response.status, response.body);
+    return refusal && refusal->code == "RequestTimeTooSkewed";
+  };
+  if (const auto there = parse_http_date(response.date); there && is_skewed()) {
+    upstream_.clock_lead_us = static_cast<std::int64_t>(*there - upstream_.clock.wall());
+    TRY(response, sign_and_perform(request));
+  }
+  if (response.status / 100 == 2) return response;
+  const auto refusal = parse_refusal(response.status, response.body);
+  return refusal ? explain(*refusal, request.access) : explain_foreign(server().origin, response.status, response.location);
+}
+
+Outcome<Response> Caller::sign_and_perform(const Request& request) {
   const std::string_view origin = server().origin;
   const std::string_view host = origin.substr(origin.rfind('/') + 1);
   std::string head = fmt::format("Host: {}\r\n", host);
   if (!server().access_key.empty()) {
     const std::string query = request.query_text();
     const bench::ToSign signing{request.method, host, request.path, query, &request.headers};
-    signer_.sign(head, signing, request.body.payload_hash(), upstream_.clock.wall());
+    signer_.sign(head, signing, request.body.payload_hash(),
+                 upstream_.clock.wall() + static_cast<WallMicros>(upstream_.clock_lead_us.load()));
   }
-  TRY(Response response, connection_.perform(request, head));
-  if (response.status / 100 == 2) return response;
-  const auto refusal = parse_refusal(response.status, response.body);
-  return refusal ? explain(*refusal, request.access) : explain_foreign(origin, response.status, response.location);
+  return connection_.perform(request, head);
 }
 
 Outcome<> Caller::retry(const std::function<Outcome<>()>& work) {

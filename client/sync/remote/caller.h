@@ -2,6 +2,7 @@
 // Connection.
 #pragma once
 
+#include <atomic>
 #include <boost/json/object.hpp>
 #include <functional>
 #include <mutex>
@@ -39,6 +40,7 @@ struct Upstream {
   Traffic& traffic;
   const Clock& clock;
   Reachability reachability{clock};
+  std::atomic<std::int64_t> clock_lead_us = 0;  // of the server, once it has refused a request for its time
 };
 
 // "/_disk/v1/DISK/ROUTE", or without a disk "/_disk/v1/ROUTE".
@@ -64,6 +66,8 @@ class Caller {
   Outcome<boost::json::object> attempt_for_json(const Request& request);
 
  private:
+  Outcome<Response> sign_and_perform(const Request& request);
+
   Upstream& upstream_;
   const int retries_;
   bench::Signer signer_;

@@ -167,6 +167,7 @@ struct Connection::Exchange {
     response.etag = header("etag");
     response.revision = header("x-gabion-revision");
     response.location = header("location");
+    if (status == 403) response.date = header("date");
   }
 
   Outcome<> account_for(Direction direction, std::size_t bytes) {

@@ -25,6 +25,7 @@ struct Response {
   std::string etag;
   std::string revision;
   std::string location;
+  std::string date;
   std::string body;
 };
 

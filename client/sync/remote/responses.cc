@@ -103,6 +103,10 @@ Outcome<RemoteNode> read_node(const json::object& object) {
 
 Outcome<std::vector<RemoteNode>> read_nodes(const json::object& document, std::string_view name) {
   TRY(auto nodes, read_array<RemoteNode>(document, name, read_node));
+  const json::value* const stored = document.if_contains("stored_us");
+  if (const json::array* const times = stored ? stored->if_array() : nullptr; times && times->size() == nodes.size()) {
+    for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].stored_us = (*times)[i].is_int64() ? (*times)[i].get_int64() : 0;
+  }
   std::erase_if(nodes, [](const RemoteNode& node) { return node.id == kRootId; });
   return nodes;
 }

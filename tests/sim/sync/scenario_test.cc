@@ -1,5 +1,6 @@
 // What the random runs do not reach: a server that lies, and what the engine tells the user.
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
 #include "common/planted_bugs.h"
@@ -120,6 +121,89 @@ TEST_CASE("a file that has come back survives the late arrival of its deletion")
   CHECK(count_lost() == 0);
   const PlantedBug bug(Bug::sync_trust_own_delete);
   CHECK(count_lost() > 0);
+}
+
+TEST_CASE("a save that keeps a backup leaves the node and a colleague's edit with the name") {
+  OneClient world;
+  SimFolder& folder = world.client.folder;
+  folder.create(kTop, "plan", Kind::file, 1);
+  world.sync();
+  const Node node = *world.server.nodes.resolve("plan");
+  const auto save = [&](Token token) {
+    if (folder.nodes.resolve("plan.bak") != nullptr) folder.remove(world.local("plan.bak"));
+    folder.move(world.local("plan"), kTop, "plan.bak");
+    folder.create(kTop, "plan", Kind::file, token);
+    return world.sync();
+  };
+  for (const Token token : {2, 3}) {
+    CHECK(save(token).agrees());
+    CHECK(world.server.nodes.resolve("plan")->id == node.id);
+    CHECK(world.server.nodes.resolve("plan")->token == token);
+    CHECK(world.server.nodes.resolve("plan.bak")->token == token - 1);
+  }
+  world.server.write(node.number, 4, Replica::How::in_place);
+  CHECK(save(5).conflicts.count == 1);
+  CHECK(folder.nodes.resolve("plan")->token == 4);
+}
+
+TEST_CASE("a deleted file stays deleted when its folder is made again") {
+  OneClient world;
+  SimFolder& folder = world.client.folder;
+  folder.create(kTop, "docs", Kind::folder, 0);
+  folder.create(world.local("docs"), "old", Kind::file, 1);
+  world.sync();
+  folder.create(world.local("docs"), "new", Kind::file, 2);
+  for (const char* path : {"docs/old", "docs"}) world.server.remove(world.server.nodes.resolve(path)->number);
+  world.server.create(kTop, "docs", Kind::folder, 0);
+  CHECK(world.sync().agrees());
+  CHECK(world.server.nodes.resolve("docs/new") != nullptr);
+  CHECK(world.server.nodes.resolve("docs/old") == nullptr);
+}
+
+TEST_CASE("an old copy of the folder waits for approval, and a single reverted file does not") {
+  OneClient world;
+  SimFolder& folder = world.client.folder;
+  const std::int64_t long_ago = world.environment.wall_ns() - 10'000'000'000;
+  for (const Token token : {1, 2, 3}) folder.create(kTop, std::to_string(token), Kind::file, token);
+  world.sync();
+  const auto revert = [&](const char* name, Token token) {
+    world.environment.elapsed += std::chrono::seconds(5);
+    folder.write(world.local(name), token, Replica::How::in_place);
+    folder.set_attributes(world.local(name), {long_ago, false});
+  };
+  revert("1", 4);
+  CHECK(world.sync().agrees());
+  revert("2", 5);
+  folder.remove(world.local("3"));
+  CHECK(world.sync().held_on_server.count == 2);
+  CHECK(world.server.nodes.resolve("2")->token == 2);
+  const bool approves = GENERATE(true, false);
+  REQUIRE((approves ? world.client.engine().approve_deletes() : world.client.engine().reject_deletes()));
+  CHECK(world.sync().conflicts.count == (approves ? 0U : 1U));
+  CHECK(folder.nodes.resolve("2")->token == (approves ? 5 : 2));
+  CHECK((folder.nodes.resolve("3") == nullptr) == approves);
+  CHECK(folder.nodes.picture() == world.server.nodes.picture());
+}
+
+TEST_CASE("after the server was put back, the later text keeps its name unless somebody has edited the file since") {
+  OneClient world;
+  SimFolder& folder = world.client.folder;
+  folder.create(kTop, "left", Kind::file, 1);
+  folder.create(kTop, "edited", Kind::file, 2);
+  world.sync();
+  Nodes snapshot = world.server.nodes;
+  world.environment.elapsed += std::chrono::seconds(5);
+  folder.write(world.local("left"), 3, Replica::How::in_place);
+  folder.write(world.local("edited"), 4, Replica::How::in_place);
+  world.sync();
+  world.server.restore(snapshot);
+  const Node edited = *snapshot.resolve("edited");
+  world.server.write(edited.number, 5, Replica::How::in_place);
+  world.server.set_attributes(edited.number, edited.stamp.attributes);
+  CHECK(world.sync().conflicts.count == 1);
+  CHECK(world.server.nodes.resolve("left")->token == 3);
+  CHECK(world.server.nodes.resolve("left")->id == snapshot.resolve("left")->id);
+  CHECK(world.server.nodes.resolve("edited")->token == 5);
 }
 
 TEST_CASE("the status lists conflict copies and what cannot be synced, with the reason") {

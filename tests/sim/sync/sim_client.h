@@ -31,6 +31,15 @@ class SimClient final : public Feed, public Jobs, public Filter {
     }
   }
 
+  bool is_running() const { return engine_.has_value(); }
+  // Whether it has stopped because the disk seems to be another one.
+  bool doubts_disk() { return engine().phase() == Phase::stopped && engine().status().obstacle.code == Errc::conflict; }
+  // What the user does then.
+  void remove_and_add() {
+    kill();
+    store.lose();
+  }
+
   void kill() {
     if (environment_.trace) environment_.trace(options_.device + " ends");
     for (Job& job : std::exchange(queued_, {})) {
@@ -97,6 +106,9 @@ class SimClient final : public Feed, public Jobs, public Filter {
     return std::ranges::find(excluded, path) == excluded.end() ? Verdict::included : Verdict::excluded;
   }
   const std::vector<std::string>& exclusions() const override { return excluded; }
+  Result<std::unique_ptr<Filter>> of_subfolder(const std::vector<std::string>&) const override {
+    return Error(Errc::invalid, "The simulated folders have no ignore files.");
+  }
 
   SimFolder folder;
   MemoryStore store;

@@ -96,7 +96,10 @@ class SimServer final : public Replica {
     ListingPage page{{}, {}, head()};
     const std::size_t count = std::min(sorted.size(), 1 + environment_.below(6));
     page.nodes.reserve(count);
-    for (std::size_t i = 0; i < count; ++i) page.nodes.push_back(describe(*sorted[i]));
+    for (std::size_t i = 0; i < count; ++i) {
+      page.nodes.push_back(describe(*sorted[i]));
+      page.nodes.back().stored_us = sorted[i]->stamp.ctime_ns / 1000;
+    }
     if (count < sorted.size()) page.next = page.nodes.back().id;
     return page;
   }
@@ -120,6 +123,7 @@ class SimServer final : public Replica {
   // Tells the clients something that is not true.
   void announce(RemoteNode node) { feed_.push_back(std::move(node)); }
   void trim_feed() { trimmed_ = feed_.size(); }
+  bool was_restored() const { return epoch_ != 0; }
   void restore(const Nodes& snapshot) {
     nodes = snapshot;
     trash_.clear();
@@ -143,6 +147,7 @@ class SimServer final : public Replica {
     node.token = token;
     node.stamp.size = size;
     node.stamp.attributes = attributes;
+    node.stamp.ctime_ns = environment_.wall_ns();
     node.content = sequence_ + 1;
     node.has_digest = true;
   }

@@ -16,9 +16,13 @@ constexpr int kStepsMax = 3000;
 constexpr std::uint64_t kGuardedDeletes = 3;
 
 // f: new file, d: new folder, e: edit, s: save by rename, t: edit that keeps the time, x: chmod and touch, m: move, w: swap two
-// names, o: move over another file, r: remove, u: restore from the server's trash. Each run draws one mix.
+// names, b: save and keep a backup, o: move over another file, r: remove, u: restore from the server's trash. Each run draws one
+// mix.
 constexpr std::array<std::string_view, 6> kMixes = {"ffffdddeeesstxmmmmmrrwou", "ffssssssssmmmmmmww", "ffeeesssswwwwwwrrt",
                                                     "dddmmmmmmmmmmwwwf",        "fffdddrrrmmmeuo",    "ffeeesst"};
+// The seed itself chooses this one, so that the other seeds keep their runs.
+constexpr std::string_view kBackupMix = "ffbbbbbeemr";
+constexpr std::uint64_t kBackupMixEvery = 8;
 enum class Accident {
   unreadable,
   unmounted,
@@ -35,6 +39,7 @@ class World {
  public:
   World(std::uint64_t seed, bool trace)
       : environment_(seed), server_(environment_), mix_(kMixes.at(environment_.below(kMixes.size()))) {
+    if (seed % kBackupMixEvery == kBackupMixEvery - 1) mix_ = kBackupMix;
     if (trace) environment_.trace = [](const std::string& line) { fmt::print("{}\n", line); };
 
     is_guarded_ = environment_.chance(15);
@@ -130,6 +135,12 @@ class World {
       alive_.erase(nodes.find(file)->token);
       using How = Replica::How;
       side.write(file, new_token(), action == 'e' ? How::in_place : action == 's' ? How::by_rename : How::keeping_time);
+    } else if (action == 'b' && file != kNone && &side != &server_) {
+      const Node saved = *nodes.find(file);
+      if (const Node* backup = nodes.at(saved.parent, saved.name + ".bak")) remove_tree(side, backup->number);
+      side.move(file, saved.parent, saved.name + ".bak");
+      side.create(saved.parent, saved.name, Kind::file, new_token());
+      may_be_twice_.insert(saved.token);
     } else if (action == 'x' && file != kNone) {
       side.set_attributes(file, {environment_.wall_ns() + 1, !nodes.find(file)->stamp.attributes.executable});
       written_.insert(nodes.find(file)->token);
@@ -195,6 +206,7 @@ class World {
     if (environment_.chance(50)) environment_.elapsed += environment_.chance(50) ? 100ms : 800ms;
     if (environment_.chance(5)) next->deliver_late_requests();
     next->step();
+    if (server_.was_restored() && next->is_running() && next->doubts_disk()) next->remove_and_add();
     show();
   }
 

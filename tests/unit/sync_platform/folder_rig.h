@@ -41,10 +41,10 @@ inline constexpr Attributes kOldAttributes{1'600'000'000'123'456'789, false};
 // Monotonic time stands still. Wall time starts at the real one, as file times are real.
 class AdvancedClock final : public Clock {
  public:
-  TimePoint now() const override { return TimePoint(1h + ahead); }
+  TimePoint now() const override { return TimePoint(1h + ahead + monotonic_ahead); }
   WallMicros wall() const override { return start_ + static_cast<WallMicros>(ahead / 1us); }
   task<void> sleep(Duration) override { co_return; }
-  Duration ahead{};
+  Duration ahead{}, monotonic_ahead{};
 
  private:
   WallMicros start_ = RealClock().wall();

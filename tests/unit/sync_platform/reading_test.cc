@@ -122,6 +122,23 @@ TEST_CASE("a file that stays open for writing is read after 30 quiet seconds") {
   CHECK(rig.files->open(file));
 }
 
+TEST_CASE("of a file that is written all the time, one state is read each minute") {
+  FolderRig rig;
+  Seen file = rig.write("log", "line");
+  const FileHandle writer = rig.open_for_writing("log");
+  const auto open_after = [&](Duration time) {
+    rig.clock.monotonic_ahead += time;
+    return rig.files->open(file).has_value();
+  };
+  CHECK(!open_after(0s));
+  CHECK(!open_after(59s));
+  CHECK(open_after(2s));
+  CHECK(open_after(1s));
+  file = rig.write("log", "two lines");
+  CHECK(!open_after(1s));
+  CHECK(open_after(60s));
+}
+
 TEST_CASE("an ignore file that cannot be read is an error") {
   FolderRig rig;
   CHECK(rig.files->read_ignore_files({}).value() == IgnoreFiles{});

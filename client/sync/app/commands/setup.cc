@@ -7,6 +7,8 @@
 #include <array>
 #include <filesystem>
 #include <iterator>
+#include <optional>
+#include <utility>
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
@@ -109,6 +111,28 @@ Result<> add_exclusion(FolderSettings& folder, const std::string& path) {
   return {};
 }
 
+// A misspelled path would exclude nothing.
+Result<> check_exists(const remote::Server& server, const FolderSettings& folder, const std::string& path) {
+  std::error_code error;
+  if (fs::exists(fs::symlink_status(fs::path(folder.path) / path, error))) return {};
+  remote::Account account = account_at(server);
+  const auto found = account.find(folder.disk, path);
+  if (found) return {};
+  if (found.error().code != Errc::not_found && found.error().code != Errc::conflict) return found.error();
+  return Error(Errc::not_found, fmt::format("\"{}\" is neither in {} nor on the server.", path, folder.path));
+}
+
+// A folder whose marker has moved from its path to that of `wanted` keeps its state. Returns its former path.
+std::optional<std::string> follow_move(Settings& settings, const FolderSettings& wanted) {
+  const auto marker = read_marker(wanted.path);
+  const auto folder = marker ? std::ranges::find(settings.folders, *marker, &FolderSettings::id) : settings.folders.end();
+  if (folder == settings.folders.end() || folder->url() != wanted.url()) return std::nullopt;
+  if (const auto former = read_marker(folder->path); former && *former == *marker) return std::nullopt;
+  // check_place() stops at the folder itself, so it must have seen the others first.
+  std::rotate(folder, folder + 1, settings.folders.end());
+  return std::exchange(settings.folders.back().path, wanted.path);
+}
+
 Result<> remove_exclusion(FolderSettings& folder, const std::string& path) {
   const auto is_within = [&](const std::string& other) { return path.empty() || path_below(path, other).has_value(); };
   if (std::erase_if(folder.excluded, is_within) > 0) return {};
@@ -147,6 +171,10 @@ Result<Exit> change_exclusions(const Profile& profile, const Arguments& argument
     for (const std::string& typed : arguments.paths) {
       TRY(const FolderPath found, find_path(settings, typed));
       FolderSettings& folder = settings.folders[found.folder];
+      if (exclude && std::ranges::count(folder.excluded, found.path) == 0) {
+        TRY(const remote::Server server, settings.server(folder));
+        TRY_OK(check_exists(server, folder, found.path));
+      }
       TRY_OK(exclude ? add_exclusion(folder, found.path) : remove_exclusion(folder, found.path));
       paths.push_back(fmt::format("{}/{}", folder.path, found.path));
     }
@@ -188,16 +216,20 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   TRY(const remote::Address address, find_server(current, arguments.url));
   wanted.origin = address.origin;
   wanted.disk = address.disk;
+  follow_move(current, wanted);
   TRY_OK(check_place(current, wanted));
   TRY(AccessKey key, choose_key(current, address, arguments.create));
 
   std::optional<FolderSettings> before;
+  std::optional<std::string> moved_from;
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    moved_from = follow_move(settings, wanted);
     TRY(FolderSettings * folder, check_place(settings, wanted));
     if (folder != nullptr) before = *folder;
     if (folder == nullptr) folder = &settings.folders.emplace_back(wanted);
     for (const std::string& typed : arguments.paths) {
       TRY(const std::string path, parse_relative_path(typed));
+      TRY_OK(check_exists(settings.server(key), *folder, path));
       TRY_OK(add_exclusion(*folder, path));
     }
     TRY_OK(check_own_files(profile, *folder));
@@ -217,6 +249,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   const bool is_repaired = before && before->id != wanted.id;
   if (is_repaired) delete_state(profile, *before);
   print_line(fmt::format("{} is synced with {}", wanted.path, wanted.url()));
+  if (moved_from) print_line(fmt::format("It was moved from {}, and keeps its state.", *moved_from));
   if (is_repaired) print_line("The folder's marker is repaired. Both sides are merged, and nothing is deleted.");
   mention_next_run(profile);
   return Exit::done;
