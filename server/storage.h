@@ -22,6 +22,7 @@
 #include "server/admin/administration.h"
 #include "server/admin/cluster/compact_api.h"
 #include "server/admin/health/clock_api.h"
+#include "server/admin/keys/rotation_jobs.h"
 #include "server/cluster/cluster_duties.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_port.h"
@@ -189,6 +190,7 @@ class Storage {
   std::unique_ptr<RunMarks> marks_;
   std::unique_ptr<gateway::data::TimeKeeper> time_keeper_;
   std::optional<ClockApi> clock_api_;
+  std::optional<RotationJobs> rotation_jobs_;
   std::optional<CompactApi> compact_api_;
   std::unique_ptr<ClusterLayout> layout_;
   std::unique_ptr<ClusterDuties> duties_;

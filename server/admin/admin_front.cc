@@ -6,6 +6,7 @@
 #include "common/encoding.h"
 #include "common/link_token_filter.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "gateway/aws/claimed_key.h"
 #include "gateway/http/parsed_body.h"
 #include "gateway/iam_api/authorize.h"
@@ -169,6 +170,8 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
   AdminAnswer answered;
   if (!body) {
     answered = body.error().code == Errc::denied ? denied(body.error().message) : admin_error(body.error());
+  } else if (exchange.head().method != "GET" && to_lower(exchange.head().query()).find("dry") != std::string::npos) {
+    answered = admin_error(Error(Errc::invalid, "a dry run is a member of the body, not a query parameter; nothing was done"));
   } else {
     request.method = exchange.head().method;
     request.path = exchange.head().path();

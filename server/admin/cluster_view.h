@@ -162,7 +162,7 @@ struct BackupView {
 
 // Long work of a service. Its own commands control it.
 struct ServiceJobView {
-  std::string type;  // backup, restore, drill, import or replication
+  std::string type;  // backup, restore, drill, import, replication or rotation
   std::string name, state, detail;
   std::string command;     // that shows more
   WallMicros started = 0;  // 0: not known

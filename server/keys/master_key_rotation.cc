@@ -297,6 +297,11 @@ task<Result<boost::json::object>> MasterKeyRotation::status(Context ctx) {
   co_return doc::write(out);
 }
 
+std::string MasterKeyRotation::step_under_way() {
+  const auto step = heard().change.step();
+  return step == MasterKeyChange::DONE ? std::string() : std::string(name_of(step));
+}
+
 Result<boost::json::object> MasterKeyRotation::tell(const boost::json::object& question) const {
   const std::string name = text_or_none(question, "name");
   for (const SecretKey& key : options_.keys.all()) {

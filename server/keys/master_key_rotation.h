@@ -51,6 +51,8 @@ class MasterKeyRotation {
   // {"do": "begin"}, with "masterKey" or a new one is made; {"do": "status"}; and {"do": "tell", "name": ...}, which only nodes
   // may ask, for a key that this node has. Of Vault's key: {"do": "rotateVault"}; {"do": "trimVault"}, as far as nodes allow.
   task<Result<boost::json::object>> answer(Context ctx, boost::json::object question);
+  // The step of the rotation that is under way, as far as this node has heard; empty: there is none.
+  std::string step_under_way();
   // For a receipt. Asks Vault, where it depends on that.
   task<Result<boost::json::object>> backups(Context ctx, gateway::data::Destruction what);
 

@@ -44,6 +44,20 @@ def resize(point, size):
     subprocess.run(["mount", "-o", f"remount,size={size}", point], check=True)
 
 
+def rebalance_cancelled(directory):
+    server, ledger = filled(directory / "server", drives=6, sizes=SIZES)
+    admin(server, "repair", "pause")
+    (directory / "added").mkdir()
+    job = admin(server, "drive", "add", "n1", str(directory / "added"), "--yes").stdout.split()[-1]
+    admin(server, "job", "cancel", job)
+    admin(server, "repair", "resume")
+    wait_code(server, "REBALANCE_CANCELLED")
+    admin(server, "ring", "rebalance", "--yes", "--wait")
+    wait_well(server)
+    check_sweep(ledger, server.s3(), "the rebalance was repeated")
+    server.stop()
+
+
 def drive_out(directory):
     """Each of the three remedies that the message names."""
     server, ledger = filled(directory / "server", drives=7, sizes=SIZES, arguments=["--out-after", "1s"])
@@ -211,7 +225,8 @@ def replication_lag(directory):
 
 
 def main(directory):
-    cases = (drive_out, repair_waiting, redundancy_unknown, drive_nearly_full, audit_log, backup_and_authority, replication_lag)
+    cases = (drive_out, repair_waiting, redundancy_unknown, drive_nearly_full, audit_log, backup_and_authority, replication_lag,
+             rebalance_cancelled)  # fmt: skip
     by_name = {case.__name__: case for case in cases}
     for name in sys.argv[1:] or by_name:
         say(name)

@@ -45,6 +45,8 @@ def refuses_misread_requests(server):
     ]:
         answer = client.request("POST", "/admin/v1/" + path, body=json.dumps(body).encode())
         check_equal(answer.status, 400, f"{path} with {body}: {answer.body}")
+    answer = client.request("POST", "/admin/v1/scrub", [("dryRun", "true")], body=b"{}")
+    check_equal(answer.status, 400, f"a dry run in the query: {answer.body}")
     check_equal(server.s3().get("photos", "cat").body, b"meow", "the object")
     check("scrub" not in [job["type"] for job in admin_json(server, "job", "ls")["items"]], "a dry run started a scrub")
 

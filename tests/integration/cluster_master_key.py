@@ -34,6 +34,8 @@ def body(directory):
         cluster.admin("cluster", "rotate-master-key", via=asked, code=6)
         wait_until(lambda: state(cluster, asked)["waitsFor"] == [cluster.number_of(away)], 30, "the change waits for who is away",
                    step=0.3)
+        listed = cluster.admin_json("job", "ls", via=asked)["services"]
+        check([job["name"] for job in listed] == ["master-key"], f"the list of jobs has {listed}")
         check(cluster.s3(asked).get("data", "old").body == DATA, "the object is another one during the change")
         cluster.start(away)
         wait_until(lambda: not state(cluster, asked)["changing"], 60, "the change is over", step=0.3)

@@ -207,6 +207,12 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
     out.push_back({Health::warn, "JOB_FAILED_BLOCKS", what,
                    fmt::format("see: gabion admin job show J-{}", job.id)});
   }
+  const auto moving = std::ranges::find(view.jobs.rbegin(), view.jobs.rend(), JobKind::rebalance, &JobView::kind);
+  if (moving != view.jobs.rend() && moving->state == JobState::cancelled && !view.ring.previous_epochs.empty()) {
+    out.push_back({Health::warn, "REBALANCE_CANCELLED",
+                   fmt::format("J-{} was cancelled before all shards were moved or rebuilt", moving->id),
+                   "start it again: gabion admin ring rebalance"});
+  }
   if (view.repair.waiting_blocks != 0) {
     out.push_back({Health::warn, "REPAIR_WAITING", fmt::format("{} blocks wait for repair", view.repair.waiting_blocks), ""});
   }
