@@ -54,6 +54,9 @@ async function tenants() {
 
   const quota = async () => (await adminJson("quota ls --tenant globex")).items[0]?.bytes;
   await choose(page, "globex", "Storage quota");
+  await page.getByRole("textbox", { name: "Storage quota" }).fill("50");
+  await button(page, "Save").click();
+  await page.getByText("needs a unit").waitFor();
   await page.getByRole("textbox", { name: "Storage quota" }).fill("1.5GB");
   const command = await commandIn(page);
   await submit(page, "Save");

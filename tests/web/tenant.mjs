@@ -198,6 +198,8 @@ async function quotaEditsKeepOtherLimits() {
   await press(page, "Edit");
   await fill(page, { "Storage quota": "lots" });
   await refused(page, "is not a size");
+  await fill(page, { "Storage quota": "50" });
+  await refused(page, "needs a unit");
   await fill(page, { "Storage quota": " 1.5GB", "Object quota": "" });
   await submit(page);
   await shows(page, "of 1.4 GiB");
@@ -220,8 +222,11 @@ async function usersAreCreatedAndDeleted() {
   await fill(page, { Password: password });
   await submit(page);
   await shows(dialog(page), password);
+  await shows(dialog(page), "works only on this computer");
+  assert.deepEqual(await dialog(page).locator("code").allTextContents(), ["acme", "dana@example.com", password]);
   await inspect(page, "tenant-sign-in-details");
   await press(dialog(page), "Done");
+  await eventually(() => page.evaluate(() => document.activeElement.textContent), "New user");
   await shows(page, "AmazonS3ReadOnlyAccess, SelfService");
   const data = { tenant: "acme", user: "dana@example.com", password, code: "" };
   const headers = { "X-Gabion-Console": "none", "Content-Type": "application/json" };

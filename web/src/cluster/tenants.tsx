@@ -18,7 +18,7 @@ import {
   Table,
   TextField,
 } from "../kit";
-import { common, formatBytes, formatDate, formatNumber, href, navigate, openDialog, parseBytes, useLoad } from "../kit";
+import { common, formatBytes, formatDate, formatNumber, href, navigate, openDialog, parseLimit, useLoad } from "../kit";
 import { commandLine, confirmAction } from "./action";
 import { get, post } from "./api";
 import { sizeArgument, sizeText } from "./sizes";
@@ -67,8 +67,8 @@ function NewTenantDialog({ onClose }: { onClose: () => void }) {
 }
 
 function QuotaDialog({ name, limits, onClose }: { name: string; limits?: Admin.Limits; onClose: () => void }) {
-  const [text, setText] = useState(limits?.bytes === 0 ? "0" : sizeText(limits?.bytes));
-  const quota = () => (text.trim() ? parseBytes(text) : null);
+  const [text, setText] = useState(limits?.bytes === 0 ? "0" : sizeText(limits?.bytes).replace(/\d$/, "$&B"));
+  const quota = () => (text.trim() ? parseLimit(text) : null);
   return (
     <FormDialog
       title={t("quotaOf", { name })}

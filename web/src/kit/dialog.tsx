@@ -20,6 +20,9 @@ interface DialogProps {
 /** The open dialogs, the topmost last. It shows the toasts, since everything below a modal dialog is inert. */
 const modals = signal<string[]>([]);
 
+/** What had the focus before the first of the open dialogs. */
+let opener: Element | null = null;
+
 /** A modal dialog, open for as long as it is rendered. */
 export function Dialog({ title, onClose, size, actions, children }: DialogProps) {
   const id = useId();
@@ -30,6 +33,7 @@ export function Dialog({ title, onClose, size, actions, children }: DialogProps)
     const dialog = element.current!;
     const closed = () => close.current();
     dialog.addEventListener("close", closed);
+    if (modals.value.length === 0) opener = document.activeElement;
     dialog.showModal();
     if (!dialog.querySelector("[autofocus]"))
       dialog.querySelector<HTMLElement>("input:enabled, select, textarea, [type=submit]")?.focus();
@@ -38,6 +42,9 @@ export function Dialog({ title, onClose, size, actions, children }: DialogProps)
       dialog.removeEventListener("close", closed);
       dialog.close(); // returns the focus to where it was
       modals.value = modals.value.filter((other) => other !== id);
+      // A dialog that replaced another one would return the focus to a button that is gone.
+      const lost = document.activeElement === document.body || dialog.contains(document.activeElement);
+      if (modals.value.length === 0 && lost && opener instanceof HTMLElement) opener.focus({ preventScroll: true });
     };
   }, []);
   return (

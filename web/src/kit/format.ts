@@ -27,6 +27,14 @@ export function parseBytes(text: string): number {
   return bytes;
 }
 
+/** As parseBytes, but rejects a number other than 0 without a unit: a quota of "50" is rarely meant in bytes. */
+export function parseLimit(text: string): number {
+  const bytes = parseBytes(text);
+  const plain = text.normalize("NFKC").trim();
+  if (/\d$/.test(plain) && /[1-9]/.test(plain)) throw new Error(t("noUnit", { text: plain }));
+  return bytes;
+}
+
 const dateFormats = new Map<string, Intl.DateTimeFormat>();
 
 function formatMoment(moment: Moment, timeStyle?: "short" | "medium"): string {

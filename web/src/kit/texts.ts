@@ -32,6 +32,7 @@ export const t = defineTexts({
   typeToConfirm: ["Type {text} to confirm", "输入 {text} 以确认"],
   notConfirmed: ["Type {text} exactly as shown.", "请准确输入 {text}。"],
   badSize: ["“{text}” is not a size. Write it like 500 MB or 1.5 GiB.", "“{text}”不是有效的大小。示例：500 MB、1.5 GiB。"],
+  noUnit: ["“{text}” needs a unit, such as {text} MB or {text} GB.", "“{text}”缺少单位，例如 {text} MB 或 {text} GB。"],
   notFound: ["There is no such page", "页面不存在"],
   notFoundHint: ["Check the address, or choose a page from the menu.", "请检查地址，或从菜单中选择页面。"],
   language: ["Language", "语言"],

@@ -3,7 +3,7 @@ import { Pencil } from "lucide";
 import { admin } from "../api/admin";
 import type * as Admin from "../generated/admin";
 import { Button, Card, Facts, FormDialog, Loaded, Meter, TextField } from "../kit";
-import { common, formatBytes, formatNumber, openDialog, parseBytes, toast, useDraft, useLoad } from "../kit";
+import { common, formatBytes, formatNumber, openDialog, parseLimit, toast, useDraft, useLoad } from "../kit";
 import { caller, exactBytes, parseCount } from "./shared";
 import { t } from "./texts";
 
@@ -44,7 +44,7 @@ function LimitsDialog({ subject, limits, onClose }: { subject: Subject; limits: 
       const text = draft[field.key]?.trim() ?? "";
       if (text === textOf(limits, field)) return [];
       if (!text) return [[field.key, null]];
-      return [[field.key, field.size ? parseBytes(text) : parseCount(text, t(field.key))]];
+      return [[field.key, field.size ? parseLimit(text) : parseCount(text, t(field.key))]];
     });
     if (changes.length === 0) return;
     if (subject.of !== "tenant") changes.push([subject.of, subject.name]);

@@ -34,8 +34,9 @@ export function randomPassword(): string {
 }
 
 export function showSignIn(user: string, password: string) {
+  const isLoopback = /^(127(\.\d+){3}|\[::1\]|0\.0\.0\.0|(.*\.)?localhost)$/.test(location.hostname);
   const facts = [
-    [t("address"), location.origin + location.pathname],
+    ...(isLoopback ? [] : [[t("address"), location.origin + location.pathname] as const]),
     [t("tenant"), caller().tenant],
     [t("User"), user],
     [t("password"), password],
@@ -44,6 +45,7 @@ export function showSignIn(user: string, password: string) {
     <Dialog title={t("signInDetails", { name: user })} onClose={close}>
       <Notice tone="warning">{t("shownOnce")}</Notice>
       <Facts facts={facts.map(([label, text]) => [label, <Copyable text={text} />])} />
+      {isLoopback && <Notice>{t("loopback", { host: location.host })}</Notice>}
       <div class="row buttons">
         <Button kind="primary" onClick={close}>
           {common("done")}

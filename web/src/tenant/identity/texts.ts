@@ -64,6 +64,10 @@ export const t = defineTexts({
   partlyCreated: ["{name} was created, but is not fully set up: {reason}", "已创建 {name}，但设置未完成：{reason}"],
   signInDetails: ["Sign-in details for {name}", "{name} 的登录信息"],
   shownOnce: ["Copy this before you close the dialog. It is not shown again.", "请在关闭对话框前复制，此后不会再显示。"],
+  loopback: [
+    "Also give the user the server's address: {host} works only on this computer. --web-listen opens a port for users.",
+    "请另行告知用户服务器的地址。你使用的 {host} 只能在本机访问。运维人员可用 --web-listen 为用户开放端口。",
+  ],
   address: ["Address", "地址"],
   tenant: ["Tenant", "租户"],
   copyAll: ["Copy all", "全部复制"],
