@@ -114,6 +114,10 @@ async function nodeDown() {
   assert.equal(await problem.locator("code").textContent(), `gabion admin node give-up ${victim}`);
   await page.getByText("Some objects may not survive the loss of one drive.").waitFor();
   await inspect(page, "cluster-health-degraded");
+  await go(page, "/files");
+  await page.getByText("A node or drive of the cluster is down").waitFor();
+  await inspect(page, "files-outage");
+  await page.getByRole("link", { name: "Show the problems" }).click();
   await problem.getByRole("link", { name: "Show nodes" }).click();
   await eventually(() => tile(page, "Down").count(), 2);
   await choose(page, victim, "Give up node");

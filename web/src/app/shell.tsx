@@ -1,10 +1,12 @@
 import { LogOut, Menu as MenuIcon } from "lucide";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Server, type Session, signOut } from "../api/session";
-import { Button, closeDialogs, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
+import { Button, closeDialogs, confirm, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
 import { dockedPanel } from "../kit/dock";
+import { clear, unsentCount } from "../upload/queue";
 import { Area } from "./area";
 import { AREAS, type Section, sectionsFor } from "./navigation";
+import { OutageBanner } from "./outage";
 import { t } from "./texts";
 
 function Navigation({ sections }: { sections: Section[] }) {
@@ -32,12 +34,21 @@ function Navigation({ sections }: { sections: Section[] }) {
   );
 }
 
+async function confirmSignOut() {
+  const count = unsentCount();
+  const question = { title: t("signOutTitle"), body: t("signOutUnsent", { count }), submit: t("signOut"), danger: true };
+  if (count > 0 && !(await confirm(question))) return;
+  clear();
+  await signOut();
+}
+
 /** The frame around every page of a signed-in user. */
 export function Shell({ server, session }: { server: Server; session: Session }) {
   const [drawer, setDrawer] = useState(false);
   const main = useRef<HTMLElement>(null);
   const sections = sectionsFor(server, session);
   const [area] = route.value.path;
+  const page = route.value.path.join("/");
   const load = AREAS.get(area ?? "");
   const Docked = dockedPanel.value;
 
@@ -47,7 +58,13 @@ export function Shell({ server, session }: { server: Server; session: Session })
   useLayoutEffect(() => {
     main.current?.scrollTo(0, 0);
     return closeDialogs;
-  }, [route.value.path.join("/")]);
+  }, [page]);
+  // The element that had the focus may have gone with the previous page.
+  const previousPage = useRef("");
+  useEffect(() => {
+    if (previousPage.current && document.activeElement === document.body) main.current?.focus({ preventScroll: true });
+    previousPage.current = page;
+  }, [page]);
 
   return (
     <div class={`shell ${drawer ? "drawer" : ""}`}>
@@ -80,12 +97,13 @@ export function Shell({ server, session }: { server: Server; session: Session })
               </small>
             </span>
           </a>
-          <Button kind="quiet" icon={LogOut} label={t("signOut")} onClick={signOut} />
+          <Button kind="quiet" icon={LogOut} label={t("signOut")} onClick={confirmSignOut} />
         </footer>
       </aside>
       <div class="scrim" onClick={() => setDrawer(false)} />
       <div class="content">
         {server.insecure && <p class="insecure">{t("insecure")}</p>}
+        {session.operator && area && area !== "cluster" && <OutageBanner />}
         <main ref={main} tabIndex={-1}>
           {load ? <Area key={area} load={load} /> : area && <NotFound />}
         </main>

@@ -4,6 +4,12 @@ export const t = defineTexts({
   menu: ["Main menu", "主菜单"],
   skip: ["Skip to the content", "跳到正文"],
   signOut: ["Sign out", "退出登录"],
+  signOutTitle: ["Sign out and cancel the upload?", "退出登录并取消上传？"],
+  signOutUnsent: ["{count} file is not uploaded yet.|{count} files are not uploaded yet.", "还有 {count} 个文件未上传。"],
+  partlyDown: ["A node or drive of the cluster is down.", "集群中有节点或硬盘离线。"],
+  healthError: ["The cluster has a serious problem. Some files may be unavailable.", "集群存在严重问题，部分文件可能无法访问。"],
+  healthUnknown: ["The cluster does not report its health. Files may be unavailable.", "无法获取集群状态，文件可能无法访问。"],
+  showHealth: ["Show the problems", "查看问题"],
   account: ["My account", "我的账户"],
   insecure: [
     "This connection is not encrypted. Others on the network can read your password and files.",

@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { ApiError } from "../api/http";
 import { type Server, server, session, signIn, signOut } from "../api/session";
 import { Button, Copyable, Form, Loading, Logo, messageOf, Notice, Preferences, TextField } from "../kit";
+import { unsentCount } from "../upload/queue";
 import { finishWithProvider, isBackFromProvider, leaveForProvider } from "./openid";
 import { PasswordForm } from "./password_form";
 import "./signin.css";
@@ -88,8 +89,14 @@ function SignIn({ insecure, openid }: Server) {
     });
   }, []);
   if (returning) return <Loading />;
+  const unsent = unsentCount();
   return (
     <>
+      {unsent > 0 && (
+        <Notice tone="warning" title={t("unsent", { count: unsent })}>
+          {t(openid ? "unsentWithProvider" : "unsentHint")}
+        </Notice>
+      )}
       {insecure && <Notice tone="warning">{t("insecure")}</Notice>}
       {!!failure && <Notice tone="bad">{messageOf(failure)}</Notice>}
       {openid && (

@@ -41,4 +41,25 @@ export const t = defineTexts({
   changePassword: ["Change password", "修改密码"],
   signOut: ["Sign out", "退出登录"],
   licenses: ["Licenses", "开源许可"],
+  unsent: [
+    "Your session ended, and {count} file is not uploaded yet|Your session ended, and {count} files are not uploaded yet",
+    "会话已结束，还有 {count} 个文件未上传",
+  ],
+  unsentHint: [
+    "Sign in again without reloading this page, and the upload continues.",
+    "请不要刷新此页面，重新登录后上传会继续。",
+  ],
+  unsentWithProvider: [
+    "Keep this page open and sign in again in another tab. The upload then continues here.",
+    "请保持此页面打开，并在另一个标签页中重新登录，上传会在此处继续。",
+  ],
+  endDevices: ["Also sign out my devices", "同时让我的设备退出登录"],
+  endDevicesHint: [
+    "Computers that sync keep their access otherwise. Choose this if somebody else may know your password.",
+    "否则，正在同步的电脑仍可继续访问。如果密码可能已泄露，请勾选此项。",
+  ],
+  devicesRemain: [
+    "The password is changed, but not every device was signed out. Do that under My account. {reason}",
+    "密码已修改，但部分设备未能退出登录，请在“我的账户”中处理。{reason}",
+  ],
 });

@@ -171,5 +171,17 @@ export function clear() {
   publish();
 }
 
+/** How many uploads have not reached the server. */
+export const unsentCount = () => queue.value.uploads.filter((one) => isUnfinished(one) || one.state === "failed").length;
+
+/** Pauses everything, including what has failed. Returns the uploads that the user had not paused. */
+export function suspend(): Upload[] {
+  const suspended = uploads.filter(({ state }) => state === "waiting" || state === "running" || state === "failed");
+  offline = false; // they must not resume when the connection returns
+  for (const upload of suspended) if (upload.state === "failed") upload.state = "paused";
+  pause(suspended);
+  return suspended;
+}
+
 addEventListener("online", () => offline && resume(uploads.filter(({ state }) => state === "paused")));
 addEventListener("beforeunload", (event) => uploads.some(isUnfinished) && event.preventDefault());

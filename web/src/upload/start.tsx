@@ -3,11 +3,11 @@ import { computed } from "@preact/signals";
 import { FileUp, FolderUp, Upload as UploadIcon, X } from "lucide";
 import { session } from "../api/session";
 import { baseName, claimName, type Item, type Store } from "../files/store";
-import { Button, Dialog, formatName, Menu, Name, openDialog, route } from "../kit";
+import { Button, Dialog, formatName, Menu, Name, openDialog, route, toastError } from "../kit";
 import { dockedPanel } from "../kit/dock";
 import { abortMultipart } from "./multipart";
 import { pick, type Picked } from "./picking";
-import { clear, enqueue, queue } from "./queue";
+import { clear, enqueue, queue, resume, suspend, unsentCount, type Upload } from "./queue";
 import { targetFor } from "./targets";
 import { t } from "./texts";
 import { Tray, TrayRow } from "./tray";
@@ -109,5 +109,18 @@ route.subscribe(() => {
   if (queue.peek().uploads.every(({ state }) => state === "done" || state === "skipped")) clear();
 });
 
-// One user's uploads must not go on as another's.
-computed(() => session.value?.arn).subscribe(clear);
+let owner: string | undefined;
+let suspended: Upload[] = [];
+
+// Uploads wait while there is no session. They continue for the same user, and never as another.
+computed(() => (session.value?.must_change_password ? undefined : session.value?.arn)).subscribe((arn) => {
+  if (arn === undefined) return void (suspended = suspend());
+  if (arn === owner) resume(suspended);
+  else {
+    const count = unsentCount();
+    clear();
+    if (count > 0) toastError(t("otherUser", { count }));
+  }
+  owner = arn;
+  suspended = [];
+});

@@ -45,4 +45,8 @@ export const t = defineTexts({
   uploadFiles: ["Upload files", "上传文件"],
   uploadFolder: ["Upload a folder", "上传文件夹"],
   dropHere: ["Drop to upload to {name}", "松开即可上传到 {name}"],
+  otherUser: [
+    "Another user signed in, so {count} upload was cancelled.|Another user signed in, so {count} uploads were cancelled.",
+    "其他用户已登录，{count} 个上传已取消。",
+  ],
 });
