@@ -123,6 +123,20 @@ async function selfService() {
   await eventually(() => page.getByText(key.access_key).count(), 0);
 }
 
+async function passwordEndsDevices() {
+  const { tenant, user, password } = given.eve;
+  const body = (device) => JSON.stringify({ tenant, user, password, device });
+  const login = async (name) => (await fetch(`${given.s3}/_disk/v1/login`, { method: "POST", body: body(name) })).json();
+  const devices = [await login("laptop"), await login("desktop")];
+  const page = await open(given.eve, "/account");
+  await button(page, "Change password").click();
+  await page.getByLabel("Also sign out my devices").check();
+  await inspect(page, "account-password");
+  await changePassword(page, password, "Battery-staple-9", "Battery-staple-9");
+  await page.getByText("No computer is signed in").waitFor();
+  for (const device of devices) await assert.rejects(client(device).disk("GET", "disks"), /403/);
+}
+
 async function chinesePhone() {
   const options = { language: "zh-CN", dark: true, phone: true };
   await inspect(await open(null, "/", options), "sign-in-phone");
@@ -167,4 +181,4 @@ async function plainHttp() {
   await inspect(page, "needs-tls");
 }
 
-await run(root, temporaryPassword, selfService, chinesePhone, pageInBucket, endedSession, plainHttp);
+await run(root, temporaryPassword, selfService, passwordEndsDevices, chinesePhone, pageInBucket, endedSession, plainHttp);

@@ -6,7 +6,15 @@ import { t } from "./texts";
 
 type Listing = Disk.Operations["ListDevices"]["response"];
 
-export const listDevices = async (signal: AbortSignal) => (await disk<Listing>("GET", "devices", { signal })).devices;
+export const listDevices = async (signal?: AbortSignal) => (await disk<Listing>("GET", "devices", { signal })).devices;
+
+/** Tries every device, also after a failure, and then throws the first error. */
+export async function revokeAllDevices(): Promise<void> {
+  const errors: unknown[] = [];
+  for (const { id } of await listDevices())
+    await disk("DELETE", "devices", { query: { id } }).catch((error) => errors.push(error));
+  if (errors.length > 0) throw errors[0];
+}
 
 export function Devices({ server, session, list }: { server: Server; session: Session; list: Load<Listing["devices"]> }) {
   const askToRevoke = (id: string, name: string) =>

@@ -8,7 +8,7 @@ import { SecondFactor } from "./second_factor";
 import { Storage } from "./storage";
 import { t } from "./texts";
 
-function openPasswordDialog() {
+function openPasswordDialog(onChanged: () => void) {
   void openDialog((close) => (
     <Dialog title={t("changePassword")} onClose={close}>
       <PasswordForm
@@ -16,14 +16,17 @@ function openPasswordDialog() {
         onDone={() => {
           close();
           toast(t("passwordChanged"));
+          onChanged();
         }}
       />
     </Dialog>
   ));
 }
 
-function Profile({ server, session }: { server: Server; session: Session }) {
-  const change = session.may.change_password && <Button onClick={openPasswordDialog}>{t("changePassword")}</Button>;
+function Profile({ server, session, onChanged }: { server: Server; session: Session; onChanged: () => void }) {
+  const change = session.may.change_password && (
+    <Button onClick={() => openPasswordDialog(onChanged)}>{t("changePassword")}</Button>
+  );
   return (
     <Card title={t("profile")} actions={change}>
       <Facts
@@ -47,7 +50,7 @@ function Account({ server, session }: { server: Server; session: Session }) {
   return (
     <Page title={t("title")}>
       <div class="columns">
-        <Profile server={server} session={session} />
+        <Profile server={server} session={session} onChanged={devices.reload} />
         {server.disks && <Storage />}
       </div>
       {session.method === "password" && <SecondFactor session={session} />}

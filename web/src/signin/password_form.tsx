@@ -1,16 +1,20 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { changePassword, session } from "../api/session";
-import { Form, TextField } from "../kit";
+import { revokeAllDevices } from "../account/devices";
+import { changePassword, server, session } from "../api/session";
+import { Checkbox, Form, messageOf, TextField, toastError } from "../kit";
 import { t } from "./texts";
 
 export function PasswordForm({ onDone, buttons }: { onDone?: () => void; buttons: ComponentChildren }) {
   const [old, setOld] = useState("");
   const [wanted, setWanted] = useState("");
   const [again, setAgain] = useState("");
+  const [endDevices, setEndDevices] = useState(false);
   const submit = async () => {
     if (wanted !== again) throw new Error(t("passwordsDiffer"));
     await changePassword(old, wanted);
+    // The old password is gone, so the form cannot be submitted again.
+    if (endDevices) await revokeAllDevices().catch((error) => toastError(t("devicesRemain", { reason: messageOf(error) })));
     onDone?.();
   };
   const secret = { type: "password", required: true } as const;
@@ -21,6 +25,9 @@ export function PasswordForm({ onDone, buttons }: { onDone?: () => void; buttons
       <TextField {...secret} label={t("oldPassword")} autocomplete="current-password" autofocus value={old} onChange={setOld} />
       <TextField {...secret} label={t("newPassword")} autocomplete="new-password" value={wanted} onChange={setWanted} />
       <TextField {...secret} label={t("repeatPassword")} autocomplete="new-password" value={again} onChange={setAgain} />
+      {server.value?.disks && (
+        <Checkbox label={t("endDevices")} hint={t("endDevicesHint")} value={endDevices} onChange={setEndDevices} />
+      )}
     </Form>
   );
 }
