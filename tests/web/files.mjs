@@ -77,6 +77,16 @@ async function organizing() {
   await page.getByRole("heading", { name: "job" }).waitFor();
 
   await button(page, "Clear the selection").click();
+  for (const [text, names] of [
+    ["10 REPORT", ["report 10.txt"]],
+    ["sum*.txt", ["summary (2).txt", "summary.txt"]],
+    ["*.tx", []],
+    ["*.txt later", ["later.txt"]],
+  ]) {
+    await page.getByRole("searchbox").fill(text);
+    if (names.length === 0) await see(page, "No name contains");
+    await eventually(() => shownNames(page), names);
+  }
   await page.getByRole("searchbox").fill(" SUMMARY ");
   await eventually(() => shownNames(page), ["summary (2).txt", "summary.txt"]);
   await act(page, "summary (2).txt", "Show in its folder");
@@ -128,6 +138,10 @@ async function recovering() {
   await button(earlier, "Restore").waitFor();
   await inspect(page, "files-versions");
   assert.equal(String((await downloaded(page, () => button(earlier, "Download").click())).bytes), "first");
+  await button(earlier, "Preview").click();
+  await see(page.locator(".preview"), "first");
+  await inspect(page, "files-version-preview");
+  await page.keyboard.press("Escape");
   await button(earlier, "Restore").click();
   await eventually(() => home.text("past/plan.txt"), "first");
   await page.keyboard.press("Escape");
@@ -151,9 +165,12 @@ async function recovering() {
   await home.write("past/ransom.txt", "pay");
   await go(page, "/files?path=past");
   await choose(page, "Actions for this folder", "Rewind…");
+  assert.equal(await dialog(page).getByLabel("Go back to").inputValue(), "");
   await dialog(page).getByLabel("Go back to").fill(new Date(moment).toISOString().slice(0, 19).replace(/:00$/, ""));
   await button(dialog(page), "Show the changes").click();
   await see(dialog(page), "ransom.txt");
+  await see(dialog(page), "1 item was added since then");
+  assert.match(await button(page, "Make 2 changes").getAttribute("class"), /danger/);
   await inspect(page, "files-rewind");
   assert.equal(await home.text("past/plan.txt"), "encrypted");
   await submit(page, "Make 2 changes");
@@ -213,6 +230,7 @@ async function previews() {
       "\ufeff# Title",
       `${script} &amp; [bad](javascript:alert(1)) [good](https://example.com/) ![alt](/x.png)`,
       "|a|\n|-|\n|b|",
+      "- [x] packed\n- [ ] **sent**\n- \\[x] plain",
       `${"*".repeat(9000)}deep${"*".repeat(9000)}`,
     ].join("\r\n\r\n"),
     "view/5.txt": Buffer.from("d6d0cec4cec4bcfe", "hex"),
@@ -228,6 +246,7 @@ async function previews() {
   await entry(page, "1.png").waitFor();
   await button(page, "Show as a grid").click();
   await eventually(() => widthOf(entry(page, "1.png").locator("img")), 360);
+  await see(page, "Sort by");
   await inspect(page, "files-grid");
 
   const viewer = dialog(page);
@@ -242,6 +261,7 @@ async function previews() {
   await viewer.getByRole("heading", { name: "Title" }).waitFor();
   await see(viewer, `${script} & [bad]`);
   assert.deepEqual(await viewer.locator("a, img").evaluateAll((all) => all.map((one) => one.href)), ["https://example.com/"]);
+  assert.deepEqual(await viewer.getByRole("checkbox").evaluateAll((all) => all.map((one) => one.checked)), [true, false]);
   await inspect(page, "files-markdown");
   for (const text of ["中文文件", "Größe für Müller", script, svg, "no preview"]) {
     await next();
@@ -256,6 +276,72 @@ async function previews() {
   assert.equal(response.headers()["content-type"], "application/pdf");
   await eventually(() => page.frames().some((frame) => frame.url().startsWith("chrome-extension:")));
   await inspect(page, "files-pdf");
+}
+
+async function previewAddresses() {
+  await home.put({
+    "text/1.txt": Buffer.from("b36fac4fc163c5e9a4a4a4e5aabab4fab8d5a4e5a5f3", "hex"),
+    "text/2.txt": Buffer.from("82b182ea82cd93fa967b8cea82cc83658358836782c582b7", "hex"),
+    "text/3.txt": Buffer.from("cff0e8e2e5f22c20fdf2ee20eff0eee2e5f0eae0", "hex"),
+    "text/4.csv": 'Name;Note\r\n"Doe; Jane";"said ""hi""\r\ntwice"\r\nRoe;5" disk;1,5\r\n',
+  });
+  const page = await open(alice, "/files?path=text");
+  const viewer = dialog(page);
+  await act(page, "1.txt", "Open");
+  for (const text of ["這是繁體中文的測試文件", "これは日本語のテストです"]) {
+    await see(viewer, text);
+    await button(viewer, "Next file").click();
+  }
+  await see(viewer, "Привет, это проверка");
+  await inspect(page, "files-encoding");
+  await viewer.getByLabel("Text encoding").selectOption("koi8-r");
+  await see(viewer, "оПХБЕР");
+  await button(viewer, "Next file").click();
+  const cells = ["Doe; Jane", 'said "hi"\r\ntwice', "", "Roe", '5" disk', "1,5"];
+  await eventually(() => viewer.locator("td").allTextContents(), cells);
+  await inspect(page, "files-csv");
+  const address = page.url();
+  await page.goBack();
+  await viewer.waitFor({ state: "detached" });
+  await entry(page, "1.txt").waitFor();
+
+  const tab = await page.context().newPage();
+  await tab.goto(address);
+  await see(dialog(tab), "Doe; Jane");
+  await submit(tab, "Close");
+  await go(tab, "/files?path=text&preview=gone");
+  await see(tab, "The file in this address was moved or deleted");
+}
+
+async function s3Unreachable() {
+  await home.put({ "cut/photo.jpg": "x", "cut/paper.pdf": PDF, "cut/folder/": "" });
+  const page = await open(alice, "/files?path=cut");
+  await page.context().route(`${given.s3}/**`, (route) => route.abort("connectionrefused"));
+  const message = `cannot get files from ${new URL(given.s3).host}`;
+  await act(page, "photo.jpg", "Open");
+  await see(dialog(page), message);
+  await inspect(page, "files-unreachable");
+  await button(page, "Next file").click();
+  await see(page.getByRole("group", { name: "paper.pdf" }), message);
+  await submit(page, "Close");
+  await act(page, "photo.jpg", "Download");
+  await see(page.locator(".toast"), message);
+  await act(page, "photo.jpg", "Share");
+  await button(page, "Create link").click();
+  await see(dialog(page), "the link may not work");
+  await inspect(page, "share-unreachable");
+  await submit(page, "Done");
+
+  // A refusal by a server that is reachable has its own reason.
+  await page.context().unroute(`${given.s3}/**`);
+  await page.route(/\/presign$/, async (route) => {
+    await home.call("POST", "operations", {
+      operations: [{ op: "delete", node: (await home.entry("cut/folder")).id, if_revision: "*" }],
+    });
+    await route.continue();
+  });
+  await act(page, "folder", "Download as a zip");
+  await see(page, "The download did not start. It was moved or deleted");
 }
 
 async function hostileNames() {
@@ -319,7 +405,7 @@ async function buckets() {
 
   await s3("DELETE", "plain/free.txt");
   await act(page, "free.txt", "Download");
-  await see(page, "The download did not start");
+  await see(page, "The download did not start. It was moved or deleted");
 }
 
 async function largeFolder() {
@@ -368,6 +454,10 @@ async function phoneInChinese() {
   await see(page, "My files");
   await page.reload();
   await see(page, "2 items");
+  await button(page, "Show as a grid").tap();
+  await inspect(page, "files-phone-grid");
 }
 
-await (given.more ? run(keyboard, recovering, buckets, largeFolder) : run(organizing, previews, hostileNames, phoneInChinese));
+await (given.more
+  ? run(keyboard, recovering, buckets, largeFolder)
+  : run(organizing, previews, previewAddresses, s3Unreachable, hostileNames, phoneInChinese));

@@ -76,11 +76,12 @@ export function localFiles(contents) {
   return [...new Set(Object.keys(contents).map((path) => join(top, path.split("/")[0])))];
 }
 
-/** Drags files and folders from the desktop into the window. */
-export async function drop(page, files) {
+/** Drags files and folders from the desktop into the window, or onto the element `onto`. */
+export async function drop(page, files, onto) {
+  const { x, y } = onto ? await onto.boundingBox().then((box) => ({ x: box.x + 200, y: box.y + 20 })) : { x: 300, y: 450 };
   const devtools = await page.context().newCDPSession(page);
   const drag = (type) =>
-    devtools.send("Input.dispatchDragEvent", { type, x: 300, y: 300, data: { items: [], files, dragOperationsMask: 1 } });
+    devtools.send("Input.dispatchDragEvent", { type, x, y, data: { items: [], files, dragOperationsMask: 1 } });
   await eventually(async () => {
     await drag("dragEnter");
     await drag("dragOver");

@@ -34,6 +34,7 @@ async function linkWithCode() {
   await button(owner, "Create link").click();
   await button(owner, "Copy link and code").waitFor();
   await inspect(owner, "share-created");
+  assert.equal(await owner.getByText("may not work").count(), 0);
   const [url, code] = await dialog(owner).locator("code").allTextContents();
   await submit(owner, "Done");
   const [link] = (await home.call("GET", "links")).links;
@@ -52,10 +53,18 @@ async function linkWithCode() {
   await inspect(page, "link-folder");
   assert.equal(String((await downloaded(page, () => act(page, hostile, "Download"))).bytes), "odd");
   await entry(page, "day 1").getByText("day 1").click();
-  await entry(page, "notes.txt").waitFor();
+  await act(page, "notes.txt", "Open");
+  await see(dialog(page), "A preview counts as a download");
+  await inspect(page, "link-preview-counts");
+  await page.reload(); // does not ask for the code again
+  await submit(page, "Close");
+  await see(page, "1 download left");
   assert.ok(Object.values(unzipped(await downloaded(page, () => button(page, "Download as a zip").click()))).includes("sunny"));
   await act(page, "notes.txt", "Download");
   await see(page, "The download did not start");
+  await act(page, "notes.txt", "Open");
+  await button(page, "Show a preview").click();
+  await see(dialog(page), "reached its limit of downloads");
 
   await owner.getByRole("link", { name: "Links" }).click();
   await see(owner, "2 of 2 downloads");
@@ -113,6 +122,9 @@ async function uploadLink() {
   await dialog(owner).getByLabel("Size limit").fill("lots");
   await button(owner, "Create link").click();
   await see(dialog(owner), "is not a size");
+  await dialog(owner).getByLabel("Size limit").fill("50");
+  await button(owner, "Create link").click();
+  await see(dialog(owner), "needs a unit");
   await dialog(owner).getByLabel("Size limit").fill(" 1.5kB ");
   await button(owner, "Create link").click();
   await button(owner, "Copy link").click();
@@ -174,8 +186,16 @@ async function members() {
 
   await button(owner, "Remove bob").click();
   await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
+  await page.route(/\/api\/session$/, async (route) => {
+    const json = await (await route.fetch()).json();
+    json.session.may.create_disks = false;
+    await route.fulfill({ json });
+  });
   await page.reload();
   await see(page, "you are not a member");
+  await page.getByRole("link", { name: "Shared disks" }).click();
+  await see(page, "No disk is shared with you");
+  assert.equal(await button(page, "New disk").count(), 0);
 }
 
 /** Over plain HTTP in a LAN, where browsers send no Sec-Fetch headers. */
@@ -204,6 +224,8 @@ async function pageInBucket() {
     return [(await fetch(content, { referrerPolicy: "no-referrer" })).status, shown];
   };
   assert.deepEqual(await page.evaluate(read, `${url}/content`), [403, false]);
+  const stored = () => [history.state, sessionStorage.length, Object.keys(localStorage).filter((key) => /session/.test(key))];
+  assert.deepEqual(await page.evaluate(stored), [null, 0, []]);
 }
 
 async function linkRules() {

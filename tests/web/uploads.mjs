@@ -142,6 +142,51 @@ async function takenNames() {
   assert.deepEqual(await texts("a.txt", "dir/b.txt"), ["new", "new"]);
 }
 
+async function ontoFolder() {
+  await home.put({ "onto/inner/a.txt": "old" });
+  const page = await open(alice, "/files?path=onto");
+  await drop(page, localFiles({ "a.txt": "new" }), entry(page, "inner"));
+  await submit(page, "Keep both");
+  await see(tray(page), "1 upload finished");
+  assert.deepEqual([await home.names("onto"), await home.names("onto/inner")], [["inner"], ["a (2).txt", "a.txt"]]);
+}
+
+async function sessionEnds() {
+  const page = await openFolder("ended");
+  await see(page, "This folder is empty");
+  const signIn = async (who) => {
+    await page.getByLabel("User name").fill(who.user ?? who.access_key);
+    await page.getByLabel("Password").fill(who.password ?? who.secret_key);
+    await page.getByLabel("Tenant").fill(who.tenant ?? "");
+    await page.keyboard.press("Enter");
+  };
+  const interrupt = async (contents) => {
+    const held = [];
+    await page.route(/\/(presign|operations)$/, (route) => held.push(route));
+    await drop(page, localFiles(contents));
+    await eventually(() => held.length > 0);
+    await button(page, "Sign out").click();
+    await see(dialog(page), "not uploaded yet");
+    await submit(page, "Cancel");
+    await page.context().clearCookies();
+    await Promise.all(held.map((route) => route.continue()));
+    await page.unrouteAll();
+  };
+  const contents = Object.fromEntries(["a", "b", "c", "d", "e"].map((name) => [name, randomBytes(300_000)]));
+  await interrupt({ ...contents, small: "small" });
+  await see(page, "Your session ended, and 6 files are not uploaded yet");
+  await inspect(page, "upload-session-ended");
+  await signIn(alice);
+  await see(tray(page), "6 uploads finished");
+  assert.deepEqual(await home.names("ended"), ["a", "b", "c", "d", "e", "small"]);
+
+  await entry(page, "small").waitFor();
+  await interrupt({ private: "private" });
+  await signIn(boss);
+  await see(page, "Another user signed in, so 1 upload was cancelled");
+  assert.equal((await home.names("ended")).length, 6);
+}
+
 async function bucketAndRefusals() {
   await client(boss).s3("PUT", "plain");
   const bucket = diskOf(boss, "plain");
@@ -164,8 +209,8 @@ async function bucketAndRefusals() {
     { env },
   );
   await drop(page, localFiles({ "too much.bin": LARGE }));
-  await see(tray(page), "quota is used up");
+  await see(tray(page), "does not fit in what is left of the quota");
   await inspect(page, "upload-refused");
 }
 
-await run(firstMinute, cutOffAndResumed, pausedAndCancelled, offline, takenNames, bucketAndRefusals);
+await run(firstMinute, cutOffAndResumed, pausedAndCancelled, offline, takenNames, ontoFolder, sessionEnds, bucketAndRefusals);

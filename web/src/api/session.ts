@@ -17,7 +17,7 @@ export interface Session {
   must_change_password: boolean;
   expires: string;
   /** Hints for the navigation. The APIs decide each request themselves. */
-  may: { list_buckets: boolean; list_users: boolean; view_usage: boolean; change_password: boolean };
+  may: { list_buckets: boolean; list_users: boolean; view_usage: boolean; change_password: boolean; create_disks?: boolean };
 }
 
 export interface Server {

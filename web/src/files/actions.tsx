@@ -4,10 +4,11 @@ import { server } from "../api/session";
 import { common, confirm, href, type MenuItems, navigate, openDialog } from "../kit";
 import { Destination } from "./destination";
 import { DiskStore } from "./disk_store";
-import { contentOf, download } from "./download";
+import { download } from "./download";
 import { rethrow } from "./errors";
 import type { Action } from "./list";
 import { askForName } from "./name_dialog";
+import { openPreview } from "./preview_address";
 import { describe, report } from "./report";
 import { Rewind } from "./rewind";
 import { type Item, parentPath, type Store } from "./store";
@@ -26,11 +27,9 @@ export class Actions {
     return this.store instanceof DiskStore ? this.store : undefined;
   }
 
-  async open(item: Item, all: Item[]) {
-    if (item.folder) return navigate(this.store.href(item));
-    const { Viewer } = await import("../preview/viewer");
-    const files = all.filter(({ folder }) => !folder);
-    void openDialog((close) => <Viewer {...{ item, files }} content={contentOf(this.store)} onClose={close} />);
+  open(item: Item) {
+    if (item.folder) navigate(this.store.href(item));
+    else openPreview(item);
   }
 
   makeFolder(parent: Item) {
@@ -96,7 +95,7 @@ export class Actions {
     const file = one?.folder ? undefined : one;
     const versions = () => void openDialog((close) => <Versions store={store} file={file!} onClose={close} />).then(this.changed);
     return [
-      one && { label: t("open"), icon: Eye, run: () => this.open(one, items) },
+      one && { label: t("open"), icon: Eye, run: () => this.open(one) },
       found &&
         one && { label: t("showInFolder"), icon: FolderOpen, run: () => navigate(store.href({ path: parentPath(one.path) })) },
       { label: t(file ? "download" : "downloadZip"), icon: Download, prominent: true, run: () => download(store, items) },

@@ -10,7 +10,8 @@ import type { DiskStore } from "./disk_store";
 import { contentOf } from "./download";
 import { FileList } from "./list";
 import { useListing } from "./listing";
-import { ancestorsOf, baseName, parentPath, type Store } from "./store";
+import { search } from "./search";
+import { ancestorsOf, baseName, type Item, parentPath, type Store } from "./store";
 import { t } from "./texts";
 
 const TYPING_MS = 300;
@@ -43,13 +44,20 @@ function SearchField({ store, text }: { store: Store; text: string }) {
   );
 }
 
+/** For a folder that is not open. It is listed first, to find the names that are taken. */
+async function uploadInto(store: Store, folder: Item, picked: Picked[]) {
+  const pages: Item[][] = [];
+  for await (const { items } of store.list(folder, new AbortController().signal)) pages.push(items);
+  await startUploads(store, folder.path, pages.flat(), picked);
+}
+
 export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) {
   const { query } = route.value;
   const where = { path: query.get("path") ?? "", id: query.get("folder") ?? undefined };
   const text = query.get("q")?.trim() ?? "";
   const live = store.kind === "disk" && !text;
   const subject = JSON.stringify([store.name, text || where]);
-  const listing = useListing((signal) => (text ? store.search(text, signal) : store.watch(where, signal)), [subject], live);
+  const listing = useListing((signal) => (text ? search(store, text, signal) : store.watch(where, signal)), [subject], live);
   const { folder, items = [] } = listing;
 
   // A disk's folder follows the change feed. Everything else is listed again.
@@ -65,6 +73,11 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
   const path = folder?.path ?? (text ? "" : where.path);
   const titleOf = (of: string) => (of ? baseName(of) || "/" : store.title);
   const receive = folder && store.writable && ((picked: Picked[]) => startUploads(store, folder.path, items, picked));
+  const folderAt = (element: Element) => {
+    const id = element.closest<HTMLElement>("[data-folder]")?.dataset.folder;
+    const into = id === undefined ? undefined : items.find((one) => one.id === id);
+    return into && { name: into.name, onDrop: (picked: Picked[]) => uploadInto(store, into, picked) };
+  };
   const top = store.kind === "bucket" ? { label: t("buckets"), href: "#/buckets" } : { label: t("disks"), href: "#/disks" };
   const breadcrumb = [
     ...(disks.some((one) => one === store && one.mine) ? [] : [top]),
@@ -95,13 +108,14 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
       <FileList
         {...{ listing, subject, content, empty }}
         actions={(chosen) => actions.forItems(chosen, !!text)}
-        onOpen={(item, all) => actions.open(item, all)}
+        onOpen={(item) => actions.open(item)}
         onUp={path ? () => navigate(store.href({ path: parentPath(path) })) : undefined}
         onMove={store.writable ? (chosen, into) => actions.moveInto(chosen, into) : undefined}
+        takesFiles={!!receive}
         withPaths={!!text}
         tools={<SearchField {...{ store, text }} />}
       />
-      {receive && <DropZone name={titleOf(path)} onDrop={receive} />}
+      {receive && <DropZone name={titleOf(path)} onDrop={receive} targetAt={folderAt} />}
     </Page>
   );
 }

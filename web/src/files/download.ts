@@ -1,5 +1,5 @@
 import { presignOne } from "../api/s3";
-import { toastError } from "../kit";
+import { messageOf, toastError } from "../kit";
 import { type Content, startDownload, succeeded } from "../preview/content";
 import type { Item, Store } from "./store";
 import { t } from "./texts";
@@ -7,16 +7,31 @@ import { t } from "./texts";
 // Long enough to watch a film, whose player keeps asking for ranges.
 const PREVIEW_SECONDS = 6 * 3600;
 
-const start = (url: string) => startDownload(url, () => toastError(t("downloadRefused")));
+async function fetchContent(url: string, headers: Record<string, string>, signal: AbortSignal): Promise<Response> {
+  const response = await fetch(url, { headers, signal }).catch((error: unknown) => {
+    throw signal.aborted ? error : new Error(t("s3Unreachable", { host: new URL(url).host }));
+  });
+  return succeeded(response);
+}
 
-export function contentOf({ name: bucket }: Store): Required<Omit<Content, "shows">> {
+/** The frame of a download does not reveal why it failed, so the request is repeated. */
+async function reportRefusal(url: string) {
+  const abort = new AbortController();
+  const reason = await fetchContent(url, {}, abort.signal).then(() => t("tryAgain"), messageOf);
+  abort.abort();
+  toastError(t("downloadRefused", { reason }));
+}
+
+const start = (url: string) => startDownload(url, () => void reportRefusal(url));
+
+export function contentOf({ name: bucket }: Store): Required<Omit<Content, "shows" | "counted">> {
   const address = (action: "download" | "preview", item: Item, signal?: AbortSignal) => {
     const seconds = action === "preview" ? PREVIEW_SECONDS : undefined;
     return presignOne({ action, bucket, key: item.path, query: { versionId: item.version }, seconds }, signal);
   };
   return {
     url: (item, signal) => address("preview", item, signal),
-    fetch: async (item, headers, signal) => succeeded(await fetch(await address("download", item, signal), { headers, signal })),
+    fetch: async (item, headers, signal) => fetchContent(await address("download", item, signal), headers, signal),
     download: async (item) => start(await address("download", item)),
   };
 }

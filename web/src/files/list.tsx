@@ -23,6 +23,7 @@ import {
 import type { Content } from "../preview/content";
 import { KindIcon, Thumbnail } from "../preview/thumbnail";
 import { ITEMS_MAX, type Listing, type Order, useSorted } from "./listing";
+import { AddressedPreview } from "./preview_address";
 import { useRowDragging } from "./row_dragging";
 import { useSelection } from "./selection";
 import { type Item, parentPath } from "./store";
@@ -42,12 +43,13 @@ interface ListProps {
   subject: string;
   /** What can be done with the selected items. */
   actions: (items: Item[]) => (Action | false | undefined)[];
-  /** `all` is in the order shown. */
-  onOpen?: (item: Item, all: Item[]) => unknown;
+  onOpen?: (item: Item) => unknown;
   onUp?: () => void;
   /** Lets items be dragged into a folder. */
   onMove?: (items: Item[], folder: Item) => unknown;
-  /** For thumbnails. */
+  /** Whether files from the desktop can be dropped on a folder. Its element then has its id in `data-folder`. */
+  takesFiles?: boolean;
+  /** For thumbnails and previews. */
   content?: Content;
   /** Shows each item's folder below its name. */
   withPaths?: boolean;
@@ -90,10 +92,11 @@ interface RowsProps extends ListProps {
   hadFocus: { current: boolean };
 }
 
-function Rows({ items, selection, header, openMenu, hadFocus, actions, onOpen, onUp, onMove, content, withPaths }: RowsProps) {
+function Rows(props: RowsProps) {
+  const { items, selection, header, openMenu, hadFocus, actions, onOpen, onUp, onMove, takesFiles, content, withPaths } = props;
   const id = useId();
   const { element, top, width, height } = useViewport();
-  const dragging = useRowDragging(selection.selected, onMove);
+  const dragging = useRowDragging(selection.selected, onMove, takesFiles);
   const tiles = view.value === "grid";
   const columns = tiles ? Math.max(2, Math.floor(width / TILE_WIDTH)) : 1;
   const rowHeight = tiles ? TILE_HEIGHT : ROW_HEIGHT;
@@ -132,7 +135,7 @@ function Rows({ items, selection, header, openMenu, hadFocus, actions, onOpen, o
     } else if (key === " ") selection.choose(Math.max(cursor, 0), "toggle");
     else if (key === "a" && command) selection.setAll(true);
     else if (key === "Escape") selection.setAll(false);
-    else if (key === "Enter" && item) void attempt(() => onOpen?.(item, items));
+    else if (key === "Enter" && item) void attempt(() => onOpen?.(item));
     else if (key === "Backspace" && !command) onUp?.();
     else if ((key === "ContextMenu" || (key === "F10" && shiftKey)) && item) {
       selection.choose(cursor, "include");
@@ -157,7 +160,7 @@ function Rows({ items, selection, header, openMenu, hadFocus, actions, onOpen, o
       // After a click on a folder's name, the second half of a double click lands in that folder.
       else if (onOpen && (event.detail === 2 ? selected : touched || target.closest(".name, .thumbnail"))) {
         selection.choose(index, "cursor");
-        void attempt(() => onOpen(item, items));
+        void attempt(() => onOpen(item));
       } else selection.choose(index, "only");
     };
     const onContextMenu = (event: MouseEvent) => {
@@ -173,6 +176,7 @@ function Rows({ items, selection, header, openMenu, hadFocus, actions, onOpen, o
         role={tiles ? "gridcell" : "row"}
         aria-rowindex={tiles ? undefined : index + 2}
         aria-selected={selected}
+        data-folder={takesFiles && item.folder ? item.id : undefined}
         class={`entry ${index === cursor ? "cursor" : ""} ${dragging.over === item.id ? "target" : ""}`}
         style={{ height: `${rowHeight}px` }}
         {...{ onClick, onContextMenu }}
@@ -282,6 +286,11 @@ function Header({ order, setOrder, dateTitle, all, setAll }: HeaderProps) {
       <div role="columnheader" class="pick">
         <input type="checkbox" checked={all} aria-label={t("selectAll")} onChange={() => setAll(!all)} />
       </div>
+      {view.value === "grid" && (
+        <div role="columnheader" class="sort-by muted">
+          {t("sortBy")}
+        </div>
+      )}
       {column("name", common("name"), "title")}
       {column("modified", dateTitle, "date")}
       {column("size", common("size"), "size")}
@@ -358,6 +367,7 @@ export function FileList(props: ListProps) {
           {summary > 0 && ` · ${formatBytes(summary)}`}
         </footer>
       )}
+      {props.content && <AddressedPreview {...{ items, listing }} content={props.content} />}
       {menuAt && offered.length > 0 && (
         <Popup label={common("actions")} items={offered} at={menuAt} onClose={() => setMenuAt(undefined)} />
       )}

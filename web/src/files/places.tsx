@@ -1,6 +1,7 @@
 // The pages that lead to a folder: the disks, the buckets, and the root user's first upload.
 import { CloudUpload, Cylinder, HardDrive, Plus } from "lucide";
 import type { ComponentChildren } from "preact";
+import { session } from "../api/session";
 import { Button, Card, common, Empty, href, Icon, type IconNode, Loaded, navigate, Page, useLoad } from "../kit";
 import { DropZone, type Picked } from "../upload/picking";
 import { startUploads, UploadMenu } from "../upload/start";
@@ -41,14 +42,15 @@ export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Pro
     navigate(href(["disks", created.name]));
   };
   const create = () => void askForName({ title: t("newDisk"), submit: common("create"), hint: t("diskNameHint"), action });
-  const button = (
+  const mayCreate = session.value?.may.create_disks !== false;
+  const button = mayCreate && (
     <Button kind="primary" icon={Plus} onClick={create}>
       {t("newDisk")}
     </Button>
   );
   const empty = (
     <Empty icon={HardDrive} title={t("noDisks")}>
-      {t("noDisksHint")}
+      {t(mayCreate ? "noDisksHint" : "noDisksAskHint")}
     </Empty>
   );
   return (

@@ -10,9 +10,6 @@ import { t } from "./texts";
 type Report = Exclude<Disk.Operations["Rewind"]["response"], Disk.Error>;
 type Change = Report["changes"][number];
 
-/** The value of a datetime-local field. */
-const localText = (ms: number) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
-
 function ActionBadge({ action }: Change) {
   if (action === "delete") return <Badge tone="bad">{common("delete")}</Badge>;
   return <Badge tone={action === "restore" ? "good" : "info"}>{t(action === "move" ? "moveBack" : action)}</Badge>;
@@ -20,9 +17,11 @@ function ActionBadge({ action }: Change) {
 
 /** Shows what a rewind would change, and only then does it. */
 export function Rewind({ store, folder, onClose }: { store: DiskStore; folder: Item; onClose: () => void }) {
-  const [time, setTime] = useState(() => localText(Date.now() - 3600_000));
+  const [time, setTime] = useState("");
   const [preview, setPreview] = useState<{ time: string; report: Report } | undefined>(undefined);
   const plan = preview?.time === time ? preview.report : undefined;
+  const complete = plan?.total === plan?.changes.length;
+  const deletions = plan?.changes.filter(({ action }) => action === "delete").length ?? 0;
 
   const rewind = (body: object) =>
     store.call<Report>("POST", "rewind", { body: { node: folder.id, ...body } }).catch((error: unknown) => {
@@ -44,11 +43,23 @@ export function Rewind({ store, folder, onClose }: { store: DiskStore; folder: I
     <FormDialog
       title={t("rewindTitle", { name: folder.name || store.title })}
       submit={plan?.total ? t("rewindApply", { count: plan.total }) : t("rewindPreview")}
+      danger={!!plan?.total}
       size="wide"
       {...{ onClose, onSubmit }}
     >
       <p class="muted">{t("rewindHint")}</p>
-      <TextField type="datetime-local" step={1} required label={t("rewindTime")} value={time} onChange={setTime} />
+      <TextField
+        type="datetime-local"
+        step={1}
+        required
+        label={t("rewindTime")}
+        hint={t("rewindTimeHint")}
+        value={time}
+        onChange={setTime}
+      />
+      {deletions > 0 && (
+        <Notice tone="warning">{t(complete ? "rewindDeletes" : "rewindDeletesMore", { count: deletions })}</Notice>
+      )}
       {plan && (
         <div class="rewind-plan">
           <Table
@@ -63,7 +74,7 @@ export function Rewind({ store, folder, onClose }: { store: DiskStore; folder: I
           />
         </div>
       )}
-      {plan && plan.total > plan.changes.length && <p class="muted">{t("rewindSome", { count: plan.changes.length })}</p>}
+      {plan && !complete && <p class="muted">{t("rewindSome", { count: plan.changes.length })}</p>}
     </FormDialog>
   );
 }

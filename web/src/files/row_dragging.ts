@@ -2,8 +2,11 @@ import { useRef, useState } from "preact/hooks";
 import { attempt } from "../kit";
 import type { Item } from "./store";
 
-/** Dragging items into a folder of the same list. A selected item takes the whole selection along. */
-export function useRowDragging(selected: Item[], onMove?: (items: Item[], folder: Item) => unknown) {
+/**
+ * Dragging items into a folder of the same list. A selected item takes the whole selection along.
+ * With `takesFiles`, a folder is also highlighted under files from the desktop, whose drop DropZone handles.
+ */
+export function useRowDragging(selected: Item[], onMove?: (items: Item[], folder: Item) => unknown, takesFiles = false) {
   const dragged = useRef(new Set<Item>());
   const [over, setOver] = useState<string | undefined>(undefined);
   const end = () => {
@@ -22,7 +25,8 @@ export function useRowDragging(selected: Item[], onMove?: (items: Item[], folder
       onDragEnd: end,
       onDragLeave: () => setOver(undefined),
       onDragOver: (event: DragEvent) => {
-        if (!accepts(item) || event.dataTransfer!.types.includes("Files")) return;
+        if (event.dataTransfer!.types.includes("Files")) return setOver(takesFiles && item.folder ? item.id : undefined);
+        if (!accepts(item)) return;
         event.preventDefault();
         setOver(item.id);
       },

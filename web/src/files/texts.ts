@@ -12,6 +12,7 @@ export const t = defineTexts({
   cut: ["Only the first {max} items are shown. Use the search to find others", "仅显示前 {max} 项，其余请通过搜索查找"],
   moreActions: ["More actions", "更多操作"],
   folderActions: ["Actions for this folder", "此文件夹的操作"],
+  sortBy: ["Sort by", "排序"],
   listView: ["Show as a list", "列表视图"],
   gridView: ["Show as a grid", "网格视图"],
   emptyFolder: ["This folder is empty", "此文件夹为空"],
@@ -22,12 +23,16 @@ export const t = defineTexts({
   readOnly: ["You can view and download these files, but not change them.", "你可以查看和下载这些文件，但不能修改。"],
 
   open: ["Open", "打开"],
+  preview: ["Preview", "预览"],
+  previewMissing: ["The file in this address was moved or deleted.", "此地址指向的文件已被移动或删除。"],
   showInFolder: ["Show in its folder", "打开所在文件夹"],
   download: ["Download", "下载"],
   downloadZip: ["Download as a zip", "打包下载"],
-  downloadRefused: [
-    "The download did not start. It was deleted, is too large for a zip, or you may not read it.",
-    "下载未能开始：该项目可能已被删除、过大无法打包，或你没有读取权限。",
+  downloadRefused: ["The download did not start. {reason}", "下载未能开始。{reason}"],
+  tryAgain: ["Try again.", "请重试。"],
+  s3Unreachable: [
+    "This browser cannot get files from {host}. Check your connection, or ask the operator about that address.",
+    "浏览器无法从 {host} 获取文件。请检查网络，或请运维人员检查该地址。",
   ],
   zipping: ["Preparing the zip. Keep this page open.", "正在打包，请不要关闭此页面。"],
   zipTooLarge: [
@@ -76,6 +81,18 @@ export const t = defineTexts({
     "把此文件夹中的所有内容恢复到某个时间点的状态。被替换的内容仍保留在历史版本或回收站中。",
   ],
   rewindTime: ["Go back to", "回到此时间"],
+  rewindTimeHint: [
+    "Choose a time just before the mistake. The versions of a file show when it was changed.",
+    "请选择出错前不久的时间。文件的历史版本会显示其修改时间。",
+  ],
+  rewindDeletes: [
+    "{count} item was added since then, and moves to the trash.|{count} items were added since then, and move to the trash.",
+    "此后新增的 {count} 项将被移入回收站。",
+  ],
+  rewindDeletesMore: [
+    "What was added since then will move to the trash: {count} or more items.",
+    "此后新增的内容将被移入回收站，至少 {count} 项。",
+  ],
   rewindPreview: ["Show the changes", "预览变更"],
   rewindApply: ["Make {count} change|Make {count} changes", "执行 {count} 项变更"],
   rewindNothing: ["Nothing here has changed since then.", "此后这里没有任何变更。"],
@@ -107,6 +124,7 @@ export const t = defineTexts({
   ],
   noDisks: ["No disk is shared with you", "还没有与你共享的网盘"],
   noDisksHint: ["Ask the manager of a disk to add you, or create one.", "请让网盘的管理者添加你，或自己新建一个。"],
+  noDisksAskHint: ["Ask the manager of a disk to add you.", "请让网盘的管理者添加你。"],
   newDisk: ["New disk", "新建共享网盘"],
   diskNameHint: ["3 to 63 lowercase letters, digits and hyphens.", "3 至 63 个小写字母、数字或连字符。"],
   members: ["Members", "成员"],

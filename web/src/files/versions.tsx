@@ -1,5 +1,5 @@
-import { Download } from "lucide";
-import { Badge, Button, common, Dialog, formatBytes, formatDateTime, Loaded, Table, toast } from "../kit";
+import { Download, Eye } from "lucide";
+import { Badge, Button, common, Dialog, formatBytes, formatDateTime, Loaded, openDialog, Table, toast } from "../kit";
 import { contentOf } from "./download";
 import { useListing } from "./listing";
 import type { Item, Store, Version } from "./store";
@@ -11,6 +11,11 @@ export function Versions({ store, file, onClose }: { store: Store; file: Item; o
     await store.revert(file, version);
     toast(t("versionRestored"));
     reload();
+  };
+  const preview = async (version: Version) => {
+    const { Viewer } = await import("../preview/viewer");
+    const title = `${file.name} · ${formatDateTime(version.modified, true)}`;
+    void openDialog((close) => <Viewer item={version} title={title} content={contentOf(store)} onClose={close} />);
   };
   const when = ({ modified, current, deleted }: Version) => (
     <span class="row">
@@ -27,6 +32,7 @@ export function Versions({ store, file, onClose }: { store: Store; file: Item; o
             {t("restore")}
           </Button>
         )}
+        <Button kind="quiet" small icon={Eye} label={t("preview")} onClick={() => preview(version)} />
         <Button kind="quiet" small icon={Download} label={t("download")} onClick={() => contentOf(store).download(version)} />
       </>
     );

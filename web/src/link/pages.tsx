@@ -1,12 +1,12 @@
 // What a visitor sees of an open link: a folder, a file, or a place to drop files.
 import { CloudUpload, Download, Eye, FolderOpen } from "lucide";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo } from "preact/hooks";
 import { FileList } from "../files/list";
 import { useListing } from "../files/listing";
+import { openPreview } from "../files/preview_address";
 import { ancestorsOf, baseName, type Item, parentPath } from "../files/store";
-import { Button, Empty, formatBytes, formatDateTime, href, navigate, openDialog, Page, route } from "../kit";
-import { KIND_ICONS, kindOf } from "../preview/kinds";
-import { Preview, Viewer } from "../preview/viewer";
+import { Button, Empty, formatBytes, formatDateTime, href, navigate, Page, route } from "../kit";
+import { Preview } from "../preview/viewer";
 import { DropZone, pick, type Picked } from "../upload/picking";
 import { drained, enqueue } from "../upload/queue";
 import { t } from "./texts";
@@ -39,16 +39,12 @@ export function SharedFolder({ info, reload }: Props) {
   const { folder } = listing;
   const titleOf = (of: string) => baseName(of) || info.name;
   const hrefOf = (of: string) => href([], { path: of });
-  const open = (item: Item, all: Item[]) => {
-    if (item.folder) return navigate(hrefOf(item.path));
-    const files = all.filter((one) => !one.folder);
-    void openDialog((close) => <Viewer {...{ item, files, content }} onClose={close} />).then(reload);
-  };
+  const open = (item: Item) => (item.folder ? navigate(hrefOf(item.path)) : openPreview(item));
   const actions = (items: Item[]) => {
     const one = items.length === 1 ? items[0] : undefined;
     const downloadAll = () => items.forEach((item) => download?.(item));
     return [
-      one && { label: t("open"), icon: Eye, prominent: true, run: () => open(one, items) },
+      one && { label: t("open"), icon: Eye, prominent: true, run: () => open(one) },
       download &&
         items.length <= DOWNLOADS_AT_ONCE && { label: t("download"), icon: Download, prominent: true, run: downloadAll },
     ];
@@ -71,8 +67,7 @@ export function SharedFolder({ info, reload }: Props) {
         tools={<p class="muted">{terms(info)}</p>}
         onOpen={open}
         onUp={() => navigate(hrefOf(parentPath(path)))}
-        // Thumbnails would use up a limited number of downloads.
-        content={info.downloads_left === undefined ? content : undefined}
+        content={content}
         empty={<Empty icon={FolderOpen} title={t("emptyFolder")} />}
       />
     </Page>
@@ -82,7 +77,6 @@ export function SharedFolder({ info, reload }: Props) {
 export function SharedFile({ info, reload }: Props) {
   const item = itemOf(info);
   const content = useMemo(() => contentOf(info, reload), []);
-  const [previewed, setPreviewed] = useState(info.downloads_left === undefined || !content.shows?.(item));
   const { download } = content;
   const button = download && (
     <Button kind="primary" icon={Download} onClick={() => download(item)}>
@@ -92,15 +86,7 @@ export function SharedFile({ info, reload }: Props) {
   return (
     <Page fill title={info.name} subtitle={terms(info)} actions={button}>
       <div class="link-frame">
-        {previewed ? (
-          <Preview {...{ item, content }} />
-        ) : (
-          <Empty
-            icon={KIND_ICONS[kindOf(item)]}
-            title={t("previewCounts")}
-            action={<Button onClick={() => setPreviewed(true)}>{t("showPreview")}</Button>}
-          />
-        )}
+        <Preview {...{ item, content }} />
       </div>
     </Page>
   );

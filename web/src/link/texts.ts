@@ -14,8 +14,6 @@ export const t = defineTexts({
   downloadsLeft: ["{count} download left|{count} downloads left", "还可下载 {count} 次"],
   download: ["Download", "下载"],
   downloadZip: ["Download as a zip", "打包下载"],
-  showPreview: ["Show a preview", "预览"],
-  previewCounts: ["A preview counts as a download.", "预览也会计入下载次数。"],
   emptyFolder: ["This folder is empty", "此文件夹为空"],
   refused: [
     "The download did not start. The link may have ended or reached its limit.",
@@ -37,5 +35,5 @@ export const t = defineTexts({
   NoSuchFile: ["It was moved or deleted.", "该项目已被移动或删除。"],
   DownloadLimitReached: ["This link has reached its limit of downloads.", "此链接的下载次数已用完。"],
   UploadLimitReached: ["This link has no room for the file.", "此链接的剩余额度不足以上传该文件。"],
-  QuotaExceeded: ["The receiver's storage is full.", "接收方的存储空间已满。"],
+  QuotaExceeded: ["The receiver has too little free space for this file.", "接收方的剩余空间不足以存放此文件。"],
 });

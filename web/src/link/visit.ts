@@ -38,8 +38,19 @@ const KNOWN_ERRORS = [
 
 const base = location.pathname.split("/", 3).join("/");
 
-// Only in memory, because pages that are stored in buckets have the same origin.
-let session: string | undefined;
+interface Unlocked {
+  session: string;
+  expires: string;
+}
+
+// Pages in buckets can have the same origin, and could read cookies and web storage. They cannot read the state of this page's
+// history entries, which also survives a reload.
+let unlocked = history.state as Unlocked | null;
+if (unlocked && !(Date.parse(unlocked.expires) > Date.now())) unlocked = null;
+let session = unlocked?.session;
+
+const saveSession = () => history.replaceState(unlocked, "");
+addEventListener("hashchange", saveSession);
 
 const sessionHeader = () => (session ? { "X-Gabion-Link-Session": session } : undefined);
 
@@ -60,7 +71,9 @@ async function call(url: string, init: Omit<RequestInit, "headers"> & { headers?
 
 export async function unlock(code?: string): Promise<void> {
   const response = await call(address("unlock"), { method: "POST", body: JSON.stringify({ code }) });
-  ({ session } = (await response.json()) as { session: string });
+  unlocked = (await response.json()) as Unlocked;
+  ({ session } = unlocked);
+  saveSession();
 }
 
 /** Also starts a session if the link needs no code, so that the ranges of a file count as one download. */
@@ -92,17 +105,19 @@ export async function* list(path: string, signal: AbortSignal): AsyncGenerator<B
 }
 
 /** `downloaded` is called when the number of downloads left may have changed. */
-export function contentOf({ access }: Info, downloaded: () => void): Content {
+export function contentOf({ access, downloads_left }: Info, downloaded: () => void): Content {
   // Elements and downloads cannot send the session in a header.
   const inline = ({ path }: Item) => address("content", { path: path || undefined, inline: true, session });
+  const counted = () => void setTimeout(downloaded, 1000);
   const download = ({ path, folder }: Item) => {
     startDownload(address(folder ? "zip" : "content", { path: path || undefined, session }), () => toastError(t("refused")));
-    setTimeout(downloaded, 1000);
+    counted();
   };
   return {
     url: (item) => Promise.resolve(inline(item)),
     fetch: (item, headers, signal) => call(inline(item), { headers, signal }),
     shows: (item) => kindOf(item) !== "other",
+    counted: downloads_left === undefined ? undefined : counted,
     download: access === "download" ? download : undefined,
   };
 }

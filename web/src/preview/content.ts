@@ -10,6 +10,8 @@ export interface Content {
   fetch(item: Item, headers: Record<string, string>, signal: AbortSignal): Promise<Response>;
   /** Whether a preview may be tried. The default is yes. */
   shows?: (item: Item) => boolean;
+  /** Present if a preview uses up one of a limited number of downloads. It is called when the user accepts that. */
+  counted?: () => void;
   /** Absent if downloads are not offered. */
   download?: (item: Item) => unknown;
 }

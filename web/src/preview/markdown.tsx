@@ -2,6 +2,7 @@
 import MarkdownIt from "markdown-it";
 import { type ComponentChild, h } from "preact";
 import { useMemo } from "preact/hooks";
+import { t } from "./texts";
 
 const parser = new MarkdownIt({ html: false });
 
@@ -40,6 +41,19 @@ function leaf(token: Token): ComponentChild {
   }
 }
 
+/** The first paragraph of a list item, which is a task if it begins with `[ ]` or `[x]`. */
+function listItemText(inline: Token): ComponentChild {
+  const [first, ...rest] = inline.children ?? [];
+  const mark = /^\[([ xX])\]\s/.exec(inline.content);
+  if (!mark || first?.type !== "text" || !first.content.startsWith(mark[0])) return leaf(inline);
+  const done = mark[1] !== " ";
+  return [
+    <input type="checkbox" class="task" disabled checked={done} aria-label={t(done ? "taskDone" : "taskOpen")} />,
+    first.content.slice(mark[0].length),
+    elements(rest),
+  ];
+}
+
 // Emphasis can nest without limit, and rendering recurses.
 const DEPTH_MAX = 40;
 
@@ -47,8 +61,9 @@ function elements(tokens: Token[]): ComponentChild[] {
   const top: ComponentChild[] = [];
   const open: { token: Token; children: ComponentChild[] }[] = [];
   const current = () => open.at(-1)?.children ?? top;
-  for (const token of tokens) {
+  for (const [index, token] of tokens.entries()) {
     if (token.nesting === 1) open.push({ token, children: open.length < DEPTH_MAX ? [] : current() });
+    else if (tokens[index - 2]?.type === "list_item_open" && token.type === "inline") current().push(listItemText(token));
     else if (token.nesting === 0) current().push(leaf(token));
     else {
       const closed = open.pop()!;

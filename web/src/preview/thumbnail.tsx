@@ -57,7 +57,7 @@ export function KindIcon({ item }: { item: Pick<Item, "name" | "folder"> }) {
 /** A picture's thumbnail. Until it is ready, and for everything else, the icon. */
 export function Thumbnail({ item, content }: { item: Item; content?: Content }) {
   const key = `${item.id} ${item.revision}`;
-  const wanted = content && kindOf(item) === "image" && item.size <= PICTURE_BYTES_MAX;
+  const wanted = content && !content.counted && kindOf(item) === "image" && item.size <= PICTURE_BYTES_MAX;
   const { data } = useLoad(async (signal) => wanted && (kept.get(key) ?? makeThumbnail(key, item, content, signal)), [key]);
   const url = data || (wanted && kept.get(key));
   return <span class="thumbnail">{url ? <img src={url} alt="" draggable={false} /> : <KindIcon item={item} />}</span>;

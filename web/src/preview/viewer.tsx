@@ -1,10 +1,11 @@
 import { ChevronLeft, ChevronRight, Download } from "lucide";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Item } from "../files/store";
-import { Button, Dialog, Empty, formatBytes, Loaded, Notice, useLoad } from "../kit";
+import { Button, Dialog, Empty, formatBytes, Failure, Loaded, Loading, Notice, Select, useLoad } from "../kit";
 import type { Content } from "./content";
 import { KIND_ICONS, kindOf } from "./kinds";
-import { readText, TEXT_BYTES_MAX } from "./text";
+import { CsvTable } from "./csv";
+import { decode, type Encoding, ENCODINGS, guessEncoding, readStart, TEXT_BYTES_MAX } from "./text";
 import { t } from "./texts";
 import "./viewer.css";
 
@@ -32,11 +33,19 @@ function NoPreview({ item, content: { download } }: Props) {
 
 function Media({ item, content }: Props) {
   const url = useLoad((signal) => content.url(item, signal), []);
-  const [broken, setBroken] = useState(false);
+  const [state, setState] = useState<"shown" | "framed" | "broken">("shown");
+  // An element does not report why it failed, and a frame not even that it did. A request for one byte finds out.
+  const probe = useLoad(async (signal) => state !== "shown" && content.fetch(item, { Range: "bytes=0-0" }, signal), [state]);
   const [zoomed, setZoomed] = useState(false);
   const kind = kindOf(item);
-  const onError = () => setBroken(true);
-  if (broken || (kind === "pdf" && navigator.pdfViewerEnabled === false)) return <NoPreview {...{ item, content }} />;
+  const onError = () => setState("broken");
+  const retry = () => {
+    url.reload();
+    setState("shown");
+  };
+  if (probe.error) return <Failure error={probe.error} retry={retry} />;
+  if (state === "broken" && !probe.data) return <Loading />;
+  if (state === "broken" || (kind === "pdf" && navigator.pdfViewerEnabled === false)) return <NoPreview {...{ item, content }} />;
   return (
     <Loaded of={url}>
       {(src) =>
@@ -49,7 +58,7 @@ function Media({ item, content }: Props) {
         ) : kind === "audio" ? (
           <audio src={src} controls preload="metadata" onError={onError} />
         ) : (
-          <iframe src={src} title={item.name} />
+          <iframe src={src} title={item.name} onLoad={() => setState("framed")} />
         )
       }
     </Loaded>
@@ -68,32 +77,55 @@ function Lines({ text }: { text: string }) {
   );
 }
 
+function Sheet({ item, bytes, guess, Formatted }: { item: Item; bytes: Uint8Array; guess: Encoding; Formatted: typeof Lines }) {
+  const [encoding, setEncoding] = useState(guess);
+  const shortened = item.size > TEXT_BYTES_MAX;
+  const text = useMemo(() => decode(bytes, encoding, shortened), [encoding]);
+  return (
+    <div class="sheet stack">
+      {guess !== "utf-8" && (
+        <div class="preview-encoding">
+          <Select label={t("encoding")} options={ENCODINGS.map((one) => [one, t(one)])} value={encoding} onChange={setEncoding} />
+        </div>
+      )}
+      {shortened && <Notice>{t("shortened", { size: formatBytes(TEXT_BYTES_MAX) })}</Notice>}
+      <Formatted text={text} />
+    </div>
+  );
+}
+
 function Text({ item, content }: Props) {
   const loaded = useLoad(async (signal) => {
-    const text = await readText(item, content, signal);
-    return { text, Markdown: kindOf(item) === "markdown" ? (await import("./markdown")).default : undefined };
+    const bytes = await readStart(item, content, signal);
+    const plain = /\.csv$/i.test(item.name) ? CsvTable : Lines;
+    const Formatted = kindOf(item) === "markdown" ? (await import("./markdown")).default : plain;
+    return { bytes, guess: guessEncoding(bytes, item.size > TEXT_BYTES_MAX), Formatted };
   }, []);
   return (
     <Loaded of={loaded}>
-      {({ text, Markdown }) =>
-        text === null ? (
-          <NoPreview {...{ item, content }} />
-        ) : (
-          <div class="sheet stack">
-            {item.size > TEXT_BYTES_MAX && <Notice>{t("shortened", { size: formatBytes(TEXT_BYTES_MAX) })}</Notice>}
-            {Markdown ? <Markdown text={text} /> : <Lines text={text} />}
-          </div>
-        )
-      }
+      {({ guess, ...rest }) => (guess ? <Sheet {...{ item, guess }} {...rest} /> : <NoPreview {...{ item, content }} />)}
     </Loaded>
   );
 }
 
+function Body({ item, content }: Props) {
+  const [accepted, setAccepted] = useState(!content.counted);
+  const kind = kindOf(item);
+  if (item.size === 0 || kind === "archive" || content.shows?.(item) === false) return <NoPreview {...{ item, content }} />;
+  if (!accepted) {
+    const accept = () => {
+      setAccepted(true);
+      content.counted?.();
+    };
+    return (
+      <Empty icon={KIND_ICONS[kind]} title={t("previewCounts")} action={<Button onClick={accept}>{t("showPreview")}</Button>} />
+    );
+  }
+  return ["image", "video", "audio", "pdf"].includes(kind) ? <Media {...{ item, content }} /> : <Text {...{ item, content }} />;
+}
+
 /** Shows a file. One of an unknown kind, such as HTML or SVG, is shown as text if it is text. */
 export function Preview({ item, content }: Props) {
-  const kind = kindOf(item);
-  const isMedia = ["image", "video", "audio", "pdf"].includes(kind);
-  const Body = item.size === 0 || kind === "archive" || content.shows?.(item) === false ? NoPreview : isMedia ? Media : Text;
   return (
     <div class="preview" role="group" aria-label={item.name} tabIndex={0}>
       <Body key={`${item.id} ${item.revision}`} {...{ item, content }} />
@@ -101,20 +133,27 @@ export function Preview({ item, content }: Props) {
   );
 }
 
-/** A preview that fills the window, and steps through `files`. */
-export function Viewer({ files, item: first, content, onClose }: Props & { files: Item[]; onClose: () => void }) {
-  const [index, setIndex] = useState(() => files.indexOf(first));
-  const item = files[index] ?? first;
+interface ViewerProps extends Props {
+  title?: string;
+  /** The files to step through, including `item`. */
+  files?: Item[];
+  onStep?: (item: Item) => void;
+  onClose: () => void;
+}
+
+/** A preview that fills the window. */
+export function Viewer({ item, title = item.name, files = [item], content, onStep, onClose }: ViewerProps) {
   const { download } = content;
-  const step = (by: number) => setIndex((before) => (before + by + files.length) % files.length);
-  useEffect(() => {
-    const onKeyDown = ({ key, target }: KeyboardEvent) => {
-      if (!(target instanceof HTMLMediaElement) && (key === "ArrowLeft" || key === "ArrowRight"))
-        step(key === "ArrowLeft" ? -1 : 1);
+  const step = (by: number) => onStep?.(files[(files.indexOf(item) + by + files.length) % files.length]!);
+  useLayoutEffect(() => {
+    const onKeyDown = ({ key, target, altKey, metaKey }: KeyboardEvent) => {
+      // With Alt or Command, an arrow is the browser's Back or Forward.
+      if (altKey || metaKey || target instanceof HTMLMediaElement || target instanceof HTMLSelectElement) return;
+      if (key === "ArrowLeft" || key === "ArrowRight") step(key === "ArrowLeft" ? -1 : 1);
     };
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
-  }, []);
+  });
   const actions = (
     <>
       <span class="muted nowrap optional">{formatBytes(item.size)}</span>
@@ -124,7 +163,7 @@ export function Viewer({ files, item: first, content, onClose }: Props & { files
     </>
   );
   return (
-    <Dialog size="full" title={item.name} {...{ actions, onClose }}>
+    <Dialog size="full" {...{ title, actions, onClose }}>
       <Preview {...{ item, content }} />
     </Dialog>
   );

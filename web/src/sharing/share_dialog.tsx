@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { disk as callDisk } from "../api/disk";
 import { ApiError } from "../api/http";
+import { server } from "../api/session";
 import type { DiskStore } from "../files/disk_store";
 import { explained, hasCode } from "../files/errors";
 import type { Item } from "../files/store";
@@ -14,9 +15,10 @@ import {
   Dialog,
   FormDialog,
   Notice,
-  parseBytes,
+  parseLimit,
   Select,
   TextField,
+  useLoad,
 } from "../kit";
 import { type Rules, WithRules } from "./rules";
 import { t } from "./texts";
@@ -34,7 +36,18 @@ interface Created {
   byAddress: boolean | undefined;
 }
 
+/** Only the S3 port can be tried: the page's policy forbids connections to a host that serves only links. */
+async function isUnreachable(url: string, signal: AbortSignal): Promise<boolean> {
+  const { origin } = new URL(url);
+  if (origin !== server.value?.s3_url) return false;
+  return fetch(`${origin}/_s/`, { method: "HEAD", mode: "no-cors", signal }).then(
+    () => false,
+    () => true,
+  );
+}
+
 function Result({ url, code, byAddress, onClose }: Created & { onClose: () => void }) {
+  const unreachable = useLoad((signal) => isUnreachable(url, signal), [url]).data;
   return (
     <>
       <div class="field">
@@ -48,6 +61,7 @@ function Result({ url, code, byAddress, onClose }: Created & { onClose: () => vo
         </div>
       )}
       <Notice>{t("shownOnce")}</Notice>
+      {unreachable && <Notice tone="warning">{t("unreachable", { host: new URL(url).host })}</Notice>}
       {byAddress && <Notice tone="warning">{t("byAddressHint")}</Notice>}
       <div class="row buttons">
         <CopyButton kind="primary" text={code ? t("linkAndCode", { url, code }) : url}>
@@ -102,7 +116,7 @@ function ShareForm({ disk, item, onClose, title, rules, reload }: Props & { titl
       code,
       expires: days ? new Date(Date.now() + Number(days) * 86_400_000).toISOString() : null,
       ...(access === "download" && downloads && { max_downloads: Number(downloads) }),
-      ...(access === "upload" && { max_files: Number(files), max_bytes: parseBytes(bytes) }),
+      ...(access === "upload" && { max_files: Number(files), max_bytes: parseLimit(bytes) }),
     };
     const link = await callDisk<Disk.NewLink>("POST", `${disk.name}/links`, { body }).catch((error: unknown) => {
       if (hasCode(error, "LinkNotAllowed")) reload();

@@ -105,4 +105,8 @@ export const t = defineTexts({
   ],
   history: ["Days to keep deleted files and earlier versions", "已删除文件和历史版本的保留天数"],
   historyHint: ["Shortening it erases what is older.", "缩短后，更早的内容会被清除。"],
+  unreachable: [
+    "This browser cannot reach {host}, so the link may not work. Behind a proxy, the operator must set --web-s3-url.",
+    "浏览器无法连接 {host}，其他人可能也无法打开此链接。使用反向代理时，运维人员需设置 --web-s3-url。",
+  ],
 });

@@ -76,11 +76,17 @@ addEventListener("dragover", (event) => {
   event.dataTransfer!.dropEffect = "none";
 });
 
-/** While it is rendered, the whole window takes drops. `name` is that of the destination. */
-export function DropZone({ name, onDrop }: { name: string; onDrop: (picked: Picked[]) => unknown }) {
-  const [over, setOver] = useState(false);
-  const receive = useRef(onDrop);
-  receive.current = onDrop;
+export interface DropTarget {
+  name: string;
+  onDrop: (picked: Picked[]) => unknown;
+}
+
+/** While it is rendered, the whole window takes drops. `targetAt` gives another destination for a part of the page. */
+export function DropZone({ targetAt, ...whole }: DropTarget & { targetAt?: (element: Element) => DropTarget | undefined }) {
+  const [over, setOver] = useState<string | undefined>(undefined);
+  const find = ({ target }: DragEvent) => (target instanceof Element && targetAt?.(target)) || whole;
+  const targetOf = useRef(find);
+  targetOf.current = find;
   useEffect(() => {
     const abort = new AbortController();
     const options = { signal: abort.signal };
@@ -90,22 +96,23 @@ export function DropZone({ name, onDrop }: { name: string; onDrop: (picked: Pick
       return accepted;
     };
     const drop = (event: DragEvent) => {
-      setOver(false);
-      const handle = receive.current; // the user may leave the folder while a large drop is being read
+      setOver(undefined);
+      const handle = targetOf.current(event).onDrop; // the user may leave the folder while a large drop is being read
       if (accept(event)) void attempt(async () => handle(await dropped(event.dataTransfer!)));
     };
-    document.addEventListener("dragenter", (event) => setOver(accept(event)), options);
-    document.addEventListener("dragover", (event) => setOver(accept(event)), options);
-    document.addEventListener("dragleave", (event) => event.relatedTarget || setOver(false), options);
+    const hover = (event: DragEvent) => setOver(accept(event) ? targetOf.current(event).name : undefined);
+    document.addEventListener("dragenter", hover, options);
+    document.addEventListener("dragover", hover, options);
+    document.addEventListener("dragleave", (event) => event.relatedTarget || setOver(undefined), options);
     document.addEventListener("drop", drop, options);
     return () => abort.abort();
   }, []);
   return (
-    over && (
+    over !== undefined && (
       <div class="drop-zone">
         <p>
           <Icon of={CloudUpload} />
-          {t("dropHere", { name: formatName(name) })}
+          {t("dropHere", { name: formatName(over) })}
         </p>
       </div>
     )
