@@ -93,6 +93,10 @@ Result<void> format_drive(Disk& disk, const Identity& identity) {
   return replace_file(disk, kIdentityFile, encode_identity(identity));
 }
 
+Result<void> rewrite_identity(Disk& disk, const Identity& identity) {
+  return replace_file(disk, kIdentityFile, encode_identity(identity));
+}
+
 Result<Identity> read_identity(Disk& disk) {
   auto text = read_file(disk, kIdentityFile, kIdentityBytesMax);
   if (!text && text.error().code == Errc::not_found) {

@@ -25,6 +25,8 @@ struct Identity {
 // Makes an empty drive: the segments directory, then the identity file, both durable. already_exists when the drive has
 // an identity; conflict when it has segments without one, which are somebody's data.
 Result<void> format_drive(Disk& disk, const Identity& identity);
+// Durable and atomic. Only `metadata` may differ from what the drive has.
+Result<void> rewrite_identity(Disk& disk, const Identity& identity);
 
 // not_found: the drive was never formatted (or wiped). invalid: a newer format. corrupt: damaged.
 Result<Identity> read_identity(Disk& disk);

@@ -77,6 +77,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   witnesses_ = std::make_unique<MarkWitnesses>(*port_, clock_, marks_->of_metadata(), config_.accept_older_metadata);
   if (!fresh && membership_.metadata()) witnesses_->start(background_.executor(), other_nodes());
   if (!fresh) TRY_OK(membership_.state().nodes_size() < 2 ? marks_->check_drives() : check_against_peers());
+  if (!fresh && membership_.metadata()) TRY_OK(choose_metadata_drives(getenv));
   TRY(const SecretKey audit_key, load_audit_key(drives_.metadata_disks(), secrets_.master_key, cluster_, rng_));
   receipts_.emplace(gateway::audit::SigningKey::Seed{audit_key}, cluster_);
   TRY(audit_, NodeAudit::open({config_, self(), cluster_, audit_key, drives_.disks(), readers_.get_executor(), clock_,

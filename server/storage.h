@@ -103,6 +103,7 @@ class Storage {
   Result<void> check_class(const metadata::ClusterState& state) const;
   Result<void> open_drives(const metadata::ClusterState& state, bool fresh);
   Result<void> format_replacements(std::vector<OpenDrive> replacements, const GetEnv& getenv);
+  Result<void> choose_metadata_drives(const GetEnv& getenv);
   Result<void> place_replacements();
   // Which lost drive a new one at this path takes the place of.
   Result<metadata::DriveInfo> choose_lost(const metadata::ClusterState& state, const std::string& path) const;

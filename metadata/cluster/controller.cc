@@ -229,6 +229,7 @@ bool Controller::take_back_needed(ClusterState& state) {
   for (const DriveId& drive : registry_.returned_drives()) {
     const DriveInfo* const known = find_drive(state, drive);
     if (known == nullptr || !known->out()) continue;
+    if (const auto is_empty = drained(state, drive); is_empty && *is_empty) continue;
     if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, facts()))) return true;
   }
   return false;

@@ -124,6 +124,10 @@ std::string drive_name(NodeId node, std::string_view path) {
   return fmt::format("{}/{}", to_string(node), path.substr(path.rfind('/') + 1));
 }
 
+std::size_t metadata_copies_for(const ClusterState& state, std::size_t drives) {
+  return drives == 0 ? 1 : std::min<std::size_t>(erasure::default_profile(drives).parity, state.parity_shards()) + 1;
+}
+
 bool in_use(const ClusterState& state, const DriveInfo& drive) {
   const NodeInfo* const node = find_node(state, NodeId{drive.node()});
   return node != nullptr && !node->draining() && !node->out() && !drive.draining() && !drive.out() && drive.weight() > 0;
@@ -221,7 +225,8 @@ Result<Change> remove_node(ClusterState state, NodeId id, const Facts& facts) {
     if (NodeId{drive.node()} != id || !drive_id) continue;
     TRY(const bool empty, drained(state, *drive_id));
     if (empty) continue;
-    return Error(Errc::denied, fmt::format("not all data has been moved off {} yet: wait for the rebalance",
+    return Error(Errc::denied, fmt::format("not all data has been moved off {} yet: wait for the rebalance, or start one "
+                                           "with: gabion admin ring rebalance",
                                            drive_name(drive)));
   }
   if (node->metadata()) {
@@ -286,7 +291,8 @@ Result<Change> remove_drive(ClusterState state, const DriveId& id, const Facts& 
   TRY(const bool empty, drained(state, id));
   if (!empty) {
     return Error(Errc::denied,
-                 fmt::format("not all data has been moved off {} yet: wait for the rebalance", name));
+                 fmt::format("not all data has been moved off {} yet: wait for the rebalance, or start one "
+                                           "with: gabion admin ring rebalance", name));
   }
   erase_if(*state.mutable_drives(), [&](const DriveInfo& info) { return info.id() == id.raw(); });
   return with_ring(before, std::move(state), fmt::format("drive {} removed", name), facts);

@@ -85,6 +85,8 @@ std::string drive_name(const DriveInfo& drive);  // "n3/disk1"
 std::string drive_name(NodeId node, std::string_view path);
 // It takes new data.
 bool in_use(const ClusterState& state, const DriveInfo& drive);
+// How many of a node's `drives` are to hold its metadata.
+std::size_t metadata_copies_for(const ClusterState& state, std::size_t drives);
 // No ring that is kept has a place for it: nothing that is acknowledged depends on it.
 Result<bool> drained(const ClusterState& state, const DriveId& drive);
 

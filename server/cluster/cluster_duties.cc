@@ -128,6 +128,10 @@ task<Heartbeat> ClusterDuties::report() {
     heartbeat.set_metadata_failed(status.has_left_a_group || std::ranges::none_of(copies, works) ||
                                   std::ranges::none_of(status.state, works));
     heartbeat.set_metadata_copies(std::ranges::count_if(copies, works));
+    for (auto& drive : *heartbeat.mutable_drives()) {
+      const auto is_here = [&](const auto& copy) { return copy.healthy && copy.drive.raw() == drive.id(); };
+      drive.set_holds_log(std::ranges::any_of(copies, is_here));
+    }
   }
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());

@@ -38,7 +38,19 @@ LocalDrive::LocalDrive(OpenDrive drive, Clock& clock)
     : open(std::move(drive)), calls(clock), writer(std::make_unique<IoThread>(fmt::format("drive{}", open.position))),
       patient(std::make_unique<IoThread>(fmt::format("patient{}", open.position), kMovingNiceness)),
       disk(*open.disk, calls, readers.get_executor()) {
-  if (!open.identity.metadata) return;
+  if (open.identity.metadata) start_metadata_threads();
+}
+
+Result<void> LocalDrive::take_metadata() {
+  chunkserver::Identity identity = open.identity;
+  identity.metadata = true;
+  TRY_OK(chunkserver::rewrite_identity(*open.disk, identity));
+  open.identity = identity;
+  start_metadata_threads();
+  return {};
+}
+
+void LocalDrive::start_metadata_threads() {
   log = std::make_unique<IoThread>(fmt::format("log{}", open.position));
   asking = std::make_unique<IoThread>(fmt::format("asking{}", open.position));
 }

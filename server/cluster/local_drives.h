@@ -31,6 +31,9 @@ namespace gabion::serve {
 // One drive with its engine and its threads. Members are destroyed in reverse: threads stop before what they use goes.
 struct LocalDrive {
   LocalDrive(OpenDrive drive, Clock& clock);
+  // Makes it a metadata drive for good. Only before the metadata is opened.
+  Result<void> take_metadata();
+  void start_metadata_threads();
   const DriveId& id() const { return open.identity.drive; }
   OpenDrive open;
   DriveCalls calls;

@@ -36,7 +36,9 @@ class PlainPlace final : public MasterKeyPlace {
     if (known && same(*known, keys)) return {};
     const char* file = getenv_(kFileVariable);
     if (file == nullptr) return Error(Errc::denied, "GABION_MASTER_KEY is set on this node: update it to the new key");
-    const std::filesystem::path path(file);
+    std::error_code unresolved;
+    const std::filesystem::path path = std::filesystem::canonical(file, unresolved);  // a link stays one
+    if (unresolved) return Error(Errc::unavailable, std::string(file) + ": " + unresolved.message());
     TRY(const auto folder, PosixDisk::open_root(path.parent_path().empty() ? "." : path.parent_path().string()));
     return replace_file(*folder, path.filename().string(), text_of(keys) + "\n");
   }

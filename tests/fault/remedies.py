@@ -44,17 +44,43 @@ def resize(point, size):
     subprocess.run(["mount", "-o", f"remount,size={size}", point], check=True)
 
 
-def rebalance_cancelled(directory):
+def rebalance_stopped(directory):
     server, ledger = filled(directory / "server", drives=6, sizes=SIZES)
     admin(server, "repair", "pause")
     (directory / "added").mkdir()
     job = admin(server, "drive", "add", "n1", str(directory / "added"), "--yes").stdout.split()[-1]
+    admin(server, "job", "pause", job)
+    wait_code(server, "REBALANCE_STOPPED")
     admin(server, "job", "cancel", job)
     admin(server, "repair", "resume")
-    wait_code(server, "REBALANCE_CANCELLED")
+    wait_code(server, "REBALANCE_STOPPED")
     admin(server, "ring", "rebalance", "--yes", "--wait")
     wait_well(server)
     check_sweep(ledger, server.s3(), "the rebalance was repeated")
+    server.stop()
+
+
+def all_drives_exchanged(directory):
+    """The remedy for drives on one device."""
+    server, ledger = filled(directory / "server", drives=3, sizes=SIZES)
+    old, new = server.drives, [directory / f"new{number}" for number in range(3)]
+    for drive in new:
+        drive.mkdir()
+        admin(server, "drive", "add", "n1", str(drive), "--yes", "--wait")
+    for drive in old:
+        admin(server, "drive", "drain", f"n1/{drive.name}", "--yes", "--wait")
+    check("restart n1" in admin(server, "drive", "remove", "n1/drive1", "--yes", code=5).stderr, "the metadata is not named")
+    server.stop()
+    server.start()
+    for drive in old:
+        wait_until(lambda name=drive.name: admin(server, "drive", "remove", f"n1/{name}", "--yes", code=None).returncode == 0,
+                   30, "the drive can be removed", 0.3)  # fmt: skip
+    server.stop()
+    for drive in old:
+        shutil.rmtree(drive)
+    server.drives = new
+    wait_well(server.start())
+    check_sweep(ledger, server.s3(), "the old drives are wiped")
     server.stop()
 
 
@@ -226,7 +252,7 @@ def replication_lag(directory):
 
 def main(directory):
     cases = (drive_out, repair_waiting, redundancy_unknown, drive_nearly_full, audit_log, backup_and_authority, replication_lag,
-             rebalance_cancelled)  # fmt: skip
+             rebalance_stopped, all_drives_exchanged)  # fmt: skip
     by_name = {case.__name__: case for case in cases}
     for name in sys.argv[1:] or by_name:
         say(name)

@@ -252,6 +252,7 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
       out.capacities.emplace_back(drive.id, drive.capacity);
       if (drive.full) out.full.emplace(drive.id, drive.used);
       if (report.up && drive.up) out.working.push_back(drive.id);
+      if (drive.holds_log.value_or(false)) out.with_log.push_back(drive.id);
     }
     const metadata::NodeInfo* node = cluster::find_node(state, report.node);
     if (report.up && node != nullptr && node->chunkserver() && !node->out()) out.facts.workers.push_back(report.node);

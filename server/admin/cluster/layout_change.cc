@@ -193,6 +193,27 @@ Result<void> check_voters(const ClusterState& before, const ClusterState& after,
   return {};
 }
 
+// A drain moves only shards. The metadata, and a master key that is kept on the drives, move when the node starts.
+Result<void> check_metadata_stays(const ClusterState& state, const Change& change, const PlanFacts& facts,
+                                  std::vector<std::string>& warnings) {
+  TRY(const DriveId id, find_drive_named(state, change.drive));
+  const metadata::DriveInfo* const drive = cluster::find_drive(state, id);
+  if (drive == nullptr || std::ranges::count(facts.with_log, id) == 0) return {};
+  std::size_t staying = 0, copies = 0;
+  for (const metadata::DriveInfo& other : state.drives()) {
+    if (other.node() != drive->node() || other.draining() || other.out() || other.id() == drive->id()) continue;
+    ++staying;
+    copies += std::ranges::count(facts.with_log, DriveId::from_raw(other.id()).value_or(DriveId{}));
+  }
+  if (copies >= cluster::metadata_copies_for(state, staying)) return {};
+  std::string effect =
+      fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: restart {} with all its drives to copy it",
+                  cluster::drive_name(*drive), copies, to_string(NodeId{drive->node()}));
+  if (copies == 0) return Error(Errc::denied, std::move(effect));
+  warnings.push_back(std::move(effect));
+  return {};
+}
+
 // The share of all objects' bytes that each drive has to store.
 Result<std::map<DriveId, double>> loads_by_drive(const ClusterState& state) {
   TRY(const ring::Ring ring, ring::Ring::decode(state.ring()));
@@ -252,6 +273,7 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   const ClusterState after = cluster::when_narrow(next.state);
   TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
   if (shrinks(change.kind)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
+  if (change.kind == ChangeKind::remove_drive) TRY_OK(check_metadata_stays(state, change, facts, plan.warnings));
   if (change.kind == ChangeKind::add_drive) TRY_OK(warn_of_full_drives(state, after, facts, plan.warnings));
   if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
   else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);

@@ -18,6 +18,7 @@ struct PlanFacts {
   std::vector<std::pair<DriveId, std::uint64_t>> capacities;
   std::map<DriveId, std::uint64_t> full;  // drives that take no new shards, with the bytes of those that they have
   std::vector<DriveId> working;          // drives, as their nodes say
+  std::vector<DriveId> with_log;         // that hold a working copy of their node's metadata
   std::vector<NodeId> up;                // or not known to be down
   std::vector<NodeId> members;           // of any group of the metadata, whatever the state says
   std::vector<RaftGroupView> groups;

@@ -39,6 +39,7 @@ DriveReport drive_report(const metadata::cluster::DriveReport& heard, const std:
   out.shards = heard.shards();
   out.reclaimable = heard.garbage_bytes();
   out.metadata = heard.metadata_bytes();
+  if (heard.has_holds_log()) out.holds_log = heard.holds_log();
   out.incomplete = heard.incomplete();
   out.garbage_since = heard.garbage_since_us();
   out.erase_by = heard.erase_by_us();

@@ -20,7 +20,16 @@ const NodeReport* report_of(const std::vector<NodeReport>& reports, std::uint32_
   return found == reports.end() ? nullptr : &*found;
 }
 
-NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
+// A drive that was removed may be wiped at any time.
+unsigned metadata_copies(const ClusterState& state, const NodeReport& report) {
+  if (report.drives.empty() || !report.drives.front().holds_log) return report.metadata_copies;
+  const auto counts = [&](const DriveReport& drive) {
+    return drive.holds_log.value_or(false) && metadata::cluster::find_drive(state, drive.id) != nullptr;
+  };
+  return std::min(report.metadata_copies, std::max(1U, static_cast<unsigned>(std::ranges::count_if(report.drives, counts))));
+}
+
+NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, const NodeReport* report) {
   NodeView out;
   out.id = NodeId{info.id()};
   out.address = info.address();
@@ -37,7 +46,7 @@ NodeView node_view(const metadata::NodeInfo& info, const NodeReport* report) {
   out.vault_failing = out.up && report->vault_failing;
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
-  out.metadata_copies = out.up ? report->metadata_copies : 0;
+  out.metadata_copies = out.up ? metadata_copies(state, *report) : 0;
   out.metadata_failed = out.up && report->metadata_failed;
   out.foreign_rows = out.up ? report->foreign_rows : 0;
   out.clock_ahead = out.up ? report->clock_ahead : 0;
@@ -215,7 +224,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   out.repair.bytes_per_second = state.background().bytes_per_second();
   for (const auto& bytes : statistics.deduplicated) out.deduplicated.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& bytes : statistics.compressed) out.compressed.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
-  for (const auto& node : state.nodes()) out.nodes.push_back(node_view(node, report_of(reports, node.id())));
+  for (const auto& node : state.nodes()) out.nodes.push_back(node_view(state, node, report_of(reports, node.id())));
   for (const auto& drive : state.drives()) out.drives.push_back(drive_view(state, drive, report_of(reports, drive.node())));
   for (const auto& job : state.jobs()) {
     out.jobs.push_back(job_view(job, reports, now));

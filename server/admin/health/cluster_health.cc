@@ -209,9 +209,13 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
   const auto moving = std::ranges::find(view.jobs.rbegin(), view.jobs.rend(), JobKind::rebalance, &JobView::kind);
   if (moving != view.jobs.rend() && moving->state == JobState::cancelled && !view.ring.previous_epochs.empty()) {
-    out.push_back({Health::warn, "REBALANCE_CANCELLED",
+    out.push_back({Health::warn, "REBALANCE_STOPPED",
                    fmt::format("J-{} was cancelled before all shards were moved or rebuilt", moving->id),
                    "start it again: gabion admin ring rebalance"});
+  }
+  if (moving != view.jobs.rend() && moving->state == JobState::paused) {
+    out.push_back({Health::warn, "REBALANCE_STOPPED", fmt::format("J-{} is paused: no shards are moved or rebuilt", moving->id),
+                   fmt::format("resume it: gabion admin job resume J-{}", moving->id)});
   }
   if (view.repair.waiting_blocks != 0) {
     out.push_back({Health::warn, "REPAIR_WAITING", fmt::format("{} blocks wait for repair", view.repair.waiting_blocks), ""});

@@ -81,7 +81,7 @@ void underprotection_problems(const ClusterView& view, const Redundancy& redunda
 void metadata_copy_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
   if (view.nodes.size() != 1 || view.nodes.front().metadata_copies != 1 || redundancy.data.drives < 1) return;
   out.push_back({Health::warn, "METADATA_ONE_COPY", "the metadata is on one drive only: losing that drive loses every object",
-                 "add or replace a drive if none was added since the last start, then restart the node"});
+                 "restart the node with all its drives, which copies it to another"});
 }
 
 template <class Document>

@@ -68,10 +68,7 @@ const REMEDIES = {
     "后台任务会重新编码这些数据。如下方有命令，请执行。",
   ],
   REDUNDANCY_UNKNOWN: ["Wait until the count has finished.", "请等待统计完成。"],
-  METADATA_ONE_COPY: [
-    "Add a drive, unless one was added since the last start. Then restart the node.",
-    "如果上次启动后尚未添加硬盘，请先添加一块，然后重启节点。",
-  ],
+  METADATA_ONE_COPY: ["Restart the node with all its drives.", "请在所有硬盘就位后重启节点。"],
   METADATA_DEGRADED: START_NODES,
   METADATA_TWO_MEMBERS: ADD_VOTERS,
   METADATA_TOO_FEW_VOTERS: ADD_VOTERS,
