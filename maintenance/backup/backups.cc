@@ -185,6 +185,7 @@ task<Result<void>> Backups::adopt(Context ctx, Definition& definition, const rep
                       "an empty target");
     }
     definition.set_since_us(old.since_us());
+    *definition.mutable_retired_unlocks() = old.retired_unlocks();
     co_return Result<void>();
   }
   const auto config = co_await repository.config(std::nullopt);
@@ -215,6 +216,10 @@ task<Result<Definition>> Backups::add(Context ctx, Definition definition, std::s
     CO_CHECK(co_await adopt(ctx, definition, repository));
     CO_TRY(const repository::UnlockFiles files, co_await repository::read_unlock_files(repository));
     remember_unlock_files(repository, files, definition);
+    // The passphrase that was just given must go on working.
+    auto& retired = *definition.mutable_retired_unlocks();
+    retired.erase(std::remove_if(retired.begin(), retired.end(), [&](const std::string& name) { return files.contains(name); }),
+                  retired.end());
   }
   definition.set_sealed_key(wrap_key(needs_.master, repository.key(), kRepositoryKeyPurpose, needs_.rng));
   BackupRecord record;

@@ -235,6 +235,7 @@ task<Result<Passed>> BucketPass::run() {
   CO_CHECK(co_await catch_up(end()));
   if (caught_up_ && order_.thorough && !deleted) CO_CHECK(co_await try_unreadable());
   CO_CHECK(co_await commit(order_.thorough));
+  out.commit = writer_.commit_name();
   out.cursor = cursor_;
   out.caught_up = caught_up_ && !needs_scan();
   co_return out;

@@ -30,7 +30,8 @@ struct PassOrder {
 
 struct Passed {
   Passed() = default;
-  std::string found;  // the repository's cursor before the pass
+  std::string found;   // the repository's cursor before the pass
+  std::string commit;  // the name of its newest one after the pass
   BucketCursor cursor;
   bool caught_up = false;  // every change that was acknowledged before the pass is in the repository
 };

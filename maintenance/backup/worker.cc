@@ -65,6 +65,14 @@ void Worker::update(const Definition& definition) {
     hurry(survey_retry_);
     for (auto& [id, bucket] : buckets_) hurry(bucket.retry);
   }
+  // A later claim tells a cluster that is put back to before this change that the repository knows more.
+  const auto newest_unlock = [](const Definition& one) {
+    return one.unlock_files().empty() ? "" : one.unlock_files().rbegin()->name();
+  };
+  if (newest_unlock(definition) != newest_unlock(definition_)) {
+    wants_new_claim_ = true;
+    survey_at_ = TimePoint::min();
+  }
   if (definition.lock_seconds() != definition_.lock_seconds()) relock_at_ = TimePoint::min();
   definition_ = definition;
 }
@@ -185,6 +193,7 @@ task<Result<void>> Worker::save_configuration(repository::Repository repository)
   configuration_commit_ = stored.commit;
   saved_configuration_ = std::move(digest);
   configuration_is_damaged_ = false;
+  co_await note_commit(std::move(repository), repository::kConfigShelf, stored.commit);
   co_return Result<void>();
 }
 
@@ -278,7 +287,12 @@ task<void> Worker::pass(metadata::BucketId id) {
   };
   bucket.queued = false;
   bucket.busy = true;
-  auto passed = co_await pass_bucket(work_, definition_, *repository_, order);
+  const repository::Repository repository = *repository_;
+  auto passed = co_await pass_bucket(work_, definition_, repository, order);
+  if (passed && passed->found != passed->cursor.SerializeAsString()) {
+    // A deleted bucket is pruned away in time.
+    co_await note_commit(repository, repository::bucket_id(cluster_, id), order.info.deleted_us() == 0 ? passed->commit : "");
+  }
   bucket.busy = false;
   changed_ = true;
   if (stopping()) co_return;

@@ -77,6 +77,8 @@ class Worker {
   task<Result<void>> find_missing_files(repository::Repository repository);
   task<Result<void>> check_epochs(const std::vector<repository::SavedBucket>& saved);
   task<Result<void>> keep_claim(repository::Repository repository);
+  task<Result<void>> adopt_passphrases(repository::Repository repository);
+  task<void> note_commit(repository::Repository repository, std::string id, std::string commit);
   task<void> begin_epoch();
   void doubt_repository();
 
@@ -128,6 +130,10 @@ class Worker {
   Claim claim_;                               // its epoch is 0 until it has been written
   std::optional<TimePoint> displaced_since_;  // by another writer's claim
   bool has_yielded_ = false;                  // to that writer, for as long as this worker runs
+  bool wants_new_claim_ = false;
+  std::deque<std::pair<std::string, std::string>> latest_;  // ids and commits for the file `latest`, the newest last
+  bool latest_has_changed_ = false, is_writing_latest_ = false;
+  TimePoint latest_due_ = TimePoint::min();
   TimePoint contested_until_ = TimePoint::min();
   std::map<metadata::GroupId, metadata::ChangePosition> positions_;
   metadata::ChangePosition directory_position_;

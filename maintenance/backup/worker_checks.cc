@@ -1,10 +1,13 @@
 // How the worker notices that the repository lacks files, or that it or the cluster was put back or cloned.
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "common/for_each_index.h"
 #include "common/log.h"
 #include "maintenance/backup/claim.h"
 #include "maintenance/backup/passphrases.h"
+#include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/repository/repair.h"
 #include "maintenance/backup/worker.h"
 
@@ -12,6 +15,7 @@ namespace gabion::backup {
 
 void Worker::doubt_repository() {
   knows_saved_ = false;
+  latest_.clear();
   compare_all_at_ = survey_at_ = TimePoint::min();
 }
 
@@ -46,6 +50,7 @@ task<Result<std::vector<std::string>>> Worker::compare_buckets(repository::Repos
   if (!buckets_.contains(last_committed_) && !ids.empty()) last_committed_ = ids.front();
   if (lacking.empty()) co_return lacking;
   knows_saved_ = false;
+  latest_.clear();
   LOG(warn, "backup", "the repository lacks what was saved to it; saving that again", field("backup", definition_.name()),
       field("buckets", lacking.size()));
   co_return lacking;
@@ -104,7 +109,9 @@ task<Result<void>> Worker::keep_claim(repository::Repository repository) {
   if (has_yielded_ || (displaced_since_ && now < *displaced_since_ + kLeaseLossTime)) {
     co_return Error(Errc::conflict, std::string(kSecondWriter));
   }
-  if (is_own) co_return Result<void>();
+  if (is_own && !wants_new_claim_) co_return Result<void>();
+  if (!is_own) latest_.clear();
+  if (claim_.epoch() == 0 && found.epoch() > first_epoch_) CO_CHECK(co_await adopt_passphrases(repository));
   if (is_displaced) {
     LOG(warn, "backup", "another copy of this cluster has written to the repository", field("backup", definition_.name()));
     status_.set_gap_us(work_.clock.wall());
@@ -119,7 +126,48 @@ task<Result<void>> Worker::keep_claim(repository::Repository repository) {
   if (!written) co_return is_displaced ? written : Result<void>();
   claim_ = std::move(next);
   displaced_since_.reset();
+  if (std::exchange(wants_new_claim_, false)) co_await begin_epoch();
   co_return Result<void>();
+}
+
+// This cluster was put back, perhaps to before a passphrase was replaced.
+task<Result<void>> Worker::adopt_passphrases(repository::Repository repository) {
+  CO_TRY(const repository::UnlockFiles present, co_await repository::read_unlock_files(repository));
+  std::set<std::string> known = retired_unlock_files(definition_);
+  for (const UnlockFile& file : definition_.unlock_files()) known.insert(file.name());
+  if (std::ranges::all_of(present, [&](const auto& file) { return known.contains(file.first); })) co_return Result<void>();
+  const Backups::Edit edit = [&](Definition& one) {
+    const std::set<std::string> retired = retired_unlock_files(one);
+    repository::UnlockFiles wanted = present;
+    std::erase_if(wanted, [&](const auto& file) { return retired.contains(file.first); });
+    for (const UnlockFile& file : one.unlock_files()) {
+      if (!present.contains(file.name())) one.add_retired_unlocks(file.name());
+    }
+    one.clear_unlock_files();
+    remember_unlock_files(repository, wanted, one);
+  };
+  CO_TRY(definition_, co_await work_.backups.change(work_.soon(), definition_.name(), edit));
+  co_return Result<void>();
+}
+
+// Some providers take one write a second to an object, so a busy worker leaves some out. A write that fails only weakens a check.
+task<void> Worker::note_commit(repository::Repository repository, std::string id, std::string commit) {
+  constexpr std::size_t kLatestPartsMax = 256;
+  constexpr Duration kLatestInterval = std::chrono::seconds(2);
+  std::erase_if(latest_, [&](const auto& part) { return part.first == id; });
+  const bool is_removal = commit.empty();
+  if (!is_removal) latest_.emplace_back(std::move(id), std::move(commit));
+  if (latest_.size() > kLatestPartsMax) latest_.pop_front();
+  latest_has_changed_ = true;
+  if (is_writing_latest_ || (!is_removal && !queue_.empty() && work_.clock.now() < latest_due_)) co_return;
+  is_writing_latest_ = true;
+  while (std::exchange(latest_has_changed_, false) && !stopping()) {
+    repository::Commits commits(latest_.begin(), latest_.end());
+    const auto written = co_await repository::write_latest(repository, std::move(commits));
+    if (!written || !queue_.empty()) break;
+  }
+  latest_due_ = work_.clock.now() + kLatestInterval;
+  is_writing_latest_ = false;
 }
 
 // A cluster whose metadata is full must still be backed up, so the wait for the status is short.

@@ -54,6 +54,31 @@ def folders_are_gone(server, repository, objects, directory):
     check_recovery(repository, directory, objects)
 
 
+def copy_lacks_newest_head(server, repository, objects, directory):
+    before = set(repository.path.glob("heads/*-*/*"))
+    put(server, objects, "docs", "in-the-newest-head")
+    flush(server)
+    copy = Repository(directory)
+    shutil.copytree(repository.path, copy.path, dirs_exist_ok=True)
+    for head in set(repository.path.glob("heads/*-*/*")) - before:
+        (copy.path / head.relative_to(repository.path)).unlink(missing_ok=True)
+    with Server(directory / "empty", drives=1) as empty:
+        check("its last changes" in copy.restore(empty, "--yes", "--wait", code=FAILED).stdout, "the loss is not named")
+
+
+def passphrase_outlives_snapshot(server, repository, _, directory):
+    server.stop()
+    snapshot = Snapshot(server.drives, directory / "snapshot")
+    flush(server.start())
+    shutil.copy(repository.passphrase, directory / "again")
+    admin(server, "backup", "passphrase", "main", "--passphrase-file", str(directory / "again"))
+    files = set(repository.path.glob("unlock/*"))
+    server.stop()
+    snapshot.put_back()
+    flush(server.start())
+    check_equal(set(repository.path.glob("unlock/*")), files, "the unlock files")
+
+
 def server_put_back(server, repository, objects, directory):
     server.stop()
     snapshot = Snapshot(server.drives, directory / "snapshot")
@@ -169,7 +194,7 @@ def main(directory):
         put(server, objects, "docs", "monday")
         repository.add(server)
         for case in (disks_in_rotation, folders_are_gone, server_put_back, target_away, mistaken_expiry, damaged_pack, clock_ahead,
-                     cloned_server, numbers_given_again):  # fmt: skip
+                     cloned_server, copy_lacks_newest_head, passphrase_outlives_snapshot, numbers_given_again):  # fmt: skip
             say(case.__name__)
             case(server, repository, objects, directory / case.__name__)
 

@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "common/typed.h"
 #include "maintenance/backup/repository/care.h"
+#include "maintenance/backup/repository/latest.h"
 #include "tools/admin/terminal.h"
 #include "tools/backup/commands.h"
 
@@ -153,6 +154,14 @@ task<Result<void>> verify(Session& session) {
     repository::Damage damage;
     damage.bucket = bucket.info.bucket().name();
     damage.problem = "the repository has no complete pass of this bucket";
+    options.report(damage);
+    ++sum.damaged;
+  }
+  CO_TRY(const auto lost, co_await repository::find_lost_commits(session.repository));
+  for (const auto& [id, problem] : lost) {
+    if (!ids.front().empty() && std::ranges::count(ids, id) == 0) continue;
+    repository::Damage damage;
+    damage.problem = problem;
     options.report(damage);
     ++sum.damaged;
   }

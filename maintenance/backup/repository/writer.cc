@@ -110,6 +110,7 @@ class ShelfWriter final : public Writer {
         committed_(shelf_->summary().points),
         cursor_(head_.cursor()) {}
 
+  std::string commit_name() const override { return shelf_->head_name(); }
   const std::string& cursor() const override { return cursor_; }
   std::vector<Interval> points() const override { return committed_; }
 

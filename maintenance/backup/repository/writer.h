@@ -42,6 +42,7 @@ class Writer {
   static task<Result<std::unique_ptr<Writer>>> open(Repository repository, BucketInfo info);
   virtual ~Writer() = default;
 
+  virtual std::string commit_name() const = 0;  // as SavedBucket.commit
   // Of the last commit; empty: there was none.
   virtual const std::string& cursor() const = 0;
   virtual std::vector<Interval> points() const = 0;

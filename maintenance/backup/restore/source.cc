@@ -10,6 +10,7 @@
 #include "common/exact_date.h"
 #include "gateway/iam/directory.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/restore/capture.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
@@ -21,6 +22,10 @@ namespace {
 constexpr std::string_view kLocationPurpose = "gabion restore location";
 
 repository::Environment environment_of(const Services& services) { return {services.clock, services.rng, services.blocking}; }
+
+bool replicates(const metadata::Bucket& bucket) {
+  return std::ranges::any_of(bucket.documents(), [](const auto& each) { return each.kind() == metadata::DOCUMENT_REPLICATION; });
+}
 
 task<Result<Snapshot>> read_snapshot(Source& source, std::optional<WallMicros> at) {
   CO_TRY(repository::Config config, co_await source.repository.config(at));
@@ -127,6 +132,23 @@ task<Result<void>> add_one_bucket(const Services& services, Source& source, cons
   co_return Result<void>();
 }
 
+// A restore in place would replace good data by old data, so it leaves such a bucket alone. Any other restores what there is.
+task<Result<void>> note_lost_commits(Source& source, const Job& job) {
+  CO_TRY(const auto lost, co_await repository::find_lost_commits(source.repository));
+  if (lost.contains(repository::kConfigShelf) && job.source().empty()) source.damage.push_back(lost.at(repository::kConfigShelf));
+  for (SourceBucket& bucket : source.buckets) {
+    if (!lost.contains(bucket.id)) continue;
+    CO_TRY(const repository::SavedBucket stored, co_await source.repository.bucket(bucket.id));
+    if (!stored.points.empty() && job.at_us() < stored.points.back().to_us()) continue;
+    if (job.kind() == KIND_IN_PLACE) {
+      bucket.problem = lost.at(std::exchange(bucket.id, {}));
+    } else {
+      source.damage.push_back(fmt::format("{}: {}", bucket.saved.name(), lost.at(bucket.id)));
+    }
+  }
+  co_return Result<void>();
+}
+
 // Those for the job's buckets that were carried out after its time.
 std::vector<SavedOrder> lift_orders_of(const Job& job, const Source& source, Snapshot& snapshot) {
   if (!job.undeletes()) return {};
@@ -227,6 +249,9 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
   if (job.kind() != KIND_CLUSTER || job.merges() || job.undeletes() || !job.tenant().empty()) {
     CO_CHECK(co_await add_live_orders(services, source, job));
   }
+  if (job.kind() == KIND_CLUSTER && std::ranges::any_of(source.then.buckets(), replicates)) {
+    source.notes.emplace_back("replication targets are not rolled back: they keep what was replicated after that time");
+  }
   if (job.kind() == KIND_CLUSTER && source.then.SerializeAsString() != source.newest.SerializeAsString()) {
     source.notes.emplace_back(
         "the configuration has changed since that time: keys, users, policies, members and links that were "
@@ -237,6 +262,7 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
   } else {
     CO_CHECK(co_await add_one_bucket(services, source, job));
   }
+  CO_CHECK(co_await note_lost_commits(source, job));
   co_return source;
 }
 

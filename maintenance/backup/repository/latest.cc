@@ -1,0 +1,51 @@
+#include "maintenance/backup/repository/latest.h"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "common/for_each_index.h"
+#include "maintenance/backup/repository/shelf.h"
+
+namespace gabion::repository {
+namespace {
+
+constexpr const char* kLatestFile = "latest";
+constexpr std::size_t kLatestBytesMax = 64 * KiB;
+constexpr std::size_t kHeadsListedAtOnce = 16;
+
+}  // namespace
+
+task<Result<void>> write_latest(Repository repository, Commits commits) {
+  Latest latest;
+  for (const auto& [id, commit] : commits) {
+    Latest::Part& part = *latest.add_parts();
+    part.set_id(id);
+    part.set_generation(generation_of(commit).value_or(0));
+  }
+  co_return co_await repository.target().put(kLatestFile, Bytes::copy_of(latest.SerializeAsString()));
+}
+
+task<Result<std::map<std::string, std::string>>> find_lost_commits(Repository repository) {
+  std::map<std::string, std::string> lost;
+  const auto stored = co_await repository.target().get(kLatestFile, 0, kLatestBytesMax);
+  if (!stored && stored.error().code != Errc::not_found) co_return stored.error();
+  Latest latest;
+  if (!stored || !latest.ParseFromString(std::string(as_text(stored->view())))) co_return lost;
+  const auto check = [&](std::size_t i) -> task<Result<void>> {
+    const Latest::Part& part = latest.parts(static_cast<int>(i));
+    // The file is not authenticated, and the id becomes a path.
+    if (part.id() != kConfigShelf && part.id().find_first_not_of("0123456789abcdef-") != std::string::npos) {
+      co_return Result<void>();
+    }
+    CO_TRY(const auto shelf, co_await Shelf::load(repository, part.id()));
+    if (shelf->problem().empty() && generation_of(shelf->head_name()).value_or(0) < part.generation()) {
+      lost[part.id()] = fmt::format("the newest files of {} are missing, and with them its last changes", shelf->folder(kHeads));
+    }
+    co_return Result<void>();
+  };
+  CO_CHECK(co_await for_each_index(static_cast<std::size_t>(latest.parts_size()), kHeadsListedAtOnce, check));
+  co_return lost;
+}
+
+}  // namespace gabion::repository
