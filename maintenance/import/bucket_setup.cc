@@ -74,6 +74,7 @@ class BucketSetup {
   task<Result<void>> copy_versioning(std::string status);
   task<Result<void>> copy_lock();
   task<Result<void>> check_key_exists(std::string configuration) const;
+  task<Result<bool>> protects_more(Setting setting, std::string theirs) const;
   task<Result<void>> copy(Setting setting) const;
   task<Result<void>> check_lifecycle() const;
   task<Result<void>> name_uncopied() const;
@@ -177,14 +178,25 @@ task<Result<void>> BucketSetup::check_key_exists(std::string configuration) cons
   co_return Error(Errc::invalid, fmt::format("the tenant has no key '{}', so its own key is used", encryption.stored.key()));
 }
 
+// It may have been set here.
+task<Result<bool>> BucketSetup::protects_more(Setting setting, std::string theirs) const {
+  const bool is_policy = setting.kind == metadata::DOCUMENT_POLICY;
+  if (!has(setting.kind) || (!is_policy && setting.kind != metadata::DOCUMENT_PUBLIC_ACCESS)) co_return false;
+  CO_TRY(const std::string ours, co_await read_here(setting.query));
+  co_return ours.find(is_policy ? "\"Deny\"" : ">true<") != std::string::npos && !is_same_setting(theirs, ours, setting.root);
+}
+
 task<Result<void>> BucketSetup::copy(Setting setting) const {
   auto text = co_await read(setting.query);
+  CO_TRY(const bool stays, co_await protects_more(setting, text ? text->value_or("") : ""));
   Result<void> copied;
   if (!text) {
     if (text.error().code != Errc::denied) co_return text.error();
     copied = Error(Errc::invalid, "the source refuses to show it: " + text.error().message);
   } else if (has(setting.kind) && !was_created()) {
     if (*text) copied = Error(Errc::invalid, "the bucket was here before, and has its own");
+  } else if (stays) {
+    copied = Error(Errc::invalid, "the one here denies access, and is kept; remove it to take the source's");
   } else if (!*text) {
     if (has(setting.kind)) copied = co_await send("DELETE", setting.query, {});
   } else {

@@ -79,8 +79,9 @@ bool is_same_origin(std::string_view stored, std::string_view origin) {
   if (stored == origin.substr(0, marks - 1)) return true;  // 0.2.0 stored only the names
   if (stored.size() < marks + kOriginMarkDigits || !stored.starts_with(origin.substr(0, marks))) return false;
   const std::string_view time = origin.substr(marks + kOriginMarkDigits);
-  return stored.substr(marks, kOriginMarkDigits) == origin.substr(marks, kOriginMarkDigits) ||
-         (!time.empty() && stored.substr(marks + kOriginMarkDigits) == time);
+  const std::string_view stored_time = stored.substr(marks + kOriginMarkDigits);
+  if (!time.empty() && !stored_time.empty()) return stored_time == time;
+  return stored.substr(marks, kOriginMarkDigits) == origin.substr(marks, kOriginMarkDigits);
 }
 
 Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason) {

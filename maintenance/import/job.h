@@ -66,8 +66,8 @@ struct BucketPair {
   bool takes_acls = false;  // they count here
 };
 
-// An origin names the remote and the bucket, then the server's address and the bucket's creation time. A name can be given to
-// another server, a server can move, and AWS changes creation times, so the name and one of the other two must agree.
+// An origin names the remote and the bucket, then the server's address and the bucket's creation time. Names can be given
+// again, so the creation time must agree too, or the address where a time is not known.
 std::string origin_of(const Job& job, const std::string& bucket);
 bool is_same_origin(std::string_view stored, std::string_view origin);
 

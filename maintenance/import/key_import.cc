@@ -231,6 +231,12 @@ task<Result<void>> KeyImport::compare_content(SourceVersion& source, metadata::O
 }
 
 task<Result<void>> KeyImport::update(const metadata::Version& have, const metadata::Version& want, bool is_current) {
+  // It may have been set here.
+  const bool is_weaker = (have.lock().legal_hold() && !want.lock().legal_hold()) ||
+                         (want.lock().until_us() < have.lock().until_us() && have.lock().until_us() > job_.services.clock.wall());
+  if (is_weaker) {
+    co_return Error(Errc::conflict, fmt::format("it differs in {}, and it is locked here", differences(have, want)));
+  }
   metadata::Command command;
   metadata::ChangeVersion& change = *command.mutable_change_version();
   change.set_bucket(bucket_.record.id());

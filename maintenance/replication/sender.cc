@@ -86,6 +86,11 @@ task<Result<Delivered>> Sender::deliver(bool careful) {
       co_return co_await update(*position.newest, !position.deleted);
     }
     if (there && is_later(needs_.ids, *there, stamp_)) {
+      if (item_.current && item_.time == 0 && there->origin == stamp_.origin && !position.deleted) {
+        co_return own_error_.emplace(Errc::invalid,
+                                     "the target has a later version that this bucket once sent and no longer has; copy that one "
+                                     "back, or upload or copy the object again");
+      }
       // A scan takes the place of the changes that were pending when it began.
       const bool has_attributes =
           item_.kind == Item::Kind::scanned && (!item_.version.tags().empty() || item_.version.has_lock());
@@ -201,8 +206,8 @@ task<Result<Delivered>> Sender::update(Replica replica, bool is_current) {
 task<Result<Delivered>> Sender::put_marker() {
   s3client::Request request("DELETE", name_);
   request.headers[std::string(gateway::objects::kStampHeader)] = stamp_.text();
-  CO_CHECK(co_await needs_.client.call(std::move(request)));
-  co_return Delivered{Delivered::How::sent};
+  CO_TRY(const auto answer, co_await needs_.client.call(std::move(request)));
+  co_return Delivered{Delivered::How::sent, 0, std::string(answer.header("x-amz-version-id"))};
 }
 
 task<Result<Delivered>> Sender::put_content(Stamp stamp) {

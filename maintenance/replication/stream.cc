@@ -283,6 +283,8 @@ task<Result<bool>> Stream::keeps_witness(Witness witness) {
   if (!current && s3client::retry_helps(current.error())) co_return current.error();
   const auto older = co_await client->head(s3client::ObjectName(route_.target, witness.key(), witness.version()));
   if (older) co_return false;
+  if (s3client::error_code(older.error()) == "DeleteMarker") co_return true;
+  if (older.error().code == Errc::invalid) co_return false;  // a marker's 405 without that header
   if (older.error().code != Errc::not_found) co_return older.error();
   Item lost;
   lost.key = witness.key();

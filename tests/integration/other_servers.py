@@ -1,6 +1,7 @@
 """Backup, replication and import against a server that differs from Gabion as real providers do. A proxy makes the differences."""
 
 import itertools
+import json
 import os
 from pathlib import Path
 
@@ -71,8 +72,8 @@ def swift_post(server, far, proxy, _):
     check_equal(len(histories(far.s3(), "photos")["y"]), 2, "the versions at the target after a resync")
 
 
-def remove_newest(s3, key):
-    must(s3.request("DELETE", f"/photos/{key}", [("versionId", histories(s3, "photos")[key][-1][2])]))
+def remove_newest(s3, key, bucket="photos"):
+    must(s3.request("DELETE", f"/{bucket}/{key}", [("versionId", histories(s3, bucket)[key][-1][2])]))
 
 
 def undelete(server, far, *_):
@@ -123,7 +124,7 @@ def target_put_back_while_busy(server, far, _, directory):
     far.stop()
     snapshot = Snapshot(far.drives, directory)
     far.start()
-    must(server.s3().put("mirror", "lost", b"text"))
+    must(server.s3().delete("mirror", "c"))
     drain(server, "mirror")
     far.stop()
     snapshot.put_back()
@@ -131,7 +132,7 @@ def target_put_back_while_busy(server, far, _, directory):
     must(server.s3().put("mirror", "later", b"text"))
     wait_code(server, "REPLICATION_FAILED")
     admin(server, "replication", "retry", "mirror", "--wait")
-    check("lost" in far.s3().list("mirror"), "the replica is missing after the remedy")
+    check("c" not in far.s3().list("mirror"), "the delete marker is missing after the remedy")
 
 
 def slash_is_dropped(server, far, proxy, _):
@@ -168,6 +169,34 @@ def name_of_another_server(server, far, proxy, directory):
         check_equal(sorted(server.s3().list("site-data")), ["first", "second"], "the objects of both servers")
         wait_until(lambda: sorted(other.s3().list("mirror")) == sorted(server.s3().list("mirror")), 30, "the new target is filled")
     admin(server, "remote", "set", "far", "--url", proxy.url)
+
+
+def protections_stay(server, far, *_):
+    must(far.s3().request("PUT", "/held", headers={"x-amz-bucket-object-lock-enabled": "true"}))
+    must(far.s3().put("held", "evidence", b"text"))
+    admin(server, "import", "start", "far", "--tenant", "default", "--bucket", "held", "--wait")
+    must(put_document(server.s3(), "/held/evidence", "legal-hold", "<LegalHold><Status>ON</Status></LegalHold>"))
+    deny = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::held/*"}
+    must(put_document(server.s3(), "/held", "policy", json.dumps({"Version": "2012-10-17", "Statement": [deny]})))
+    said = admin(server, "import", "finish", "--wait", "--yes", code=FAILED).stdout
+    check("it is locked here" in said and "denies access" in said, said)
+    check(b"ON" in server.s3().request("GET", "/held/evidence", [("legal-hold", "")]).body, "the hold is lifted")
+    check(b"Deny" in server.s3().request("GET", "/held", [("policy", "")]).body, "the policy is gone")
+    admin(server, "import", "cancel")
+
+
+def source_lacks_later_version(server, far, *_):
+    for each in (server, far):
+        versioned_bucket(each.s3(), "rolled-back")
+    must(put_rules(server.s3(), "rolled-back", rule("far:rolled-back")))
+    for text in (b"good", b"bad"):
+        must(server.s3().put("rolled-back", "doc", text))
+    drain(server, "rolled-back")
+    remove_newest(server.s3(), "doc", "rolled-back")
+    admin(server, "replication", "resync", "rolled-back", "--wait", code=FAILED)
+    must(server.s3().put("rolled-back", "doc", b"good"))
+    admin(server, "replication", "retry", "rolled-back", "--wait")
+    check_equal(far.s3().get("rolled-back", "doc").body, b"good", "the replica")
 
 
 def acls_and_settings(server, far, proxy, _):
@@ -216,7 +245,8 @@ def main(directory):
         add_remote(server, "far", proxy.url, "--tenant", "default")
         for case in (newer_object_at_the_target, swift_post, undelete, throttled_parts, target_put_back,
                      target_put_back_while_busy, slash_is_dropped, acls_and_settings, unreadable_acl, tags_without_a_count,
-                     name_of_another_server, throttled_backup):  # fmt: skip
+                     protections_stay, source_lacks_later_version, name_of_another_server,
+                     throttled_backup):  # fmt: skip
             say(case.__name__)
             case(server, far, proxy, directory / case.__name__)
 
