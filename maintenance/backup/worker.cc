@@ -137,6 +137,7 @@ task<Result<void>> Worker::survey() {
     CO_CHECK(looked);
     doubts_locks_ = true;
   }
+  co_await write_latest(repository);
   repository_ = std::move(repository);
   for (auto& [id, bucket] : buckets_) {
     const bool idle = changed && !std::binary_search(changed->begin(), changed->end(), id);
@@ -193,7 +194,7 @@ task<Result<void>> Worker::save_configuration(repository::Repository repository)
   configuration_commit_ = stored.commit;
   saved_configuration_ = std::move(digest);
   configuration_is_damaged_ = false;
-  co_await note_commit(std::move(repository), repository::kConfigShelf, stored.commit);
+  note_commit(repository::kConfigShelf, stored.commit);
   co_return Result<void>();
 }
 
@@ -289,9 +290,16 @@ task<void> Worker::pass(metadata::BucketId id) {
   bucket.busy = true;
   const repository::Repository repository = *repository_;
   auto passed = co_await pass_bucket(work_, definition_, repository, order);
-  if (passed && passed->found != passed->cursor.SerializeAsString()) {
-    // A deleted bucket is pruned away in time.
-    co_await note_commit(repository, repository::bucket_id(cluster_, id), order.info.deleted_us() == 0 ? passed->commit : "");
+  if (passed) {
+    // A pass that failed may have committed.
+    const bool is_expected =
+        bucket.cursor.id().empty() || bucket.retry.backoff.has_failed() || passed->found == bucket.cursor.SerializeAsString();
+    if (!is_expected) doubt_repository();
+    if (passed->found != passed->cursor.SerializeAsString()) {
+      last_committed_ = id;
+      note_commit(repository::bucket_id(cluster_, id), order.info.deleted_us() == 0 ? passed->commit : "");
+    }
+    co_await write_latest(repository);
   }
   bucket.busy = false;
   changed_ = true;
@@ -307,11 +315,6 @@ task<void> Worker::pass(metadata::BucketId id) {
     enqueue(id);
     co_return;
   }
-  // A pass that failed may have committed.
-  const bool is_expected =
-      bucket.cursor.id().empty() || bucket.retry.backoff.has_failed() || passed->found == bucket.cursor.SerializeAsString();
-  if (!is_expected) doubt_repository();
-  if (passed->found != passed->cursor.SerializeAsString()) last_committed_ = id;
   bucket.retry = Retry();
   const bool had_unreadable = !bucket.cursor.unreadable().empty();
   bucket.cursor = std::move(passed->cursor);

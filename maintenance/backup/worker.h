@@ -78,7 +78,9 @@ class Worker {
   task<Result<void>> check_epochs(const std::vector<repository::SavedBucket>& saved);
   task<Result<void>> keep_claim(repository::Repository repository);
   task<Result<void>> adopt_passphrases(repository::Repository repository);
-  task<void> note_commit(repository::Repository repository, std::string id, std::string commit);
+  void note_commit(std::string id, std::string commit);  // empty: the part is no longer written
+  void forget_commits();
+  task<void> write_latest(repository::Repository repository);
   task<void> begin_epoch();
   void doubt_repository();
 

@@ -15,7 +15,7 @@ namespace gabion::backup {
 
 void Worker::doubt_repository() {
   knows_saved_ = false;
-  latest_.clear();
+  forget_commits();
   compare_all_at_ = survey_at_ = TimePoint::min();
 }
 
@@ -50,7 +50,7 @@ task<Result<std::vector<std::string>>> Worker::compare_buckets(repository::Repos
   if (!buckets_.contains(last_committed_) && !ids.empty()) last_committed_ = ids.front();
   if (lacking.empty()) co_return lacking;
   knows_saved_ = false;
-  latest_.clear();
+  forget_commits();
   LOG(warn, "backup", "the repository lacks what was saved to it; saving that again", field("backup", definition_.name()),
       field("buckets", lacking.size()));
   co_return lacking;
@@ -110,7 +110,7 @@ task<Result<void>> Worker::keep_claim(repository::Repository repository) {
     co_return Error(Errc::conflict, std::string(kSecondWriter));
   }
   if (is_own && !wants_new_claim_) co_return Result<void>();
-  if (!is_own) latest_.clear();
+  if (!is_own) forget_commits();
   if (claim_.epoch() == 0 && found.epoch() > first_epoch_) CO_CHECK(co_await adopt_passphrases(repository));
   if (is_displaced) {
     LOG(warn, "backup", "another copy of this cluster has written to the repository", field("backup", definition_.name()));
@@ -150,23 +150,31 @@ task<Result<void>> Worker::adopt_passphrases(repository::Repository repository) 
   co_return Result<void>();
 }
 
-// Some providers take one write a second to an object, so a busy worker leaves some out. A write that fails only weakens a check.
-task<void> Worker::note_commit(repository::Repository repository, std::string id, std::string commit) {
+void Worker::note_commit(std::string id, std::string commit) {
   constexpr std::size_t kLatestPartsMax = 256;
-  constexpr Duration kLatestInterval = std::chrono::seconds(2);
   std::erase_if(latest_, [&](const auto& part) { return part.first == id; });
-  const bool is_removal = commit.empty();
-  if (!is_removal) latest_.emplace_back(std::move(id), std::move(commit));
+  if (!commit.empty()) latest_.emplace_back(std::move(id), std::move(commit));
   if (latest_.size() > kLatestPartsMax) latest_.pop_front();
   latest_has_changed_ = true;
-  if (is_writing_latest_ || (!is_removal && !queue_.empty() && work_.clock.now() < latest_due_)) co_return;
+}
+
+// They may be those of another copy of the repository.
+void Worker::forget_commits() {
+  latest_has_changed_ = latest_has_changed_ || !latest_.empty();
+  latest_.clear();
+}
+
+// Some providers take one write a second to an object, so it is put off while more passes wait.
+task<void> Worker::write_latest(repository::Repository repository) {
+  constexpr Duration kLatestInterval = std::chrono::seconds(2), kPoll = std::chrono::milliseconds(10);
+  if (!queue_.empty() && work_.clock.now() < latest_due_) co_return;
+  while (is_writing_latest_) co_await work_.clock.sleep(kPoll);
+  if (stopping() || !std::exchange(latest_has_changed_, false)) co_return;
   is_writing_latest_ = true;
-  while (std::exchange(latest_has_changed_, false) && !stopping()) {
-    repository::Commits commits(latest_.begin(), latest_.end());
-    const auto written = co_await repository::write_latest(repository, std::move(commits));
-    if (!written || !queue_.empty()) break;
-  }
   latest_due_ = work_.clock.now() + kLatestInterval;
+  repository::Commits commits(latest_.begin(), latest_.end());
+  const auto written = co_await repository::write_latest(std::move(repository), std::move(commits));
+  latest_has_changed_ = latest_has_changed_ || !written;
   is_writing_latest_ = false;
 }
 

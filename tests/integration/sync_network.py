@@ -42,11 +42,12 @@ def wrong_settings(directory, tenant, disk):
         ({"access_key": "REVOKED"}, "denied", "gabion-sync login"),
         ({"secret_key": "wrong"}, "denied", "secret key"),
         ({"disk": "missing"}, "not_found", "does not exist"),
-        ({"environment": shifted_environment(DAY)}, "unavailable", "clocks"),
     ]
     for settings, kind, phrase in cases:
         with Driver(directory, disk, **settings) as driver:
             check_says(driver.ask("list"), kind, phrase)
+    with Driver(directory, disk, environment=shifted_environment(DAY)) as driver:
+        check("nodes" in driver.ask("list"), "a wrong clock is not corrected for")
 
 
 def rights_and_quota(directory, tenant, disk):

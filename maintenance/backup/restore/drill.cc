@@ -109,8 +109,9 @@ task<Result<void>> drill_one_bucket(const Services& services, Tracker& tracker, 
 task<Result<void>> have_verified(const Services& services, Tracker& tracker) {
   constexpr Duration kVerifyPoll = std::chrono::milliseconds(250);
   const std::string& name = tracker.job().backup();
-  // Only a verification that reads damaged contents has them saved again.
-  const double share = tracker.progress().tally().failed() == 0 ? 0 : 1;
+  // Only a verification that reads the contents has damaged ones saved again, or finds them whole again.
+  CO_TRY(const Backup before, co_await services.backups.find(services.soon(), name));
+  const double share = tracker.progress().tally().failed() != 0 || before.status.verify().needs_full_read() ? 1 : 0;
   CO_TRY(const std::uint64_t number, co_await services.backups.ask_to_verify(services.soon(), name, share, false));
   for (;; co_await services.clock.sleep(kVerifyPoll)) {
     CO_CHECK(tracker.check());

@@ -229,7 +229,9 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
     if (folder == nullptr) folder = &settings.folders.emplace_back(wanted);
     for (const std::string& typed : arguments.paths) {
       TRY(const std::string path, parse_relative_path(typed));
-      TRY_OK(check_exists(settings.server(key), *folder, path));
+      // It may be excluded before it is made.
+      const Result<> exists = check_exists(settings.server(key), *folder, path);
+      if (!exists) print_error(exists.error().message + " It is excluded all the same.");
       TRY_OK(add_exclusion(*folder, path));
     }
     TRY_OK(check_own_files(profile, *folder));
