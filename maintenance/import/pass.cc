@@ -153,8 +153,9 @@ task<Result<std::vector<std::string>>> bucket_names(Job& job) {
   std::vector<std::string> names(job.order.buckets().begin(), job.order.buckets().end());
   const auto listed = co_await job.source->list_buckets();
   job.source_buckets.clear();
-  // The credentials may be limited to the buckets that are named.
-  if (!listed) co_return names.empty() ? Result<std::vector<std::string>>(listed.error()) : names;
+  // The credentials may be limited to the buckets that are named. A passing error must not hide a bucket that was made again.
+  if (!listed && (names.empty() || s3client::retry_helps(listed.error()))) co_return listed.error();
+  if (!listed) co_return names;
   for (const s3client::ListedBucket& bucket : *listed) job.source_buckets[bucket.name] = bucket.created;
   if (!names.empty()) co_return names;
   for (const auto& [name, created] : job.source_buckets) names.push_back(name);

@@ -39,7 +39,7 @@ class PlainPlace final : public MasterKeyPlace {
     std::error_code unresolved;
     const std::filesystem::path path = std::filesystem::canonical(file, unresolved);  // a link stays one
     if (unresolved) return Error(Errc::unavailable, std::string(file) + ": " + unresolved.message());
-    TRY(const auto folder, PosixDisk::open_root(path.parent_path().empty() ? "." : path.parent_path().string()));
+    TRY(const auto folder, PosixDisk::open_root(path.parent_path().string()));
     return replace_file(*folder, path.filename().string(), text_of(keys) + "\n");
   }
 

@@ -80,7 +80,6 @@ struct TrashedFile {
   Stamp stamp;
 };
 
-// The oldest days come first.
 void find_trashed(const FolderTree& tree, const std::string& path, std::vector<TrashedFile>& files) {
   constexpr std::size_t kTrashedFilesMax = 100'000;
   const Result<FileHandle> folder = tree.open(path, O_RDONLY | O_DIRECTORY);
