@@ -6,9 +6,19 @@ import shutil
 from health import codes, settled
 from operator_cli import admin, wait_status
 from outcome import check, check_equal, run_test, say
+from s3 import Unknown
 from trio import start_trio
 
 REFUSED = 5
+
+
+def content_of(s3, name):
+    """None if the file cannot be read. When only a later piece is missing, the server has sent 200 and cuts the connection."""
+    try:
+        answer = s3.get("team", name)
+    except Unknown:
+        return None
+    return answer.body if answer.ok else None
 
 
 def main(directory):
@@ -20,10 +30,10 @@ def main(directory):
     third.kill()
     shutil.rmtree(second.drives[2])
     wait_status(first, lambda status: {"DATA_UNAVAILABLE", "NODE_DOWN", "DRIVE_DOWN"} <= codes(status), "the outage is reported")
-    answers = {name: s3.get("team", name) for name in files}
-    unreadable = [name for name, answer in answers.items() if not answer.ok]
+    unreadable = [name for name in files if content_of(s3, name) is None]
     check(unreadable, "the outage has not affected any file")
-    check(b"are unavailable" in answers[unreadable[0]].body, f"the error: {answers[unreadable[0]].body}")
+    errors = [s3.get("team", name, headers={"range": "bytes=0-0"}).body for name in unreadable]
+    check(any(b"are unavailable" in error for error in errors), f"the errors: {errors}")
 
     say("uploads and copies")
     for name in unreadable:
@@ -40,7 +50,7 @@ def main(directory):
 
     say("the remedies")
     third.start()
-    wait_status(first, lambda _: all(s3.get("team", name).body == files[name] for name in files), "all files are back")
+    wait_status(first, lambda _: all(content_of(s3, name) == files[name] for name in files), "all files are back")
     second.drives[2].mkdir(exist_ok=True)
     admin(first, "drive", "replace", "n2/drive3", "--with", str(second.drives[2]), "--yes")
     wait_status(first, settled, "the cluster is well again", 150)
