@@ -11,13 +11,15 @@ namespace {
 
 constexpr std::size_t kCopiesLeftMin = 2;
 constexpr Duration kResumeInterval = std::chrono::minutes(1);  // between attempts; each costs a checkpoint
-
-// The state rejects new objects below this.
-std::uint64_t full_below(const LocalMetadataOptions& options) { return options.rocks.ballast_bytes(); }
-// Enough to take all reserves again and not be full then.
-std::uint64_t roomy_from(const LocalMetadataOptions& options) { return 3 * full_below(options); }
+constexpr int kRewriteRest = 10;                               // times as long as the last rewrite took
+constexpr Duration kRewriteRestMin = std::chrono::seconds(5);
 
 }  // namespace
+
+// The state rejects new objects below this.
+std::uint64_t LocalMetadata::full_below() const { return options_.rocks.ballast_bytes() + rewrite_bytes_; }
+// Enough to take all reserves again and not be full then.
+std::uint64_t LocalMetadata::roomy_from() const { return full_below() + 2 * options_.rocks.ballast_bytes(); }
 
 std::string LocalMetadata::drive_name(std::size_t drive) const {
   const MetadataDrive& known = options_.drives[drive];
@@ -25,6 +27,7 @@ std::string LocalMetadata::drive_name(std::size_t drive) const {
 }
 
 task<LocalMetadata::FreeBytes> LocalMetadata::free_bytes() {
+  rewrite_bytes_ = co_await offload(options_.readers, [this] { return states_->rewrite_bytes(); });
   FreeBytes free(options_.drives.size());
   for (std::size_t i = 0; i < free.size(); ++i) {
     const MetadataDrive& drive = options_.drives[i];
@@ -43,7 +46,7 @@ task<LocalMetadata::FreeBytes> LocalMetadata::free_bytes() {
 task<Error> LocalMetadata::name_full_drive(Error error) {
   const FreeBytes free = co_await free_bytes();
   for (std::size_t i = 0; i < free.size(); ++i) {
-    if (free[i] && *free[i] < full_below(options_) && log_->healthy(i)) co_return drive_full("metadata drive " + drive_name(i));
+    if (free[i] && *free[i] < full_below() && log_->healthy(i)) co_return drive_full("metadata drive " + drive_name(i));
   }
   co_return error;
 }
@@ -61,16 +64,30 @@ task<void> LocalMetadata::check_space_now() {
   std::vector<FullMetadataDrive> full;
   for (std::size_t i = 0; i < free.size(); ++i) {
     if (!free[i]) continue;
-    const bool is_full = *free[i] < full_below(options_);
+    const bool is_full = *free[i] < full_below();
     if (is_full && log_->healthy(i) && can_continue_without(i, free)) co_await suspend_drive(i);
-    if (*free[i] >= roomy_from(options_) && log_->suspended(i)) co_await resume_drive(i, *free[i]);
+    if (*free[i] >= roomy_from() && log_->suspended(i)) co_await resume_drive(i, *free[i]);
     if (log_->suspended(i) || (is_full && log_->healthy(i))) full.push_back({drive_name(i), log_->suspended(i)});
   }
+  const bool stops_writes = !std::ranges::all_of(full, &FullMetadataDrive::suspended);
   {
     const std::lock_guard lock(mutex_);
     full_ = std::move(full);
   }
+  if (stops_writes) co_await free_erased_rows();
   gate_.leave();
+}
+
+// Without new writes RocksDB compacts nothing, so deleting inline objects would free no space.
+task<void> LocalMetadata::free_erased_rows() {
+  const TimePoint began = options_.clock->now();
+  if (began < next_rewrite_) co_return;
+  const bool is_due = co_await offload(options_.readers, [this] { return states_->request_rewrite(); });
+  if (!is_due) co_return;
+  const auto done = co_await node_->checkpoint();
+  if (!done) LOG(warn, "metadata", "cannot compact the metadata on a full drive", field("error", done.error().message));
+  const TimePoint now = options_.clock->now();
+  next_rewrite_ = now + std::max<Duration>(kRewriteRestMin, kRewriteRest * (now - began));
 }
 
 bool LocalMetadata::can_continue_without(std::size_t drive, const FreeBytes& free) const {
@@ -79,7 +96,7 @@ bool LocalMetadata::can_continue_without(std::size_t drive, const FreeBytes& fre
   if (std::ranges::any_of(node_->known(), [this](GroupId id) { return find(id) == nullptr; })) return false;
   std::size_t copies = 0;
   for (std::size_t i = 0; i < free.size(); ++i) {
-    if (i == drive || !log_->healthy(i) || free[i].value_or(0) < roomy_from(options_)) continue;
+    if (i == drive || !log_->healthy(i) || free[i].value_or(0) < roomy_from()) continue;
     const auto has_state = [i](const LocalGroup* group) { return group->state().can_continue_on(i); };
     copies += std::all_of(open.begin(), open.end(), has_state) ? 1 : 0;
   }
@@ -99,7 +116,7 @@ task<void> LocalMetadata::resume_drive(std::size_t drive, std::uint64_t free) {
   // Appends wait while the log is copied, so it is cut first.
   Result<void> resumed = co_await node_->checkpoint();
   next_resume_ = options_.clock->now() + kResumeInterval;
-  if (resumed && free < roomy_from(options_) + log_->bytes()) {
+  if (resumed && free < roomy_from() + log_->bytes()) {
     resumed = Error(Errc::exhausted, "the drive has no room for the log");
   }
   if (resumed) resumed = co_await node_->resume_log_drive(drive);

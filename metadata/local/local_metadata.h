@@ -153,12 +153,17 @@ class LocalMetadata final : private SplitHost {
   task<void> suspend_drive(std::size_t drive);
   task<void> resume_drive(std::size_t drive, std::uint64_t free);
   task<void> let_states_follow_log();
+  task<void> free_erased_rows();
+  std::uint64_t full_below() const;
+  std::uint64_t roomy_from() const;
   // `error`, with the name of the drive that is full. On any executor.
   task<Error> name_full_drive(Error error);
   std::string drive_name(std::size_t drive) const;
 
   LocalMetadataOptions options_;
   std::unique_ptr<StateStorages> states_;
+  std::atomic<std::uint64_t> rewrite_bytes_{0};  // of the states, when the free space was last read
+  TimePoint next_rewrite_;
   mutable std::mutex mutex_;
   std::map<GroupId, std::unique_ptr<LocalGroup>> groups_;  // guarded by mutex_
   std::vector<FullMetadataDrive> full_;                    // likewise

@@ -93,6 +93,10 @@ class StateStorages {
   virtual ~StateStorages() = default;
   // Of a group that may have nothing yet. The same one whenever it is asked for; by one thread at a time.
   virtual StateStorage& of(std::uint32_t group) = 0;
+  // The free space that a drive needs to rewrite the open states without their erased rows. Thread-safe, like the next.
+  virtual std::uint64_t rewrite_bytes() { return 0; }
+  // Has their next flush do that. False if none has erased a row since the last time.
+  virtual bool request_rewrite() { return false; }
 };
 
 }  // namespace gabion::metadata

@@ -336,10 +336,11 @@ void RocksKv::wait_for_older_snapshots() const {
 Result<void> RocksKv::write(const Changes& changes) {
   rocksdb::WriteBatch batch(batch_bytes(changes));
   const std::string records = keys::all_records();
-  bool has_buckets = false;
+  bool has_buckets = false, has_erased = false;
   for (std::size_t i = 0; i < kTables; ++i) {
     for (const auto& [key, value] : changes[i]) {
       has_buckets |= is_bucket_row(static_cast<Table>(i), key);
+      has_erased |= !value;
       if (!value && key.starts_with(records)) records_replaced_ = true;
       const auto status = value ? batch.Put(families_[i], key, *value) : batch.Delete(families_[i], key);
       if (!status.ok()) return error_of(status, "batch");
@@ -351,6 +352,7 @@ Result<void> RocksKv::write(const Changes& changes) {
   const auto status = db_->Write(options, &batch);
   if (has_buckets) buckets_.end_write();
   if (!status.ok()) return error_of(status, "write");
+  if (has_erased) has_erased_ = true;
   tombstones_->note_written(changes);
   writes_->make_room();
   return {};
@@ -359,6 +361,7 @@ Result<void> RocksKv::write(const Changes& changes) {
 Result<void> RocksKv::flush() {
   const auto status = db_->Flush(rocksdb::FlushOptions(), {families_.begin(), families_.end()});
   if (!status.ok()) return error_of(status, "flush");
+  if (is_rewrite_due_.exchange(false)) TRY_OK(rewrite_tables());
   if (!has_purge_room()) return {};
   if (records_replaced_.exchange(false)) {
     for (const std::string& rows : {keys::cluster_state(), keys::all_records()}) {
@@ -368,10 +371,32 @@ Result<void> RocksKv::flush() {
   return purge_rows();
 }
 
-bool RocksKv::has_purge_room() const {
+std::uint64_t RocksKv::free_bytes() const {
   std::error_code unknown;
   const auto space = std::filesystem::space(db_->GetName(), unknown);
-  return !unknown && space.available >= kPurgeRoom;
+  return unknown ? 0 : space.available;
+}
+
+// What is not flushed takes space once in the flush, and once more in the rewrite.
+std::uint64_t RocksKv::rewrite_bytes() const {
+  std::uint64_t stored = 0;
+  db_->GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &stored);
+  return stored + 2 * unflushed_bytes();
+}
+
+bool RocksKv::request_rewrite() {
+  if (has_erased_.exchange(false)) is_rewrite_due_ = true;
+  return is_rewrite_due_;
+}
+
+// A table that the drive has no room for is left for the next request.
+Result<void> RocksKv::rewrite_tables() {
+  for (std::size_t i = 0; i < kTables; ++i) {
+    std::uint64_t stored = 0;
+    db_->GetIntProperty(families_[i], rocksdb::DB::Properties::kLiveSstFilesSize, &stored);
+    if (free_bytes() >= stored + kFlushExtra) TRY_OK(rewrite(static_cast<Table>(i), "", ""));
+  }
+  return {};
 }
 
 void RocksKv::purge(Table table, std::vector<std::string> rows) {

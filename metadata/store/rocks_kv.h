@@ -73,6 +73,9 @@ class RocksKv final : public KvStore {
   // What the next flush writes, and at most as much beside that, of all stores together: filters, indexes, RocksDB's own files.
   std::uint64_t unflushed_bytes() const;
   static constexpr std::uint64_t kFlushExtra = 8 * MiB;
+  // As in StateStorages.
+  std::uint64_t rewrite_bytes() const;
+  bool request_rewrite();
 
   // Flushes, and makes `path`, which must not exist, a directory of hard links to everything that is stored.
   Result<void> checkpoint(const std::string& path);
@@ -87,8 +90,10 @@ class RocksKv final : public KvStore {
   std::unique_ptr<KvIterator> scan(Table table, Direction direction, std::string end, const rocksdb::Snapshot* at) const;
   void release(const rocksdb::Snapshot* snapshot) const;
   void wait_for_older_snapshots() const;
-  bool has_purge_room() const;
+  bool has_purge_room() const { return free_bytes() >= kPurgeRoom; }
+  std::uint64_t free_bytes() const;
   Result<void> purge_rows();
+  Result<void> rewrite_tables();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
   std::shared_ptr<rocksdb::Env> env_;  // outlives db_
   std::unique_ptr<rocksdb::DB> db_;
@@ -97,6 +102,8 @@ class RocksKv final : public KvStore {
   std::unique_ptr<TombstoneCompactor> tombstones_;
   mutable RowCache buckets_;
   std::atomic<bool> records_replaced_{true};  // since the last purge; before this process, perhaps
+  std::atomic<bool> has_erased_{true};        // likewise, since all tables were rewritten
+  std::atomic<bool> is_rewrite_due_{false};
   std::mutex purged_mutex_;
   std::array<std::set<std::string>, kTables> purged_;  // with the next flush; guarded by purged_mutex_
   mutable std::mutex snapshots_mutex_;

@@ -52,6 +52,29 @@ std::uint64_t RocksDrives::unflushed_bytes(std::size_t drive) {
   return bytes;
 }
 
+std::vector<std::shared_ptr<RocksKv>> RocksDrives::open_stores() {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::shared_ptr<RocksKv>> stores;
+  for (const auto& of_drive : open_) {
+    for (const auto& open : of_drive) {
+      if (auto store = open.lock()) stores.push_back(std::move(store));
+    }
+  }
+  return stores;
+}
+
+std::uint64_t RocksDrives::rewrite_bytes() {
+  std::uint64_t bytes = 0;
+  for (const auto& store : open_stores()) bytes += store->rewrite_bytes();
+  return std::min(bytes, kRewriteBytesMax);
+}
+
+bool RocksDrives::request_rewrite() {
+  bool is_due = false;
+  for (const auto& store : open_stores()) is_due |= store->request_rewrite();
+  return is_due;
+}
+
 RocksStateStorage& RocksStates::of(std::uint32_t group) {
   auto& storage = storages_[group];
   if (!storage) storage = std::make_unique<RocksStateStorage>(drives_, group);
@@ -305,7 +328,8 @@ void RocksStateStorage::remove_others(std::size_t drive, const std::string& keep
 Room RocksStateStorage::room(std::size_t drive) {
   const auto space = places_[drive].disk->space();
   const std::uint64_t ballast = shared_.memory().options().ballast_bytes();
-  if (!space || space->available_bytes >= ballast) return Room::ample;  // an error shows itself elsewhere
+  if (!space || space->available_bytes >= ballast + RocksDrives::kRewriteBytesMax) return Room::ample;  // an error shows elsewhere
+  if (space->available_bytes >= ballast + shared_.rewrite_bytes()) return Room::ample;
   const std::uint64_t need = shared_.unflushed_bytes(drive) + RocksKv::kFlushExtra;
   return space->available_bytes + shared_.ballast(drive)->held() >= need ? Room::reserve : Room::none;
 }

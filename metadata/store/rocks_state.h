@@ -32,8 +32,14 @@ class RocksDrives {
   void opened(std::size_t drive, std::weak_ptr<RocksKv> store);
   // What the stores that are open on the drive still have to write.
   std::uint64_t unflushed_bytes(std::size_t drive);
+  // As in StateStorages. Larger states are not rewritten, as they would keep too much of a drive unused.
+  static constexpr std::uint64_t kRewriteBytesMax = 8 * GiB;
+  std::uint64_t rewrite_bytes();
+  bool request_rewrite();
 
  private:
+  std::vector<std::shared_ptr<RocksKv>> open_stores();
+
   const std::vector<Place> places_;
   Rng& rng_;
   const RocksMemory memory_;
@@ -103,6 +109,8 @@ class RocksStates final : public StateStorages {
   RocksStates(std::vector<RocksDrives::Place> places, const RocksOptions& options, Rng& rng)
       : drives_(std::move(places), options, rng) {}
   RocksStateStorage& of(std::uint32_t group) override;
+  std::uint64_t rewrite_bytes() override { return drives_.rewrite_bytes(); }
+  bool request_rewrite() override { return drives_.request_rewrite(); }
 
  private:
   RocksDrives drives_;

@@ -7,7 +7,7 @@ import subprocess
 from health import codes
 from operator_cli import admin, admin_json, wait_status
 from outcome import at_end, can_mount, check, check_equal, run_test, wait_until
-from server import Server
+from server import Server, pause
 
 BLOB = os.urandom(1 << 20)
 PARTIAL = 8
@@ -72,10 +72,28 @@ def has_a_way_out(directory):
             wait_until(lambda i=i: s3.put("data", f"grown{i}", BLOB).ok, 90, "a write succeeds after a drive was added", 0.5)
 
 
+def is_full_of_inline_objects(directory):
+    small = BLOB[:8000]
+    with Server(directory, drives=[mounted(directory / f"drive{number}", "200m") for number in range(2)]) as server:
+        s3, count = server.s3(), 0
+        check(s3.create_bucket("data").ok, "cannot create the bucket")
+        for _ in range(8):  # a checkpoint or a rewrite makes some room again
+            while s3.put("data", str(count), small).ok:
+                count += 1
+            pause(1)
+        wait_status(server, lambda status: "METADATA_DRIVE_FULL" in codes(status), "the full drives are reported")
+        check(s3.delete_many("data", [str(i) for i in range(0, count, 7)][:1000]).ok, "cannot delete objects")
+        for i in range(min(count // 14, 500)):
+            wait_until(lambda i=i: s3.put("data", f"again{i}", small).ok, 60, "a write succeeds", 0.5)
+        server.restart()
+        check(all(server.s3().get("data", str(i)).body == small for i in range(1, count, 70)), "an object has changed")
+
+
 def main(directory):
     compacts_on_request(directory / "roomy")
     if can_mount(directory):
         has_a_way_out(directory / "full")
+        is_full_of_inline_objects(directory / "inline")
 
 
 run_test(main)
