@@ -3,7 +3,9 @@ taken, and the same holds after a restart without them and after they were repla
 
 import shutil
 
+from health import codes
 from load import Load, check_sweep
+from operator_cli import wait_status
 from outcome import check, run_test, say, wait_until
 from scenario import BUCKET, filled
 from server import pause
@@ -17,6 +19,27 @@ def wipe(drive):
             shutil.rmtree(entry, ignore_errors=True) if entry.is_dir() else entry.unlink(missing_ok=True)
         return not entries
     wait_until(emptied, 30, f"{drive} is empty")
+
+
+def replaces_too_many(directory):
+    server, ledger = filled(directory)
+    server.stop()
+    away = server.drives[3:]
+    for drive in away:
+        drive.rename(f"{drive}-old")
+        drive.mkdir()
+    server.arguments = ["--replace", ",".join(map(str, away))]
+    server.start()
+    pause(3)  # for the rebuild to fail
+    server.stop()
+    server.arguments = []
+    for drive in away:
+        shutil.rmtree(drive)
+        shutil.move(f"{drive}-old", drive)
+    server.start()
+    wait_status(server, lambda status: "DRIVE_OUT" not in codes(status), "the old drives are taken back")
+    check_sweep(ledger, server.s3(), "with the old drives back")
+    server.stop()
 
 
 def body(directory):
@@ -53,6 +76,7 @@ def body(directory):
     server.start()
     check_sweep(ledger, server.s3(), "with the other two wiped")
     server.stop()
+    replaces_too_many(directory / "mistake")
 
 
 if __name__ == "__main__":

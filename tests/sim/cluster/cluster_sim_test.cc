@@ -50,6 +50,14 @@ TEST_CASE("a drive that was put back or lost its segments is rebuilt without a s
   CHECK(catch_with_seeds({.real_life = true, .ignores_lost_shards = true}) != "nothing");
 }
 
+TEST_CASE("a node that returns after its clone has run gets the clone's shards") {
+  log::set_level(log::Level::off);
+  for (std::uint64_t seed = 1; seed <= number_from("GABION_SIM_FACTOR", 1); ++seed) {
+    CHECK(run_cluster_simulation({.seed = seed, .real_life = true, .clones = true}).value_or("nothing") == "nothing");
+  }
+  CHECK(catch_with_seeds({.real_life = true, .clones = true, .ignores_lost_shards = true}) != "nothing");
+}
+
 TEST_CASE("a stray that is removed before its copy is verified is caught") {
   const PlantedBug bug(Bug::remove_unverified);
   CHECK(catch_with_seeds({}) != "nothing");

@@ -33,6 +33,7 @@ class Simulation {
         outages_(simulation.outages),
         crowds_(simulation.crowd),
         real_life_(simulation.real_life),
+        clones_(simulation.clones),
         ignores_lost_shards_(simulation.ignores_lost_shards) {
     shared_.finish_early = simulation.finish_early;
     shared_.recode_unfenced = simulation.recode_unfenced;
@@ -142,7 +143,10 @@ class Simulation {
   task<void> operate() {
     while (working_ > 0 && !violation_) {
       co_await pause(seconds(8));
-      if (real_life_ && !std::exchange(disaster_done_, true)) co_await lose_files(random_node());
+      if (real_life_ && !std::exchange(disaster_done_, true)) {
+        if (clones_) co_await run_clone(random_node());
+        else co_await lose_files(random_node());
+      }
       switch (rng().below(outages_ ? 13 : 10)) {
         case 0:
         case 1: co_await cut_off(random_node(), random_time(seconds(12))); break;
@@ -182,7 +186,7 @@ class Simulation {
     }
     auto drives = co_await before.lose_power(sim::kCrashes[rng().below(std::size(sim::kCrashes))]);
     co_await pause(seconds(20));
-    if (meanwhile) meanwhile(*drives.front());
+    for (std::size_t i = 0; meanwhile && i < drives.size(); ++i) meanwhile(*drives[i]);
     const auto at = static_cast<std::size_t>(victim) - 1;
     auto after = make_node(at);
     after->take_drives(std::move(drives));
@@ -191,7 +195,6 @@ class Simulation {
     off_.clear();
   }
 
-  // The server's own check of a drive that it doubts follows.
   task<void> lose_files(NodeId victim) {
     const sim::SimDrive::Copy older = node(victim).drives().front()->copy();
     co_await world_.clock().sleep(seconds(20));
@@ -199,6 +202,7 @@ class Simulation {
     world_.clock().jump_wall(jump);
     const std::set<DriveId> doubted{node(victim).drives().front()->identity.drive};
     const auto damage = [&](sim::SimDrive& drive) {
+      if (!doubted.contains(drive.identity.drive)) return;
       sim::SimDrive::Copy left = rng().below(2) == 0 ? older : drive.copy();
       if (left != older) std::erase_if(left, [](const auto& file) { return file.first.starts_with("segments/"); });
       drive.put_back(left);
@@ -206,6 +210,26 @@ class Simulation {
     };
     co_await cut_power(victim, damage);
     world_.clock().jump_wall(-jump);
+    co_await check_drives(victim, doubted);
+  }
+
+  // A clone takes the node's place for a while, and then the original returns without what the clone has stored or deleted.
+  task<void> run_clone(NodeId victim) {
+    std::map<DriveId, sim::SimDrive::Copy> originals;
+    co_await cut_power(victim, [&](sim::SimDrive& drive) { originals[drive.identity.drive] = drive.copy(); });
+    co_await world_.clock().sleep(seconds(15));
+    std::set<DriveId> doubted;
+    const auto bring_back = [&](sim::SimDrive& drive) {
+      doubted.insert(drive.identity.drive);
+      drive.put_back(originals.at(drive.identity.drive));
+      for (auto& [shard, places] : seen_) places.erase(drive.identity.drive);
+    };
+    co_await cut_power(victim, bring_back);
+    co_await check_drives(victim, doubted);
+  }
+
+  // As the server checks the drives that it doubts.
+  task<void> check_drives(NodeId victim, std::set<DriveId> doubted) {
     const auto stopping = [] { return false; };
     for (int attempt = 0; attempt < 100 && !ignores_lost_shards_; ++attempt) {
       co_await world_.clock().sleep(seconds(2));
@@ -522,7 +546,7 @@ class Simulation {
   sim::SimNetwork network_;
   ClusterShared shared_;
   const bool outages_, crowds_;
-  const bool real_life_, ignores_lost_shards_;
+  const bool real_life_, clones_, ignores_lost_shards_;
   MemoryMetadata metadata_{world_.clock()};
   std::vector<std::unique_ptr<ClusterNode>> nodes_;
   std::map<std::pair<BlockId, unsigned>, std::set<DriveId>> seen_;

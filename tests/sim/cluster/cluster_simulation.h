@@ -25,7 +25,8 @@ struct ClusterSimulation {
   bool outages = true;  // nodes lose their power, and drives are full
   // Instead of a disaster, a drive is put back to an older copy or loses segment files, while the wall clock jumps on all nodes.
   bool real_life = false;
-  bool ignores_lost_shards = false;  // of that drive, as release 0.2.0 did
+  bool clones = false;  // with real_life: a clone runs in a node's place instead, until the original returns
+  bool ignores_lost_shards = false;  // of such drives, as release 0.2.0 did
   bool finish_early = false;  // jobs end, and rings are dropped, with the first worker
   bool crowd = false;            // new rings are made without a look at who is on which node
   bool recode_unfenced = false;  // what is wide is coded anew while wider blocks may still be committed
