@@ -259,9 +259,9 @@ task<Outcome<>> Console::enter(Visit& visit, json::object body) const {
 task<Outcome<>> Console::leave(Visit& visit) const {
   visit.change = Visit::Change::ended;
   if (!visit.visitor) co_return Outcome<>();
-  const auto left = co_await sign_in_.leave(visit.exchange.context(), visit.visitor->identity);
+  const auto left = co_await sign_in_.leave(visit.exchange.context(), *visit.visitor, !options_.rights_level_reached());
   if (left) co_return Outcome<>();
-  co_return Failure(s3::kServiceUnavailable, "Only this browser was signed out. To end all sessions, sign in and out again.");
+  co_return Failure(s3::kServiceUnavailable, "This browser was signed out, but the server could not end the session.");
 }
 
 task<Outcome<>> Console::change_password(Visit& visit, json::object body) const {

@@ -34,6 +34,7 @@ class Console final : public http::Route {
     audit::Trail* audit = nullptr;
     const OpenId* openid = nullptr;
     std::function<task<void>(http::Exchange&, iam::IdentityPtr)> on_sign_in;  // runs before the response; may be empty
+    std::function<bool()> rights_level_reached = [] { return true; };         // then a sign-out ends a single session
   };
 
   Console(const iam::api::Backend& backend, Options options)

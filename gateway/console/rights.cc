@@ -1,5 +1,6 @@
 #include "gateway/console/rights.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,6 +30,10 @@ json::object describe_session(const iam::api::Backend& backend, const http::Requ
   };
   json::object may;
   may["list_buckets"] = allows("s3:ListAllMyBuckets", "arn:aws:s3:::*");
+  // A policy may allow only some names.
+  const policy::Caller caller = iam::api::caller_of(who);
+  const auto may_create = [&](const iam::PolicyPtr& each) { return each->may_allow("s3:CreateBucket", caller); };
+  may["create_disks"] = allows("s3:CreateBucket", "arn:aws:s3:::*") || std::ranges::any_of(who.policies, may_create);
   may["list_users"] = allows("iam:ListUsers", "*");
   may["view_usage"] = allows(iam::api::kViewUsageAction, "*");
   may["change_password"] = may_change_password(backend, head, visitor);

@@ -111,8 +111,11 @@ Result<Visitor> SignIn::renew(const Visitor& visitor) const {
   return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.claims);
 }
 
-task<Result<void>> SignIn::leave(Context ctx, iam::IdentityPtr who) const {
-  const iam::Accounts::Edit edit = [&](iam::TenantData& data) { return iam::api::count_sign_out(data, *who); };
+task<Result<void>> SignIn::leave(Context ctx, const Visitor& visitor, bool everywhere) const {
+  const iam::IdentityPtr who = visitor.identity;
+  const iam::Accounts::Edit edit = [&](iam::TenantData& data) {
+    return iam::api::count_sign_out(data, *who, everywhere ? nullptr : &visitor.claims, backend_.clock.believed());
+  };
   // The tenant keeps the count, whatever the user may change.
   const iam::Actor root(iam::root_of(who->tenant, who->account));
   co_return co_await backend_.accounts.change(ctx, root, edit);

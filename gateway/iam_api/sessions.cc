@@ -73,6 +73,7 @@ bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {
 
 // The user or root, until a sign-out, or a change of the password or key that began the session.
 IdentityPtr Sessions::signed_in_as(const SessionClaims& claims, const TenantView& tenant) const {
+  if (has_signed_out(tenant, claims)) return nullptr;
   if (claims.proof() == SessionClaims::PASSWORD) {
     const User* const user = tenant.user(claims.principal());
     const bool holds = user != nullptr && user->has_password() && claims.sign_outs() == user->password().sign_outs() &&

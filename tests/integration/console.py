@@ -184,7 +184,9 @@ def form_routes(w):
     check_equal(post("password", session["cookie"], old=PASSWORD, new=other, again=other).status, 401, "without the key")
     check_equal(post("password", **session, old=PASSWORD, new=other, again="typo").status, 403, "a mistyped password")
     session = session_of(post("password", **session, old=PASSWORD, new=other, again=other))
+    second = session_of(post("sign-in", **fay, password=other))
     check_equal(post("sign-out", **session).status, 303, "signing out")
+    check_equal(post("password", **second, old=other, new=PASSWORD, again="typo").status, 403, "the session of another browser")
     check_equal(post("password", **session, old=other, new=PASSWORD, again=PASSWORD).status, 401, "after signing out")
     check_equal(fetch(f"{w.server.admin_endpoint}/console/password").headers["location"], "/console/", "a bookmark")
 

@@ -167,8 +167,12 @@ async function pageInBucket() {
 async function endedSession() {
   const page = await open(given.dan, "/account");
   const elsewhere = await open(given.dan, "/account");
-  await button(elsewhere, "Sign out").click();
-  await heading(elsewhere, "Sign in");
+  const tab = await page.context().newPage();
+  await tab.goto(page.url());
+  await button(tab, "Sign out").click();
+  await heading(tab, "Sign in");
+  await elsewhere.reload();
+  await heading(elsewhere, "My account");
   await go(page, "/trash");
   await heading(page, "Sign in");
 }
