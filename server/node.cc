@@ -129,6 +129,7 @@ class Front {
   std::unique_ptr<gateway::iam::api::QueryApi> iam_, admin_iam_;
   std::unique_ptr<NodeSwift> swift_;
   std::optional<NodeLinks> links_;
+  std::optional<gateway::usage::Books> approvals_;
   std::optional<gateway::disk::DiskHandler> disk_api_;
   std::optional<NodeWebDav> webdav_;
   std::optional<gateway::console::LinkAssets> link_assets_;
@@ -286,6 +287,7 @@ Result<void> Front::open_console() {
   options.iam = iam_.get();
   options.admin = &console_admin_;
   options.audit = storage_.audit();
+  options.rights_level_reached = [this] { return storage_.level() >= metadata::kLevelRights; };
   // Nodes of the previous release would take the command for that of a flat bucket.
   const auto create = home_disk_hook(*layer_);
   options.on_sign_in = [this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
@@ -312,7 +314,8 @@ void Front::add_disks() {
     options.names_bucket = names_bucket();
     options.level_reached = [this] { return storage_.level() >= metadata::kLevelDisks; };
     options.quota_of = disk_quotas(storage_.tenancy().limiter());
-    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), std::move(options)));
+    approvals_.emplace(storage_.metadata(), storage_.data(), "$approvals");
+    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), *approvals_, std::move(options)));
     disk_api_->register_in(registry_);
   }
   if (config_.disk_webdav == "on") {

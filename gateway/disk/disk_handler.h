@@ -24,7 +24,8 @@ class DiskHandler final : public http::Route {
     QuotaOf quota_of;
   };
 
-  DiskHandler(const objects::Layer& layer, const iam::api::Backend& accounts, links::Links& links, Options options);
+  DiskHandler(const objects::Layer& layer, const iam::api::Backend& accounts, links::Links& links, usage::Books& approvals,
+              Options options);
 
   // The handler must outlive the registry's last use.
   void register_in(MetricsRegistry& registry) const;

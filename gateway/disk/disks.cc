@@ -21,9 +21,11 @@ Outcome<std::optional<std::uint32_t>> history_days_in(const Fields& fields) {
   return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
 }
 
-task<Outcome<>> respond_with_settings(Request& request, std::optional<std::uint32_t> days) {
+task<Outcome<>> respond_with_settings(Request& request, objects::Retention retention) {
+  const auto days_json = [](std::optional<std::uint32_t> days) { return days ? json::value(*days) : json::value(); };
   json::object body;
-  body["history_days"] = days ? json::value(*days) : json::value();
+  body["history_days"] = days_json(retention.history_days);
+  body["min_history_days"] = days_json(retention.min_history_days);
   co_return co_await request.respond(std::move(body));
 }
 
@@ -52,19 +54,28 @@ task<Outcome<>> create_disk(const Service& service, Request& request) {
 }
 
 task<Outcome<>> get_settings(const Service& service, Request& request) {
-  CO_TRY(const auto days, co_await service.layer.disks.history_days(request));
-  co_return co_await respond_with_settings(request, days);
+  CO_TRY(const objects::Retention retention, co_await service.layer.disks.retention(request));
+  co_return co_await respond_with_settings(request, retention);
 }
 
 task<Outcome<>> put_settings(const Service& service, Request& request) {
   CO_TRY(const json::object body, co_await request.read_json());
   const Fields fields(body);
-  CO_CHECK(fields.allow_only({"history_days"}));
-  CO_TRY(const auto days, history_days_in(fields));
-  if (!days) co_return invalid("'history_days' is required.");
-  request.detail = fmt::format("history_days {}", *days);
-  CO_CHECK(co_await service.layer.disks.set_history_days(request, *days));
-  co_return co_await respond_with_settings(request, days);
+  CO_CHECK(fields.allow_only({"history_days", "min_history_days"}));
+  objects::RetentionChange change;
+  CO_TRY(change.history_days, history_days_in(fields));
+  if (change.history_days) request.detail = fmt::format("history_days {}", *change.history_days);
+  if (const json::value* const least = body.if_contains("min_history_days")) {
+    change.min_history_days.emplace();
+    if (!least->is_null()) {
+      CO_TRY(const auto days, fields.integer("min_history_days", 0, kHistoryDaysMax));
+      change.min_history_days->emplace(static_cast<std::uint32_t>(*days));
+    }
+    request.detail += fmt::format("{}min_history_days {}", request.detail.empty() ? "" : ", ", json::serialize(*least));
+  }
+  if (request.detail.empty()) co_return invalid("'history_days' or 'min_history_days' is required.");
+  CO_TRY(const objects::Retention retention, co_await service.layer.disks.change_retention(request, change));
+  co_return co_await respond_with_settings(request, retention);
 }
 
 }  // namespace gabion::gateway::disk

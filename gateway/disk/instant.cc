@@ -32,6 +32,7 @@ task<Outcome<>> upload_instantly(const Service& service, Request& request) {
   CO_TRY(auto found, co_await layer.disks.find_digest(request, digest, static_cast<std::uint64_t>(*size)));
   if (!found) co_return Failure(kUnknownContent);
   // The new file is an upload, not a copy: only the content is the source's.
+  options.absorbs = true;
   metadata::Version& attributes = options.attributes;
   if (attributes.content_type().empty()) attributes.set_content_type(std::string(http::guess_content_type(request.subject)));
   const objects::BucketRef from(request.bucket.record.owner(), found->disk);

@@ -3,6 +3,8 @@
 #include "common/text.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
+#include "gateway/iam/directory.h"
+#include "gateway/links/links.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -91,10 +93,14 @@ task<Outcome<>> list_history(const Service& service, Request& request) {
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.history(request, ref, query));
   request.subject = page.subject.path();
   if (page.subject.state().is_folder()) co_return invalid("Only a file has a history.");
+  const iam::TenantPtr tenant = service.links.service().directory.tenant(request.bucket.record.owner());
+  const bool names_authors = tenant && tenant->name() == request.identity->tenant;
   json::array versions;
   for (const objects::Entry& entry : page.entries) {
     json::object version = entry_json(request.version_ids, entry);
     version["current"] = entry.state().revision() == page.subject.state().revision();
+    const iam::User* const author = names_authors ? tenant->user(entry.version().writer()) : nullptr;
+    if (author != nullptr && !entry.state().deleted()) version["author"] = author->name();
     versions.push_back(std::move(version));
   }
   json::object body;

@@ -1,10 +1,11 @@
-// The routes of the trash, and rewinding.
+// The routes of the trash, of erasing history, and of rewinding.
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
 #include "gateway/disk/timestamps.h"
 #include "gateway/files/rewind.h"
+#include "gateway/files/space.h"
 #include "gateway/files/trash.h"
 
 namespace gabion::gateway::disk {
@@ -55,6 +56,20 @@ task<Outcome<std::string>> read_moment(const Service& service, const Request& re
   co_return co_await service.layer.trees.cursor_at(request, moment);
 }
 
+task<Outcome<>> run_purge(const Service& service, Request& request, decltype(&files::purge) purge) {
+  const std::string* const path = request.parameter("path");
+  const std::string* const all = request.parameter("all");
+  if (path) request.subject = typed_path(*path);
+  if (all ? path != nullptr || *all != "true" : request.subject.empty()) {
+    co_return invalid("Give either the 'path' of an item, or 'all=true'.");
+  }
+  request.allow_early_response();
+  CO_TRY(const std::uint64_t erased, co_await purge(service.layer, request, request.subject));
+  json::object body;
+  body["erased"] = erased;
+  co_return co_await request.respond(std::move(body));
+}
+
 }  // namespace
 
 task<Outcome<>> list_trash(const Service& service, Request& request) {
@@ -73,18 +88,10 @@ task<Outcome<>> list_trash(const Service& service, Request& request) {
   co_return co_await request.respond(std::move(body));
 }
 
-task<Outcome<>> purge_trash(const Service& service, Request& request) {
-  const std::string* const path = request.parameter("path");
-  const std::string* const all = request.parameter("all");
-  if (path) request.subject = typed_path(*path);
-  if (all ? path != nullptr || *all != "true" : request.subject.empty()) {
-    co_return invalid("Give either the 'path' of an item of the trash, or 'all=true'.");
-  }
-  request.allow_early_response();
-  CO_TRY(const std::uint64_t erased, co_await files::purge(service.layer, request, request.subject));
-  json::object body;
-  body["erased"] = erased;
-  co_return co_await request.respond(std::move(body));
+task<Outcome<>> purge_trash(const Service& service, Request& request) { return run_purge(service, request, files::purge); }
+
+task<Outcome<>> purge_history(const Service& service, Request& request) {
+  return run_purge(service, request, files::purge_versions);
 }
 
 task<Outcome<>> rewind_disk(const Service& service, Request& request) {

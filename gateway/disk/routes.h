@@ -18,6 +18,9 @@ class RewindBudget;
 namespace gabion::gateway::links {
 class Links;
 }
+namespace gabion::gateway::usage {
+class Books;
+}
 
 namespace gabion::gateway::disk {
 
@@ -33,6 +36,7 @@ struct Service {
   const objects::Layer& layer;
   const iam::api::Backend& accounts;
   links::Links& links;
+  usage::Books& approvals;
   files::RewindBudget& rewinds;
   const QuotaOf& quota_of;
 };
@@ -57,13 +61,15 @@ std::span<const Route> all_routes();
 // reading.cc
 Route::Handler get_node, list_children, list_nodes, list_changes, search_names, list_history;
 // recovery.cc
-Route::Handler list_trash, purge_trash, rewind_disk;
-// operations.cc, contents.cc, instant.cc, delta.cc
-Route::Handler run_operations, read_contents, upload_instantly, upload_delta;
+Route::Handler list_trash, purge_trash, purge_history, rewind_disk;
+// operations.cc, contents.cc, instant.cc, delta.cc, outline.cc
+Route::Handler run_operations, read_contents, upload_instantly, upload_delta, get_outline;
+// approvals.cc
+Route::Handler list_approvals, add_approval;
 // disks.cc, members.cc
 Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member;
 // usage.cc
-Route::Handler get_usage;
+Route::Handler get_usage, get_space;
 // devices.cc
 Route::Handler log_in, list_devices, delete_device;
 // links.cc

@@ -1,8 +1,9 @@
-// The route that tells a user what the disks store, and how much the quotas leave.
+// The routes that tell a user what the disks store, and how much the quotas leave.
 #include <utility>
 #include <vector>
 
 #include "gateway/disk/routes.h"
+#include "gateway/files/space.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -36,6 +37,19 @@ task<Outcome<>> get_usage(const Service& service, Request& request) {
   body["disks"] = std::move(items);
   add_quota(body, "user_quota", service.quota_of(Quota::Of::user, who, {}));
   add_quota(body, "tenant_quota", service.quota_of(Quota::Of::tenant, who, {}));
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> get_space(const Service& service, Request& request) {
+  request.allow_early_response();
+  CO_TRY(const files::SpaceUse use, co_await files::measure_space(service.layer, request));
+  json::object body;
+  const auto add = [&](std::string_view name, const files::Amount& amount) {
+    body[name] = json::object{{"bytes", amount.bytes}, {"count", amount.count}};
+  };
+  add("files", use.files);
+  add("versions", use.versions);
+  add("trash", use.trash);
   co_return co_await request.respond(std::move(body));
 }
 

@@ -180,7 +180,8 @@ class Rewind {
   // The feed is kept for longer than the versions that its changes have superseded.
   task<Outcome<>> check_history(WallMicros first_change) const {
     constexpr WallMicros kMicrosPerDay = 86'400'000'000;
-    CO_TRY(const auto days, co_await layer_.disks.history_days(call_));
+    CO_TRY(const objects::Retention retention, co_await layer_.disks.retention(call_));
+    const auto days = retention.history_days;
     if (!days || first_change + *days * kMicrosPerDay >= layer_.clock().wall()) co_return Outcome<>();
     co_return Failure(objects::kCursorExpired, fmt::format("The disk keeps its history for only {} days.", *days));
   }

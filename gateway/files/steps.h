@@ -80,6 +80,28 @@ task<Outcome<>> for_each_page(const Layer& layer, const Call& call, const Entry&
   co_return Outcome<>();
 }
 
+// Calls `visit` with each page of the versions of a file, or of everything below a folder.
+template <class Visit>
+task<Outcome<>> for_each_version_page(const Layer& layer, const Call& call, const Entry& top, Visit visit) {
+  constexpr std::size_t kVersionsPerPage = 500;
+  metadata::ListVersionsRequest request;
+  request.prefix = top.path();
+  if (!top.path().empty() && !top.state().is_folder()) request.before = request.prefix + '\x01';
+  request.limit = kVersionsPerPage;
+  for (bool more = true; more;) {
+    CO_CHECK(co_await keep_client_waiting(call));
+    CO_TRY(metadata::VersionPage page, co_await layer.objects.list_versions(call, request));
+    CO_CHECK(co_await visit(page));
+    more = page.truncated;
+    request.key_marker = std::move(page.next_key_marker);
+    request.version_marker = std::move(page.next_version_marker);
+  }
+  co_return Outcome<>();
+}
+
+// Returns how many of them were files. One whose condition fails stays.
+task<Outcome<std::uint64_t>> erase_versions(const Layer& layer, const Call& call, std::vector<objects::Removal> batch);
+
 // The failure, with the path that it is about.
 inline Failure about(const std::string& path, Failure failure) {
   failure.message = "'" + path + "': " + failure.message;

@@ -88,6 +88,7 @@ std::unique_ptr<objects::Body> digesting_body(const Layer& layer, objects::ByteS
 
 task<Outcome<metadata::Version>> store_file(const Layer& layer, const Call& call, objects::ByteSource source, NewFile file) {
   if (file.path.ends_with('/')) co_return Failure(objects::kInvalidName, "The name of a file cannot end with '/'.");
+  file.options.absorbs = true;
   metadata::Version& attributes = file.options.attributes;
   if (attributes.content_type().empty()) attributes.set_content_type(std::string(http::guess_content_type(file.path)));
   auto storing = (file.length.value_or(0) > kDigestPartBytes ? store_large : store_small)(layer, call, std::move(source), file);

@@ -63,8 +63,7 @@ struct Purge {
   const Call& call;
   std::vector<objects::Removal> due = {};
   std::optional<objects::Removal> marker = {};  // of the key that is being listed
-  std::uint64_t erased = 0;
-  std::set<std::string> spared = {};  // none is below another
+  std::set<std::string> spared = {};            // none is below another
 
   // What another deletion has removed from the folder is another item of the trash.
   task<Outcome<>> spare_other_items(const Entry& folder) {
@@ -100,23 +99,22 @@ struct Purge {
   void end_key() {
     if (marker) due.push_back(*std::exchange(marker, std::nullopt));
   }
-
-  task<Outcome<>> flush() {
-    const std::vector<objects::Removal> batch = std::exchange(due, {});
-    if (batch.empty()) co_return Outcome<>();
-    const objects::RemoveOptions options;
-    const auto work = [&](const Call& step) { return layer.objects.remove(step, batch, options); };
-    CO_TRY(const auto each, co_await run_step(layer, call, disk_of(call), objects::Step("DeleteObjects", "DELETE", {}), work));
-    for (std::size_t i = 0; i < each.size(); ++i) {
-      // A file that was restored meanwhile stays.
-      if (!each[i] && each[i].error().code != &objects::kChangedMeanwhile) co_return about(batch[i].object.key, each[i].error());
-      if (each[i] && *each[i] && !(*each[i])->delete_marker()) ++erased;
-    }
-    co_return Outcome<>();
-  }
 };
 
 }  // namespace
+
+task<Outcome<std::uint64_t>> erase_versions(const Layer& layer, const Call& call, std::vector<objects::Removal> batch) {
+  std::uint64_t erased = 0;
+  if (batch.empty()) co_return erased;
+  const objects::RemoveOptions options;
+  const auto work = [&](const Call& step) { return layer.objects.remove(step, batch, options); };
+  CO_TRY(const auto each, co_await run_step(layer, call, disk_of(call), objects::Step("DeleteObjects", "DELETE", {}), work));
+  for (std::size_t i = 0; i < each.size(); ++i) {
+    if (!each[i] && each[i].error().code != &objects::kChangedMeanwhile) co_return about(batch[i].object.key, each[i].error());
+    if (each[i] && *each[i] && !(*each[i])->delete_marker()) ++erased;
+  }
+  co_return erased;
+}
 
 const std::string& deletion_of(const Entry& entry) {
   return (entry.has_marker() ? entry.marker() : entry.version()).entry().deletion();
@@ -150,7 +148,6 @@ task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::st
 }
 
 task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path) {
-  constexpr std::size_t kVersionsPerPage = 500;
   if (!layer.objects.allows(call, "s3:DeleteObjectVersion", path.empty() ? "x" : path)) {
     co_return Failure(s3::kAccessDenied, "Only a manager of the disk can erase what is in its trash.");
   }
@@ -159,23 +156,18 @@ task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const s
   CO_TRY(const objects::EntryPage top, co_await layer.trees.children_with_deleted(call, ref, first));
   if (!path.empty() && !top.subject.state().deleted()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
   const bool is_folder = top.subject.state().is_folder();
-  metadata::ListVersionsRequest request;
-  request.prefix = top.subject.path();
-  if (!is_folder) request.before = request.prefix + '\x01';
-  request.limit = kVersionsPerPage;
   Purge purging{layer, call};
   if (is_folder && !path.empty()) CO_CHECK(co_await purging.spare_other_items(top.subject));
-  for (bool more = true; more;) {
-    CO_CHECK(co_await keep_client_waiting(call));
-    CO_TRY(metadata::VersionPage page, co_await layer.objects.list_versions(call, request));
+  std::uint64_t erased = 0;
+  const auto erase = [&](const metadata::VersionPage& page) -> task<Outcome<>> {
     for (const metadata::ListedVersion& version : page.versions) purging.add(version);
-    more = page.truncated;
-    if (!more) purging.end_key();
-    CO_CHECK(co_await purging.flush());
-    request.key_marker = std::move(page.next_key_marker);
-    request.version_marker = std::move(page.next_version_marker);
-  }
-  co_return purging.erased;
+    if (!page.truncated) purging.end_key();
+    CO_TRY(const std::uint64_t count, co_await erase_versions(layer, call, std::exchange(purging.due, {})));
+    erased += count;
+    co_return Outcome<>();
+  };
+  CO_CHECK(co_await for_each_version_page(layer, call, top.subject, erase));
+  co_return erased;
 }
 
 }  // namespace gabion::gateway::files

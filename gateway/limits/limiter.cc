@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kAdjustEvery = std::chrono::milliseconds(100);
 constexpr Duration kAdjustIdleEvery = std::chrono::milliseconds(500);
+constexpr int kReclaimAttempts = 64;  // while other requests take the room that was made
 constexpr double kIdleShare = 0.02;  // of the processors
 
 Readings::Options readings_of(const Limiter::Options& options, std::function<std::shared_ptr<const Subjects>()> subjects) {
@@ -121,7 +122,7 @@ const Subject* Permit::hold(const std::vector<Held>& wanted, unsigned shares) {
   return nullptr;
 }
 
-task<Result<void>> Permit::grow(Context ctx, Growth growth) {
+task<Result<void>> Permit::grow(Context ctx, Growth growth, Reclaim reclaim) {
   std::vector<Held> wanted;
   for (const SubjectPtr& subject : subjects_) {
     if (subject->has_quota()) wanted.push_back({subject, growth.amount});
@@ -131,12 +132,21 @@ task<Result<void>> Permit::grow(Context ctx, Growth growth) {
   if (!growth.key.empty()) growth_.key = std::move(growth.key);
   if (hold(wanted, limiter_->gateways_.load(std::memory_order_relaxed)) == nullptr) co_return Result<void>();
   CO_TRY(wanted, co_await without_replaced(ctx));
-  const auto read = co_await limiter_->readings_.read(subjects_, growth_.bucket);
-  if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
-  for (const Held& held : std::exchange(held_, {})) held.subject->counters->stored.cancel(held.amount);
-  const Subject* const full = hold(wanted, 1);
-  if (full != nullptr) co_return refuse(*full);
-  co_return Result<void>();
+  for (int attempt = 1;; ++attempt) {
+    const auto read = co_await limiter_->readings_.read(subjects_, growth_.bucket);
+    if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
+    for (const Held& held : std::exchange(held_, {})) held.subject->counters->stored.cancel(held.amount);
+    const Subject* const full = hold(wanted, 1);
+    if (full == nullptr) co_return Result<void>();
+    if (!reclaim || attempt == kReclaimAttempts) co_return refuse(*full);
+    Shortage shortage;
+    const Amount amount = std::ranges::find(wanted, full, [](const Held& held) { return held.subject.get(); })->amount;
+    shortage.missing = full->counters->stored.missing(full->limits, amount);
+    shortage.limit_bytes = full->limits.bytes();
+    if (full->kind == Subject::Kind::user) shortage.writer = full->id;
+    const bool may_fit = co_await reclaim(std::move(shortage));
+    if (!may_fit) co_return refuse(*full);
+  }
 }
 
 // A user gets back only what he has written himself.

@@ -17,6 +17,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -88,6 +89,15 @@ struct Growth {
   std::string key;
 };
 
+// What a quota lacks for a request.
+struct Shortage {
+  Amount missing;
+  std::uint64_t limit_bytes = 0;
+  std::optional<std::string> writer;  // of a user's quota: only what this user has written counts
+};
+// Returns whether there may be room now.
+using Reclaim = std::function<task<bool>(Shortage)>;
+
 struct ByteQuota {
   std::uint64_t limit = 0, used = 0;
 };
@@ -109,7 +119,7 @@ class Permit {
   // Whether grow() and confirm() have anything to look at.
   bool has_quota() const;
   // Before something is stored, as often as more comes. too_large: it is over a quota. unavailable: nobody knows what is stored.
-  task<Result<void>> grow(Context ctx, Growth growth);
+  task<Result<void>> grow(Context ctx, Growth growth, Reclaim reclaim = {});
   // Before it is committed, when much time may have passed since: whether all still fits.
   task<Result<void>> confirm();
   // The quotas on bytes that bind the request, from a new reading. `bucket` is 0 if it has none.

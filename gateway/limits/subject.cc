@@ -47,6 +47,13 @@ bool Stored::fits(const iam::Limits& limits, const Amount& growth) const {
          (!limits.has_objects() || growth.objects == 0 || all.objects <= limits.objects());
 }
 
+Amount Stored::missing(const iam::Limits& limits, const Amount& growth) const {
+  const std::lock_guard lock(mutex_);
+  const Amount room{limits.has_bytes() && growth.bytes != 0 ? limits.bytes() : UINT64_MAX,
+                    limits.has_objects() && growth.objects != 0 ? limits.objects() : UINT64_MAX, UINT64_MAX};
+  return told_ + let_in() + growth - room;
+}
+
 void Stored::end(const Amount& growth) {
   const std::lock_guard lock(mutex_);
   under_way_ -= growth;

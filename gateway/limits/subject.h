@@ -44,6 +44,8 @@ class Stored {
   bool begin(const iam::Limits& limits, const Amount& growth, unsigned shares);
   // Whether something that is under way still fits, with all else. True when nothing was told yet.
   bool fits(const iam::Limits& limits, const Amount& growth) const;
+  // By how much the growth would exceed the quota.
+  Amount missing(const iam::Limits& limits, const Amount& growth) const;
   void end(const Amount& growth);     // it may be stored now
   void cancel(const Amount& growth);  // it is certainly not
 

@@ -96,6 +96,7 @@ metadata::DeleteObject delete_command(const Backend& backend, const Call& call, 
   out.set_if_empty(!removal.deletion.empty());
   out.set_keeps_folder(!removal.deletion.empty());
   out.set_purges(removal.purges);
+  out.set_if_noncurrent(removal.if_noncurrent);
   if (removal.if_size) out.set_if_size(*removal.if_size);
   if (removal.if_modified) out.set_if_modified_us(*removal.if_modified);
   return out;

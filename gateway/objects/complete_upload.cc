@@ -157,7 +157,7 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
   if (!options.target.empty() && options.target != upload.key) {
     CO_CHECK(authorize(backend_, call, call.bucket, "s3:GetObject", upload.key));
   }
-  CO_CHECK(co_await make_room(call, upload.key, 0, 1));
+  CO_CHECK(co_await make_room(backend_, call, upload.key, 0, 1));
   const std::vector<PartToComplete>& wanted = options.parts;
   if (wanted.empty()) co_return Failure(s3::kInvalidRequest, "An upload needs at least one part.");
   for (std::size_t i = 1; i < wanted.size(); ++i) {

@@ -1,5 +1,6 @@
 // Objects::copy(). The copy shares the source's manifest. The bytes are read when the caller asks for a digest that the source
 // does not have, and written again when they get another key or storage class, or are only a part of the source.
+#include "gateway/limits/limiter.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -9,6 +10,8 @@
 #include "gateway/objects/rules/sharing.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/swift_quotas.h"
+#include "metadata/level.h"
+#include "metadata/same_bytes.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -102,7 +105,20 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   const ByteRange range = selected.value_or(ByteRange(0, object.version().size()));
   CO_CHECK(check_copied_size(call, range.length));
   if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, key, range.length));
-  CO_CHECK(co_await make_room(call, key, range.length, 1));
+  // The copy of a file onto itself changes only its attributes.
+  const bool is_in_place = from.record.id() == bucket.id() && source.object.key == key;
+  const bool absorbs = (is_in_place || options.write.absorbs) && is_disk(bucket) && has_level(backend, metadata::kLevelRights);
+  bool takes_no_room = false;
+  if (absorbs && from.record.id() == bucket.id() && range.length == object.version().size() && call.state.permit != nullptr &&
+      call.state.permit->has_quota()) {
+    CO_TRY(const auto current, co_await current_version(backend, call, key));
+    metadata::Version planned = object.version();
+    planned.set_storage_class(to.storage_class);
+    planned.clear_encryption();
+    keep_encryption(to.encryption, planned);
+    takes_no_room = current && metadata::has_same_bytes(*current, planned);
+  }
+  CO_CHECK(co_await make_room(backend, call, key, range.length, 1, takes_no_room));
 
   metadata::Version version;
   CO_CHECK(fill_new_version(backend, call, key, attributes, options.write, version));
@@ -125,6 +141,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   put.set_bucket(bucket.id());
   put.set_key(key);
   put.set_versioning(bucket.versioning());
+  put.set_absorbs(absorbs);
   *put.mutable_version() = version;
   if (options.write.conditions) {
     CO_TRY(*put.mutable_conditions(), co_await stored_conditions(backend, call, key, *options.write.conditions));

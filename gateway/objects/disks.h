@@ -26,6 +26,22 @@ struct NewDisk {
   std::optional<std::uint32_t> history_days;  // absent: Options::disk_history_days
 };
 
+struct Retention {
+  Retention() = default;
+
+  // For how long deleted and overwritten files can be restored. Absent: the lifecycle rules do not say.
+  std::optional<std::uint32_t> history_days;
+  // For how long overwritten versions are neither thinned nor erased for lack of room. Absent: they never are.
+  std::optional<std::uint32_t> min_history_days;
+};
+
+struct RetentionChange {
+  RetentionChange() = default;
+
+  std::optional<std::uint32_t> history_days;
+  std::optional<std::optional<std::uint32_t>> min_history_days;
+};
+
 struct VisibleDisk {
   VisibleDisk() = default;
 
@@ -77,9 +93,8 @@ class Disks {
   // Applies `edit` to the newest members, again if another change came first.
   task<Outcome<>> change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const;
 
-  // For how long deleted and overwritten files can be restored. Absent: its lifecycle rules do not say.
-  task<Outcome<std::optional<std::uint32_t>>> history_days(const Call& call) const;
-  task<Outcome<>> set_history_days(const Call& call, std::uint32_t days) const;
+  task<Outcome<Retention>> retention(const Call& call) const;
+  task<Outcome<Retention>> change_retention(const Call& call, RetentionChange change) const;
 
  private:
   const Backend& backend_;

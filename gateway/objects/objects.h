@@ -134,7 +134,8 @@ struct Removal {
   // On a disk: what is deleted with the same 16 bytes is one item of the trash. With them, a folder must be empty, and the folder
   // that loses its last child stays.
   std::string deletion;
-  bool purges = false;  // of a version on a disk: kChangedMeanwhile unless its file is deleted, and stays so
+  bool purges = false;         // of a version on a disk: kChangedMeanwhile unless its file is deleted, and stays so
+  bool if_noncurrent = false;  // of a version: kChangedMeanwhile if it is the current one
 };
 
 struct RemoveOptions {

@@ -130,7 +130,8 @@ task<Outcome<metadata::Version>> Objects::rename(const Call& call, const std::st
     // It may have happened already: then the token is known, and otherwise the old name has no such version.
     if (!source && rename.token().empty()) co_return source.error();
     if (!source) rename.set_source_sequence(0);
-    if (source && keeps_versions(bucket) && attempt == 0) CO_CHECK(co_await make_room(call, to, source->version.size(), 1));
+    if (source && keeps_versions(bucket) && attempt == 0)
+      CO_CHECK(co_await make_room(backend_, call, to, source->version.size(), 1));
     CO_TRY(result, co_await commit_rename(backend_, call, rename, source ? &*source : nullptr));
     if (!source && result.outcome() != metadata::APPLIED) co_return source.error();
   }

@@ -103,7 +103,7 @@ task<Outcome<std::optional<metadata::Part>>> copy_part_once(const Backend& backe
   CO_TRY(const OpenObject object, co_await open_source(backend, call, source, &from));
   CO_TRY(const ByteRange range, select(object));
   CO_CHECK(check_copied_size(call, range.length));
-  CO_CHECK(co_await make_room(call, to.key, range.length, 0));
+  CO_CHECK(co_await make_room(backend, call, to.key, range.length, 0));
   CO_TRY(metadata::Part part, co_await describe_part(backend, call, object, range, part_checksum(upload)));
   if (to.encryption.customer) part.set_md5(opaque_digest(backend.rng));
   metadata::Command command;
@@ -152,7 +152,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   const WritingFacts facts(call, &options);
   const StatedFact creates(call, "s3:objectcreationoperation", "false");
   CO_CHECK(co_await require_write(backend_, call, key));
-  CO_CHECK(co_await make_room(call, key, 0, 1));  // the bytes count part by part
+  CO_CHECK(co_await make_room(backend_, call, key, 0, 1));  // the bytes count part by part
   Destination to;
   to.key = key;
   CO_TRY(to.storage_class, choose_storage_class(backend_, call, options.storage_class));

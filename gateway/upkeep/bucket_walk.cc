@@ -72,6 +72,7 @@ Subject BucketWalk::Listed::subject() const {
   out.storage_class = version.storage_class;
   out.alone = alone;
   out.is_folder = on_disk && version.key.ends_with('/');
+  out.is_below_marker = is_below_marker;
   out.newer_noncurrent = newer_noncurrent;
   return out;
 }
@@ -114,7 +115,8 @@ std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::Liste
     }
     const bool last_of_key = i + 1 == versions.size() || versions[i + 1].key != *key_;
     const bool alone = last_of_key && versions[i].current;
-    Listed listed{std::move(versions[i]), alone, noncurrent_, metadata::is_disk(bucket_.id())};
+    Listed listed{std::move(versions[i]), alone, noncurrent_, metadata::is_disk(bucket_.id()), after_marker_};
+    after_marker_ = listed.version.delete_marker;
     if (!listed.version.current && !listed.version.delete_marker) ++noncurrent_;
     if (is_due(listed.subject(), wanted)) due.push_back(std::move(listed));
   }
@@ -173,6 +175,7 @@ Subject BucketWalk::Listed::subject(const metadata::Version& now) const {
   out.delete_marker = now.delete_marker();
   out.storage_class = now.storage_class();
   out.tags = &now.tags();
+  out.written = now.entry().written_us();
   return out;
 }
 

@@ -48,6 +48,7 @@ class BucketWalk {
     bool alone = false;
     std::size_t newer_noncurrent = 0;
     bool on_disk = false;
+    bool is_below_marker = false;
     Subject subject() const;
     Subject subject(const metadata::Version& now) const;  // a view of both
   };
@@ -79,6 +80,7 @@ class BucketWalk {
   // Of the key that the listing is at.
   std::optional<std::string> key_;
   std::size_t noncurrent_ = 0;
+  bool after_marker_ = false;
   bool keeping_ = false;
 };
 

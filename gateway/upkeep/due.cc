@@ -56,6 +56,15 @@ Action action_by(const Rule& rule, const Subject& subject, WallMicros now, WallM
   return subject.alone && (expired || rule.expire_lone_marker()) ? Action::remove : Action::none;
 }
 
+// The last version of each hour stays, after 14 days that of each day, and after 90 days that of each week.
+bool is_thinned(const Rules& rules, const Subject& subject, WallMicros now, WallMicros day) {
+  if (!rules.has_min_history_days() || subject.superseded == 0 || subject.delete_marker || subject.is_below_marker) return false;
+  const WallMicros days = (now - std::min(now, subject.superseded)) / day;
+  if (days < std::max(rules.min_history_days(), 1U)) return false;
+  const WallMicros period = days < 14 ? day / 24 : days < 90 ? day : 7 * day;
+  return (subject.written != 0 ? subject.written : subject.modified) / period == subject.superseded / period;
+}
+
 bool is_due(const Transition& transition, const Subject& subject, WallMicros now, WallMicros day) {
   if (transition.has_date_us()) return now >= transition.date_us();
   const WallMicros since = subject.superseded == 0 ? subject.modified : subject.superseded;
@@ -78,7 +87,7 @@ Action action_due(const Rules& rules, const Subject& subject, WallMicros now, Wa
     if (!rule.enabled() || !wants(rule.filter(), subject)) continue;
     if (const Action action = action_by(rule, subject, now, day); action != Action::none) return action;
   }
-  return Action::none;
+  return is_thinned(rules, subject, now, day) ? Action::remove : Action::none;
 }
 
 std::string_view class_due(const Rules& rules, const Subject& subject, WallMicros now, WallMicros day) {

@@ -28,6 +28,8 @@ struct Subject {
   bool delete_marker = false;
   bool alone = false;         // its key has no other version
   bool is_folder = false;     // of a disk: its delete marker is all that the trash has of an empty folder
+  bool is_below_marker = false;  // it was the last version before a deletion
+  WallMicros written = 0;        // see DiskEntry.written_us
   std::string_view storage_class = {};  // empty: STANDARD
   std::size_t newer_noncurrent = 0;  // versions of the key that are neither current nor delete markers
   const google::protobuf::RepeatedPtrField<metadata::Pair>* tags = nullptr;  // nullptr: not known, so any filter may want them

@@ -200,7 +200,7 @@ Result<CommandResult> complete_upload(Transaction& tx, const Step& step, Complet
     version.mutable_lock()->set_mode(command.version().lock().mode());
     version.mutable_lock()->set_until_us(command.version().lock().until_us());
   }
-  TRY_OK(place_version(tx, step, command.bucket(), key, version, before, false));
+  TRY_OK(place_version(tx, step, command.bucket(), key, version, before));
   forget(tx, std::move(forgettable));
   CommandResult result;
   result.mutable_version()->Swap(&version);

@@ -71,10 +71,10 @@ Result<Refusal> check_place(Transaction& tx, const Step& step, BucketId bucket, 
 }
 
 Result<void> place_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version,
-                           const Predecessors& before, bool new_folder) {
+                           const Predecessors& before, const PutObject& put) {
   if (is_disk(bucket)) {
     Tree tree(tx, step, bucket);
-    return is_original(before) ? tree.restore(before, key, version) : tree.add_version(before, key, version, new_folder);
+    return is_original(before) ? tree.restore(before, key, version) : tree.add_version(before, key, version, put);
   }
   if (is_original(before) && before.current && version.sequence() < before.current->sequence()) {
     return add_older_version(tx, step, bucket, key, version);

@@ -30,7 +30,7 @@ Result<std::optional<CommandResult>> check_place(Transaction& tx, const Step& st
                                                  const Preconditions& conditions);
 // Stores it in a flat bucket or a disk. See PutObject.new_folder.
 Result<void> place_version(Transaction& tx, const Step& step, BucketId bucket, const std::string& key, Version& version,
-                           const Predecessors& before, bool new_folder);
+                           const Predecessors& before, const PutObject& put = PutObject::default_instance());
 
 // Fills in the times of a new version, and drops what only an imported one keeps. `current` may be nullptr.
 void set_times(const Step& step, const Imported* imported, const Version* current, Version& version);

@@ -87,7 +87,7 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
     version.set_manifest(repeated ? before.replaced()->manifest() : step.made);
     TRY_OK(repeated ? add_reference(tx, version.manifest()) : add_manifest(tx, step, command));
   }
-  TRY_OK(place_version(tx, step, command.bucket(), command.key(), version, before, command.new_folder()));
+  TRY_OK(place_version(tx, step, command.bucket(), command.key(), version, before, command));
   CommandResult result;
   result.mutable_version()->Swap(&version);
   return result;

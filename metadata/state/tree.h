@@ -36,8 +36,8 @@ class Tree {
 
   // --- Changes. ---
 
-  // As add_version() of flat buckets. See PutObject.new_folder.
-  Result<void> add_version(const Predecessors& before, const std::string& path, Version& version, bool new_folder);
+  // As add_version() of flat buckets. Of `put`, only `new_folder` and `absorbs` count.
+  Result<void> add_version(const Predecessors& before, const std::string& path, Version& version, const PutObject& put);
   // Stores a row of Imported.original, after check_place().
   Result<void> restore(const Predecessors& before, const std::string& path, Version& version);
   // Deletes a file or an explicit folder, and returns its delete marker.
@@ -75,6 +75,7 @@ class Tree {
   Result<void> set_current(tree::Walk& walk, const std::string& path, const Version* old, Version* now, JournalEntry entry);
 
   Result<void> add_file(tree::Walk& walk, const std::string& path, const Version* old, Version& version);
+  Result<void> absorb_file(tree::Walk& walk, const std::string& path, const Version& old, Version& version);
   Result<void> add_folder(tree::Walk& walk, const std::string& path, const Version* old, Version& version);
   Result<void> restore_folders(tree::Walk& walk, const std::string& path, const Imported& imported);
   Version folder_marker(const Version& old, const std::string& deletion) const;

@@ -5,18 +5,19 @@
 
 #include "common/bytes.h"
 #include "metadata/level.h"
+#include "metadata/same_bytes.h"
 #include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
 
-Result<void> Tree::add_version(const Predecessors& before, const std::string& path, Version& version, bool new_folder) {
+Result<void> Tree::add_version(const Predecessors& before, const std::string& path, Version& version, const PutObject& put) {
   tree::Walk walk = before.walk;
   const Version* old = before.current ? &*before.current : nullptr;
   TRY_OK(open_folders(walk, path, 0));
   const bool is_other = old != nullptr && old->entry().node() != version.entry().node();
-  if (new_folder && is_other && !tree::is_live(*old) && old->entry().stored() != 0) {
+  if (put.new_folder() && is_other && !tree::is_live(*old) && old->entry().stored() != 0) {
     TRY(const std::string aside, name_aside(walk, path, *old));
     if (!aside.empty()) rename_aside(walk, *std::exchange(old, nullptr), aside);
   }
@@ -41,7 +42,20 @@ Result<void> Tree::add_version(const Predecessors& before, const std::string& pa
   if (sent.has_mtime_ns()) entry.set_mtime_ns(sent.mtime_ns());
   if (sent.mode() != 0) entry.set_mode(sent.mode());
   TRY_OK(count_version(tx_, bucket_, version));
-  return tree::is_folder(path) ? add_folder(walk, path, old, version) : add_file(walk, path, old, version);
+  if (tree::is_folder(path)) return add_folder(walk, path, old, version);
+  const bool absorbs = put.absorbs() && was_live && has_same_bytes(*old, version);
+  return absorbs ? absorb_file(walk, path, *old, version) : add_file(walk, path, old, version);
+}
+
+// As after a move, a rewind finds the content by the index.
+Result<void> Tree::absorb_file(tree::Walk& walk, const std::string& path, const Version& old, Version& version) {
+  version.mutable_entry()->set_content(old.entry().content());
+  version.mutable_entry()->set_written_us(old.entry().written_us() != 0 ? old.entry().written_us() : old.modified_us());
+  index_content(walk.key, version);
+  TRY_OK(discount_version(tx_, step_, bucket_, old));
+  TRY_OK(remove_version(tx_, step_, bucket_, walk.key, StoredVersion{old, true}));
+  ++tx_.totals().objects;
+  return set_current(walk, path, &old, &version, journal_entry(tx_, step_, path, JOURNAL_PUT, version));
 }
 
 Result<void> Tree::add_file(tree::Walk& walk, const std::string& path, const Version* old, Version& version) {

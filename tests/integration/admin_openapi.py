@@ -138,7 +138,8 @@ def limits(api, tenant):
 def disks(api, tenant):
     at = ("acme", api("CreateDisk", "acme", name="shared", historyDays=5)["name"])
     disk = tenant.api.disk("shared")
-    api("ChangeDisk", *at, historyDays=9)
+    api("ChangeDisk", *at, historyDays=9, minHistoryDays=2)
+    api("ChangeDisk", *at, keepAllVersions=True)
     tenant.user("ann")
     tenant.set_password("ann", PASSWORD)
     api("CreateGroup", "acme", name="editors")

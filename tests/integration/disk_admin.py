@@ -46,14 +46,14 @@ def create_and_list(tenant):
         disk(tenant, *arguments, code=code)
     Admin(tenant.server).run("disk", "ls", "--tenant", "nobody", code=4)
     disk(tenant, "set", "team", "--history-days", "7")
-    check_equal(tenant.api.disk("team").must("GET", "settings"), {"history_days": 7}, "the retention in the disk API")
+    check_equal(tenant.api.disk("team").must("GET", "settings")["history_days"], 7, "the retention in the disk API")
     for name, size in (("a/one", 1000), ("two", 24)):
         succeeds(tenant.api.s3.put("team", name, b"x" * size))
     tenant.user("ann").disks()
     succeeds(tenant.api.s3.put("archive", "trashed", b"x" * 500))
     succeeds(tenant.api.s3.delete("archive", "trashed"))
-    expected = [["archive", "0", "0", "-", "365d", "500"], ["home-ann", "0", "0", "ann", "30d", "0"],
-                ["team", "1024", "2", "-", "7d", "1024"]]
+    expected = [["archive", "0", "0", "-", "365d", "500", "7d"], ["home-ann", "0", "0", "ann", "30d", "0", "7d"],
+                ["team", "1024", "2", "-", "7d", "1024", "7d"]]
     check_equal(rows(tenant, "ls", "--bytes"), expected, "the disks")
     check_equal(Admin(tenant.server).run("disk", "ls"), "", "those of the default tenant")
 

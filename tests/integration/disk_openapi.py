@@ -124,14 +124,15 @@ def accounts(tenant, disk):
 
 
 def settings(tenant, disk):
-    check_equal(disk.must("GET", "settings"), {"history_days": 30}, "the default retention")
-    check_equal(disk.must("PUT", "settings", {"history_days": 7}), {"history_days": 7}, "the new retention")
+    check_equal(disk.must("GET", "settings"), {"history_days": 30, "min_history_days": 7}, "the default retention")
+    wanted = {"history_days": 7, "min_history_days": 2}
+    check_equal(disk.must("PUT", "settings", wanted), wanted, "the new retention")
     for days in (0, -1, 1.5, "7", 36501):
         check_equal(failure(disk.call("PUT", "settings", {"history_days": days})), INVALID, f"a retention of {days!r}")
-    check_equal(disk.must("GET", "settings"), {"history_days": 7}, "the retention after refusals")
+    check_equal(disk.must("GET", "settings"), wanted, "the retention after refusals")
     succeeds(disk.s3.request("DELETE", f"/{disk.name}", [("lifecycle", "")]))
-    check_equal(disk.must("GET", "settings"), {"history_days": None}, "the retention without lifecycle rules")
-    check_equal(tenant.api.create("yearly", history_days=365).must("GET", "settings"), {"history_days": 365}, "a given one")
+    check_equal(disk.must("GET", "settings"), dict.fromkeys(wanted), "the retention without lifecycle rules")
+    check_equal(tenant.api.create("yearly", history_days=365).must("GET", "settings")["history_days"], 365, "a given one")
     check_equal(tenant.api.call("POST", "disks", {"name": "yearly"}).status, 409, "a name that is taken")
     check_equal(failure(tenant.api.call("POST", "disks", {"name": "No Name"})), (400, "InvalidBucketName"), "an invalid name")
 
@@ -233,6 +234,19 @@ def recovery(_tenant, disk):
     check_equal(disk.trash(), [], "the emptied trash")
 
 
+def space_and_sync(_tenant, disk):
+    for data in (b"1", b"22"):
+        for name in ("a", "b"):
+            succeeds(disk.s3.put(disk.name, name, data))
+    check_equal(disk.must("GET", "space")["versions"]["bytes"], 2, "the earlier versions")
+    for query in ({"path": "a"}, {"all": "true"}):
+        check_equal(disk.must("DELETE", "history", **query), {"erased": 1}, f"the versions erased by {query}")
+    pieces = disk.must("GET", "outline", path="a", revision=disk.entry("a")["revision"], offset=1)["pieces"]
+    check_equal(pieces, [{"length": 1, "fingerprint": digest(b"2")[:32]}], "the outline")
+    disk.must("POST", "approvals", {"approval": "AAAAAAAA"})
+    check_equal(disk.must("GET", "approvals"), {"approvals": ["AAAAAAAA"]}, "the approvals")
+
+
 def links(_tenant, disk):
     disk.fill({"inbox/": None, "file": b"x"})
     tomorrow = (datetime.now(timezone.utc) + timedelta(days=1)).isoformat()
@@ -251,7 +265,7 @@ def links(_tenant, disk):
     check_equal(disk.must("GET", "link-rules"), {**rules, "may_create": True}, "the link rules")
 
 
-CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, links]
+CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links]
 
 
 def body(directory):

@@ -182,7 +182,7 @@ def creation_and_settings(tenant):
     check_equal(failure(tenant.user("fay").call("POST", "disks", {"name": "fays"})), DENIED, "creating without s3:CreateBucket")
     gus = tenant.user("gus", allow("s3:CreateBucket", "*"))
     disk = gus.create("project", history_days=90)
-    check_equal((roles_of(gus)["project"], disk.must("GET", "settings")), ("manager", {"history_days": 90}), "the creator's disk")
+    check_equal((roles_of(gus)["project"], disk.must("GET", "settings")["history_days"]), ("manager", 90), "the creator's disk")
     for body in ({"history_days": 0}, {"history_days": 36501}, {"history_days": "7"}, {}):
         check_equal(failure(disk.call("PUT", "settings", body)), (400, "InvalidArgument"), f"the settings {body}")
     disk.must("PUT", "settings", {"history_days": 7})

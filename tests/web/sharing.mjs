@@ -17,7 +17,7 @@ import {
   unzipped,
   widthOf,
 } from "./files_support.mjs";
-import { client, eventually, given, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
+import { client, eventually, given, go, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
 
 const { alice, bob } = given;
 const home = await homeOf(alice);
@@ -159,8 +159,9 @@ async function members() {
   await button(owner, "Add member").click();
   await owner.getByLabel("Role of bob").waitFor();
   await dialog(owner).getByLabel("Days to keep").fill("90");
+  await dialog(owner).getByLabel("Days before").fill("");
   await button(owner, "Save").click();
-  await eventually(() => team.call("GET", "settings"), { history_days: 90 });
+  await eventually(() => team.call("GET", "settings"), { history_days: 90, min_history_days: null });
   await inspect(owner, "share-members");
 
   const page = await open(bob, "/disks");
@@ -186,11 +187,6 @@ async function members() {
 
   await button(owner, "Remove bob").click();
   await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
-  await page.route(/\/api\/session$/, async (route) => {
-    const json = await (await route.fetch()).json();
-    json.session.may.create_disks = false;
-    await route.fulfill({ json });
-  });
   await page.reload();
   await see(page, "you are not a member");
   await page.getByRole("link", { name: "Shared disks" }).click();
@@ -273,4 +269,26 @@ async function linkRules() {
   await inspect(phone, "share-links-phone-zh");
 }
 
-await run(linkWithCode, linksToFiles, uploadLink, members, pageInBucket, linkRules);
+async function space() {
+  const page = await open(alice, "/disks");
+  await button(page, "New disk").click();
+  await dialog(page).getByLabel("Name").fill("roomy");
+  await submit(page, "Create");
+  await page.getByRole("heading", { name: "roomy" }).waitFor();
+  const disk = diskOf(alice, "roomy");
+  for (const text of ["first version", "second"]) await disk.write("plan.txt", text);
+  await act(page, "plan.txt", "Versions");
+  await see(dialog(page), "alice");
+  await inspect(page, "versions-authors");
+  await page.keyboard.press("Escape");
+  await go(page, "/trash?disk=roomy");
+  await button(page, "Space").click();
+  await see(dialog(page), "13 B");
+  await inspect(page, "space");
+  await button(page, "Erase versions").click();
+  await page.getByRole("button", { name: "Delete forever" }).click();
+  await eventually(async () => (await disk.call("GET", "space")).versions.count, 0);
+  assert.equal(await disk.text("plan.txt"), "second");
+}
+
+await run(linkWithCode, linksToFiles, uploadLink, members, pageInBucket, linkRules, space);

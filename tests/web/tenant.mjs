@@ -232,6 +232,7 @@ async function usersAreCreatedAndDeleted() {
   const headers = { "X-Gabion-Console": "none", "Content-Type": "application/json" };
   const reply = await fetch(`${given.console}/console/api/session`, { method: "POST", headers, body: JSON.stringify(data) });
   assert.deepEqual((await reply.json()).session.may, {
+    create_disks: false,
     list_buckets: true,
     list_users: false,
     view_usage: false,

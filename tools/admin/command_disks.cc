@@ -54,10 +54,13 @@ void DiskNouns::disks() {
       ->add_option("--history-days", given_->history_days,
                    "days to keep deleted and overwritten files; default: disk.history_days")
       ->transform(typed_days());
-  of_disk(disk_, "set", "Change how long a disk keeps its trash and history", disk_set)
-      ->add_option("--history-days", given_->history_days, "days to keep deleted and overwritten files")
-      ->transform(typed_days())
-      ->required();
+  CLI::App* set = of_disk(disk_, "set", "Change how long a disk keeps its trash and history", disk_set);
+  set->add_option("--history-days", given_->history_days, "days to keep deleted and overwritten files")->transform(typed_days());
+  auto* least = set->add_option("--min-history-days", given_->min_history_days,
+                                "days before overwritten versions are thinned, or erased to make room in a quota")
+                    ->transform(typed_days());
+  set->add_flag("--keep-all-versions", given_->keep_all_versions, "neither thin versions nor erase them to make room")
+      ->excludes(least);
 }
 
 void DiskNouns::share() {

@@ -31,7 +31,8 @@ struct LinkRulesWish {
 struct DiskWish {
   std::string tenant = "default";
   std::string disk;
-  std::optional<std::int64_t> history_days;
+  std::optional<std::int64_t> history_days, min_history_days;
+  bool keep_all_versions = false;
   std::optional<std::string> path;
   std::string id;       // of a link, device or deletion
   std::string user;     // whose devices; empty: everyone's

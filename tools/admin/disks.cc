@@ -86,15 +86,17 @@ Result<boost::json::object> new_link_body(const DiskWish& wish, WallMicros now) 
 
 int disk_list(Session& session, const DiskWish& wish) {
   const Answer answer = session.client.get(disks_path(wish, "disks"));
-  return show_disk_items(session, answer, {"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY", "STORED"}, [&](const DiskItem& disk) {
-    const bool is_orphan = disk.contains("homeOfId") && !disk.contains("homeOf");
-    return std::vector{text_of(disk, "name"),
-                       session.size_of(disk, "bytes"),
-                       std::to_string(number_of(disk, "objects")),
-                       is_orphan ? "(deleted user)" : or_dash(text_of(disk, "homeOf")),
-                       disk.contains("historyDays") ? fmt::format("{}d", number_of(disk, "historyDays")) : "-",
-                       disk.contains("storedBytes") ? session.size_of(disk, "storedBytes") : "-"};
-  });
+  return show_disk_items(
+      session, answer, {"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY", "STORED", "MINIMUM"}, [&](const DiskItem& disk) {
+        const bool is_orphan = disk.contains("homeOfId") && !disk.contains("homeOf");
+        return std::vector{text_of(disk, "name"),
+                           session.size_of(disk, "bytes"),
+                           std::to_string(number_of(disk, "objects")),
+                           is_orphan ? "(deleted user)" : or_dash(text_of(disk, "homeOf")),
+                           disk.contains("historyDays") ? fmt::format("{}d", number_of(disk, "historyDays")) : "-",
+                           disk.contains("storedBytes") ? session.size_of(disk, "storedBytes") : "-",
+                           disk.contains("minHistoryDays") ? fmt::format("{}d", number_of(disk, "minHistoryDays")) : "-"};
+      });
 }
 
 int disk_create(Session& session, const DiskWish& wish) {
@@ -106,7 +108,9 @@ int disk_create(Session& session, const DiskWish& wish) {
 
 int disk_set(Session& session, const DiskWish& wish) {
   boost::json::object body;
-  body["historyDays"] = *wish.history_days;
+  if (wish.history_days) body["historyDays"] = *wish.history_days;
+  if (wish.min_history_days) body["minHistoryDays"] = *wish.min_history_days;
+  if (wish.keep_all_versions) body["keepAllVersions"] = true;
   return show_disk_answer(session, session.client.post(disk_path(wish, "change"), body), lines_of);
 }
 

@@ -82,7 +82,10 @@ metadata::Command creation(const Backend& backend, const Call& call, const std::
   create.set_disk(true);
   metadata::Document& lifecycle = *create.add_documents();
   lifecycle.set_kind(metadata::DOCUMENT_LIFECYCLE);
-  lifecycle.set_content(with_history_days(upkeep::Rules(), history_days).SerializeAsString());
+  constexpr std::uint32_t kMinHistoryDays = 7;
+  upkeep::Rules rules = with_history_days(upkeep::Rules(), history_days);
+  if (has_level(backend, metadata::kLevelRights)) rules.set_min_history_days(kMinHistoryDays);
+  lifecycle.set_content(rules.SerializeAsString());
   Members members;
   if (has_level(backend, metadata::kLevelRights)) members.mutable_link_rules()->set_least_role(ROLE_EDITOR);
   if (!manager.empty()) {

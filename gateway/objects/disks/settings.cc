@@ -10,6 +10,7 @@
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -24,6 +25,15 @@ bool expires_all_history(const upkeep::Rule& rule) {
   const upkeep::Filter& filter = rule.filter();
   return rule.enabled() && rule.noncurrent_days() != 0 && filter.prefix().empty() && filter.tags().empty() &&
          !filter.has_larger_than() && !filter.has_smaller_than();
+}
+
+Retention retention_of(const upkeep::Rules& rules) {
+  Retention out;
+  for (const upkeep::Rule& rule : rules.rules()) {
+    if (expires_all_history(rule)) out.history_days = std::min(out.history_days.value_or(UINT32_MAX), rule.noncurrent_days());
+  }
+  if (rules.has_min_history_days()) out.min_history_days = rules.min_history_days();
+  return out;
 }
 
 // What the highest role that was given or raised may do to files.
@@ -113,26 +123,31 @@ task<Outcome<>> Disks::change_members(const Call& call, const std::function<Outc
   co_return co_await edit_setting<Members>(backend_, call, metadata::DOCUMENT_MEMBERS, bounded);
 }
 
-task<Outcome<std::optional<std::uint32_t>>> Disks::history_days(const Call& call) const {
+task<Outcome<Retention>> Disks::retention(const Call& call) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:ListBucket"));
   upkeep::Rules rules;
   CO_CHECK(co_await read_setting(backend_, call, metadata::DOCUMENT_LIFECYCLE, rules));
-  std::optional<std::uint32_t> least;
-  for (const upkeep::Rule& rule : rules.rules()) {
-    if (expires_all_history(rule)) least = std::min(least.value_or(UINT32_MAX), rule.noncurrent_days());
-  }
-  co_return least;
+  co_return retention_of(rules);
 }
 
-task<Outcome<>> Disks::set_history_days(const Call& call, std::uint32_t days) const {
+task<Outcome<Retention>> Disks::change_retention(const Call& call, RetentionChange change) const {
   CO_CHECK(co_await require_of_bucket_now(backend_, call, "s3:PutLifecycleConfiguration"));
-  CO_CHECK(check_history_days(days));
+  if (change.history_days) CO_CHECK(check_history_days(*change.history_days));
+  const std::optional<std::uint32_t> least = change.min_history_days.value_or(std::nullopt);
+  if (least && !has_level(backend_, metadata::kLevelRights)) {
+    co_return Failure(s3::kInvalidRequest, "A minimum needs a finished upgrade: gabion admin upgrade finish");
+  }
   if (call.bucket.record.mfa_delete()) co_return Failure(s3::kInvalidRequest, "With MFA delete, history does not expire.");
-  const auto edit = [days](upkeep::Rules& rules) -> Outcome<> {
-    rules = with_history_days(std::move(rules), days);
+  Retention changed;
+  const auto edit = [&](upkeep::Rules& rules) -> Outcome<> {
+    if (change.history_days) rules = with_history_days(std::move(rules), *change.history_days);
+    if (change.min_history_days) rules.clear_min_history_days();
+    if (least) rules.set_min_history_days(*least);
+    changed = retention_of(rules);
     return {};
   };
-  co_return co_await edit_setting<upkeep::Rules>(backend_, call, metadata::DOCUMENT_LIFECYCLE, edit);
+  CO_CHECK(co_await edit_setting<upkeep::Rules>(backend_, call, metadata::DOCUMENT_LIFECYCLE, edit));
+  co_return changed;
 }
 
 }  // namespace gabion::gateway::objects

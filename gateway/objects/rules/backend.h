@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/data/data_store.h"
+#include "gateway/objects/disks/scan_turns.h"
 #include "gateway/objects/layer.h"
 #include "metadata/metadata.h"
 
@@ -31,6 +32,7 @@ struct Backend {
   Rng& rng;
   const Companions companions;
   mutable BucketDocuments documents;  // thread-safe
+  mutable ScanTurns scans;
 };
 
 }  // namespace gabion::gateway::objects

@@ -2,6 +2,7 @@
 
 #include "gateway/audit/trail.h"
 #include "gateway/limits/limiter.h"
+#include "gateway/objects/disks/old_versions.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/serving/recording.h"
@@ -46,14 +47,17 @@ task<Outcome<>> begin_within_limits(const Backend& backend, Call& call) {
   co_return Outcome<>();
 }
 
-task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t bytes, std::uint64_t objects) {
+task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_view key, std::uint64_t bytes,
+                          std::uint64_t objects, bool absorbs) {
   if (call.state.permit == nullptr || !call.state.permit->has_quota()) co_return Outcome<>();
   limits::Growth growth;
   growth.amount = {bytes, objects};
   const metadata::Bucket& bucket = call.bucket.record;
   growth.bucket = bucket.id();
-  if (objects != 0 && bucket.versioning() == metadata::VERSIONING_NEVER) growth.key = key;
-  co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth)));
+  if (objects != 0 && (absorbs || bucket.versioning() == metadata::VERSIONING_NEVER)) growth.key = key;
+  limits::Reclaim reclaim;
+  if (is_disk(bucket)) reclaim = [&](limits::Shortage shortage) { return erase_old_versions(backend, call, std::move(shortage)); };
+  co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth), std::move(reclaim)));
 }
 
 task<Outcome<>> confirm_room(const Call& call) {

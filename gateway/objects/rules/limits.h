@@ -13,8 +13,10 @@ namespace gabion::gateway::objects {
 task<Outcome<>> begin_within_limits(const Backend& backend, Call& call);
 
 // Before bytes or objects are stored in Call::bucket, as often as more comes: the size that clients see, also where a copy
-// shares what is stored. An object takes the place of the one with this key, if that goes.
-task<Outcome<>> make_room(const Call& call, std::string_view key, std::uint64_t bytes, std::uint64_t objects);
+// shares what is stored. An object takes the place of the one with this key, if that goes: in a bucket without
+// versions, or if it `absorbs` it. On a disk, old versions may be erased for it.
+task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_view key, std::uint64_t bytes,
+                          std::uint64_t objects, bool absorbs = false);
 // Before what took long to come is committed: whether there still is room.
 task<Outcome<>> confirm_room(const Call& call);
 

@@ -32,7 +32,7 @@ task<Outcome<StoredBody>> store_body(const Backend& backend, const Call& call, B
   // Room and the writer come before the first byte, so that a node short of memory answers before the client sends anything.
   const bool counts = to.is_object && has_swift_quota(call);
   if (counts) CO_CHECK(co_await check_swift_quotas(backend, call, to.key, length.value_or(0)));
-  CO_CHECK(co_await make_room(call, to.key, length.value_or(0), to.is_object ? 1 : 0));
+  CO_CHECK(co_await make_room(backend, call, to.key, length.value_or(0), to.is_object ? 1 : 0));
   if (length != 0u) {
     CO_TRY(out.writer, co_await open_writer(backend, call, to, length));
   } else {
@@ -43,7 +43,7 @@ task<Outcome<StoredBody>> store_body(const Backend& backend, const Call& call, B
     if (piece.empty()) break;
     out.size += piece.size();
     if (out.size > call.upload_bytes_max) co_return upload_too_large(call, out.size);
-    if (!length) CO_CHECK(co_await make_room(call, to.key, piece.size(), 0));
+    if (!length) CO_CHECK(co_await make_room(backend, call, to.key, piece.size(), 0));
     GABION_CHECK(out.writer, "a body of no bytes has bytes");
     auto appended = co_await out.writer->append(piece);
     if (!appended) co_return failure(call, appended.error());

@@ -13,9 +13,9 @@ namespace gabion::serve::doc {
 
 struct Disk {
   std::string name, tenant;
-  std::uint64_t history_days = 0;
+  std::optional<std::uint64_t> history_days, min_history_days;
 };
-BOOST_DESCRIBE_STRUCT(Disk, (), (name, tenant, history_days))
+BOOST_DESCRIBE_STRUCT(Disk, (), (name, tenant, history_days, min_history_days))
 
 struct DiskRequest {
   std::string name;
@@ -24,9 +24,10 @@ struct DiskRequest {
 BOOST_DESCRIBE_STRUCT(DiskRequest, (), (name, history_days))
 
 struct DiskChange {
-  std::uint64_t history_days = 0;
+  std::optional<std::uint64_t> history_days, min_history_days;
+  std::optional<bool> keep_all_versions;  // removes the minimum
 };
-BOOST_DESCRIBE_STRUCT(DiskChange, (), (history_days))
+BOOST_DESCRIBE_STRUCT(DiskChange, (), (history_days, min_history_days, keep_all_versions))
 
 struct ListedDisk {
   std::string name;
@@ -35,8 +36,10 @@ struct ListedDisk {
   std::optional<std::uint64_t> history_days;
   Time created;
   std::optional<std::uint64_t> stored_bytes;  // with trash, history and unfinished uploads
+  std::optional<std::uint64_t> min_history_days;
 };
-BOOST_DESCRIBE_STRUCT(ListedDisk, (), (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes))
+BOOST_DESCRIBE_STRUCT(ListedDisk, (),
+                      (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes, min_history_days))
 
 struct DiskList {
   std::vector<ListedDisk> items;

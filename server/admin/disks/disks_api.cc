@@ -60,25 +60,26 @@ task<Result<void>> open_disk(const objects::Layer& layer, objects::Call& call, s
   co_return for_admin(std::move(opened));
 }
 
-object disk_json(const std::string& name, const iam::TenantView& tenant, std::uint32_t history_days) {
+object disk_json(const std::string& name, const iam::TenantView& tenant, const objects::Retention& retention) {
   doc::Disk out;
   out.name = name;
   out.tenant = tenant.name();
-  out.history_days = history_days;
+  out.history_days = retention.history_days;
+  out.min_history_days = retention.min_history_days;
   return doc::write(out);
 }
 
-// Absent also if the disk was deleted meanwhile, or its policy keeps the root from reading the rules.
-task<Result<std::optional<std::uint32_t>>> listed_history_days(DisksRequest& request, std::string name) {
+// Empty if the disk was deleted meanwhile, or its policy keeps the root from reading the rules.
+task<Result<objects::Retention>> listed_retention(DisksRequest& request, std::string name) {
   objects::InnerCall call(request.layer, request.call, objects::Step("GetSettings", "GET", name));
   const auto opened = co_await open_disk(request.layer, call, std::move(name));
-  Result<std::optional<std::uint32_t>> days = std::optional<std::uint32_t>();
+  Result<objects::Retention> days = objects::Retention();
   if (opened)
-    days = for_admin(co_await request.layer.disks.history_days(call));
+    days = for_admin(co_await request.layer.disks.retention(call));
   else
     days = opened.error();
   if (days || (days.error().code != Errc::not_found && days.error().code != Errc::denied)) co_return days;
-  co_return std::optional<std::uint32_t>();
+  co_return objects::Retention();
 }
 
 task<Result<object>> list_tenant_disks(DisksRequest& request) {
@@ -98,7 +99,7 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
     for (const objects::VisibleDisk& disk : batch) records.push_back(disk.record);
     CO_TRY(const auto sizes, for_admin(co_await request.layer.buckets.sizes(request.call, records)));
     for (std::size_t i = 0; i < batch.size(); ++i) {
-      CO_TRY(const auto days, co_await listed_history_days(request, batch[i].name));
+      CO_TRY(const auto retention, co_await listed_retention(request, batch[i].name));
       const std::string& home_of = records[i].home_of();
       doc::ListedDisk& item = out.items.emplace_back();
       item.name = batch[i].name;
@@ -107,7 +108,8 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
       if (stock) item.stored_bytes = stored[records[i].id()];
       if (!home_of.empty()) item.home_of_id = home_of;
       if (const auto user = users.find(home_of); user != users.end()) item.home_of = user->second;
-      if (days) item.history_days = *days;
+      item.history_days = retention.history_days;
+      item.min_history_days = retention.min_history_days;
       item.created = doc::Time{records[i].created_us()};
     }
   }
@@ -120,14 +122,15 @@ task<Result<object>> create_tenant_disk(DisksRequest& request) {
   wanted.name = trim(name);
   CO_TRY(wanted.history_days, read_history_days(request.body));
   CO_CHECK(for_admin(co_await request.layer.disks.create(request.call, wanted)));
-  co_return disk_json(wanted.name, *request.tenant, wanted.history_days.value_or(request.layer.options().disk_history_days));
+  CO_TRY(objects::Retention retention, co_await listed_retention(request, wanted.name));
+  retention.history_days = wanted.history_days.value_or(request.layer.options().disk_history_days);
+  co_return disk_json(wanted.name, *request.tenant, retention);
 }
 
 task<Result<object>> change_disk(DisksRequest& request) {
-  CO_TRY(const auto days, read_history_days(request.body));
-  if (!days) co_return Error(Errc::invalid, "\"historyDays\" is missing");
-  CO_CHECK(for_admin(co_await request.layer.disks.set_history_days(request.call, *days)));
-  co_return disk_json(request.names[1], *request.tenant, *days);
+  CO_TRY(const objects::RetentionChange change, read_retention_change(request.body));
+  CO_TRY(const objects::Retention retention, for_admin(co_await request.layer.disks.change_retention(request.call, change)));
+  co_return disk_json(request.names[1], *request.tenant, retention);
 }
 
 // --- Members ---

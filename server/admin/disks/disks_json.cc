@@ -90,6 +90,21 @@ Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object
   return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
 }
 
+Result<gateway::objects::RetentionChange> read_retention_change(const boost::json::object& body) {
+  gateway::objects::RetentionChange change;
+  TRY(change.history_days, read_history_days(body));
+  TRY(const auto least, bounded_number_in(body, "minHistoryDays", 0, gateway::disk::kHistoryDaysMax));
+  const boost::json::value* const keeps_all = body.if_contains("keepAllVersions");
+  if (keeps_all != nullptr && (*keeps_all != true || least)) {
+    return Error(Errc::invalid, R"("keepAllVersions" can only be true, and excludes "minHistoryDays")");
+  }
+  if (keeps_all != nullptr) change.min_history_days.emplace();
+  if (least) change.min_history_days.emplace(static_cast<std::uint32_t>(*least));
+  if (!change.history_days && !change.min_history_days)
+    return Error(Errc::invalid, R"("historyDays" or "minHistoryDays" is missing)");
+  return change;
+}
+
 Result<std::string> read_disk_path(const boost::json::object& body) {
   TRY(std::string path, text_in(body, "path"));
   path.erase(0, path.find_first_not_of('/'));

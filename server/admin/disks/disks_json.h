@@ -10,6 +10,7 @@
 #include "common/result.h"
 #include "gateway/iam/accounts.pb.h"
 #include "gateway/links/links.h"
+#include "gateway/objects/disks.h"
 #include "server/admin/disks/disk_documents.h"
 
 namespace gabion::serve {
@@ -22,6 +23,7 @@ doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::
 
 // Absent if the body has no "historyDays".
 Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
+Result<gateway::objects::RetentionChange> read_retention_change(const boost::json::object& body);
 // "path" without leading slashes; empty for the root, or if there is none.
 Result<std::string> read_disk_path(const boost::json::object& body);
 Result<gateway::links::NewLink> read_new_link(const boost::json::object& body);

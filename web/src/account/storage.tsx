@@ -1,13 +1,19 @@
-import { HardDrive } from "lucide";
+import { ChartPie, HardDrive } from "lucide";
 import { disk } from "../api/disk";
 import type * as Disk from "../generated/disk";
-import { Card, Empty, formatBytes, Loaded, Meter, Name, useLoad } from "../kit";
+import { Button, Card, Empty, formatBytes, Loaded, Meter, Name, useLoad } from "../kit";
 import { t } from "./texts";
 
 // An administrator sees the disks of all users.
 const LARGEST_SHOWN = 100;
 
-function Amount({ label, bytes = 0, quota }: { label: string; bytes?: number; quota?: Disk.Quota }) {
+async function showSpaceOf(name: string) {
+  const [{ listDisks }, { showSpace }] = await Promise.all([import("../files/disk_store"), import("../files/space")]);
+  const store = (await listDisks(false)).find((one) => one.name === name);
+  if (store) void showSpace(store);
+}
+
+function Amount({ label, bytes, quota }: { label: string; bytes?: number; quota?: Disk.Quota }) {
   const fill = quota && (quota.bytes ? quota.used / quota.bytes : 1);
   return (
     <div class="stack tight">
@@ -16,8 +22,11 @@ function Amount({ label, bytes = 0, quota }: { label: string; bytes?: number; qu
           <Name>{label}</Name>
         </span>
         <span class="muted">
-          {quota ? t("usedOf", { used: formatBytes(quota.used), quota: formatBytes(quota.bytes) }) : formatBytes(bytes)}
+          {quota ? t("usedOf", { used: formatBytes(quota.used), quota: formatBytes(quota.bytes) }) : formatBytes(bytes ?? 0)}
         </span>
+        {bytes !== undefined && (
+          <Button kind="quiet" small icon={ChartPie} label={t("spaceOf", { name: label })} onClick={() => showSpaceOf(label)} />
+        )}
       </div>
       {fill !== undefined && (
         <Meter label={label} value={fill} tone={fill >= 0.95 ? "bad" : fill >= 0.8 ? "warning" : undefined} />

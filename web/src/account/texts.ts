@@ -21,6 +21,7 @@ export const t = defineTexts({
 
   storage: ["Storage", "存储空间"],
   usedOf: ["{used} of {quota}", "已用 {used}，共 {quota}"],
+  spaceOf: ["Space of {name}", "{name} 的空间"],
   userQuota: ["Your quota", "你的配额"],
   tenantQuota: ["Quota of the tenant", "租户配额"],
   quotaHint: ["Quotas also count earlier versions and the trash.", "配额也包含历史版本和回收站。"],

@@ -143,6 +143,7 @@ export class DiskStore implements Store {
         modified: Date.parse(one.modified ?? ""),
         current: one.current,
         deleted: !!one.deleted,
+        author: one.author,
       }));
       yield { items, more: !!page.next };
     }
@@ -160,9 +161,9 @@ export class DiskStore implements Store {
     }
   }
 
-  /** For how long deleted and replaced files are kept; null if the lifecycle rules do not say. Only for managers. */
-  async historyDays(): Promise<number | null> {
-    return (await this.call<Disk.Settings>("GET", "settings")).history_days;
+  /** For how long deleted and replaced files are kept. Only for managers. */
+  settings(): Promise<Disk.Settings> {
+    return this.call<Disk.Settings>("GET", "settings");
   }
 
   /** Returns the error of each operation, or undefined where it succeeded. */

@@ -23,6 +23,7 @@ export interface Version extends Item {
   version: string;
   current: boolean;
   deleted: boolean;
+  author?: string;
 }
 
 export interface Batch<T = Item> {

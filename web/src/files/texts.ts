@@ -67,6 +67,23 @@ export const t = defineTexts({
     "存储桶没有回收站。除非已开启版本控制，否则删除后无法恢复。文件夹会连同其内容一起删除。",
   ],
 
+  author: ["Author", "作者"],
+  space: ["Space", "空间"],
+  spaceOf: ["Space of {name}", "{name} 的空间"],
+  spaceFiles: ["Files", "文件"],
+  spaceVersions: ["Earlier versions", "历史版本"],
+  spaceHint: ["All three count towards the quota.", "这三项都计入配额。"],
+  spaceAskHint: [
+    "All three count towards the quota. A manager of the disk can erase versions and the trash.",
+    "这三项都计入配额。网盘管理员可以清除历史版本和回收站。",
+  ],
+  showFiles: ["Show files", "查看文件"],
+  eraseVersions: ["Erase versions", "清除历史版本"],
+  eraseVersionsTitle: ["Erase all earlier versions in {name}?", "清除 {name} 中的所有历史版本？"],
+  eraseVersionsBody: [
+    "The current files and the trash stay. This cannot be undone, and the disk cannot be rewound to those versions.",
+    "当前文件和回收站不受影响。此操作无法撤销，网盘也无法再回退到这些版本。",
+  ],
   versionsOf: ["Versions of {name}", "{name} 的历史版本"],
   stored: ["Saved", "保存时间"],
   current: ["Current", "当前版本"],

@@ -1,10 +1,11 @@
-import { ArchiveRestore, Trash2 } from "lucide";
+import { ArchiveRestore, ChartPie, Trash2 } from "lucide";
 import { Button, Card, confirm, Empty, Page, useLoad } from "../kit";
 import { chosenDisk, DiskChoice } from "./disk_choice";
 import type { DiskStore } from "./disk_store";
 import { FileList } from "./list";
 import { useListing } from "./listing";
 import { describe, report } from "./report";
+import { showSpace } from "./space";
 import type { Item } from "./store";
 import { t } from "./texts";
 
@@ -16,7 +17,7 @@ const EmptyTrash = () => (
 
 function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
   const listing = useListing((signal) => disk.trash(signal), [disk]);
-  const days = useLoad(async () => disk.managed && disk.historyDays(), [disk]).data;
+  const days = useLoad(async () => disk.managed && (await disk.settings()).history_days, [disk]).data;
   const erase = (title: string, action: () => Promise<unknown>) =>
     void confirm({
       title,
@@ -44,6 +45,9 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
       actions={
         <>
           <DiskChoice disks={disks} />
+          <Button icon={ChartPie} onClick={() => void showSpace(disk)}>
+            {t("space")}
+          </Button>
           {button}
         </>
       }

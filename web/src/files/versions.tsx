@@ -46,6 +46,7 @@ export function Versions({ store, file, onClose }: { store: Store; file: Item; o
             rowKey={({ id }) => id}
             columns={[
               { title: t("stored"), cell: when },
+              ...(rows.some(({ author }) => author) ? [{ title: t("author"), cell: (one: Version) => one.author ?? "–" }] : []),
               { title: common("size"), kind: "number", cell: (one) => (one.deleted ? "–" : formatBytes(one.size)) },
               { title: common("actions"), kind: "actions", cell: buttons },
             ]}

@@ -11,10 +11,12 @@ type Member = Disk.Members["members"][number];
 const ROLES = ["reader", "editor", "manager"] as const;
 const roleOptions = () => ROLES.map((role) => [role, filesText(role)] as const);
 
-function Retention({ disk, days }: { disk: DiskStore; days: number | null }) {
-  const [text, setText] = useState(String(days ?? ""));
+function Retention({ disk, settings }: { disk: DiskStore; settings: Disk.Settings }) {
+  const [text, setText] = useState(String(settings.history_days ?? ""));
+  const [least, setLeast] = useState(String(settings.min_history_days ?? ""));
   const save = async () => {
-    await disk.call("PUT", "settings", { body: { history_days: Number(text) } });
+    const body = { history_days: Number(text), min_history_days: least === "" ? null : Number(least) };
+    await disk.call("PUT", "settings", { body });
     toast(common("saved"));
   };
   return (
@@ -29,6 +31,15 @@ function Retention({ disk, days }: { disk: DiskStore; days: number | null }) {
         value={text}
         onChange={setText}
       />
+      <TextField
+        type="number"
+        min={0}
+        max={36500}
+        label={t("minimum")}
+        hint={t("minimumHint")}
+        value={least}
+        onChange={setLeast}
+      />
     </Form>
   );
 }
@@ -36,7 +47,7 @@ function Retention({ disk, days }: { disk: DiskStore; days: number | null }) {
 /** For a disk's managers. */
 export function Members({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
   const members = useLoad((signal) => disk.call<Disk.Members>("GET", "members", { signal }), []);
-  const days = useLoad(() => disk.historyDays(), []);
+  const settings = useLoad(() => disk.settings(), []);
   const [kind, setKind] = useState<Member["kind"]>("user");
   const [name, setName] = useState("");
   const [role, setRole] = useState<Disk.Role>("editor");
@@ -99,7 +110,7 @@ export function Members({ disk, onClose }: { disk: DiskStore; onClose: () => voi
         )}
       </Loaded>
       <hr />
-      <Loaded of={days}>{(value) => <Retention disk={disk} days={value} />}</Loaded>
+      <Loaded of={settings}>{(value) => <Retention disk={disk} settings={value} />}</Loaded>
     </Dialog>
   );
 }

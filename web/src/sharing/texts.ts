@@ -105,6 +105,11 @@ export const t = defineTexts({
   ],
   history: ["Days to keep deleted files and earlier versions", "已删除文件和历史版本的保留天数"],
   historyHint: ["Shortening it erases what is older.", "缩短后，更早的内容会被清除。"],
+  minimum: ["Days before earlier versions may give way", "历史版本的最短保护天数"],
+  minimumHint: [
+    "Older versions are thinned, and erased when the quota is full. Leave it empty to keep them all.",
+    "更早的版本会被精简，并在配额用尽时被清除。留空则全部保留。",
+  ],
   unreachable: [
     "This browser cannot reach {host}, so the link may not work. Behind a proxy, the operator must set --web-s3-url.",
     "浏览器无法连接 {host}，其他人可能也无法打开此链接。使用反向代理时，运维人员需设置 --web-s3-url。",

@@ -1,0 +1,66 @@
+import type * as Disk from "../generated/disk";
+import { Button, common, confirm, Dialog, formatBytes, Loaded, navigate, openDialog, Table, useLoad } from "../kit";
+import type { DiskStore } from "./disk_store";
+import { t } from "./texts";
+
+type Part = keyof Disk.Space;
+
+const PARTS = ["files", "versions", "trash"] as const;
+const LABELS = { files: "spaceFiles", versions: "spaceVersions", trash: "trash" } as const;
+
+function Space({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
+  const space = useLoad((signal) => disk.call<Disk.Space>("GET", "space", { signal }), []);
+  const erase = (route: string, title: string) =>
+    void confirm({
+      title,
+      body: t(route === "trash" ? "eraseBody" : "eraseVersionsBody"),
+      submit: t("erase"),
+      danger: true,
+      action: () => disk.call("DELETE", route, { query: { all: true } }).finally(space.reload),
+    });
+  const showFiles = () => {
+    onClose();
+    navigate(disk.href({ path: "" }));
+  };
+  const action = (part: Part, { count }: Disk.Amount) => {
+    if (part === "files") {
+      return (
+        <Button small onClick={showFiles}>
+          {t("showFiles")}
+        </Button>
+      );
+    }
+    const [route, label, title] =
+      part === "trash"
+        ? (["trash", "emptyTrash", "emptyTrashTitle"] as const)
+        : (["history", "eraseVersions", "eraseVersionsTitle"] as const);
+    return (
+      disk.managed && (
+        <Button small disabled={count === 0} onClick={() => erase(route, t(title, { name: disk.title }))}>
+          {t(label)}
+        </Button>
+      )
+    );
+  };
+  return (
+    <Dialog title={t("spaceOf", { name: disk.title })} size="wide" onClose={onClose}>
+      <Loaded of={space}>
+        {(use) => (
+          <Table
+            label={t("space")}
+            rows={[...PARTS]}
+            rowKey={(part) => part}
+            columns={[
+              { title: common("name"), cell: (part) => t(LABELS[part]) },
+              { title: common("size"), kind: "number", cell: (part) => formatBytes(use[part].bytes) },
+              { title: common("actions"), kind: "actions", cell: (part) => action(part, use[part]) },
+            ]}
+          />
+        )}
+      </Loaded>
+      <p class="muted small">{t(disk.managed ? "spaceHint" : "spaceAskHint")}</p>
+    </Dialog>
+  );
+}
+
+export const showSpace = (disk: DiskStore) => openDialog((close) => <Space disk={disk} onClose={close} />);
