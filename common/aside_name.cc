@@ -11,7 +11,7 @@ namespace gabion {
 bool is_aside_name(std::string_view name, std::string_view aside) {
   if (aside == name) return false;
   // vim, Emacs, sed, patch and macOS: NAME~, NAME.~1~, NAME.bak, NAME.orig, NAME.sb-1a2b
-  if (aside.starts_with(name)) return aside[name.size()] == '.' || aside[name.size()] == '~';
+  if (aside.starts_with(name) && (aside[name.size()] == '.' || aside[name.size()] == '~')) return true;
   // Excel: 1A2B3C4D
   constexpr std::size_t kExcelDigits = 8;
   const auto is_digit = [](unsigned char c) { return std::isxdigit(c) != 0; };

@@ -80,6 +80,8 @@ enum class Bug {
   sync_trust_copied_folder,     // or although the folder was replaced by an older copy
   sync_plan_partial_listing,    // an incomplete listing counts as the server's state
   sync_no_delete_guard,         // mass deletions need no approval
+  sync_node_follows_backup,     // a file that a save renames aside takes the node, and a colleague's edit, along
+  sync_fill_other_disk,         // the folder is merged into another disk of the same name
   sync_no_swap,                 // names that block each other get no temporary name
 };
 

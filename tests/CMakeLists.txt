@@ -16,7 +16,8 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
   integration.import_minio integration.replication_minio compat.keystone web.files_more
-  fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs)
+  fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs
+  integration.sync_programs)
 set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model
   fault.nodes_put_back fault.outage fault.survival)
 

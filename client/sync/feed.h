@@ -35,6 +35,11 @@ class Feed {
   virtual Result<FeedPage> changes(const std::string& cursor) = 0;
   // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.
   virtual bool has_news(const std::string& cursor) = 0;
+  // A version of a file of at most kIgnoreFileBytesMax, by its path in the disk.
+  virtual Result<std::string> read_ignore_file(const std::string& path, const std::string& revision) = 0;
+  // The mass deletions that the user has approved on any computer: see engine/approvals.h.
+  virtual Result<std::vector<std::string>> approvals() = 0;
+  virtual Result<> send_approval(const std::string& approval) = 0;
   // An id for a new node.
   virtual std::string new_id() = 0;
 };

@@ -14,6 +14,8 @@ namespace gabion::sync {
 inline constexpr Key kRoot = 1;
 // The parent of a local entry that has left its folder. It may yet be found in another one.
 inline constexpr Key kMissing = -1;
+// While only a subfolder is synced: the parent on the server of what is in the disk's root.
+inline constexpr Key kOutside = -2;
 
 struct Place {
   Key parent = 0;  // 0 in a merge base: unknown, so that the server's place wins

@@ -18,7 +18,8 @@ inline constexpr std::uint64_t kSmallFileMax = 1 * MiB;
 struct Job {
   enum class Action {
     hash,         // `file`
-    download,     // `node` at `revision`, from `path`; `content`, `size` and, if the server has one, `digest`
+    download,     // `node` at `revision`, from `path`; `content`, `size` and, if the server has one, `digest`. The local
+                  // `file` with `replaced_digest`, if there is one, may have pieces of it
     make_folder,  // `node` as `name` in `parent`
     upload,       // `file`, which must have `digest`, as `node` to `name` in `parent`, which is `path`. It replaces `revision`,
                   // whose digest is `replaced_digest`; without a revision the name must be free
@@ -37,7 +38,7 @@ struct Job {
   std::uint64_t size = 0;
   std::string parent;
   std::string name;
-  std::string path;  // on the server
+  std::string path;  // in the disk
   std::string deletion;
 };
 
@@ -49,6 +50,7 @@ struct JobOutput {
 struct FinishedJob {
   Key key = 0;
   Result<JobOutput> result;
+  bool is_forbidden = false;  // the server does not let this user make the change
 };
 
 class Jobs {

@@ -17,6 +17,9 @@ inline constexpr std::string_view kPrivateFolder = ".gabion";  // in the root; n
 
 enum class Kind : std::uint8_t { file, folder, other };
 
+// The directions in which a folder is synced.
+enum class Flow : std::uint8_t { both, download, upload };
+
 // Why a local entry of Kind::other is not synced. The values are stored.
 enum class Skip : std::uint8_t { none, ignored, clutter, symlink, special, bad_name, other_device };
 

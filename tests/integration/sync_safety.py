@@ -210,7 +210,9 @@ def trash_gives_way(scene):
 def mass_deletion(scene):
     many = {"many/": None} | {f"many/{i}": str(i).encode() for i in range(150)}
     scene.disk.fill(many)
-    laptop, desktop = synced(scene), synced(scene, "desktop")
+    colleague = scene.tenant.user("colleague").s3.credentials
+    scene.disk.share("editor", user="colleague")
+    laptop, desktop = synced(scene), synced(scene, "desktop", key=colleague)
 
     shutil.rmtree(laptop.folder / "many")
     laptop.write({"new": b"goes on"})
@@ -276,9 +278,9 @@ def revoked_key(scene):
     wait_until(lambda: "later" in scene.disk.walk(), SECONDS, "the daemon uses the next key")
 
     scene.disk.share("reader", user="bob")
-    laptop.write({"a.txt": b"edited"})
+    laptop.write({"new": b"new"})
     laptop.says("read-only", "run", "--once", code=1)
-    check_same_tree(laptop.tree(), FILES | {"later": b"later", "a.txt": b"edited"}, "the folder of a reader")
+    check_same_tree(laptop.tree(), FILES | {"later": b"later", "new": b"new"}, "the folder of a reader")
 
 
 def server_away(scene):

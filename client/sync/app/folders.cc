@@ -79,9 +79,10 @@ json::object Folders::status() {
   Sample sample{clock_.now(), {}, traffic_.bytes(remote::Direction::up), traffic_.bytes(remote::Direction::down)};
   for (const auto& worker : workers_) {
     const Report report = worker->report();
-    const State state = state_of(report, worker->folder().paused, surroundings_.is_daemon);
+    const FolderSettings folder = worker->folder();
+    const State state = state_of(report, folder.paused, surroundings_.is_daemon);
     overall = std::min(overall, state);
-    folders.push_back(folder_json(worker->folder(), report, state));
+    folders.push_back(folder_json(folder, report, state));
     if (state != State::scanning && state != State::syncing) continue;
     sample.remaining.items += report.status.remaining.items;
     sample.remaining.bytes += report.status.remaining.bytes;

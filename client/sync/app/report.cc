@@ -118,6 +118,7 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   json::object out;
   out["path"] = folder.path;
   out["url"] = folder.url();
+  out["direction"] = kFlowNames.at(static_cast<std::size_t>(folder.flow));
   out["state"] = name_of(state);
   out["message"] = message_of(status, state);
   if (state == State::stopped) out["cause"] = status.obstacle.code == Errc::denied ? "denied" : "unavailable";

@@ -71,10 +71,20 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
     return invalid_setting("The path of a folder must be absolute.");
   }
   TRY(const remote::Address address, remote::parse_address(text_in(table, "url")));
-  if (address.disk.empty()) return invalid_setting("The url of a folder must end with a disk.");
+  if (address.disk.empty() || !address.subfolder.empty()) return invalid_setting("The url of a folder must end with a disk.");
   folder.origin = address.origin;
   folder.disk = address.disk;
   folder.tenant = text_in(table, "tenant");
+  if (table["subfolder"] || table["subfolder-id"]) {
+    TRY(folder.subfolder, parse_relative_path(text_in(table, "subfolder")));
+    folder.subfolder_id = hex_decode(text_in(table, "subfolder-id")).value_or("");
+    if (folder.subfolder_id.empty()) return invalid_setting("A subfolder needs the \"subfolder-id\" that \"add\" writes.");
+  }
+  if (table["direction"]) {
+    const auto* const name = std::ranges::find(kFlowNames, text_in(table, "direction"));
+    if (name == kFlowNames.end()) return invalid_setting(fmt::format("\"direction\" is one of {}.", fmt::join(kFlowNames, ", ")));
+    folder.flow = static_cast<Flow>(name - kFlowNames.begin());
+  }
   if (table["paused"] && !table["paused"].is_boolean()) return invalid_setting("\"paused\" must be true or false.");
   folder.paused = table["paused"].value_or(false);
   if (!table["excluded"]) return folder;
@@ -90,7 +100,8 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
 }
 
 Result<> parse_folders(const toml::node& node, std::vector<FolderSettings>& folders) {
-  TRY(const auto tables, tables_of(node, "folder", {"id", "path", "url", "paused", "excluded", "tenant"}));
+  TRY(const auto tables,
+      tables_of(node, "folder", {"id", "path", "url", "paused", "excluded", "tenant", "direction", "subfolder", "subfolder-id"}));
   if (tables.size() > kFoldersMax) return invalid_setting(fmt::format("There are more than {} folders.", kFoldersMax));
   for (const toml::table* table : tables) {
     TRY(FolderSettings folder, parse_folder(*table));
@@ -224,8 +235,13 @@ std::string render_settings(const Settings& settings) {
     toml::array excluded;
     for (const std::string& path : folder.excluded) excluded.push_back(path);
     toml::table entry{
-        {"id", folder.id}, {"path", folder.path}, {"url", folder.url()}, {"paused", folder.paused}, {"excluded", excluded}};
+        {"id", folder.id}, {"path", folder.path}, {"url", folder.disk_url()}, {"paused", folder.paused}, {"excluded", excluded}};
     if (!folder.tenant.empty()) entry.insert("tenant", folder.tenant);
+    if (folder.flow != Flow::both) entry.insert("direction", kFlowNames.at(static_cast<std::size_t>(folder.flow)));
+    if (!folder.subfolder_id.empty()) {
+      entry.insert("subfolder", folder.subfolder);
+      entry.insert("subfolder-id", hex_encode(as_bytes(folder.subfolder_id)));
+    }
     folders.push_back(std::move(entry));
   }
   if (!folders.empty()) table.insert("folder", std::move(folders));

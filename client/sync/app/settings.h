@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/sync/node.h"
 #include "client/sync/remote/server.h"
 #include "common/result.h"
 
@@ -15,6 +16,8 @@ namespace gabion::sync::app {
 inline constexpr std::size_t kFoldersMax = 32;
 inline constexpr std::size_t kExclusionsMax = 1000;  // of a folder
 inline constexpr std::array<std::string_view, 5> kOptionNames = {"upload-limit", "download-limit", "proxy", "ca-file", "device"};
+// In the order of Flow.
+inline constexpr std::array<std::string_view, 3> kFlowNames = {"two-way", "download-only", "upload-only"};
 
 struct FolderSettings {
   std::string id;    // in the folder's marker, and the name of its state directory
@@ -24,8 +27,12 @@ struct FolderSettings {
   bool paused = false;
   std::vector<std::string> excluded;
   std::string tenant = {};  // whose login it uses; empty: that of the latest login
+  Flow flow = Flow::both;
+  std::string subfolder_id = {};  // of the node that is synced; empty: the whole disk
+  std::string subfolder = {};     // its path, as the last sync saw it
 
-  std::string url() const { return origin + "/" + disk; }
+  std::string disk_url() const { return origin + "/" + disk; }
+  std::string url() const { return subfolder.empty() ? disk_url() : disk_url() + "/" + subfolder; }
   bool operator==(const FolderSettings&) const = default;
 };
 

@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "client/sync/app/typed.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/linux_files.h"
 #include "client/sync/remote/session.h"
@@ -75,8 +76,13 @@ Worker::~Worker() {
   for (const Task& task : take_tasks()) task.reply(Error(Errc::cancelled, "The folder was closed meanwhile. Try again."));
 }
 
+FolderSettings Worker::folder() const {
+  const std::lock_guard lock(mutex_);
+  return folder_;
+}
+
 bool Worker::fits(const Settings& settings, const FolderSettings& folder) const {
-  return folder == folder_ && is_same_server(settings.server(folder), server_) && device_name(settings) == device_;
+  return folder == this->folder() && is_same_server(settings.server(folder), server_) && device_name(settings) == device_;
 }
 
 void Worker::stop() {
@@ -170,9 +176,10 @@ Result<> Worker::open() {
   remote::Session& session =
       opened->session.emplace(std::move(options), *opened->files, surroundings_.traffic, surroundings_.clock, surroundings_.rng);
   if (!is_active_ || !server_) session.stop();
+  EngineOptions engine{.device = device_, .flow = folder_.flow};
+  if (!folder_.subfolder_id.empty()) engine.top_id = folder_.subfolder_id;
   opened->engine.emplace(
-      Ports{*opened->store, *opened->files, session.feed(), session.jobs(), opened->filter, surroundings_.clock},
-      EngineOptions{.device = device_});
+      Ports{*opened->store, *opened->files, session.feed(), session.jobs(), opened->filter, surroundings_.clock}, engine);
   awaits_first_rest_ = true;
   const std::lock_guard lock(mutex_);
   open_ = std::move(opened);
@@ -194,6 +201,7 @@ Result<> Worker::serve() {
       limit = unsettled;
     } else if (readiness && is_active_) {
       TRY(limit, open_->engine->step());
+      TRY_OK(follow_renames());
       if (open_->excludes_since && open_->engine->phase() == Phase::idle) {
         open_->files->erase_from_trash(folder_.excluded, *open_->excludes_since);
         open_->excludes_since.reset();
@@ -223,6 +231,32 @@ Result<> Worker::load_rules() {
   if (changed && open_->has_rules) open_->rules_settle_at = surroundings_.clock.now() + kRulesSettle;
   open_->has_rules = true;
   return surroundings_.profile.check_left_out(folder_.path, open_->filter);
+}
+
+Result<> Worker::follow_renames() {
+  const auto& renamed = open_->engine->renamed_exclusions();
+  const std::string& subfolder = open_->engine->subfolder();
+  if (renamed.empty() && (subfolder.empty() || subfolder == folder_.subfolder)) return {};
+  const auto follow = [&](FolderSettings& folder) {
+    if (!subfolder.empty() && parse_relative_path(subfolder)) folder.subfolder = subfolder;
+    for (std::string& path : folder.excluded) {
+      if (const auto found = renamed.find(path); found != renamed.end() && parse_relative_path(found->second))
+        path = found->second;
+    }
+    std::ranges::sort(folder.excluded);
+    folder.excluded.erase(std::ranges::unique(folder.excluded).begin(), folder.excluded.end());
+  };
+  TRY_OK(surroundings_.profile.update([&](Settings& settings) -> Result<> {
+    const auto folder = std::ranges::find(settings.folders, folder_.id, &FolderSettings::id);
+    if (folder != settings.folders.end()) follow(*folder);
+    return {};
+  }));
+  {
+    const std::lock_guard lock(mutex_);
+    follow(folder_);
+  }
+  open_->filter.set_exclusions(folder_.excluded);
+  return open_->engine->accept_renames();
 }
 
 void Worker::run_tasks(const Result<>& readiness) {

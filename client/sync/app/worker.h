@@ -1,5 +1,5 @@
 // Worker is the thread of one synced folder. It opens the folder's ports, steps the engine, and opens them again after a final
-// error. Its settings are fixed: when they change, it is replaced. Thread-safe.
+// error. When its settings change, it is replaced, unless it has itself followed a rename on the server. Thread-safe.
 #pragma once
 
 #include <functional>
@@ -35,7 +35,7 @@ class Worker {
   // Interrupts requests and transfers, and waits for the thread.
   ~Worker();
 
-  const FolderSettings& folder() const { return folder_; }
+  FolderSettings folder() const;
   bool fits(const Settings& settings, const FolderSettings& folder) const;
   // Begins what the destructor does.
   void stop();
@@ -59,6 +59,7 @@ class Worker {
   // Returns without an error when the worker is stopped.
   Result<> serve();
   Result<> load_rules();
+  Result<> follow_renames();
   void run_tasks(const Result<>& readiness);
   // Returns how soon it must be called again.
   Duration publish_if_due(const Result<>& readiness);
@@ -69,7 +70,7 @@ class Worker {
   std::string database_path() const;
 
   const Surroundings& surroundings_;
-  const FolderSettings folder_;
+  FolderSettings folder_;  // only the folder's thread changes it, under the mutex
   const Result<remote::Server> server_;
   const std::string device_;
   const bool is_active_;

@@ -23,6 +23,9 @@ class DeleteGuard {
   void count_revert(Key key);
   // Allows as many deletions as are waiting.
   void approve();
+  // The deletions that are approved and not carried out yet.
+  std::uint64_t approved() const { return approved_; }
+  void allow(std::uint64_t deletions) { approved_ += deletions; }
   // Writes the state to the store.
   void save();
 

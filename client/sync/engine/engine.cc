@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/engine/approvals.h"
 #include "client/sync/engine/explain.h"
 #include "client/sync/engine/remote_observer.h"
 #include "client/sync/engine/scheduler.h"
+#include "client/sync/engine/scope.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -23,16 +25,19 @@ constexpr std::size_t kEventsExplained = 10;
 }  // namespace
 
 struct Engine::Parts {
-  Parts(Ports given, EngineOptions options)
+  Parts(Ports given, const EngineOptions& options)
       : ports(given),
-        tree(ports.store, ports.filter),
+        flow(options.flow),
+        tree(ports.store, ports.filter, options.top_id),
+        scope(tree, ports.feed),
         remote_guard(ports.store, ports.clock, Queue::gone_locally, options.deletes_max),
-        local_guard(ports.store, ports.clock, Queue::gone_remotely, options.deletes_max),
+        local_guard(ports.store, ports.clock, Queue::gone_remotely, flow == Flow::upload ? UINT64_MAX : options.deletes_max),
+        approvals(ports.store, ports.feed, local_guard, ports.clock),
         observer(tree, ports.feed, remote_guard, ports.clock),
-        scanner(tree, ports.files, ports.clock),
+        scanner(tree, ports.files, ports.clock, options.page_size),
         failures(ports.clock),
-        executor(ports, tree, scanner, failures, local_guard, std::move(options.device)),
-        scheduler(tree, executor, failures, {remote_guard, local_guard}, ports.clock, options.page_size),
+        executor(ports, tree, scanner, failures, local_guard, options.device),
+        scheduler(tree, executor, failures, {remote_guard, local_guard}, ports.clock, options),
         root(ports.store.setting("root")),
         clock_offset(wall_offset()) {}
 
@@ -76,6 +81,14 @@ struct Engine::Parts {
     if (executor.collect()) observer.expect_news();
     TRY(const bool has_all_changes, observer.observe());
     if (!has_all_changes) return false;
+    const Result<bool> has_new_rules = scope.review();
+    if (!has_new_rules) {
+      observer.expect_news();
+      return has_new_rules.error();
+    }
+    if (*has_new_rules) refresh();
+    if (!scope.renamed_exclusions().empty()) return false;
+    if (approvals.exchange()) scheduler.request_pass();
     const std::vector<Key> released = executor.release();
     finished.insert(finished.end(), released.begin(), released.end());
     if (Result<> scanned = scanner.scan(); !scanned) {
@@ -144,9 +157,12 @@ struct Engine::Parts {
   }
 
   Ports ports;
+  const Flow flow;
   Tree tree;
+  Scope scope;
   DeleteGuard remote_guard;
   DeleteGuard local_guard;
+  Approvals approvals;
   RemoteObserver observer;
   Scanner scanner;
   Failures failures;
@@ -164,7 +180,7 @@ struct Engine::Parts {
   TimePoint reconnect_at;
 };
 
-Engine::Engine(Ports ports, EngineOptions options) : parts_(std::make_unique<Parts>(ports, std::move(options))) {}
+Engine::Engine(Ports ports, const EngineOptions& options) : parts_(std::make_unique<Parts>(ports, options)) {}
 Engine::~Engine() = default;
 
 Result<Duration> Engine::step() {
@@ -181,10 +197,23 @@ std::uint64_t Engine::generation() const {
 void Engine::refresh() { parts_->refresh(); }
 Phase Engine::phase() const { return parts_->phase(); }
 
+const std::map<std::string, std::string>& Engine::renamed_exclusions() const { return parts_->scope.renamed_exclusions(); }
+const std::string& Engine::subfolder() const { return parts_->scope.subfolder(); }
+
+Result<> Engine::accept_renames() {
+  parts_->scope.accept_renames();
+  parts_->scheduler.request_pass();
+  return parts_->commit();
+}
+
 Result<> Engine::approve_deletes() {
+  std::vector<Queue> queues;
   for (DeleteGuard* guard : {&parts_->remote_guard, &parts_->local_guard}) {
-    if (guard->holds()) guard->approve();
+    if (!guard->holds()) continue;
+    guard->approve();
+    queues.push_back(guard->queue());
   }
+  parts_->approvals.add(queues);
   parts_->scheduler.request_pass();
   ++parts_->busy_steps;
   return parts_->commit();
@@ -245,7 +274,7 @@ Explanation Engine::explain(const std::string& path) {
     }
     return explanation;
   }
-  explanation.state = describe(parts.tree, *item, plan(parts.tree, item, parts.ports.clock.wall()));
+  explanation.state = describe(parts.tree, *item, plan(parts.tree, item, parts.ports.clock.wall(), parts.flow));
   if (const auto unreadable = parts.scanner.unreadable().find(item->key); unreadable != parts.scanner.unreadable().end()) {
     explanation.state = unreadable->second;
   } else if (const auto retry = parts.failures.find(*item)) {

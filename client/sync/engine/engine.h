@@ -4,6 +4,7 @@
 // Not thread-safe. What it is constructed with must outlive it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
@@ -28,12 +29,14 @@ struct Ports {
 struct EngineOptions {
   std::string device;               // for the names of conflict copies
   std::uint64_t deletes_max = 100;  // in ten minutes without approval, or 5% of the items if that is more
-  std::size_t page_size = 1000;     // items that one step plans
+  std::size_t page_size = 1000;     // items that one step plans, and entries that it reads again in the hourly sweep
+  Flow flow = Flow::both;
+  std::string top_id = std::string(kRootId);  // of the disk's folder that is synced; the same for all time
 };
 
 class Engine {
  public:
-  Engine(Ports ports, EngineOptions options);
+  Engine(Ports ports, const EngineOptions& options);
   ~Engine();
 
   // Returns how long the caller may wait before the next step, unless a port has something new. An error is final: destroy the
@@ -47,6 +50,13 @@ class Engine {
   // Decide on the deletions that are held now: carry them out, or copy the files back from the side that still has them.
   Result<> approve_deletes();
   Result<> reject_deletes();
+
+  // The new paths of exclusions that were renamed on the server. The engine waits until the filter has them, and
+  // accept_renames() says so.
+  const std::map<std::string, std::string>& renamed_exclusions() const;
+  Result<> accept_renames();
+  // The path in the disk of the folder that is synced; empty while it is unknown.
+  const std::string& subfolder() const;
 
   Phase phase() const;
   // Differs whenever status() may.

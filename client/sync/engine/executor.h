@@ -84,7 +84,7 @@ class Executor {
   std::unordered_map<Key, Running> running_;
   std::size_t running_large_ = 0;
   std::vector<Key> finished_;
-  std::vector<Key> refused_;  // moves and deletions
+  std::vector<Key> refused_;  // moves, deletions and what is forbidden
   std::unordered_map<Key, Download> downloads_;
 };
 

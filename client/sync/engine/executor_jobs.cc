@@ -62,7 +62,11 @@ void Executor::prepare_job(const Op& op) {
     job.content = remote.content;
     job.digest = remote.digest;
     job.size = remote.size;
-    job.path = tree_.path(Side::remote, *op.item).value_or("");
+    job.path = tree_.disk_path(*op.item);
+    if (const auto base = tree_.seen(op.item)) {
+      job.file = *base;
+      job.replaced_digest = op.item->local->digest;
+    }
   } else if (op.type != Op::Type::hash) {
     Item item = *op.item;
     describe_change(op.type, item, job);
@@ -101,10 +105,13 @@ void Executor::describe_change(Op::Type type, Item& item, Job& job) {
     job.action = Job::Action::move;
     sent.change = Sent::Change::move;
     if (type == Op::Type::step_aside) target.name = free_name(Side::remote, item, target.parent, "moving");
+    if (type == Op::Type::rename_remote_conflict) {
+      target.name = free_name(Side::remote, item, target.parent, conflict_label(sent.at, "server"));
+    }
   }
   if (const ItemPtr parent = tree_.get(target.parent)) {
-    job.parent = parent->id;
-    job.path = join_path(tree_.path(Side::remote, *parent).value_or(""), target.name);
+    job.parent = parent->key == kRoot ? tree_.top_id() : parent->id;
+    job.path = join_path(tree_.disk_path(*parent), target.name);
   }
   job.name = target.name;
   sent.place = std::move(target);
@@ -140,9 +147,9 @@ bool Executor::collect() {
       continue;
     }
     const bool is_repeated = failures_.find(*item).has_value();
-    failures_.add(*item, done.result.error());
+    failures_.add(*item, done.result.error(), done.is_forbidden);
     const bool sends_no_file = job.action == Job::Action::remove || job.action == Job::Action::move;
-    if (done.result.error().code == Errc::conflict && sends_no_file) refused_.push_back(done.key);
+    if (done.is_forbidden || (done.result.error().code == Errc::conflict && sends_no_file)) refused_.push_back(done.key);
     if (done.result.error().code != Errc::conflict || !item->local) continue;
     scanner_.mark(item->local->place.parent);
     if (is_repeated && job.action == Job::Action::upload) {

@@ -12,6 +12,7 @@ std::string_view describe_inaction(const Tree& tree, const Item& item) {
     if (state == Location::State::excluded) return "It is excluded from the sync on this computer, and stays on the server.";
     if (state == Location::State::invalid) return "The name of a folder above it cannot be used on this computer.";
   }
+  if (!item.local) return "It is only on the server.";
   return item.synced ? "It is in sync." : "It waits for its folder to be synced.";
 }
 

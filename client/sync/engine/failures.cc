@@ -31,11 +31,12 @@ void add_problem(Problems& problems, const Tree& tree, const Item& item, std::st
   if (problems.count++ < kProblemsShown) problems.first.push_back({tree.shown_path(item), std::string(reason)});
 }
 
-void Failures::add(const Item& item, const Error& error) {
+void Failures::add(const Item& item, const Error& error, bool is_forbidden) {
   if (entries_.empty()) reasons_.clear();
   Failure& failure = entries_[item.key];
   failure.reason = &*reasons_.insert(error.message).first;
   failure.state = state_hash(item);
+  failure.is_forbidden = is_forbidden;
   failure.is_conflict = error.code == Errc::conflict;
   const Duration first = failure.is_conflict ? kFirstConflictRetry : kFirstFailureRetry;
   const Duration delay = first * (1 << std::min(failure.attempts++, 16u));
@@ -51,7 +52,7 @@ std::optional<Failures::Retry> Failures::find(const Item& item) const {
   const bool is_shown = !failure.is_conflict || failure.attempts > kQuietConflicts;
   // A file that is written all the time keeps its delay.
   if (failure.state != state_hash(item) && !(failure.is_conflict && is_shown)) return std::nullopt;
-  return Retry{failure.retry_at, is_shown, *failure.reason};
+  return Retry{failure.retry_at, is_shown, *failure.reason, failure.is_forbidden};
 }
 
 }  // namespace gabion::sync

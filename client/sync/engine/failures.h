@@ -17,7 +17,7 @@ class Failures {
  public:
   explicit Failures(const Clock& clock) : clock_(clock) {}
 
-  void add(const Item& item, const Error& error);
+  void add(const Item& item, const Error& error, bool is_forbidden = false);
   void remove(Key key) { entries_.erase(key); }
   void clear();
 
@@ -25,6 +25,7 @@ class Failures {
     TimePoint at;
     bool is_shown;  // a conflict is not at first, as it is part of syncing a folder that is in use
     std::string_view reason;
+    bool is_forbidden;  // see FinishedJob
   };
   // Empty if the item has not failed, or has changed since.
   std::optional<Retry> find(const Item& item) const;
@@ -36,6 +37,7 @@ class Failures {
     TimePoint retry_at;
     unsigned attempts = 0;
     bool is_conflict = false;
+    bool is_forbidden = false;
   };
 
   const Clock& clock_;

@@ -34,9 +34,13 @@ bool needs_comparing(const Remote& remote, const Local& local) {
   return remote.digest.empty() && remote.size == local.stamp.size;
 }
 
+Op left_on_server(const ItemPtr& item) {
+  return {Type::unsyncable, item, nullptr, "It was changed, moved or deleted on the server, and this folder only uploads."};
+}
+
 class Planner {
  public:
-  explicit Planner(const Tree& tree) : tree_(tree) {}
+  Planner(const Tree& tree, Flow flow) : tree_(tree), flow_(flow) {}
 
   Op plan(const ItemPtr& item) const {
     if (item->kind == Kind::other || (!item->local && !item->remote)) return {Type::idle, item};
@@ -53,23 +57,39 @@ class Planner {
     if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
     if (!is_there) return gone_remotely(item);
     if (const ItemPtr saved = saved_over(*item)) return {Type::keep_name, item, saved};
+    if (Op rescue = keep_edit_out_of_backup(item); is_active(rescue)) return rescue;
 
     Op for_place = merge_place(item, here);
     if (is_active(for_place) || item->kind == Kind::folder) return for_place;
     const Op for_content = merge_content(item);
-    return is_active(for_content) ? for_content : for_place;
+    return is_active(for_content) || for_place.type == Type::rest ? for_content : for_place;
   }
 
  private:
   // The new file that a program has put in the place of this one, after renaming that aside.
   ItemPtr saved_over(const Item& item) const {
     if (item.kind != Kind::file || !item.synced || !item.local || !item.remote) return nullptr;
+    if (planted(Bug::sync_node_follows_backup)) return nullptr;
     const Place &was = item.synced->place, &is = item.local->place;
     if (is.parent != was.parent || is == item.remote->place || !is_aside_name(was.name, is.name)) return nullptr;
     if (std::ranges::count(item.sent, Sent::Change::move, &Sent::change) != 0) return nullptr;
     ItemPtr next = tree_.at(Side::local, was);
     const bool is_new = next && next->kind == Kind::file && !next->synced && !next->remote && next->sent.empty();
     return is_new ? next : nullptr;
+  }
+
+  // One side has renamed the file to a backup's name while the other has edited it. Merged, the edit would be out of sight.
+  static Op keep_edit_out_of_backup(const ItemPtr& item) {
+    const std::string &here = item->local->place.name, &there = item->remote->place.name, &was = item->synced->place.name;
+    if (item->kind != Kind::file || planted(Bug::sync_node_follows_backup)) return {Type::rest, item};
+    if (!was.empty() && here != was && is_aside_name(there, here) && remote_edited(*item)) return {Type::unsync, item};
+    if (there == was || !is_aside_name(here, there) || item->local->digest == item->synced->digest) return {Type::rest, item};
+    return {item->local->digest.empty() ? Type::hash : Type::unsync, item};
+  }
+
+  // The disk's ignore rules also reach a folder that only uploads.
+  bool takes_from_server(const Item& item) const {
+    return flow_ != Flow::upload || (item.kind == Kind::file && item.remote->place.name == kSharedIgnoreFile);
   }
 
   // The server's copy of an ignored or excluded item is treated as absent.
@@ -99,6 +119,8 @@ class Planner {
     if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::remote, item->local->place);
     if (occupant) return free_remote_name(item, occupant);
+    if (flow_ == Flow::download)
+      return {Type::unsyncable, item, nullptr, "It is not on the server, and this folder only downloads."};
     return {lacks_rules(*item) ? Type::wait : Type::create, item};
   }
 
@@ -121,7 +143,8 @@ class Planner {
   }
 
   Op only_remote(const ItemPtr& item, const Location& there) const {
-    if (there.state != State::included && there.inherited) {
+    if ((there.state != State::included && there.inherited) ||
+        (flow_ == Flow::upload && !is_on_both_sides(item->remote->place.parent))) {
       // A folder queues its children when it is created or bound.
       const ItemPtr folder = tree_.get(item->remote->place.parent);
       return {folder && folder->synced ? Type::idle : Type::rest, item};
@@ -129,6 +152,7 @@ class Planner {
     if (there.state == State::invalid) return {Type::unsyncable, item, nullptr, "Its name cannot be used on this computer."};
     if (there.state != State::included || !is_on_both_sides(item->remote->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::local, item->remote->place);
+    if (!occupant && !takes_from_server(*item)) return {Type::idle, item};
     if (!occupant) return {item->kind == Kind::folder ? Type::make_folder : Type::download, item};
     if (occupant->kind == item->kind && !is_on_server(*occupant)) {
       if (item->kind == Kind::folder) return {Type::bind, item, occupant};
@@ -136,7 +160,9 @@ class Planner {
       if (occupant->local->digest == item->remote->digest) return {Type::bind, item, occupant};
       if (needs_comparing(*item->remote, *occupant->local)) return {Type::compare, item};
     }
-    return free_local_name(item, occupant);
+    if (takes_from_server(*item)) return free_local_name(item, occupant);
+    const bool wants_name = occupant->kind != Kind::other && (!occupant->synced || pushes_move(*occupant));
+    return {wants_name ? Type::rename_remote_conflict : Type::idle, item};
   }
 
   // One side has moved the file to `place`, out of a folder that the side `deleting` has deleted.
@@ -153,6 +179,7 @@ class Planner {
     const ItemPtr successor = tree_.at(Side::local, item->remote->place);
     const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote;
     if (is_back && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
+    if (flow_ == Flow::download) return {Type::unsync, item};
 
     if (item->kind == Kind::file) {
       const bool stays = remote_edited(*item) || has_left_deleted_folder(*item, item->remote->place, Side::local);
@@ -172,7 +199,8 @@ class Planner {
       if (item->local->digest.empty()) return {Type::hash, item};
       const bool is_edited = item->local->digest != item->synced->digest && !planted(Bug::sync_delete_beats_edit);
       const bool is_filed = !item->remote && has_left_deleted_folder(*item, item->local->place, Side::remote);
-      return {is_edited || is_filed ? Type::unsync : Type::delete_locally, item};
+      if (is_edited || is_filed) return {Type::unsync, item};
+      return flow_ == Flow::upload ? left_on_server(item) : Op{Type::delete_locally, item};
     }
     bool stays = false;
     bool waits = false;
@@ -190,11 +218,12 @@ class Planner {
     });
     if (has_resting && !stays) return {Type::wake_children, item};
     if (stays) return {Type::unsync, item};
+    if (flow_ == Flow::upload) return left_on_server(item);
     if (waits) return {Type::wait, item};
     return {Type::delete_locally, clutter ? clutter : item};
   }
 
-  static Op merge_content(const ItemPtr& item) {
+  Op merge_content(const ItemPtr& item) const {
     const Local& local = *item->local;
     const Remote& remote = *item->remote;
     const Synced& base = *item->synced;
@@ -202,18 +231,23 @@ class Planner {
     const bool edited_there = remote_edited(*item);
     const bool edited_here = local.digest != base.digest;
     if (local.digest == (edited_there ? remote.digest : base.digest)) return merge_attributes(item);
-    if (!edited_here) return {Type::download, item};
+    if (!edited_here) return takes_from_server(*item) ? Op{Type::download, item} : left_on_server(item);
+    if (!edited_there && flow_ == Flow::download) return {Type::unsync, item};
     if (!edited_there || planted(Bug::sync_local_edit_wins)) return {Type::upload, item};
     if (planted(Bug::sync_remote_edit_wins)) return {Type::download, item};
     return {needs_comparing(remote, local) ? Type::compare : Type::unsync, item};
   }
 
   // Of a file that has the same bytes on both sides.
-  static Op merge_attributes(const ItemPtr& item) {
+  Op merge_attributes(const ItemPtr& item) const {
     const Synced& base = *item->synced;
     if (item->local->stamp.attributes != item->remote->attributes) {
-      if (item->remote->attributes != base.remote_attributes) return {Type::set_attributes, item};
-      if (item->local->stamp.attributes != base.local_attributes) return {Type::upload, item};
+      const bool is_changed_there = item->remote->attributes != base.remote_attributes;
+      if (is_changed_there && flow_ != Flow::upload) return {Type::set_attributes, item};
+      if (item->local->stamp.attributes != base.local_attributes) {
+        return {flow_ == Flow::download ? Type::set_attributes : Type::upload, item};
+      }
+      if (is_changed_there) return {Type::idle, item};
     }
     Synced agreed = agreed_base(*item);
     agreed.place = base.place;
@@ -222,7 +256,8 @@ class Planner {
 
   Op merge_place(const ItemPtr& item, const Location& here) const {
     if (item->local->place == item->remote->place) return {remote_moved(*item) ? Type::agree_on_place : Type::rest, item};
-    return remote_moved(*item) ? pull_move(item) : push_move(item, here);
+    if (remote_moved(*item)) return flow_ == Flow::upload ? left_on_server(item) : pull_move(item);
+    return flow_ == Flow::download ? Op{Type::forget_place, item} : push_move(item, here);
   }
 
   bool can_move(Side side, const Item& item, const Place& target) const {
@@ -265,7 +300,10 @@ class Planner {
   Op free_remote_name(const ItemPtr& item, const ItemPtr& occupant) const {
     if (!is_on_server(*occupant)) return {Type::unsyncable, item, nullptr, "An ignored entry has its name on the server."};
     if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
-    if (planted(Bug::sync_no_swap)) return {Type::wait, item};
+    if (flow_ == Flow::download || planted(Bug::sync_no_swap)) return {Type::wait, item};
+    if (flow_ == Flow::upload && occupant->synced && occupant->local && remote_moved(*occupant)) {
+      return {Type::rename_remote_conflict, occupant};
+    }
     const bool is_stuck = pushes_move(*occupant) && tree_.path(Side::local, *occupant) &&
                           !can_move(Side::remote, *occupant, occupant->local->place);
     // What a deleted folder still contains may be waiting to move into the item.
@@ -281,6 +319,7 @@ class Planner {
       return {Type::unsyncable, item, nullptr, "An entry that is not synced has its name on this computer."};
     }
     if (!occupant->synced) return {Type::rename_conflict, occupant};
+    if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
     const Op parking{Type::park, occupant, tree_.get(occupant->local->place.parent)};
     if (!is_on_server(*occupant)) {
       const bool is_emptying = occupant->kind == Kind::folder && gone_remotely(occupant).type == Type::wait;
@@ -291,13 +330,14 @@ class Planner {
   }
 
   const Tree& tree_;
+  const Flow flow_;
 };
 
 }  // namespace
 
-Op plan(const Tree& tree, const ItemPtr& item, WallMicros now) {
+Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (!item->sent.empty() && item->sent.back().at + kSentLifetime < now) return {Type::expire_sent, item};
-  Op op = Planner(tree).plan(item);
+  Op op = Planner(tree, flow).plan(item);
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
   return op;
 }

@@ -2,6 +2,7 @@
 //
 // Content and place are merged separately. A side that differs from the merge base has changed and is copied to the other. If
 // both have changed, the server's place wins, and both contents are kept. An edit beats a deletion, and a deletion beats a move.
+// With Flow::download, the user's changes are set aside and undone. With Flow::upload, those of the server are only listed.
 // docs/design/sync.md has the table and the reasons.
 #pragma once
 
@@ -37,6 +38,7 @@ struct Op {
     upload,
     move_remotely,  // to its local place
     step_aside,     // to a temporary name on the server
+    rename_remote_conflict,
     delete_remotely,
 
     // Changes of the folder
@@ -55,6 +57,6 @@ struct Op {
   std::string_view reason = {};
 };
 
-Op plan(const Tree& tree, const ItemPtr& item, WallMicros now);
+Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow);
 
 }  // namespace gabion::sync

@@ -104,7 +104,7 @@ bool RemoteObserver::is_another_disk() {
 // The disk may have gone back in time. Its older files must not count as edits, so the merge base goes.
 Result<> RemoteObserver::merge_with_foreign_disk() {
   is_another_disk_ = is_another_disk_ || is_another_disk();
-  if (is_another_disk_) {
+  if (is_another_disk_ && !planted(Bug::sync_fill_other_disk)) {
     return Error(
         Errc::conflict,
         "The disk has none of the files that were synced, so it may be another one of the same name. To merge the folder "
@@ -134,6 +134,8 @@ void RemoteObserver::note_if_earlier(const Item& item, const RemoteNode& node) {
 
 // In a listing, a node may come before its folder.
 Key RemoteObserver::key_of_folder(const std::string& id) {
+  if (id == tree_.top_id()) return kRoot;
+  if (id == kRootId) return kOutside;
   if (const ItemPtr folder = tree_.store().with_id(id)) return folder->key;
   Item folder;
   folder.key = tree_.store().new_key();
@@ -195,7 +197,10 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
   std::ranges::partition(requests, [&](const Sent& sent) { return sent.attributes == remote.attributes; });
   for (const Sent& sent : requests) {
     const Synced base{remote.place, remote.content, sent.digest, sent.attributes, sent.attributes};
-    const bool has_content = remote.digest == sent.digest && (!item.remote || item.remote->content != remote.content);
+    // A change of the attributes alone leaves the content's id.
+    const bool is_written = !item.remote || item.remote->content != remote.content ||
+                            (item.remote->attributes != remote.attributes && sent.attributes == remote.attributes);
+    const bool has_content = remote.digest == sent.digest && is_written;
     Event event{clock_.wall(), Event::What::uploaded, {}, {}};
     if (sent.change == Sent::Change::create && !item.synced && has_content && remote.place == sent.place) {
       item.synced = base;

@@ -50,7 +50,8 @@ Result<std::vector<std::string>> read_ignore_files(Files& files, const std::stri
 
 }  // namespace
 
-Scanner::Scanner(Tree& tree, Files& files, const Clock& clock) : tree_(tree), files_(files), clock_(clock) {
+Scanner::Scanner(Tree& tree, Files& files, const Clock& clock, std::size_t swept_per_round)
+    : tree_(tree), files_(files), clock_(clock), swept_per_round_(swept_per_round) {
   for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
     const Placing& intent = *item->placing;
     if (item->kind == Kind::folder) placed_folders_[{intent.base.place.parent, intent.base.place.name}] = item->key;
@@ -68,6 +69,7 @@ void Scanner::mark(Key folder) {
 void Scanner::mark_everything() {
   listed_.clear();
   round_.clear();
+  sweep_.clear();
   is_in_round_ = false;
   reads_everything_ = true;
   everything_at_ = clock_.now();
@@ -76,7 +78,7 @@ void Scanner::mark_everything() {
 
 TimePoint Scanner::next_round() const {
   if (is_in_round_ || reads_everything_) return clock_.now();
-  TimePoint due = everything_at_ + kRescanInterval;
+  TimePoint due = sweep_.empty() ? everything_at_ + kRescanInterval : round_ended_;
   if (!dirty_.empty()) due = std::min(due, dirty_since_ + kDebounce);
   if (is_looking()) due = std::min(due, std::max(concludes_at_, round_ended_ + kDebounce));
   if (!unreadable_.empty()) due = std::min(due, round_ended_ + kUnreadableRetry);
@@ -88,12 +90,20 @@ Result<> Scanner::scan() {
   if (!is_in_round_) {
     const LocalChanges changes = files_.take_changes();
     for (const Key folder : changes.folders) mark(folder);
-    if (changes.everything || clock_.now() >= everything_at_ + kRescanInterval) mark_everything();
+    if (changes.everything) mark_everything();
+    if (sweep_.empty() && clock_.now() >= everything_at_ + kRescanInterval) {
+      sweep_.push_back(kRoot);
+      everything_at_ = clock_.now();
+    }
     if (!reads_everything_ && clock_.now() < next_round()) return {};
     begin_round();
   }
   for (std::size_t entries = 0; entries < kEntriesPerStep;) {
-    if (round_.empty() && !resume_postponed()) return end_round();
+    if (round_.empty() && !resume_postponed()) {
+      if (sweep_.empty() || swept_ >= swept_per_round_) return end_round();
+      entries += sweep_next();
+      continue;
+    }
     const Key key = round_.back();
     round_.pop_back();
     entries += 1 + read(key);
@@ -101,7 +111,27 @@ Result<> Scanner::scan() {
   return {};
 }
 
+std::size_t Scanner::sweep_next() {
+  const Key key = sweep_.back();
+  sweep_.pop_back();
+  const std::uint64_t missing_before = went_missing_;
+  const std::size_t entries = 1 + read(key);
+  swept_ += entries;
+  if (went_missing_ != missing_before) {
+    mark_everything();
+    begin_round();
+    return entries;
+  }
+  // Those without an inode number are read with their parent.
+  tree_.store().for_children(Side::local, key, [&](const ItemPtr& child) {
+    if (child->kind == Kind::folder && child->local->stamp.identity.inode != 0) sweep_.push_back(child->key);
+    return true;
+  });
+  return entries;
+}
+
 void Scanner::begin_round() {
+  swept_ = 0;
   is_in_round_ = true;
   is_complete_ = true;
   round_began_ = clock_.now();
@@ -231,6 +261,7 @@ void Scanner::set_missing(Key key) {
   const ItemPtr before = tree_.get(key);
   if (!before) return;
   if (before->kind == Kind::other) return tree_.drop_local(key, Tree::Base::keep);
+  ++went_missing_;
   Item item = *before;
   item.local->former_parent = std::exchange(item.local->place.parent, kMissing);
   missing_.erase(key);

@@ -3,6 +3,9 @@
 // It reads folders in rounds, and nothing is planned during one. An entry that has left its folder is *missing*, not deleted: it
 // may be found in another folder by its identity, or an editor may put a new file in its place. Only a later round that had no
 // such luck and read all it had to concludes that the entry is gone. A folder that cannot be read keeps its entries.
+//
+// The hourly sweep reads all folders again, a few in each round, so that transfers go on. If it finds an entry missing, events
+// were lost, and that round reads everything.
 #pragma once
 
 #include <deque>
@@ -20,7 +23,7 @@ namespace gabion::sync {
 
 class Scanner {
  public:
-  Scanner(Tree& tree, Files& files, const Clock& clock);
+  Scanner(Tree& tree, Files& files, const Clock& clock, std::size_t swept_per_round);
 
   void mark(Key folder);
   void mark_everything();
@@ -41,6 +44,7 @@ class Scanner {
   void begin_round();
   // Returns the number of entries.
   std::size_t read(Key key);
+  std::size_t sweep_next();
   void read_rules(Key key, const std::string& folder, const std::vector<Entry>& entries);
   void classify(const ItemPtr& item, const std::string& folder, std::vector<Entry>& entries) const;
   void reconcile(Key folder, const std::vector<Entry>& entries);
@@ -59,6 +63,7 @@ class Scanner {
   Tree& tree_;
   Files& files_;
   const Clock& clock_;
+  const std::size_t swept_per_round_;  // entries
 
   std::set<Key> dirty_;  // for the next round
   TimePoint dirty_since_;
@@ -78,6 +83,9 @@ class Scanner {
   bool has_new_rules_ = false;  // by which the folders below them have not been read
   bool reads_everything_ = true;
   std::deque<Key> round_;
+  std::vector<Key> sweep_;
+  std::size_t swept_ = 0;                                // in this round
+  std::uint64_t went_missing_ = 0;                       // ever
   std::map<Key, std::optional<std::string>> postponed_;  // with the path that did not lead to the folder
   TimePoint round_began_;
   TimePoint round_ended_;

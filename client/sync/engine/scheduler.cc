@@ -21,8 +21,15 @@ void retry_at(Scheduler::Findings& findings, TimePoint at, bool soon) {
 
 }  // namespace
 
-Scheduler::Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock, std::size_t page_size)
-    : tree_(tree), executor_(executor), failures_(failures), guards_(guards), clock_(clock), page_size_(page_size) {}
+Scheduler::Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock,
+                     const EngineOptions& options)
+    : tree_(tree),
+      executor_(executor),
+      failures_(failures),
+      guards_(guards),
+      clock_(clock),
+      page_size_(options.page_size),
+      flow_(options.flow) {}
 
 TimePoint Scheduler::next_page() const {
   if (is_in_pass_) return executor_.has_room() ? TimePoint::min() : TimePoint::max();
@@ -81,8 +88,16 @@ void Scheduler::schedule(Key key, Findings& findings) {
   for (int turn = 0; turn < kOpsPerTurn; ++turn) {
     const ItemPtr item = tree_.get(key);
     if (!item || std::ranges::find(kPlannedQueues, item->queue) == kPlannedQueues.end()) return failures_.remove(key);
-    if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall()), findings)) return;
+    if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall(), flow_of(*item)), findings)) return;
   }
+}
+
+// A change that the server has forbidden is set aside and undone. A new file keeps failing.
+Flow Scheduler::flow_of(const Item& item) {
+  const auto retry = flow_ == Flow::both && item.synced ? failures_.find(item) : std::nullopt;
+  if (!retry || !retry->is_forbidden) return flow_;
+  failures_.remove(item.key);
+  return Flow::download;
 }
 
 bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) {

@@ -25,7 +25,7 @@ class Scheduler {
     TimePoint retry_at = TimePoint::max();
   };
 
-  Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock, std::size_t page_size);
+  Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock, const EngineOptions& options);
 
   // `finished` has the items whose jobs have ended. They come first, so that each goes through its steps without waiting for a
   // pass.
@@ -43,6 +43,7 @@ class Scheduler {
   void begin_pass();
   void end_pass();
   void schedule(Key key, Findings& findings);
+  Flow flow_of(const Item& item);
   // Returns whether the item should be planned again at once.
   bool dispatch(const Item& planned, const Op& op, Findings& findings);
   bool is_being_written(const Item& item, Findings& findings);
@@ -54,6 +55,7 @@ class Scheduler {
   Guards guards_;
   const Clock& clock_;
   std::size_t page_size_;
+  Flow flow_;
 
   bool is_requested_ = true;
   bool is_in_pass_ = false;

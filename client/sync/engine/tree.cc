@@ -50,7 +50,7 @@ Synced agreed_base(const Item& item) {
   return {item.remote->place, item.remote->content, item.local->digest, item.remote->attributes, item.local->stamp.attributes};
 }
 
-Tree::Tree(Store& store, const Filter& filter) : store_(store), filter_(filter) {
+Tree::Tree(Store& store, const Filter& filter, std::string top_id) : store_(store), filter_(filter), top_id_(std::move(top_id)) {
   if (store_.get(kRoot)) return;
   Item root;
   root.key = kRoot;
@@ -97,11 +97,11 @@ bool Tree::is_within(Side side, Key key, Key ancestor) const {
   return true;
 }
 
-std::optional<std::vector<ItemPtr>> Tree::ancestors(Side side, const Item& item) const {
+std::optional<std::vector<ItemPtr>> Tree::ancestors(Side side, const Item& item, Key top) const {
   if (!has_side(side, item)) return std::nullopt;
   std::vector<ItemPtr> chain;
   if (item.key == kRoot) return chain;
-  for (Key key = place_on(side, item).parent; key != kRoot; key = place_on(side, *chain.back()).parent) {
+  for (Key key = place_on(side, item).parent; key != top; key = place_on(side, *chain.back()).parent) {
     ItemPtr parent = key > kRoot && chain.size() < kDepthMax ? get(key) : nullptr;
     if (!parent || !has_side(side, *parent) || parent->kind != Kind::folder) return std::nullopt;
     chain.push_back(std::move(parent));
@@ -109,8 +109,20 @@ std::optional<std::vector<ItemPtr>> Tree::ancestors(Side side, const Item& item)
   return chain;
 }
 
-std::optional<std::string> Tree::path(Side side, const Item& item) const {
-  const auto chain = ancestors(side, item);
+std::optional<std::string> Tree::path(Side side, const Item& item) const { return path_from(kRoot, side, item); }
+
+std::optional<std::string> Tree::outer_path(const Item& item) const { return path_from(kOutside, Side::remote, item); }
+
+std::string Tree::disk_path(const Item& item) const {
+  std::string inner = path(Side::remote, item).value_or("");
+  const ItemPtr top = top_id_ == kRootId ? nullptr : store_.with_id(top_id_);
+  if (!top) return inner;
+  const std::string outer = outer_path(*top).value_or("");
+  return inner.empty() ? outer : join_path(outer, inner);
+}
+
+std::optional<std::string> Tree::path_from(Key top, Side side, const Item& item) const {
+  const auto chain = ancestors(side, item, top);
   if (!chain) return std::nullopt;
   std::string path;
   for (std::size_t i = chain->size(); i-- > 0;) path.append(place_on(side, *(*chain)[i]).name).push_back('/');
@@ -144,12 +156,17 @@ Verdict Tree::judge(const std::vector<ScopedFilter>& filters, std::string_view p
   const auto ignores = [&](const ScopedFilter& each) {
     return each.filter->judge(path.substr(each.offset), is_folder) == Verdict::ignored;
   };
-  return std::ranges::any_of(filters, ignores) ? Verdict::ignored : verdict;
+  const auto ignores_from_above = [&](const OuterRules& each) {
+    return each.filter->judge(each.prefix + std::string(path), is_folder) == Verdict::ignored;
+  };
+  const bool is_ignored = std::ranges::any_of(filters, ignores) || std::ranges::any_of(outer_rules_, ignores_from_above);
+  return is_ignored ? Verdict::ignored : verdict;
 }
 
 Location Tree::locate(Side side, const Item& item) const {
   Location location;
   const auto chain = ancestors(side, item);
+  if (!chain && side == Side::remote && ancestors(side, item, kOutside)) return {Location::State::excluded, true, {}};
   if (!chain) return location;
   location.state = Location::State::included;
   if (item.key == kRoot) return location;

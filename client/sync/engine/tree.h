@@ -50,9 +50,19 @@ struct ScopedFilter {
   std::size_t offset = 0;
 };
 
+// The ignore files of a folder above the synced subfolder.
+struct OuterRules {
+  std::string prefix;  // the subfolder's path from there, with a slash
+  std::shared_ptr<const Filter> filter;
+};
+
 class Tree {
  public:
-  Tree(Store& store, const Filter& filter);
+  // `top_id` is the node on the server that the root stands for. What is outside it counts as excluded.
+  Tree(Store& store, const Filter& filter, std::string top_id);
+
+  const std::string& top_id() const { return top_id_; }
+  void set_outer_rules(std::vector<OuterRules> rules) { outer_rules_ = std::move(rules); }
 
   Store& store() const { return store_; }
   const Filter& filter() const { return filter_; }
@@ -78,6 +88,10 @@ class Tree {
   bool is_within(Side side, Key key, Key ancestor) const;
   // Empty if the item is not below the root on that side.
   std::optional<std::string> path(Side side, const Item& item) const;
+  // The path in the disk of an item outside the synced subfolder, or of that subfolder.
+  std::optional<std::string> outer_path(const Item& item) const;
+  // The path in the disk of an item that is synced.
+  std::string disk_path(const Item& item) const;
   Location locate(Side side, const Item& item) const;
   // The local path, or else the one on the server.
   std::string shown_path(const Item& item) const;
@@ -102,14 +116,17 @@ class Tree {
   void undo_deletions(Queue queue);
 
  private:
-  // From the item up to, but without, the root.
-  std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item) const;
+  // From the item up to, but without, `top`.
+  std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item, Key top = kRoot) const;
+  std::optional<std::string> path_from(Key top, Side side, const Item& item) const;
 
   // `length` is that of the folder's path.
   void add_filter(std::vector<ScopedFilter>& filters, Key folder, std::size_t length) const;
 
   Store& store_;
   const Filter& filter_;
+  const std::string top_id_;
+  std::vector<OuterRules> outer_rules_;
   std::map<Key, FolderRules> folder_rules_;
   std::uint64_t version_ = 0;
 };

@@ -118,6 +118,17 @@ Result<DiskEntry> Account::find(const std::string& disk, const std::string& path
   return for_command(read_entry(document));
 }
 
+Result<DiskEntry> Account::find_node(const std::string& disk, const std::string& id) {
+  Request request("GET", api_path(disk, "node"), Access::read);
+  request.query["node"] = id_text(id);
+  TRY(const json::object document, for_command(parts_->caller.send_for_json(request)));
+  return for_command(read_entry(document));
+}
+
+Result<> Account::create_folder(const std::string& disk, const std::string& path) {
+  return parts_->run(disk, {{"op", "mkdir"}, {"path", path}});
+}
+
 Result<Link> Account::create_link(const std::string& disk, const std::string& path, const LinkOptions& options) {
   json::object body{{"path", path}, {"access", options.access}};
   if (!options.code.empty()) body["code"] = options.code;

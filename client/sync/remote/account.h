@@ -76,6 +76,9 @@ class Account {
   Result<> create_disk(const std::string& name);
 
   Result<DiskEntry> find(const std::string& disk, const std::string& path);
+  Result<DiskEntry> find_node(const std::string& disk, const std::string& id);
+  // With the folders above it.
+  Result<> create_folder(const std::string& disk, const std::string& path);
   Result<Link> create_link(const std::string& disk, const std::string& path, const LinkOptions& options);
   // The newest first, at most kEntriesMax. The file may be deleted.
   Result<std::vector<DiskEntry>> history(const std::string& disk, const std::string& path);

@@ -1,8 +1,11 @@
 #include "client/sync/remote/change_feed.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 
+#include "client/sync/filter.h"
 #include "client/sync/remote/responses.h"
+#include "common/encoding.h"
 
 namespace gabion::sync::remote {
 namespace {
@@ -78,6 +81,31 @@ Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
   if (watched_ == cursor) has_news_ = false;
   has_changed_.notify_all();
   return page;
+}
+
+Result<std::string> ChangeFeed::read_ignore_file(const std::string& path, const std::string& revision) {
+  Request request("GET", object_path(disk_, path), Access::read);
+  request.query["versionId"] = revision;
+  auto response = reader_.send(request);
+  if (!response)
+    return Error(response.error().reason == "AccessDenied" ? Errc::denied : Errc::unavailable, response.error().message);
+  if (response->revision != revision) return malformed_response();
+  if (response->body.size() > kIgnoreFileBytesMax) return Error(Errc::too_large, "It is larger than 256 KiB.");
+  return std::move(response->body);
+}
+
+Result<std::vector<std::string>> ChangeFeed::approvals() {
+  TRY(const json::object document, reader_.send_for_json(Request("GET", api_path(disk_, "approvals"), Access::read)));
+  return read_approvals(document);
+}
+
+Result<> ChangeFeed::send_approval(const std::string& approval) {
+  Request request("POST", api_path(disk_, "approvals"), Access::read);
+  request.body = Body(json::serialize(json::object{{"approval", base64_encode(as_bytes(approval))}}));
+  const auto sent = reader_.send_for_json(request);
+  // A server that lacks the route is not asked again.
+  if (sent || sent.error().reason == "NoSuchRoute") return {};
+  return feed_error(sent.error());
 }
 
 // A poll that is waiting with an earlier cursor stays: any change ends it too.

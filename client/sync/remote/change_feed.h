@@ -22,6 +22,9 @@ class ChangeFeed final : public Feed {
   Result<ListingPage> list(const std::string& page) override;
   Result<FeedPage> changes(const std::string& cursor) override;
   bool has_news(const std::string& cursor) override;
+  Result<std::string> read_ignore_file(const std::string& path, const std::string& revision) override;
+  Result<std::vector<std::string>> approvals() override;
+  Result<> send_approval(const std::string& approval) override;
   std::string new_id() override { return ids_.next(); }
 
   void stop();

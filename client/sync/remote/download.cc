@@ -1,7 +1,9 @@
-// Downloading a file. It continues where an earlier attempt or process has stopped.
+// Downloading a file, without the pieces that its local version has. It continues where an earlier attempt or process has
+// stopped.
 #include <fmt/format.h>
 
 #include <boost/json/serialize.hpp>
+#include <map>
 
 #include "client/sync/remote/responses.h"
 #include "client/sync/remote/work.h"
@@ -18,6 +20,44 @@ std::string staging_name(const Job& job) {
   return fmt::format("{}-{}", id_text(job.node), hex_encode(as_bytes(sha256(as_bytes(job.content)).substr(0, kContentBytes))));
 }
 
+// The version of the file that the download is to replace.
+class LocalPieces {
+ public:
+  explicit LocalPieces(const Work& work) {
+    if (work.job.size <= kSmallFileMax || work.job.file.stamp.size <= kSmallFileMax) return;
+    auto file = work.context.files.open(work.job.file);
+    if (!file) return;
+    file_ = *std::move(file);
+    std::optional<Outline> outline = work.context.state.outline(work.job.replaced_digest);
+    if (!outline) {
+      Outcome<Outline> made = outline_file(work, *file_);
+      if (!made) return;
+      outline = *std::move(made);
+    }
+    std::uint64_t offset = 0;
+    for (const Outline::Piece& piece : outline->pieces) {
+      offsets_.try_emplace(piece.fingerprint, offset);
+      offset += piece.length;
+    }
+  }
+
+  bool empty() const { return offsets_.empty(); }
+
+  // Empty unless the file has the piece now. Valid until the next call.
+  ByteView read(const Outline::Piece& piece) {
+    const auto found = offsets_.find(piece.fingerprint);
+    if (found == offsets_.end()) return {};
+    buffer_.resize(piece.length);
+    const std::string_view wanted(piece.fingerprint.data(), piece.fingerprint.size());
+    return file_->read(found->second, buffer_) && sha256(buffer_).starts_with(wanted) ? ByteView(buffer_) : ByteView();
+  }
+
+ private:
+  std::unique_ptr<FileReader> file_;
+  std::map<Outline::Fingerprint, std::uint64_t> offsets_;
+  std::vector<std::byte> buffer_;
+};
+
 class Download {
  public:
   Download(const Work& work, StagedWriter& writer) : work_(work), job_(work.job), writer_(writer), outliner_(job_.size) {}
@@ -26,17 +66,47 @@ class Download {
     const auto read = [this](std::uint64_t offset, MutableBytes out) { return writer_.read(offset, out); };
     TRY_OK(read_into(outliner_, work_, writer_.size(), read));
     work_.done = writer_.size();
-    TRY_OK(work_.caller.retry([this] { return fetch_rest(); }));
+    TRY_OK(reuse_local_pieces());
+    TRY_OK(fetch_until(job_.size));
     return outliner_.finish();
   }
 
  private:
-  Outcome<> fetch_rest() {
+  // Stops early if the server does not tell the pieces.
+  Outcome<> reuse_local_pieces() {
+    LocalPieces local(work_);
+    while (!local.empty() && writer_.size() < job_.size) {
+      std::uint64_t offset = writer_.size();
+      Request request("GET", api_path(work_.context.disk, "outline"), Access::read);
+      request.query = {{"path", job_.path}, {"revision", job_.revision}, {"offset", std::to_string(offset)}};
+      const auto document = work_.caller.send_for_json(request);
+      const auto pieces = document ? read_pieces(*document) : document.error();
+      if (!pieces || pieces->empty()) break;
+      for (const Outline::Piece& piece : *pieces) {
+        if (work_.caller.connection().is_interrupted()) return interrupted();
+        if (piece.length > job_.size - offset) return {};
+        if (const ByteView bytes = local.read(piece); !bytes.empty()) {
+          TRY_OK(fetch_until(offset));
+          if (writer_.size() == offset) TRY_OK(append(bytes));
+        }
+        offset += piece.length;
+      }
+      TRY_OK(fetch_until(offset));
+    }
+    return {};
+  }
+
+  Outcome<> fetch_until(std::uint64_t end) {
+    return writer_.size() >= end ? Outcome<>() : work_.caller.retry([&] { return attempt_until(end); });
+  }
+
+  Outcome<> attempt_until(std::uint64_t end) {
     const std::uint64_t from = writer_.size();
-    if (from == job_.size) return {};
+    if (from >= end) return {};
     Request request("GET", object_path(work_.context.disk, job_.path), Access::read);
     request.query["versionId"] = job_.revision;
     if (from != 0) request.headers["range"] = fmt::format("bytes={}-", from);
+    if (end != job_.size) request.headers["range"] = fmt::format("bytes={}-{}", from, end - 1);
     request.obeys_limits = true;
     // A proxy may ignore the range and send the whole file.
     std::uint64_t to_skip = from;
@@ -47,7 +117,7 @@ class Download {
       return append(bytes.subspan(skipped));
     };
     const Outcome<Response> response = work_.caller.attempt(request);
-    if (response && writer_.size() == job_.size) return {};
+    if (response && writer_.size() >= end) return {};
     Failure failure = response ? transient("The server sent only a part of the file.") : response.error();
     failure.made_progress = writer_.size() > from;
     return failure;

@@ -34,7 +34,8 @@ constexpr Meaning kMeanings[] = {
     {"NoSuchRoute", Errc::unavailable, kNoDiskApi},
     {"InvalidBucketName", Errc::unavailable, kNoDiskApi},
     {"QuotaExceeded", Errc::exhausted,
-     "The quota on the server is full. Delete files and empty the trash, or ask for more space."},
+     "The quota on the server is full. In the web application, erase earlier versions or empty the trash; or ask for more "
+     "space."},
     {"NoSuchKey", Errc::conflict, kNodeGone},
     {"NoSuchVersion", Errc::conflict, "This version of the file does not exist on the server."},
     {"BadDigest", Errc::conflict, "The file changed while it was being uploaded."},
@@ -77,6 +78,7 @@ Failure describe_refusal(const Refusal& refusal, Access access) {
 Failure explain(const Refusal& refusal, Access access) {
   Failure failure = describe_refusal(refusal, access);
   failure.reason = refusal.code;
+  failure.is_forbidden = access == Access::write && refusal.code == "AccessDenied";
   return failure;
 }
 

@@ -17,6 +17,7 @@ struct Failure : Error {
   std::string reason;          // the server's error code
   bool is_transient = false;   // the same request may succeed in a moment
   bool made_progress = false;  // a repetition has less to do
+  bool is_forbidden = false;   // the user may not make this change
 };
 
 template <class T = void>

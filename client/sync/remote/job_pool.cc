@@ -24,8 +24,9 @@ Error stopped_in_time() { return {Errc::conflict, "The job was stopped."}; }
 
 FinishedJob finished_job(Key key, Outcome<JobOutput> outcome) {
   if (outcome) return {key, *std::move(outcome)};
-  return {key,
-          outcome.error().code == Errc::cancelled ? stopped_in_time() : Error(outcome.error().code, outcome.error().message)};
+  const Failure& failure = outcome.error();
+  if (failure.code == Errc::cancelled) return {key, stopped_in_time()};
+  return {key, Error(failure.code, failure.message), failure.is_forbidden};
 }
 
 }  // namespace

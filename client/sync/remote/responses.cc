@@ -7,7 +7,6 @@
 #include <pugixml.hpp>
 
 #include "client/sync/names.h"
-#include "client/sync/remote/outline.h"
 #include "common/digest_parts.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -201,6 +200,30 @@ std::vector<std::optional<std::string>> read_contents(const json::object& docume
     contents.push_back(data && data->is_string() ? base64_decode(data->get_string()) : std::nullopt);
   }
   return contents;
+}
+
+std::vector<std::string> read_approvals(const json::object& document) {
+  std::vector<std::string> approvals;
+  const json::value* const list = document.if_contains("approvals");
+  if (!list || !list->is_array()) return approvals;
+  for (const json::value& element : list->get_array()) {
+    auto approval = element.is_string() ? base64_decode(element.get_string()) : std::nullopt;
+    if (approval) approvals.push_back(*std::move(approval));
+  }
+  return approvals;
+}
+
+Outcome<std::vector<Outline::Piece>> read_pieces(const json::object& document) {
+  return read_array<Outline::Piece>(document, "pieces", [](const json::object& object) -> Outcome<Outline::Piece> {
+    Outline::Piece piece;
+    const std::string fingerprint = hex_decode(text_in(object, "fingerprint")).value_or("");
+    const std::int64_t length = integer_in(object, "length").value_or(0);
+    const bool is_possible = length > 0 && static_cast<std::uint64_t>(length) <= ContentCutter::kMost;
+    if (fingerprint.size() != piece.fingerprint.size() || !is_possible) return malformed_response();
+    std::ranges::copy(fingerprint, piece.fingerprint.begin());
+    piece.length = static_cast<std::uint32_t>(length);
+    return piece;
+  });
 }
 
 Outcome<DeviceKey> read_device_key(const json::object& document) {

@@ -12,6 +12,7 @@
 #include "client/sync/feed.h"
 #include "client/sync/remote/account.h"
 #include "client/sync/remote/failure.h"
+#include "client/sync/remote/outline.h"
 
 namespace gabion::sync::remote {
 
@@ -34,6 +35,9 @@ Outcome<std::vector<Outcome<>>> read_results(const json::object& document, std::
 
 // Absent for each result that has no data.
 std::vector<std::optional<std::string>> read_contents(const json::object& document);
+// Without those that are malformed.
+std::vector<std::string> read_approvals(const json::object& document);
+Outcome<std::vector<Outline::Piece>> read_pieces(const json::object& document);
 
 Outcome<DeviceKey> read_device_key(const json::object& document);
 Outcome<std::vector<DiskInfo>> read_disks(const json::object& document);

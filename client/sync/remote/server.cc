@@ -39,6 +39,12 @@ Error bad_address(std::string_view cause) {
 Result<Address> parse_address(std::string_view text) {
   text = trim(text.substr(0, text.find_last_not_of("\r\n") + 1));
   if (text.find('\0') != std::string_view::npos) return bad_address("it has a NUL character");
+  // The names of folders may have characters that mean something in a URL.
+  const std::size_t scheme_end = text.find("://"), disk_begin = text.find('/', scheme_end == text.npos ? 0 : scheme_end + 3);
+  const std::size_t disk_end = std::min(text.find('/', text.find_first_not_of('/', disk_begin)), text.size());
+  Address address;
+  address.subfolder = text.substr(std::min(text.find_first_not_of('/', disk_end), text.size()));
+  text = text.substr(0, disk_end);
   const ParsedUrl url(fmt::format("{}{}", text.find("://") == std::string_view::npos ? "https://" : "", text));
   if (url.code() != CURLUE_OK) return bad_address(to_lower(curl_url_strerror(url.code())));
   const std::string scheme = url.get(CURLUPART_SCHEME);
@@ -49,12 +55,10 @@ Result<Address> parse_address(std::string_view text) {
   if (host.empty() || host != printable(host)) return bad_address("its host is not a name or an IP address");
   const std::string port = url.get(CURLUPART_PORT, CURLU_NO_DEFAULT_PORT);
 
-  Address address;
   address.origin = fmt::format("{}://{}{}{}", scheme, host, port.empty() ? "" : ":", port);
   const std::string path = to_lower(url.get(CURLUPART_PATH));
   for (const std::string_view segment : split(path, '/')) {
     if (segment.empty()) continue;
-    if (!address.disk.empty()) return bad_address("it names something inside a disk");
     if (!is_disk_name(segment)) return bad_address("no disk can have this name");
     address.disk = segment;
   }

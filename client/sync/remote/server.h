@@ -18,11 +18,12 @@ struct Server {
 };
 
 struct Address {
-  std::string origin;  // "https://host:9000": in lower case, without a default port
-  std::string disk;    // may be empty
+  std::string origin;          // "https://host:9000": in lower case, without a default port
+  std::string disk;            // may be empty
+  std::string subfolder = {};  // as it was typed; may be empty
 };
 
-// "[http[s]://]host[:port][/disk]" as a person types it. The default is https.
+// "[http[s]://]host[:port][/disk[/subfolder]]" as a person types it. The default is https.
 Result<Address> parse_address(std::string_view text);
 
 // "DISK" or "TENANT:DISK".

@@ -23,6 +23,18 @@ Request upload_request(std::string method, const JobContext& context, const Pend
   return request;
 }
 
+void add_attributes(const Job& job, Request& request) {
+  request.headers["x-gabion-node"] = id_text(job.node);
+  request.headers["x-gabion-mtime"] = std::to_string(job.file.stamp.attributes.mtime_ns);
+  request.headers["x-gabion-mode"] = fmt::format("{:o}", mode_of(job));
+}
+
+void add_conditions(const Job& job, Request& request) {
+  request.headers["x-gabion-if-parent"] = id_text(job.parent);
+  if (job.revision.empty()) request.headers["if-none-match"] = "*";
+  if (!job.revision.empty()) request.headers["x-gabion-if-revision"] = job.revision;
+}
+
 // False if the server does not have the content.
 Outcome<bool> upload_by_reference(const Work& work) {
   json::object body = describe_write(work.job);
@@ -34,6 +46,17 @@ Outcome<bool> upload_by_reference(const Work& work) {
   const auto answer = work.caller.send_for_json(request);
   if (!answer && answer.error().reason != "UnknownContent") return answer.error();
   return answer.has_value();
+}
+
+// For a file of which only the attributes have changed, and whose digest the server does not know.
+Outcome<> copy_onto_itself(const Work& work) {
+  const Job& job = work.job;
+  Request request("PUT", object_path(work.context.disk, job.path), Access::write);
+  request.headers["x-amz-copy-source"] = request.path + "?versionId=" + percent_encode(job.revision, Slash::encode);
+  add_attributes(job, request);
+  add_conditions(job, request);
+  TRY_OK(work.caller.send_for_xml(request, "CopyObjectResult"));
+  return {};
 }
 
 class FileUpload {
@@ -61,18 +84,6 @@ class FileUpload {
   std::uint64_t offset_of(std::size_t part) const { return std::min(outline_.size, part * digest_part_bytes(outline_.size)); }
   std::uint64_t length_of(std::size_t part) const { return offset_of(part + 1) - offset_of(part); }
   std::string checksum_of(std::size_t part) const { return base64_encode(as_bytes(outline_.parts[part])); }
-
-  void add_attributes(Request& request) const {
-    request.headers["x-gabion-node"] = id_text(job_.node);
-    request.headers["x-gabion-mtime"] = std::to_string(job_.file.stamp.attributes.mtime_ns);
-    request.headers["x-gabion-mode"] = fmt::format("{:o}", mode_of(job_));
-  }
-
-  void add_conditions(Request& request) const {
-    request.headers["x-gabion-if-parent"] = id_text(job_.parent);
-    if (job_.revision.empty()) request.headers["if-none-match"] = "*";
-    if (!job_.revision.empty()) request.headers["x-gabion-if-revision"] = job_.revision;
-  }
 
   void attach(Request& request, std::size_t part, Body body) const {
     const double scale = static_cast<double>(length_of(part)) / static_cast<double>(std::max<std::uint64_t>(body.size(), 1));
@@ -116,8 +127,8 @@ class FileUpload {
     TRY(const auto patched, send_delta(0, {{"mtime_ns", mtime}, {"mode", std::to_string(mode_of(job_))}}));
     if (patched) return {};
     Request request("PUT", object_path(context_.disk, job_.path), Access::write);
-    add_attributes(request);
-    add_conditions(request);
+    add_attributes(job_, request);
+    add_conditions(job_, request);
     TRY(const Response response, send_bytes(std::move(request), 0));
     if (response.revision.empty()) return explain_foreign(caller_.server().origin, response.status, {});
     return {};
@@ -139,7 +150,7 @@ class FileUpload {
     Request request("POST", object_path(context_.disk, job_.path), Access::write);
     request.query["uploads"] = "";
     request.headers["x-amz-checksum-algorithm"] = "SHA256";
-    add_attributes(request);
+    add_attributes(job_, request);
     TRY(const std::string answer, caller_.send_for_xml(request, "InitiateMultipartUploadResult"));
     TRY(std::string id, parse_upload_id(answer));
     upload_ = {job_.node, job_.path, std::move(id), content};
@@ -183,7 +194,7 @@ class FileUpload {
                           part + 1, etags_[part], checksum_of(part));
     }
     Request request = upload_request("POST", context_, upload_);
-    add_conditions(request);
+    add_conditions(job_, request);
     if (job_.path != upload_.path) request.headers["x-gabion-target"] = percent_encode(job_.path, Slash::keep);
     request.body = Body(list + "</CompleteMultipartUpload>");
     request.stall_timeout = kLongSilence;
@@ -207,7 +218,7 @@ class FileUpload {
 Outcome<JobOutput> upload_file(const Work& work) {
   TRY(const auto file, work.context.files.open(work.job.file));
   TRY(const bool is_copied, upload_by_reference(work));
-  if (is_copied) return JobOutput();
+  if (is_copied || (work.job.digest == work.job.replaced_digest && copy_onto_itself(work))) return JobOutput();
   std::optional<Outline> outline = work.context.state.outline(work.job.digest);
   if (!outline) {
     TRY(outline, outline_file(work, *file));

@@ -133,14 +133,16 @@ def inserted_byte(directory, server, options):
         with contender(directory, server, name, "insert", fill) as program:
             first = sum(program.first_sync())
             write_large(program.here.home / "saved", b"!")
-            before = program.bytes_sent()
+            before = program.bytes_sent(), program.bytes_received()
             (program.here.home / "saved").rename(program.here.folder / "large.dat")
             seconds = timed(lambda: deliver(program, "large.dat"))
-            sent = (program.bytes_sent() - before) / MIB
+            sent, received = (program.bytes_sent() - before[0]) / MIB, (program.bytes_received() - before[1]) / MIB
             check_same(program)
-        say(f"  {name}: sends {sent:,.1f} MiB, and the change arrives after {seconds:.1f} s; the first sync took {first:.1f} s")
+        say(f"  {name}: sends {sent:,.1f} MiB and receives {received:,.1f} MiB; the change arrives after {seconds:.1f} s; "
+            f"the first sync took {first:.1f} s")
         if name == "gabion-sync":
             judge(sent < 8, "under 8 MiB are uploaded")
+            judge(received < 8, "under 8 MiB are downloaded")
 
 
 def peak_megabytes(process):

@@ -84,6 +84,9 @@ class ServerClient(Contender):
     def bytes_sent(self):
         return self.server.metric_sum("gabion_http_received_bytes_total")
 
+    def bytes_received(self):
+        return self.server.metric_sum("gabion_http_sent_bytes_total")
+
 
 class GabionSync(ServerClient):
     def __init__(self, directory, here, server):
@@ -193,3 +196,6 @@ class Syncthing(Contender):
 
     def bytes_sent(self):
         return self.ask(self.here, "system/connections")["total"]["outBytesTotal"]
+
+    def bytes_received(self):
+        return self.ask(self.there, "system/connections")["total"]["inBytesTotal"]

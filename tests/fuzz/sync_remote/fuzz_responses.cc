@@ -43,6 +43,8 @@ void check_json(std::string_view text) {
   if (const auto key = read_device_key(*document)) check_token(key->access_key);
   if (const auto link = read_link(*document)) GABION_CHECK(link->url.starts_with("http"), "a link is a web address");
   if (const auto etag = read_etag(*document)) check_token(*etag);
+  (void)read_approvals(*document);
+  (void)read_pieces(*document);
   (void)read_disks(*document);
   (void)read_entries(*document, "entries");
 }

@@ -50,7 +50,7 @@ struct Leaf {
   Kind kind;
   Token token;
   bool executable;
-  bool operator==(const Leaf&) const = default;
+  auto operator<=>(const Leaf&) const = default;
 };
 using Picture = std::map<std::string, Leaf>;
 

@@ -12,17 +12,18 @@ namespace {
 using Catch::Matchers::ContainsSubstring;
 
 struct OneClient {
-  explicit OneClient(std::uint64_t seed = 1, std::uint64_t deletes_max = 100)
-      : environment(seed), server(environment), client(environment, server, {"laptop", deletes_max, 1000}) {}
+  explicit OneClient(std::uint64_t seed = 1, std::uint64_t deletes_max = 100, std::size_t page_size = 1000)
+      : environment(seed), server(environment), client(environment, server, {"laptop", deletes_max, page_size}) {}
 
-  Status sync() {
-    client.step();
-    for (int steps = 0; client.engine().phase() != Phase::idle || client.is_woken(); ++steps) {
+  Status sync() { return sync(client); }
+  Status sync(SimClient& one) {
+    one.step();
+    for (int steps = 0; one.engine().phase() != Phase::idle || one.is_woken(); ++steps) {
       REQUIRE(steps < 5000);
-      if (!client.is_woken()) environment.elapsed = std::max(environment.elapsed, client.due_at.time_since_epoch());
-      client.step();
+      if (!one.is_woken()) environment.elapsed = std::max(environment.elapsed, one.due_at.time_since_epoch());
+      one.step();
     }
-    return client.engine().status();
+    return one.engine().status();
   }
 
   Number local(std::string_view path) { return client.folder.nodes.resolve(path)->number; }
@@ -75,6 +76,81 @@ TEST_CASE("deletions that arrive slowly are held once they add up, and time does
   world.client.kill();
   CHECK(world.sync().agrees());
   CHECK(world.server.deletions == 5);
+}
+
+TEST_CASE("an approval holds on the person's other computer, for those files and once") {
+  OneClient world(1, 3);
+  SimClient desktop(world.environment, world.server, {"desktop", 3, 1000});
+  for (int i = 1; i <= 16; ++i) world.server.create(kTop, std::to_string(i), Kind::file, i);
+  world.sync();
+  world.sync(desktop);
+  const auto remove_from = [](Replica& side, int first, int last) {
+    for (int i = first; i <= last; ++i) side.remove(side.nodes.resolve(std::to_string(i))->number);
+  };
+  const bool is_deleted_here = GENERATE(true, false);
+  remove_from(is_deleted_here ? static_cast<Replica&>(world.client.folder) : world.server, 1, 8);
+  CHECK(!world.sync().agrees());
+  CHECK(world.sync(desktop).agrees() == is_deleted_here);
+  REQUIRE(world.client.engine().approve_deletes());
+  CHECK(world.sync().agrees());
+  world.environment.elapsed += std::chrono::seconds(15);
+  CHECK(world.sync(desktop).agrees());
+  CHECK(desktop.folder.deletions == 8);
+
+  while (world.server.nodes.all.size() < 17) world.server.undelete();
+  world.sync(desktop);
+  const int first = GENERATE(1, 9);
+  remove_from(world.server, first, first + 7);
+  CHECK(world.sync(desktop).held_locally.count == 8);
+}
+
+TEST_CASE("transfers go on during the hourly scan, which finds what no event has reported") {
+  OneClient world(1, 100, 4);
+  SimFolder& folder = world.client.folder;
+  REQUIRE(folder.has_inodes);
+  for (int i = 1; i <= 100; ++i) {
+    folder.create(kTop, std::to_string(i), Kind::folder, 0);
+    folder.create(world.local(std::to_string(i)), "file", Kind::file, i);
+  }
+  world.sync();
+  const bool moves = GENERATE(true, false);
+  world.environment.faults.lost_event = 100;
+  folder.create(world.local("1"), "unreported", Kind::file, 101);
+  if (moves) folder.move(world.local("2/file"), world.local("1"), "moved");
+  world.environment.faults = {};
+  world.environment.elapsed += std::chrono::minutes(61);
+  const int listings = folder.listings;
+  world.client.step();
+  world.server.create(kTop, "news", Kind::file, 102);
+  while (folder.nodes.resolve("news") == nullptr) world.client.step();
+  CHECK(folder.listings < listings + 50);
+  for (int step = 0; step < 200; ++step) {
+    world.environment.elapsed += std::chrono::milliseconds(110);
+    world.client.step();
+  }
+  CHECK(folder.nodes.picture() == world.server.nodes.picture());
+  CHECK(world.server.deletions == 0);
+}
+
+TEST_CASE("an exclusion follows its folder, also when the client is not running") {
+  OneClient world;
+  SimServer& server = world.server;
+  server.create(kTop, "media", Kind::folder, 0);
+  server.create(server.nodes.resolve("media")->number, "videos", Kind::folder, 0);
+  const Number videos = server.nodes.resolve("media/videos")->number;
+  server.create(videos, "film", Kind::file, 1);
+  world.client.excluded = {"media/videos"};
+  world.sync();
+  world.client.folder.move(world.local("media"), kTop, "archive");
+  world.sync();
+  CHECK(world.client.excluded == std::vector<std::string>{"archive/videos"});
+  world.client.kill();
+  server.move(videos, kTop, "films");
+  server.create(server.nodes.resolve("archive")->number, "videos", Kind::folder, 0);
+  CHECK(world.sync().agrees());
+  CHECK(world.client.excluded == std::vector<std::string>{"films"});
+  CHECK(world.client.folder.nodes.resolve("archive/videos") != nullptr);
+  CHECK(server.transfers == 0);
 }
 
 TEST_CASE("a recursive removal that a scan catches halfway is held as a whole") {

@@ -24,11 +24,17 @@ class SimClient final : public Feed, public Jobs, public Filter {
   void step() {
     try {
       due_at = environment_.now() + engine().step().value();
+      follow_renames();
       require(engine_->phase() != Phase::idle || watched_ == cursor_, "an idle client waits for changes");
     } catch (const Crash&) {
       kill();
       if (environment_.chance(40)) folder.cut_power();
     }
+  }
+
+  void restart_with(Flow flow) {
+    kill();
+    options_.flow = flow;
   }
 
   bool is_running() const { return engine_.has_value(); }
@@ -78,6 +84,18 @@ class SimClient final : public Feed, public Jobs, public Filter {
     watched_ = cursor;
     return !environment_.chance(2 * environment_.faults.network) && cursor != server_.head();
   }
+  Result<std::string> read_ignore_file(const std::string&, const std::string&) override {
+    throw Violation("the simulated disk has no ignore files");
+  }
+  Result<std::vector<std::string>> approvals() override {
+    TRY_OK(connect());
+    return server_.approvals;
+  }
+  Result<> send_approval(const std::string& approval) override {
+    TRY_OK(connect());
+    server_.approvals.push_back(approval);
+    return {};
+  }
   std::string new_id() override { return server_.new_id(); }
 
   void start(std::vector<Job> jobs) override {
@@ -95,7 +113,13 @@ class SimClient final : public Feed, public Jobs, public Filter {
       environment_.interrupt();
       const Job job = std::move(queued_.back());
       queued_.pop_back();
-      finished.push_back({job.key, run(job)});
+      const bool is_change = job.action != Job::Action::hash && job.action != Job::Action::download;
+      requested_changes += is_change ? 1 : 0;
+      if (is_change && is_reader) {
+        finished.push_back({job.key, Error(Errc::denied, "read-only"), true});
+      } else {
+        finished.push_back({job.key, run(job)});
+      }
       trace(job, finished.back().result, "");
     }
     return finished;
@@ -114,9 +138,18 @@ class SimClient final : public Feed, public Jobs, public Filter {
   MemoryStore store;
   std::string ignored_name;
   std::vector<std::string> excluded;
+  bool is_reader = false;
+  int requested_changes = 0;
   TimePoint due_at;
 
  private:
+  void follow_renames() {
+    const auto& renamed = engine_->renamed_exclusions();
+    if (renamed.empty()) return;
+    for (std::string& path : excluded) path = renamed.contains(path) ? renamed.at(path) : path;
+    engine_->accept_renames().value();
+  }
+
   Result<> connect() {
     environment_.interrupt();
     if (environment_.chance(environment_.faults.network / 2)) return Error(Errc::unavailable, "no connection");
@@ -131,7 +164,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   }
 
   void send_late(Job job) {
-    if (job.action == Job::Action::hash || job.action == Job::Action::download) return;
+    if (job.action == Job::Action::hash || job.action == Job::Action::download || is_reader) return;
     if (const Result<Token> token = read(job)) late_.emplace_back(std::move(job), *token);
   }
 

@@ -57,6 +57,7 @@ class SimFolder final : public Replica, public Files {
 
   Result<std::vector<Entry>> list(const Seen& folder, Key key) override {
     environment_.interrupt();
+    ++listings;
     std::vector<Entry> entries;
     if (!is_mounted && folder.path.empty()) return entries;
     TRY(const Node* node, find(folder));
@@ -171,6 +172,8 @@ class SimFolder final : public Replica, public Files {
   bool is_mounted = true;
   Number unreadable = kNone;
   int deletions = 0;  // by the client
+  int changes = 0;    // that the client has attempted
+  int listings = 0;
 
  private:
   std::int64_t time(std::int64_t ns) const { return is_coarse ? ns - ns % 2'000'000'000 : ns - ns % 4'000'000 + 1; }
@@ -234,6 +237,7 @@ class SimFolder final : public Replica, public Files {
   }
 
   void begin_change() {
+    ++changes;
     environment_.interrupt();
     if (!durable_ && environment_.faults.crashes > 0) durable_ = nodes;
   }

@@ -23,7 +23,7 @@ class SimServer final : public Replica {
   void set_attributes(Number file, Attributes attributes) override {
     Node& node = *nodes.find(file);
     node.stamp.attributes = attributes;
-    node.content = sequence_ + 1;
+    if (node.revision % 2 == 0) node.content = sequence_ + 1;  // as a server before feature level 2 does
     publish(node);
   }
   void move(Number number, Number parent, const std::string& name) override {
@@ -132,6 +132,7 @@ class SimServer final : public Replica {
 
   int deletions = 0;  // by clients
   int transfers = 0;
+  std::vector<std::string> approvals;  // all computers are one person's
 
  private:
   static constexpr std::size_t kEpoch = 100000;
@@ -144,11 +145,11 @@ class SimServer final : public Replica {
     return nodes.all.emplace_back(Node{++numbers_, parent, name, kind, 0, {}, id});
   }
   void set_content(Node& node, Token token, std::uint64_t size, Attributes attributes) const {
+    if (node.token != token || !node.has_digest) node.content = sequence_ + 1;
     node.token = token;
     node.stamp.size = size;
     node.stamp.attributes = attributes;
     node.stamp.ctime_ns = environment_.wall_ns();
-    node.content = sequence_ + 1;
     node.has_digest = true;
   }
   void set_user_content(Node& node, Token token) {

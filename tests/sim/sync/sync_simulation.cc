@@ -22,7 +22,9 @@ constexpr std::array<std::string_view, 6> kMixes = {"ffffdddeeesstxmmmmmrrwou", 
                                                     "dddmmmmmmmmmmwwwf",        "fffdddrrrmmmeuo",    "ffeeesst"};
 // The seed itself chooses this one, so that the other seeds keep their runs.
 constexpr std::string_view kBackupMix = "ffbbbbbeemr";
-constexpr std::uint64_t kBackupMixEvery = 8;
+// The seed modulo 8 likewise gives a run a theme.
+constexpr std::uint64_t kThemes = 8;
+constexpr std::uint64_t kBackupTheme = 7, kOneWayTheme = 6, kSubfolderTheme = 5;
 enum class Accident {
   unreadable,
   unmounted,
@@ -38,15 +40,21 @@ enum class Accident {
 class World {
  public:
   World(std::uint64_t seed, bool trace)
-      : environment_(seed), server_(environment_), mix_(kMixes.at(environment_.below(kMixes.size()))) {
-    if (seed % kBackupMixEvery == kBackupMixEvery - 1) mix_ = kBackupMix;
+      : environment_(seed), server_(environment_), mix_(kMixes.at(environment_.below(kMixes.size()))), theme_(seed % kThemes) {
+    if (theme_ == kBackupTheme) mix_ = kBackupMix;
+    if (theme_ == kSubfolderTheme) {
+      server_.create(kTop, "a", Kind::folder, 0);
+      top_ = server_.nodes.all.back().number;
+      may_duplicate_ = true;  // what leaves the subfolder while a client moves it is kept in both places
+    }
     if (trace) environment_.trace = [](const std::string& line) { fmt::print("{}\n", line); };
 
     is_guarded_ = environment_.chance(15);
     for (std::uint64_t i = 0; i <= seed % 3; ++i) {
       const std::size_t page_size = environment_.chance(30) ? 1 + environment_.below(3) : 1000;
       clients_.emplace_back(environment_, server_,
-                            EngineOptions{std::string(1, "ABC"[i]), is_guarded_ ? kGuardedDeletes : 100, page_size});
+                            EngineOptions{std::string(1, "ABC"[i]), is_guarded_ ? kGuardedDeletes : 100, page_size, Flow::both,
+                                          server_.nodes.find(top_)->id});
       may_duplicate_ |= !clients_.back().folder.has_inodes;
     }
   }
@@ -63,7 +71,14 @@ class World {
     for (int phase = 0; phase < kPhases; ++phase) {
       choose_faults();
       const std::size_t kind = environment_.below(100);
-      if (kind < 15 && phase > 0) {
+      if (theme_ == kSubfolderTheme) {
+        change_all_sides();
+        settle();
+      } else if (theme_ == kOneWayTheme && kind < 10) {
+        meet_other_disk();
+      } else if (theme_ == kOneWayTheme && kind < 70) {
+        sync_one_way(kind % 3 == 0 ? Flow::download : kind % 3 == 1 ? Flow::upload : Flow::both);
+      } else if (kind < 15 && phase > 0) {
         have_accident(old_server, old_folder);
       } else if (kind < 50 && is_guarded_ && server_.nodes.all.size() > kGuardedDeletes + 1) {
         delete_everything();
@@ -134,13 +149,19 @@ class World {
     } else if ((action == 'e' || action == 's' || action == 't') && file != kNone) {
       alive_.erase(nodes.find(file)->token);
       using How = Replica::How;
+      if (is_backup(*nodes.find(file))) backups_.insert(tokens_ + 1);
       side.write(file, new_token(), action == 'e' ? How::in_place : action == 's' ? How::by_rename : How::keeping_time);
     } else if (action == 'b' && file != kNone && &side != &server_) {
       const Node saved = *nodes.find(file);
-      if (const Node* backup = nodes.at(saved.parent, saved.name + ".bak")) remove_tree(side, backup->number);
+      if (const Node* backup = nodes.at(saved.parent, saved.name + ".bak")) {
+        if (backup->kind == Kind::file) check_visible(backup->name, backup->token);
+        remove_tree(side, backup->number);
+      }
       side.move(file, saved.parent, saved.name + ".bak");
       side.create(saved.parent, saved.name, Kind::file, new_token());
       may_be_twice_.insert(saved.token);
+      backups_.insert(saved.token);
+      if (is_backup(saved)) backups_.insert(tokens_);
     } else if (action == 'x' && file != kNone) {
       side.set_attributes(file, {environment_.wall_ns() + 1, !nodes.find(file)->stamp.attributes.executable});
       written_.insert(nodes.find(file)->token);
@@ -163,19 +184,31 @@ class World {
   void rearrange(Replica& side, char action, const Node& node, const Choice& choice) {
     Nodes& nodes = side.nodes;
     if (action == 'm' && !nodes.at(choice.folder, choice.name) && !nodes.is_within(choice.folder, node.number)) {
+      // A backup that gets its old name back is the same version as before, which a save on another side replaces.
+      if (is_backup(node) && may_be_twice_.contains(node.token)) alive_.erase(node.token);
+      note_move(side, node.number);
       side.move(node.number, choice.folder, choice.name);
     } else if (const Node* sibling = nodes.at(node.parent, choice.name);
                action == 'w' && sibling && sibling->number != node.number) {
       const Number other = sibling->number;
+      if (is_backup(node)) backups_.insert(sibling->token);
       side.move(node.number, node.parent, "swapping");
       side.move(other, node.parent, node.name);
       side.move(node.number, node.parent, choice.name);
     } else if (action == 'o' && node.kind == Kind::file && choice.file != node.number) {
       const Node replaced = *nodes.find(choice.file);
       remove_tree(side, replaced.number);
+      note_move(side, node.number);
       side.move(node.number, replaced.parent, replaced.name);
-    } else if (action == 'r') {
+    } else if (action == 'r' && (&side != &server_ || !nodes.is_within(top_, node.number))) {
+      has_removed_folder_ |= node.kind == Kind::folder;
       remove_tree(side, node.number);
+    }
+  }
+
+  void note_move(Replica& side, Number number) {
+    for (const Node& node : side.nodes.all) {
+      if (side.nodes.is_within(node.number, number)) moved_.insert(node.token);
     }
   }
 
@@ -184,6 +217,8 @@ class World {
     alive_.erase(side.nodes.find(number)->token);
     if (number != kTop) side.remove(number);
   }
+
+  static bool is_backup(const Node& node) { return node.name.ends_with(".bak"); }
 
   Token new_token() {
     alive_.insert(++tokens_);
@@ -206,7 +241,7 @@ class World {
     if (environment_.chance(50)) environment_.elapsed += environment_.chance(50) ? 100ms : 800ms;
     if (environment_.chance(5)) next->deliver_late_requests();
     next->step();
-    if (server_.was_restored() && next->is_running() && next->doubts_disk()) next->remove_and_add();
+    if (server_.was_restored() && !is_other_disk_ && next->is_running() && next->doubts_disk()) next->remove_and_add();
     show();
   }
 
@@ -443,17 +478,82 @@ class World {
     client.due_at = {};
   }
 
+  // The disk's name leads to another disk for a while.
+  void meet_other_disk() {
+    note("== another disk");
+    if (server_.nodes.all.size() == 1) return;
+    const Nodes own = server_.nodes;
+    Nodes empty;
+    empty.all.front().id = kRootId;
+    server_.restore(empty);
+    is_other_disk_ = may_duplicate_ = true;
+    for (int steps = 0; steps < 40; ++steps) step();
+    require(server_.nodes.all.size() == 1, "I15: nothing reaches a disk that the user has not given it to");
+    server_.restore(own);
+    is_other_disk_ = false;
+    for (SimClient& client : clients_) client.kill();
+    settle();
+  }
+
+  // With Flow::both, the first client's user is a reader instead.
+  void sync_one_way(Flow flow) {
+    if (environment_.trace) note(fmt::format("== one way {}", static_cast<int>(flow)));
+    SimClient& client = clients_.front();
+    client.restart_with(flow);
+    client.is_reader = flow == Flow::both;
+    const int requested = client.requested_changes, changes = client.folder.changes;
+    may_duplicate_ = true;
+    written_.clear();
+    change_all_sides();
+    for (int steps = 0; steps < 150 && !is_everybody_idle(); ++steps) step();
+    end_faults();
+    for (SimClient& each : clients_) each.engine().refresh();
+    if (client.is_reader) {
+      run_until_idle();
+    } else {
+      settle();
+    }
+    if (flow == Flow::upload) require(client.folder.changes == changes, "I16: an upload-only folder is not changed");
+    if (flow == Flow::download) {
+      require(client.requested_changes == requested, "I16: a download-only folder changes nothing on the server");
+      require(std::ranges::includes(client.folder.nodes.picture(), server_.nodes.picture(), std::less()),
+              "I16: a download-only folder has all that the server has");
+    }
+    client.restart_with(Flow::both);
+    client.is_reader = false;
+    settle();
+  }
+
+  // The next save deletes a backup, and nobody looks into it before.
+  void check_visible(std::string_view path, Token token) const {
+    require(!path.ends_with(".bak") || backups_.contains(token), "I14: an edit that nobody has replaced is not in a backup");
+  }
+
+  Picture synced_part() {
+    Picture picture = server_.nodes.picture();
+    if (top_ == kTop) return picture;
+    const std::string prefix = server_.nodes.path(*server_.nodes.find(top_)) + "/";
+    Picture part;
+    for (const auto& [path, leaf] : picture) {
+      if (path.starts_with(prefix)) part.emplace(path.substr(prefix.size()), leaf);
+    }
+    return part;
+  }
+
   void check_agreement() {
-    const Picture picture = server_.nodes.picture();
+    const Picture picture = server_.nodes.picture(), synced = synced_part();
     for (SimClient& client : clients_) {
-      require(client.folder.nodes.picture() == picture, "I12: all sides end up the same");
+      require(client.folder.nodes.picture() == synced, "I12: all sides end up the same");
       require(client.store.size_of(Queue::placing).items == 0, "I12: no intent is left");
     }
     std::set<Token> found;
     for (const auto& [path, leaf] : picture) {
       if (leaf.kind != Kind::file) continue;
+      check_visible(path, leaf.token);
       require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
-      require(found.insert(leaf.token).second || may_duplicate_ || may_be_twice_.contains(leaf.token),
+      // A file that two sides have moved out of a folder which is then deleted is kept in both places.
+      const bool was_rescued = has_removed_folder_ && moved_.contains(leaf.token);
+      require(found.insert(leaf.token).second || may_duplicate_ || may_be_twice_.contains(leaf.token) || was_rescued,
               "I2: no version is there twice");
     }
     for (const Token token : alive_) {
@@ -466,12 +566,18 @@ class World {
   SimServer server_;
   std::deque<SimClient> clients_;
   std::string_view mix_;
+  const std::uint64_t theme_;
+  Number top_ = kTop;  // the folder on the server that the clients sync
   bool is_guarded_ = false;
+  bool is_other_disk_ = false;
 
   Token tokens_ = 0;
   std::set<Token> alive_;  // written, and neither overwritten nor deleted by a user who had it
   std::set<Token> written_;
   std::set<Token> may_be_twice_;
+  std::set<Token> moved_;
+  bool has_removed_folder_ = false;
+  std::set<Token> backups_;  // that a user has given such a name, or written under it
   // Without a merge base, inode numbers or events, a file that was moved on two sides is kept in both places.
   bool may_duplicate_ = false;
   std::array<std::string, 4> shown_;

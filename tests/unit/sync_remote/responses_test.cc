@@ -77,10 +77,11 @@ TEST_CASE("addresses as people type them") {
   CHECK(parsed(" HTTPS://NAS.example:443/Photos/ \r\n") == "https://nas.example photos");
   CHECK(parsed("nas.example:9000") == "https://nas.example:9000 ");
   CHECK(parsed("http://[::1]:9000/acme:files") == "http://[::1]:9000 acme:files");
-  for (const char* text : {"", "ftp://nas/a", "https://me:secret@nas/a", "nas/disk/folder", "nas:99999", "nas/a?b", "na s"}) {
+  for (const char* text : {"", "ftp://nas/a", "https://me:secret@nas/a", "nas:99999", "nas/a?b", "na s"}) {
     INFO(text);
     CHECK(parsed(text) == "refused");
   }
+  CHECK(parse_address("https://nas/Disk//Tax #2/100% sure?")->subfolder == "Tax #2/100% sure?");
   CHECK(is_loopback("http://127.0.0.1:9000"));
   CHECK(!is_loopback("http://127.0.0.1.example"));
 }

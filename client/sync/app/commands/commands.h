@@ -26,6 +26,7 @@ struct Arguments {
   std::string code;
   std::string expires;
   std::string version;
+  std::optional<Flow> flow;
   bool create = false;
   bool json = false;
   bool once = false;

@@ -46,7 +46,10 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
   }
   if (status.at("folders").as_array().empty()) print_line(no_folders().message);
   for (const json::value& folder : status.at("folders").as_array()) {
-    print_line(fmt::format("{} <-> {}", text_of(folder, "path"), text_of(folder, "url")));
+    // A daemon of an earlier release does not tell the direction.
+    const std::string direction = folder.as_object().contains("direction") ? text_of(folder, "direction") : "";
+    const std::string_view arrow = direction == "download-only" ? "<-" : direction == "upload-only" ? "->" : "<->";
+    print_line(fmt::format("{} {} {}", text_of(folder, "path"), arrow, text_of(folder, "url")));
     print_line("  " + text_of(folder, "message"));
     if (const json::value* last = folder.as_object().if_contains("last_run");
         last != nullptr && !status.at("running").as_bool()) {

@@ -133,6 +133,15 @@ const Clock& real_clock() {
 
 remote::Account account_at(remote::Server server) { return {std::move(server), real_clock()}; }
 
+Result<std::string> disk_path(remote::Account& account, const FolderSettings& folder, const std::string& path) {
+  if (folder.subfolder_id.empty()) return path;
+  const auto top = account.find_node(folder.disk, folder.subfolder_id);
+  if (!top && top.error().code != Errc::not_found) return top.error();
+  if (!top && !path.empty()) return Error(Errc::not_found, fmt::format("{} was deleted. Restore it first.", folder.url()));
+  const std::string& subfolder = top ? top->path : folder.subfolder;
+  return path.empty() ? subfolder : subfolder + "/" + path;
+}
+
 Result<> change_settings(const Profile& profile, const std::function<Result<>(Settings&)>& change) {
   TRY_OK(profile.update(change));
   TRY_OK(ask(profile, {Request::Command::reload}));

@@ -30,6 +30,8 @@ Result<remote::Address> find_server(const Settings& settings, const std::string&
 // The keys to try for a server: that of the login, that of the environment, and those of its folders. At least one.
 Result<std::vector<AccessKey>> keys_for(const Settings& settings, const std::string& origin);
 remote::Account account_at(remote::Server server);
+// The path in the disk of one in the folder. It asks the server where a subfolder is now.
+Result<std::string> disk_path(remote::Account& account, const FolderSettings& folder, const std::string& path);
 const Clock& real_clock();
 
 // Saves the change, and returns when a running daemon has applied it.

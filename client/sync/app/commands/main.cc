@@ -106,10 +106,17 @@ class CommandLine {
   void add_folder_commands() {
     CLI::App& folder = add("add", add_folder, "Sync a folder with a disk");
     folder.add_option("DIR", arguments_.path, "The folder; it is created if it is missing")->required();
-    folder.add_option("URL/DISK", arguments_.url, "The disk, as `disks` lists it")->required();
-    folder.add_option("--exclude", arguments_.paths, "A path in the disk to leave on the server; may be repeated")
+    folder.add_option("URL/DISK", arguments_.url, "The disk, as `disks` lists it, or DISK/SUBFOLDER")->required();
+    folder.add_option("--exclude", arguments_.paths, "A path in the folder to leave on the server; may be repeated")
         ->allow_extra_args(false);
-    folder.add_flag("--create", arguments_.create, "Create the disk if it does not exist; a device's key cannot");
+    folder.add_flag("--create", arguments_.create,
+                    "Create the disk or subfolder if it is missing; a device's key cannot create a disk");
+    const auto add_flow = [&](const char* name, Flow flow, const char* description) {
+      return folder.add_flag_callback(name, [this, flow] { arguments_.flow = flow; }, description);
+    };
+    auto* down = add_flow("--download-only", Flow::download, "Never change the disk; local changes are set aside");
+    auto* up = add_flow("--upload-only", Flow::upload, "Leave changes on the server there")->excludes(down);
+    add_flow("--two-way", Flow::both, "Sync in both directions; the default for a new folder")->excludes(down, up);
     folder.footer("Without a login, it uses and stores AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
     add("remove", remove_folder, "Stop syncing a folder; no file is deleted").add_option("DIR", arguments_.path)->required();
     add("run", run_sync, "Sync all folders until stopped")

@@ -72,6 +72,21 @@ Result<AccessKey> choose_key(const Settings& settings, const remote::Address& ad
   return *first;
 }
 
+Result<std::string> find_subfolder(const remote::Server& server, const FolderSettings& folder, bool may_create) {
+  remote::Account account = account_at(server);
+  auto found = account.find(folder.disk, folder.subfolder);
+  if (!found && found.error().code == Errc::not_found) {
+    if (!may_create) {
+      return Error(Errc::not_found, fmt::format("The disk has no folder \"{}\". To make it, add --create.", folder.subfolder));
+    }
+    TRY_OK(account.create_folder(folder.disk, folder.subfolder));
+    found = account.find(folder.disk, folder.subfolder);
+  }
+  if (!found) return found.error();
+  if (found->node.kind != Kind::folder) return Error(Errc::invalid, fmt::format("\"{}\" is not a folder.", folder.subfolder));
+  return found->node.id;
+}
+
 std::string new_folder_id() {
   std::array<std::byte, 16> bytes{};
   SystemRng().fill(bytes);
@@ -116,7 +131,8 @@ Result<> check_exists(const remote::Server& server, const FolderSettings& folder
   std::error_code error;
   if (fs::exists(fs::symlink_status(fs::path(folder.path) / path, error))) return {};
   remote::Account account = account_at(server);
-  const auto found = account.find(folder.disk, path);
+  TRY(const std::string in_disk, disk_path(account, folder, path));
+  const auto found = account.find(folder.disk, in_disk);
   if (found) return {};
   if (found.error().code != Errc::not_found && found.error().code != Errc::conflict) return found.error();
   return Error(Errc::not_found, fmt::format("\"{}\" is neither in {} nor on the server.", path, folder.path));
@@ -216,9 +232,15 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   TRY(const remote::Address address, find_server(current, arguments.url));
   wanted.origin = address.origin;
   wanted.disk = address.disk;
+  if (!address.subfolder.empty()) {
+    TRY(wanted.subfolder, parse_relative_path(address.subfolder));
+  }
   follow_move(current, wanted);
   TRY_OK(check_place(current, wanted));
   TRY(AccessKey key, choose_key(current, address, arguments.create));
+  if (!wanted.subfolder.empty()) {
+    TRY(wanted.subfolder_id, find_subfolder(current.server(key), wanted, arguments.create));
+  }
 
   std::optional<FolderSettings> before;
   std::optional<std::string> moved_from;
@@ -227,6 +249,11 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
     TRY(FolderSettings * folder, check_place(settings, wanted));
     if (folder != nullptr) before = *folder;
     if (folder == nullptr) folder = &settings.folders.emplace_back(wanted);
+    if (folder->subfolder_id != wanted.subfolder_id) {
+      return Error(Errc::invalid,
+                   fmt::format("{} is synced with another folder that had this name. Remove it first.", folder->path));
+    }
+    folder->flow = arguments.flow.value_or(folder->flow);
     for (const std::string& typed : arguments.paths) {
       TRY(const std::string path, parse_relative_path(typed));
       // It may be excluded before it is made.
@@ -251,6 +278,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   const bool is_repaired = before && before->id != wanted.id;
   if (is_repaired) delete_state(profile, *before);
   print_line(fmt::format("{} is synced with {}", wanted.path, wanted.url()));
+  if (wanted.flow != Flow::both) print_line(fmt::format("It is {}.", kFlowNames.at(static_cast<std::size_t>(wanted.flow))));
   if (moved_from) print_line(fmt::format("It was moved from {}, and keeps its state.", *moved_from));
   if (is_repaired) print_line("The folder's marker is repaired. Both sides are merged, and nothing is deleted.");
   mention_next_run(profile);

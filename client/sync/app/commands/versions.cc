@@ -36,7 +36,9 @@ Result<Target> find_target(const Profile& profile, const std::string& typed) {
   if (!found.path.empty()) TRY_OK(parse_relative_path(found.path));
   const FolderSettings& folder = settings.folders[found.folder];
   TRY(remote::Server server, settings.server(folder));
-  return Target{std::move(server), folder.disk, found.path, folder.path + (found.path.empty() ? "" : "/") + found.path};
+  remote::Account account = account_at(server);
+  TRY(std::string path, disk_path(account, folder, found.path));
+  return Target{std::move(server), folder.disk, std::move(path), folder.path + (found.path.empty() ? "" : "/") + found.path};
 }
 
 // nullopt if the server does not have the path.
