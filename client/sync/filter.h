@@ -14,6 +14,8 @@ namespace gabion::sync {
 inline constexpr std::string_view kSharedIgnoreFile = ".gabionignore";
 inline constexpr std::size_t kIgnoreFileBytesMax = 256 * KiB;
 
+inline bool is_ignore_file(std::string_view path) { return path.substr(path.rfind('/') + 1) == kSharedIgnoreFile; }
+
 enum class Verdict {
   included,
   ignored,   // stays as it is on both sides

@@ -95,13 +95,18 @@ struct Item {
   bool operator==(const Item&) const = default;
 };
 
+// The file has kept its modification time in a copy or a move.
+inline bool has_copied_time(const Stamp& stamp) {
+  constexpr std::int64_t kSecondNs = 1'000'000'000;
+  return stamp.attributes.mtime_ns / kSecondNs < stamp.ctime_ns / kSecondNs;
+}
+
 // The local file was replaced by one that was given an earlier time, as by a copy from a backup.
 inline bool is_reverted(const Item& item) {
-  constexpr std::int64_t kSecondNs = 1'000'000'000;
   if (!item.synced || !item.local || !item.remote || item.remote->content != item.synced->content) return false;
   const std::int64_t mtime_ns = item.local->stamp.attributes.mtime_ns;
   return item.local->digest != item.synced->digest && mtime_ns < item.synced->local_attributes.mtime_ns &&
-         mtime_ns / kSecondNs < item.local->stamp.ctime_ns / kSecondNs;
+         has_copied_time(item.local->stamp);
 }
 
 }  // namespace gabion::sync

@@ -81,8 +81,10 @@ def download_only(scene):
     change_everything(laptop)
     check("only downloads" in laptop.sync(), "the output does not list what stays here")
     check_undone(scene, laptop)
+    (laptop.folder / "moved").unlink()
     laptop.add(scene.url, scene.tenant.root, "--two-way")
     laptop.sync()
+    check("moved" in laptop.tree(), "a deletion of the download-only folder was carried out later")
     check_same_tree(scene.disk.contents(), laptop.tree(), "the disk after a change of the direction")
 
 
@@ -134,6 +136,15 @@ def renamed_exclusion(scene):
     laptop.sync()
     check_equal(laptop.tree()["films/film"], b"film", "the file that is included again")
 
+    laptop.run("exclude", laptop.folder / "films")
+    laptop.sync()
+    laptop.write({"films/private": b"mine"})
+    scene.disk.move("films/", "movies/")
+    laptop.sync()
+    check(b"mine" not in scene.disk.contents().values(), "a file in the excluded folder was uploaded")
+    (laptop.folder / "archive").rename(laptop.folder / "movies")
+    check("moved to a path that is excluded" in laptop.sync(), "a folder that is not synced any more is not listed")
+
 
 def one_approval(scene):
     scene.disk.fill({f"many/{i}": b"%d" % i for i in range(150)})
@@ -147,6 +158,71 @@ def one_approval(scene):
     desktop.sync()
     other.sync(code=5)
     check_equal((desktop.tree(), len(other.tree())), ({}, 151), "the person's other computer, and that of a colleague")
+
+
+def spent_approval(scene):
+    scene.disk.fill({f"many/{i}": b"%d" % i for i in range(150)})
+    laptop, switched_off = added(scene), added(scene, name="off")
+    shutil.rmtree(laptop.folder / "many")
+    laptop.sync_approving()
+    laptop.run("restore", laptop.folder / "many")
+    computers = [laptop, switched_off, added(scene, name="new")]
+    for computer in computers:
+        computer.sync()
+    scene.disk.delete("many/")
+    for computer in computers:
+        computer.sync(code=5)
+
+
+def rules_taken_away(scene):
+    disk = scene.disk
+    disk.fill({".gabionignore": b"/moved/secret\n*.key\n", "moved/a": b"a", "deleted/.gabionignore": b"*.env\n",
+               "emptied/.gabionignore": b"*.env\n", "outer/.gabionignore": b"*.env\n", "outer/sub/a": b"a"})
+    laptop, desktop = added(scene), added(scene, path="/outer/sub", name="desktop")
+    laptop.write(dict.fromkeys(["moved/secret/b", "deleted/s.env", "emptied/s.env", "s.key"], b"private"))
+    desktop.write({"s.env": b"private"})
+    laptop.run("exclude", laptop.folder / "deleted/.gabionignore", code=2)
+    changes = (lambda: None, lambda: disk.move("moved/", "there/"), lambda: disk.delete("deleted/"),
+               lambda: disk.put("emptied/.gabionignore", b""), lambda: disk.move("outer/sub/", "sub/"),
+               lambda: disk.move(".gabionignore", ".gabionignore.bak"))
+    for number, change in enumerate(changes):
+        change()
+        for computer in (laptop, desktop):
+            computer.sync()
+        check(b"private" not in disk.contents().values(), f"an ignored file was uploaded after change {number}")
+    laptop.write({"saved": b"private"})
+    (laptop.folder / "saved").rename(laptop.folder / "s.key")
+    check("Cannot be synced (4)" in laptop.sync(), "the withheld files are not listed")
+    laptop.run("include", laptop.folder / "there")
+    laptop.sync()
+    check_equal([path for path, data in disk.contents().items() if data == b"private"], ["there/secret/b"], "what was uploaded")
+
+
+def old_copy_after_a_rename(scene):
+    laptop = added(scene)
+    laptop.write({"renamed/a": b"newer", "renamed/b": b"newer", "c": b"newer", "d": b"newer"})
+    laptop.sync()
+
+    def put_back(*names):
+        laptop.write(dict.fromkeys(names, b"old"))
+        for name in names:
+            os.utime(laptop.folder / name, (1.6e9, 1.6e9))
+
+    put_back("folder/a", "folder/b")
+    shutil.rmtree(laptop.folder / "renamed")
+    for _ in range(2):
+        laptop.sync(code=5)
+    laptop.run("approve-deletes")
+    laptop.sync()
+    for name, code in (("c", 0), ("d", 5)):
+        put_back(name)
+        laptop.sync(code=code)
+
+
+def moved_folder_of_another_disk(scene):
+    laptop = added(scene)
+    moved = laptop.folder.rename(laptop.home / "moved")
+    check("belongs to" in laptop.add(scene.url + "-other", scene.tenant.root, "--create", folder=moved, code=2), "the refusal")
 
 
 def small_changes_of_large_files(scene):
@@ -167,7 +243,8 @@ def small_changes_of_large_files(scene):
     check(received < 12 << 20, f"{received} bytes were downloaded")
 
 
-CASES = [subfolder, download_only, reader, upload_only, renamed_exclusion, one_approval, small_changes_of_large_files]
+CASES = [subfolder, download_only, reader, upload_only, renamed_exclusion, one_approval, spent_approval, rules_taken_away,
+         old_copy_after_a_rename, moved_folder_of_another_disk, small_changes_of_large_files]
 
 
 def body(directory):

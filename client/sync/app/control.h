@@ -23,7 +23,8 @@ struct Request {
     refresh,  // read both sides of all folders again
     approve,  // the held deletions of `folder`
     reject,
-    why,  // `path` in `folder`
+    why,      // `path` in `folder`
+    release,  // what is withheld there
   };
   Command command = Command::status;
   std::string folder{};  // its id

@@ -20,6 +20,10 @@ Response decide_on_deletions(Engine& engine, bool approve) {
 }
 
 Response act_on_folder(const Request& request, Engine& engine) {
+  if (request.command == Request::Command::release) {
+    TRY(const bool has_released, engine.release(request.path));
+    return json::object{{"released", has_released}};
+  }
   if (request.command != Request::Command::why) return decide_on_deletions(engine, request.command == Request::Command::approve);
   const Explanation explanation = engine.explain(request.path);
   return json::object{{"state", explanation.state}, {"events", events_json(explanation.events)}};

@@ -239,9 +239,11 @@ Result<> Worker::follow_renames() {
   if (renamed.empty() && (subfolder.empty() || subfolder == folder_.subfolder)) return {};
   const auto follow = [&](FolderSettings& folder) {
     if (!subfolder.empty() && parse_relative_path(subfolder)) folder.subfolder = subfolder;
-    for (std::string& path : folder.excluded) {
-      if (const auto found = renamed.find(path); found != renamed.end() && parse_relative_path(found->second))
-        path = found->second;
+    for (const auto& [former, path] : renamed) {
+      if (std::ranges::count(folder.excluded, former) == 0 || !parse_relative_path(path)) continue;
+      folder.excluded.push_back(path);
+      // What the user has there must not be uploaded.
+      if (::access(join_path(folder.path, former).c_str(), F_OK) != 0) std::erase(folder.excluded, former);
     }
     std::ranges::sort(folder.excluded);
     folder.excluded.erase(std::ranges::unique(folder.excluded).begin(), folder.excluded.end());

@@ -60,6 +60,8 @@ bool Approvals::exchange() {
       store_.set("approval", "");
     }
   }
+  // A server without approvals is not asked again until they are needed.
+  if (!failed_to_spend_) failed_to_spend_ = !spend_all();
   const std::uint64_t waiting = store_.size_of(guard_.queue()).items;
   const bool has_changed = std::exchange(waiting_, waiting) != waiting;
   if (waiting == 0) asks_at_ = {};
@@ -68,9 +70,19 @@ bool Approvals::exchange() {
   if (!guard_.holds()) return false;
   if (now >= asks_at_) {
     asks_at_ = now + kExchangeInterval;
+    failed_to_spend_ = !spend_all();
     if (auto approvals = feed_.approvals()) received_ = *std::move(approvals);
   }
-  return !received_.empty() && apply();
+  return !failed_to_spend_ && !received_.empty() && apply();
+}
+
+bool Approvals::spend_all() {
+  if (store_.setting(kNodesReturned).empty()) return true;
+  const auto approvals = feed_.approvals();
+  if (!approvals) return false;
+  for (const std::string& approval : *approvals) store_.set(use_of(approval), std::to_string(approval.size()));
+  store_.set(kNodesReturned, "");
+  return true;
 }
 
 bool Approvals::apply() {

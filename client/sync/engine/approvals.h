@@ -11,6 +11,9 @@
 
 namespace gabion::sync {
 
+// The setting that is not empty if deleted nodes may have been restored. All approvals so far are then spent.
+inline constexpr const char* kNodesReturned = "nodes_returned";
+
 class Approvals {
  public:
   // `guard` is that of local deletions.
@@ -22,6 +25,7 @@ class Approvals {
   bool exchange();
 
  private:
+  bool spend_all();
   bool apply();
 
   Store& store_;
@@ -32,6 +36,7 @@ class Approvals {
   TimePoint sends_at_;
   std::vector<std::string> received_;
   TimePoint asks_at_;
+  bool failed_to_spend_ = false;
   std::uint64_t waiting_ = 0;  // when they were last applied
 };
 

@@ -1,8 +1,10 @@
 #include "client/sync/engine/delete_guard.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "common/planted_bugs.h"
 #include "common/text.h"
@@ -12,6 +14,8 @@ namespace {
 
 constexpr WallMicros kGuardPeriod = 600ull * 1000 * 1000;
 constexpr std::uint64_t kGuardPercent = 5;
+constexpr std::size_t kExaminedMax = 1000;
+constexpr std::size_t kRevertsKept = 8;
 
 }  // namespace
 
@@ -21,7 +25,13 @@ DeleteGuard::DeleteGuard(Store& store, const Clock& clock, Queue queue, std::uin
       queue_(queue),
       deletes_max_(deletes_max),
       name_(queue == Queue::gone_locally ? "remote_deletes" : "local_deletes"),
-      saved_(store.setting(name_)) {
+      saved_(store.setting(name_)),
+      saved_reverts_(store.setting(name_ + " reverted")) {
+  for (const std::string_view word : split(saved_reverts_, ' ')) {
+    const std::uint64_t number = parse_u64(word).value_or(0);
+    if (reverted_at_ != 0) reverted_.insert(static_cast<Key>(number));
+    if (reverted_at_ == 0) reverted_at_ = number;
+  }
   const auto fields = split(saved_, ' ');
   if (fields.size() != 4) return;
   since_ = parse_u64(fields[0]).value_or(0);
@@ -36,19 +46,26 @@ void DeleteGuard::review() {
   // Time does not lift a hold: otherwise a slow deletion would get through in portions.
   if (!holds_ && since_ + kGuardPeriod < clock_.wall()) done_ = 0;
   if (!holds_ && reverted_at_ + kGuardPeriod < clock_.wall()) reverted_.clear();
+  if (arrived_at_ + kGuardPeriod < clock_.wall()) arrivals_.clear();
   const std::uint64_t total = done_ + waiting - approved_;
   const bool is_mass = total > deletes_max_ && total * 100 > (store_.size() + done_) * kGuardPercent;
   holds_ = waiting > approved_ && (is_mass || looks_like_old_copy()) && !planted(Bug::sync_no_delete_guard);
 }
 
 // One file may be reverted on purpose. Not so with a second one, or while files disappear.
-bool DeleteGuard::looks_like_old_copy() const {
-  constexpr std::size_t kExaminedMax = 1000;
+// If their folder was renamed since the copy was made, the old files are new ones beside the deleted.
+bool DeleteGuard::looks_like_old_copy() {
   std::set<Key> reverted = reverted_;
+  std::vector<Key> superseded;
   bool has_reverted = false, has_deleted = false;
   for (const ItemPtr& item : store_.queued(queue_, 0, kExaminedMax)) {
+    if (has_older_namesake(*item)) superseded.push_back(item->key);
     (is_reverted(*item) ? has_reverted : has_deleted) = true;
     if (is_reverted(*item)) reverted.insert(item->key);
+  }
+  if (superseded.size() > 1) {
+    for (const Key key : superseded) count_revert(key);
+    return true;
   }
   if (!has_reverted) return false;
   store_.for_children(Side::local, kMissing, [&](const ItemPtr&) {
@@ -58,9 +75,22 @@ bool DeleteGuard::looks_like_old_copy() const {
   return has_deleted || reverted.size() > 1;
 }
 
+bool DeleteGuard::has_older_namesake(const Item& item) const {
+  if (item.local || !item.synced || item.kind != Kind::file) return false;
+  const auto found = arrivals_.find(item.synced->place.name);
+  return reverted_.contains(item.key) || (found != arrivals_.end() && found->second < item.synced->local_attributes.mtime_ns);
+}
+
+void DeleteGuard::note_arrival(const Local& local) {
+  if (!has_copied_time(local.stamp) || arrivals_.size() == kExaminedMax) return;
+  // The latest, since files of one name in several folders may all have been moved.
+  std::int64_t& latest = arrivals_[local.place.name];
+  latest = std::max(latest, local.stamp.attributes.mtime_ns);
+  arrived_at_ = clock_.wall();
+}
+
 void DeleteGuard::count_revert(Key key) {
-  if (approved_ > 0) return;
-  reverted_.insert(key);
+  if (approved_ > 0 || reverted_.size() == kRevertsKept || !reverted_.insert(key).second) return;
   reverted_at_ = clock_.wall();
 }
 
@@ -76,10 +106,13 @@ void DeleteGuard::approve() {
   approved_ = store_.size_of(queue_).items;
   done_ = 0;
   reverted_.clear();
+  arrivals_.clear();
   holds_ = false;
 }
 
 void DeleteGuard::save() {
+  const std::string reverts = reverted_.empty() ? "" : fmt::format("{} {}", reverted_at_, fmt::join(reverted_, " "));
+  if (std::exchange(saved_reverts_, reverts) != reverts) store_.set(name_ + " reverted", reverts);
   std::string state = fmt::format("{} {} {} {:d}", since_, done_, approved_, holds_);
   if (state == saved_) return;
   store_.set(name_, state);

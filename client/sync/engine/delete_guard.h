@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -21,6 +22,8 @@ class DeleteGuard {
   bool holds() const { return holds_; }
   void count_deletion();
   void count_revert(Key key);
+  // A file that is new on this computer.
+  void note_arrival(const Local& local);
   // Allows as many deletions as are waiting.
   void approve();
   // The deletions that are approved and not carried out yet.
@@ -30,21 +33,25 @@ class DeleteGuard {
   void save();
 
  private:
-  bool looks_like_old_copy() const;
+  bool looks_like_old_copy();
+  bool has_older_namesake(const Item& item) const;
 
   Store& store_;
   const Clock& clock_;
   Queue queue_;
   std::uint64_t deletes_max_;
   std::string name_;
-  std::string saved_;
+  std::string saved_, saved_reverts_;
 
   WallMicros since_ = 0;  // the first deletion of this period
   std::uint64_t done_ = 0;
   std::uint64_t approved_ = 0;
   bool holds_ = false;
-  std::set<Key> reverted_;  // lately; not stored
+  std::set<Key> reverted_;  // lately; a few
   WallMicros reverted_at_ = 0;
+  // The modification times of new files that were copied with them, by name. Not stored.
+  std::map<std::string, std::int64_t> arrivals_;
+  WallMicros arrived_at_ = 0;
 };
 
 }  // namespace gabion::sync

@@ -39,7 +39,8 @@ struct Engine::Parts {
         executor(ports, tree, scanner, failures, local_guard, options.device),
         scheduler(tree, executor, failures, {remote_guard, local_guard}, ports.clock, options),
         root(ports.store.setting("root")),
-        clock_offset(wall_offset()) {}
+        clock_offset(wall_offset()),
+        only_downloaded(!ports.store.setting("only_downloaded").empty()) {}
 
   Duration wall_offset() const { return std::chrono::microseconds(ports.clock.wall()) - ports.clock.now().time_since_epoch(); }
 
@@ -81,12 +82,13 @@ struct Engine::Parts {
     if (executor.collect()) observer.expect_news();
     TRY(const bool has_all_changes, observer.observe());
     if (!has_all_changes) return false;
-    const Result<bool> has_new_rules = scope.review();
-    if (!has_new_rules) {
+    const Result<Scope::Rules> rules = scope.review();
+    if (!rules) {
       observer.expect_news();
-      return has_new_rules.error();
+      return rules.error();
     }
-    if (*has_new_rules) refresh();
+    if (*rules == Scope::Rules::moved) scanner.withhold_below(kRoot);
+    if (*rules != Scope::Rules::same) refresh();
     if (!scope.renamed_exclusions().empty()) return false;
     if (approvals.exchange()) scheduler.request_pass();
     const std::vector<Key> released = executor.release();
@@ -128,7 +130,12 @@ struct Engine::Parts {
       scheduler.request_pass();
     }
     is_observing = !*is_current;
+    scheduler.undo_deletions(only_downloaded);
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
+    if (only_downloaded != (flow == Flow::download) && (!only_downloaded || phase() == Phase::idle)) {
+      only_downloaded = !only_downloaded;
+      ports.store.set("only_downloaded", only_downloaded ? "1" : "");
+    }
     TRY_OK(commit());
     if (is_observing) return Duration::zero();
     const TimePoint now = ports.clock.now();
@@ -171,6 +178,7 @@ struct Engine::Parts {
 
   std::string root;  // the identity of the folder's marker
   Duration clock_offset;
+  bool only_downloaded;  // when the folder was last at rest
   std::vector<Key> finished;
   std::uint64_t busy_steps = 0;
   bool has_flushed = false;
@@ -204,6 +212,14 @@ Result<> Engine::accept_renames() {
   parts_->scope.accept_renames();
   parts_->scheduler.request_pass();
   return parts_->commit();
+}
+
+Result<bool> Engine::release(const std::string& path) {
+  const ItemPtr item = parts_->tree.find(Side::local, path);
+  const std::uint64_t before = parts_->tree.version();
+  if (item) parts_->scanner.release_below(item->key);
+  TRY_OK(parts_->commit());
+  return parts_->tree.version() != before;
 }
 
 Result<> Engine::approve_deletes() {

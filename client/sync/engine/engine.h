@@ -51,6 +51,9 @@ class Engine {
   Result<> approve_deletes();
   Result<> reject_deletes();
 
+  // Syncs the withheld entries at or below the path; see Scanner. Returns whether there are any.
+  Result<bool> release(const std::string& path);
+
   // The new paths of exclusions that were renamed on the server. The engine waits until the filter has them, and
   // accept_renames() says so.
   const std::map<std::string, std::string>& renamed_exclusions() const;

@@ -10,6 +10,14 @@ namespace {
 
 Error moved_meanwhile() { return {Errc::conflict, "Its folder was moved or deleted meanwhile."}; }
 
+// An edit of the rules is deliberate, but a WebDAV client stores an empty file in the middle of a save.
+bool takes_rules_away(const Op& op) {
+  const Item& item = *op.item;
+  if (item.kind != Kind::file || !item.local || !item.local->place.name.starts_with(kSharedIgnoreFile)) return false;
+  if (op.type == Op::Type::download) return item.remote->size == 0;
+  return op.type == Op::Type::delete_locally || op.type == Op::Type::move_locally || op.type == Op::Type::park;
+}
+
 }  // namespace
 
 void Executor::prepare_local_change(const Op& op) {
@@ -30,6 +38,8 @@ void Executor::prepare_local_change(const Op& op) {
   } else if (op.type == Op::Type::rename_conflict) {
     change.target.name = free_name(Side::local, item, change.target.parent, conflict_label(ports_.clock.wall(), device_));
   }
+  if (item.local && item.kind == Kind::folder && op.type != Op::Type::delete_locally) scanner_.withhold_below(item.key);
+  if (takes_rules_away(op)) scanner_.withhold_below(item.local->place.parent);
   // After a crash, these changes must not look like the user's.
   if (item.synced && (op.type == Op::Type::move_locally || op.type == Op::Type::park || op.type == Op::Type::delete_locally)) {
     change.base_place = std::exchange(item.synced->place, Place());

@@ -265,6 +265,8 @@ class Planner {
   }
 
   Op push_move(const ItemPtr& item, const Location& here) const {
+    if (here.state == State::excluded)
+      return {Type::unsyncable, item, nullptr, "It was moved to a path that is excluded from the sync."};
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     const Place& target = item->local->place;
     if (!is_on_both_sides(target.parent)) return {Type::wait, item};

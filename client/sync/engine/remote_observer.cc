@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/engine/approvals.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -76,9 +77,14 @@ Result<> RemoteObserver::read_feed() {
       tree_.save(std::move(unrelated));
     }
     tree_.store().set("listed", "1");
+    note_return();
     is_listing_ = false;
   }
   return {};
+}
+
+void RemoteObserver::note_return() {
+  if (tree_.store().setting(kNodesReturned).empty()) tree_.store().set(kNodesReturned, "1");
 }
 
 void RemoteObserver::forget_server() {
@@ -181,6 +187,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
   }
   if (item.remote == remote) return;
   if (item.key == 0) item.key = tree_.store().new_key();
+  if (item.synced && !item.remote && !is_listing_) note_return();
   note_if_earlier(item, node);
   is_another_disk_ = is_another_disk_ && !item.synced;
   item.id = node.id;

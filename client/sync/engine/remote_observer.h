@@ -24,6 +24,7 @@ class RemoteObserver {
  private:
   Result<> read_listing();
   Result<> read_feed();
+  void note_return();
   void forget_server();
   bool is_another_disk();
   Result<> merge_with_foreign_disk();

@@ -51,7 +51,12 @@ Result<std::vector<std::string>> read_ignore_files(Files& files, const std::stri
 }  // namespace
 
 Scanner::Scanner(Tree& tree, Files& files, const Clock& clock, std::size_t swept_per_round)
-    : tree_(tree), files_(files), clock_(clock), swept_per_round_(swept_per_round) {
+    : tree_(tree),
+      files_(files),
+      clock_(clock),
+      swept_per_round_(swept_per_round),
+      withholds_(tree.store().setting("withholds") == "1"),
+      has_withheld_(!tree.store().setting("withholds").empty()) {
   for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
     const Placing& intent = *item->placing;
     if (item->kind == Kind::folder) placed_folders_[{intent.base.place.parent, intent.base.place.name}] = item->key;
@@ -74,6 +79,50 @@ void Scanner::mark_everything() {
   reads_everything_ = true;
   everything_at_ = clock_.now();
   mark(kRoot);
+}
+
+std::vector<ItemPtr> Scanner::skipped_below(Key key, Skip skip) const {
+  std::vector<ItemPtr> skipped;
+  for (std::vector<ItemPtr> items{tree_.get(key)}; !items.empty();) {
+    const ItemPtr item = std::move(items.back());
+    items.pop_back();
+    if (!item || !item->local) continue;
+    if (item->local->skip == skip) skipped.push_back(item);
+    if (item->kind != Kind::folder) continue;
+    tree_.store().for_children(Side::local, item->key, [&](const ItemPtr& child) {
+      if (child->kind != Kind::file) items.push_back(child);
+      return true;
+    });
+  }
+  return skipped;
+}
+
+void Scanner::withhold_below(Key folder) {
+  const std::vector<ItemPtr> ignored = skipped_below(folder, Skip::ignored);
+  if (ignored.empty()) return;
+  for (const ItemPtr& item : ignored) mark(item->local->place.parent);
+  mark(folder);
+  withholds_ = has_withheld_ = true;
+  tree_.store().set("withholds", "1");
+}
+
+void Scanner::release_below(Key key) {
+  for (const ItemPtr& item : skipped_below(key, Skip::withheld)) {
+    mark(item->local->place.parent);
+    tree_.drop_local(item->key, Tree::Base::keep);
+  }
+}
+
+// By its name, so that saving the file does not release it.
+std::set<std::string> Scanner::withheld_names(Key folder) const {
+  std::set<std::string> names;
+  if (!has_withheld_) return names;
+  tree_.store().for_children(Side::local, folder, [&](const ItemPtr& child) {
+    const Skip skip = child->local->skip;
+    if (skip == Skip::withheld || (withholds_ && skip == Skip::ignored)) names.insert(child->local->place.name);
+    return true;
+  });
+  return names;
 }
 
 TimePoint Scanner::next_round() const {
@@ -208,6 +257,7 @@ void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vect
   const std::vector<ScopedFilter> filters = tree_.filters_in(item);
   std::string path = join_path(folder, "");
   const std::size_t prefix = path.size();
+  const std::set<std::string> withheld = withheld_names(item->key);
   for (Entry& entry : entries) {
     path.resize(prefix);
     path.append(entry.name);
@@ -218,6 +268,8 @@ void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vect
       entry.skip = Skip::ignored;
     } else if (!is_valid_name(entry.name)) {
       entry.skip = Skip::bad_name;
+    } else if (entry.kind != Kind::other && withheld.contains(entry.name)) {
+      entry.skip = Skip::withheld;
     }
     if (entry.skip != Skip::none) entry.kind = Kind::other;
     if (entry.kind != Kind::file && entry.skip != Skip::clutter) entry.stamp = {entry.stamp.identity, 0, 0, {}};
@@ -352,6 +404,12 @@ Result<> Scanner::end_round() {
   is_in_round_ = false;
   reads_everything_ = false;
   ++rounds_;
+  const auto is_unsettled = [](const auto& rules) { return rules.second.unsettled_since.has_value(); };
+  if (withholds_ && is_complete_ && !has_new_rules_ && unreadable_.empty() &&
+      std::ranges::none_of(tree_.folder_rules(), is_unsettled)) {
+    withholds_ = false;
+    tree_.store().set("withholds", "0");
+  }
   if (std::exchange(has_new_rules_, false)) mark_everything();
   return {};
 }

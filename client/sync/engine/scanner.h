@@ -6,6 +6,9 @@
 //
 // The hourly sweep reads all folders again, a few in each round, so that transfers go on. If it finds an entry missing, events
 // were lost, and that round reads everything.
+//
+// An entry that stops being ignored because the server has moved a folder or taken rules away is *withheld*: it stays here until
+// the user includes it.
 #pragma once
 
 #include <deque>
@@ -27,6 +30,9 @@ class Scanner {
 
   void mark(Key folder);
   void mark_everything();
+  // Before a change that comes from the server and may uncover what is ignored below the folder.
+  void withhold_below(Key folder);
+  void release_below(Key key);
 
   // Continues the round, or begins one if it is due. Fails if the root has gone away.
   Result<> scan();
@@ -41,6 +47,8 @@ class Scanner {
 
  private:
   bool is_looking() const { return !missing_.empty() || !placed_files_.empty() || !placed_folders_.empty(); }
+  std::vector<ItemPtr> skipped_below(Key key, Skip skip) const;
+  std::set<std::string> withheld_names(Key folder) const;
   void begin_round();
   // Returns the number of entries.
   std::size_t read(Key key);
@@ -82,6 +90,9 @@ class Scanner {
   bool is_complete_ = true;
   bool has_new_rules_ = false;  // by which the folders below them have not been read
   bool reads_everything_ = true;
+  // Both are stored.
+  bool withholds_;     // until a round has read all by the new rules
+  bool has_withheld_;  // ever
   std::deque<Key> round_;
   std::vector<Key> sweep_;
   std::size_t swept_ = 0;                                // in this round

@@ -88,12 +88,14 @@ void Scheduler::schedule(Key key, Findings& findings) {
   for (int turn = 0; turn < kOpsPerTurn; ++turn) {
     const ItemPtr item = tree_.get(key);
     if (!item || std::ranges::find(kPlannedQueues, item->queue) == kPlannedQueues.end()) return failures_.remove(key);
+    if (item->kind == Kind::file && item->local && !item->synced && !item->remote) guards_.remote.note_arrival(*item->local);
     if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall(), flow_of(*item)), findings)) return;
   }
 }
 
 // A change that the server has forbidden is set aside and undone. A new file keeps failing.
 Flow Scheduler::flow_of(const Item& item) {
+  if (undoes_deletions_ && item.synced && !item.local) return Flow::download;
   const auto retry = flow_ == Flow::both && item.synced ? failures_.find(item) : std::nullopt;
   if (!retry || !retry->is_forbidden) return flow_;
   failures_.remove(item.key);

@@ -30,6 +30,8 @@ class Scheduler {
   // `finished` has the items whose jobs have ended. They come first, so that each goes through its steps without waiting for a
   // pass.
   void plan_page(const std::vector<Key>& finished);
+  // For deletions that were made while the folder only downloaded.
+  void undo_deletions(bool undoes) { undoes_deletions_ = undoes; }
   void request_pass() { is_requested_ = true; }
   // TimePoint::max() if only a job or a change can bring new work.
   TimePoint next_page() const;
@@ -57,6 +59,7 @@ class Scheduler {
   std::size_t page_size_;
   Flow flow_;
 
+  bool undoes_deletions_ = false;
   bool is_requested_ = true;
   bool is_in_pass_ = false;
   bool are_guards_reviewed_ = false;  // in this step

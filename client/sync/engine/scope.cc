@@ -47,12 +47,12 @@ void Scope::accept_renames() {
   bind_exclusions();
 }
 
-Result<bool> Scope::review() {
-  if (reviewed_version_ == tree_.version()) return false;
+Result<Scope::Rules> Scope::review() {
+  if (reviewed_version_ == tree_.version()) return Rules::same;
   bind_exclusions();
-  TRY(const bool has_new_rules, load_outer_rules());
+  TRY(const Rules rules, load_outer_rules());
   reviewed_version_ = tree_.version();
-  return has_new_rules;
+  return rules;
 }
 
 // In each folder the conflict copies come first, so that the file itself takes precedence.
@@ -72,8 +72,8 @@ std::vector<Scope::RuleFile> Scope::find_outer_rules(const Item& top) const {
   }
 }
 
-Result<bool> Scope::load_outer_rules() {
-  if (tree_.top_id() == kRootId) return false;
+Result<Scope::Rules> Scope::load_outer_rules() {
+  if (tree_.top_id() == kRootId) return Rules::same;
   const ItemPtr top = tree_.store().with_id(tree_.top_id());
   const auto path = top ? tree_.outer_path(*top) : std::nullopt;
   if (!path) {
@@ -82,12 +82,14 @@ Result<bool> Scope::load_outer_rules() {
                  "\"gabion-sync add\".");
   }
   std::vector<RuleFile> files = find_outer_rules(*top);
-  if (*path == subfolder_ && files == rule_files_) return false;
+  if (*path == subfolder_ && files == rule_files_) return Rules::same;
+  std::string sources = *path;
   std::map<std::size_t, std::vector<std::string>> texts;
   for (const RuleFile& file : files) {
     auto text = feed_.read_ignore_file(file.path, file.revision);
     if (!text && text.error().code == Errc::denied) continue;
     if (!text) return Error(Errc::unavailable, fmt::format("Cannot read the disk's {}. {}", file.path, text.error().message));
+    if (!text->empty()) sources += "//" + file.path;
     texts[file.folder_length].push_back(*std::move(text));
   }
   std::vector<OuterRules> rules;
@@ -101,7 +103,9 @@ Result<bool> Scope::load_outer_rules() {
   tree_.set_outer_rules(std::move(rules));
   subfolder_ = *path;
   rule_files_ = std::move(files);
-  return had_rules || !rule_files_.empty();
+  if (sources == tree_.store().setting("rule_sources")) return had_rules || !rule_files_.empty() ? Rules::edited : Rules::same;
+  tree_.store().set("rule_sources", sources);
+  return Rules::moved;
 }
 
 }  // namespace gabion::sync

@@ -16,8 +16,9 @@ class Scope {
  public:
   Scope(Tree& tree, Feed& feed);
 
-  // For a tree that has all changes of the server. Returns whether the ignore rules have changed. Fails if the subfolder is gone.
-  Result<bool> review();
+  enum class Rules { same, edited, moved };  // moved: or taken away
+  // For a tree that has all changes of the server. Fails if the subfolder is gone.
+  Result<Rules> review();
   // Nothing may be planned while there are any.
   const std::map<std::string, std::string>& renamed_exclusions() const { return renamed_; }
   // The filter has their new paths.
@@ -34,7 +35,7 @@ class Scope {
 
   void bind_exclusions();
   std::vector<RuleFile> find_outer_rules(const Item& top) const;
-  Result<bool> load_outer_rules();
+  Result<Rules> load_outer_rules();
 
   Tree& tree_;
   Feed& feed_;

@@ -15,6 +15,7 @@ constexpr std::size_t kEditPage = 1000;
 
 bool is_settled(const Item& item) {
   if (!item.remote || !item.local || !item.synced || !item.sent.empty()) return false;
+  if (item.kind == Kind::file && item.local->digest.empty()) return false;
   const Synced& base = *item.synced;
   if (item.remote->place != base.place || item.local->place != base.place) return false;
   return item.remote->content == base.content && item.remote->attributes == base.remote_attributes &&
@@ -152,7 +153,7 @@ Verdict Tree::judge(const std::vector<ScopedFilter>& filters, std::string_view p
   const Verdict verdict = filter_.judge(path, is_folder);
   if (verdict != Verdict::included) return verdict;
   // A subfolder's ignore file is synced whatever it says, or the other computers would lack its rules.
-  if (path.substr(path.rfind('/') + 1) == kSharedIgnoreFile) return verdict;
+  if (is_ignore_file(path)) return verdict;
   const auto ignores = [&](const ScopedFilter& each) {
     return each.filter->judge(path.substr(each.offset), is_folder) == Verdict::ignored;
   };

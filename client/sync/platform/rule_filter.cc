@@ -127,6 +127,7 @@ Result<std::unique_ptr<Filter>> RuleFilter::of_subfolder(const std::vector<std::
 
 void RuleFilter::set_exclusions(std::vector<std::string> paths) {
   exclusions_ = std::move(paths);
+  std::erase_if(exclusions_, is_ignore_file);
   std::ranges::sort(exclusions_);
 }
 

@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto rate = parse_rate(text)) GABION_CHECK(*rate == 0 || *rate >= kRateMin, "a limit lets something pass");
   if (const auto seconds = parse_expiry(text)) GABION_CHECK(*seconds > 0, "an expiry is in the future");
   if (const auto path = parse_relative_path(text)) GABION_CHECK(*parse_relative_path(*path) == *path, "a path is normalized");
-  if (const auto request = parse_request(text)) GABION_CHECK(request->command <= Request::Command::why, "a command is known");
+  if (const auto request = parse_request(text)) GABION_CHECK(request->command <= Request::Command::release, "a command is known");
   if (const auto run = parse_last_run(text)) GABION_CHECK(run->message.size() < size, "a message comes from the text");
 
   const std::string shown = printable(text);

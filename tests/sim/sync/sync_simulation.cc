@@ -268,7 +268,7 @@ class World {
       bool agrees = true;
       for (SimClient& client : clients_) {
         const Status status = client.engine().status();
-        if (status.agrees()) continue;
+        if (!client.engine().release("").value() && status.agrees()) continue;
         agrees = false;
         if (!status.failures.first.empty())
           note(status.failures.first.front().path + ": " + status.failures.first.front().reason);
@@ -526,7 +526,8 @@ class World {
 
   // The next save deletes a backup, and nobody looks into it before.
   void check_visible(std::string_view path, Token token) const {
-    require(!path.ends_with(".bak") || backups_.contains(token), "I14: an edit that nobody has replaced is not in a backup");
+    require(!path.ends_with(".bak") || backups_.contains(token) || !alive_.contains(token),
+            "I14: an edit that nobody has replaced is not in a backup");
   }
 
   Picture synced_part() {

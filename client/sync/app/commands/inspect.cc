@@ -29,6 +29,9 @@ Result<Exit> decide(const Profile& profile, const Arguments& arguments, Request:
       total += count;
       print_line(fmt::format("{}: {} {}.", folder.path, decision == Request::Command::approve ? "Approved" : "Rejected",
                              counted(count, "deletion")));
+      if (decision == Request::Command::reject && folder.flow == Flow::upload) {
+        print_line("The files stay on the server. To download them, run \"gabion-sync add\" again with --two-way.");
+      }
     }
   }
   if (total > 0) mention_next_run(profile);

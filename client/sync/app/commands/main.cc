@@ -137,7 +137,7 @@ class CommandLine {
   void add_file_commands() {
     add_for_path("why", explain_path, "Explain the state of a file");
     add_for_paths("exclude", exclude_paths, "Keep paths only on the server");
-    add_for_paths("include", include_paths, "Sync excluded paths again");
+    add_for_paths("include", include_paths, "Sync excluded or withheld paths again");
     CLI::App& share = add_for_path("share", share_path, "Create a public link");
     share.add_option("--access", arguments_.access, "view, download (the default) or upload");
     share.add_option("--expires", arguments_.expires, "Such as 12h, 30d or never; the default is 7d");

@@ -8,10 +8,12 @@
 #include <filesystem>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
 #include "client/sync/platform/marker.h"
@@ -118,6 +120,7 @@ Result<> mark_folder(const FolderSettings& folder) {
 Result<> add_exclusion(FolderSettings& folder, const std::string& path) {
   if (path.empty()) return Error(Errc::invalid, "A synced folder cannot be excluded as a whole. Use pause or remove.");
   TRY_OK(parse_relative_path(path));
+  if (is_ignore_file(path)) return Error(Errc::invalid, "A .gabionignore cannot be excluded, as its rules must apply.");
   if (std::ranges::any_of(folder.excluded, [&](const std::string& other) { return path_below(other, path).has_value(); }))
     return {};
   std::erase_if(folder.excluded, [&](const std::string& other) { return path_below(path, other).has_value(); });
@@ -147,6 +150,16 @@ std::optional<std::string> follow_move(Settings& settings, const FolderSettings&
   // check_place() stops at the folder itself, so it must have seen the others first.
   std::rotate(folder, folder + 1, settings.folders.end());
   return std::exchange(settings.folders.back().path, wanted.path);
+}
+
+Result<> check_not_moved_from_other_disk(const Settings& settings, const FolderSettings& wanted) {
+  const auto marker = read_marker(wanted.path);
+  const auto other = marker ? std::ranges::find(settings.folders, *marker, &FolderSettings::id) : settings.folders.end();
+  if (other == settings.folders.end() || other->url() == wanted.url()) return {};
+  if (const auto former = read_marker(other->path); former && *former == *marker) return {};
+  return Error(Errc::invalid, fmt::format("{} was moved from {}, and belongs to {}. To sync it with another disk, first run: "
+                                          "gabion-sync remove {}",
+                                          wanted.path, other->path, other->url(), other->path));
 }
 
 Result<> remove_exclusion(FolderSettings& folder, const std::string& path) {
@@ -181,8 +194,24 @@ Result<Exit> set_paused(const Profile& profile, const Arguments& arguments, bool
   return Exit::done;
 }
 
+// Returns the arguments that named any. A daemon of an earlier release withholds nothing, and refuses the request.
+Result<std::set<std::string>> release_withheld(const Profile& profile, const Arguments& arguments) {
+  TRY(const Settings settings, profile.load());
+  std::set<std::string> released;
+  for (const std::string& typed : arguments.paths) {
+    TRY(const FolderPath found, find_path(settings, typed));
+    const Response response = ask(profile, {Request::Command::release, settings.folders[found.folder].id, found.path});
+    if (response && response->contains("released") && response->at("released") == true) released.insert(typed);
+  }
+  return released;
+}
+
 Result<Exit> change_exclusions(const Profile& profile, const Arguments& arguments, bool exclude) {
   std::vector<std::string> paths;
+  std::set<std::string> released;
+  if (!exclude) {
+    TRY(released, release_withheld(profile, arguments));
+  }
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
     for (const std::string& typed : arguments.paths) {
       TRY(const FolderPath found, find_path(settings, typed));
@@ -191,7 +220,8 @@ Result<Exit> change_exclusions(const Profile& profile, const Arguments& argument
         TRY(const remote::Server server, settings.server(folder));
         TRY_OK(check_exists(server, folder, found.path));
       }
-      TRY_OK(exclude ? add_exclusion(folder, found.path) : remove_exclusion(folder, found.path));
+      const Result<> changed = exclude ? add_exclusion(folder, found.path) : remove_exclusion(folder, found.path);
+      if (!changed && !released.contains(typed)) return changed;
       paths.push_back(fmt::format("{}/{}", folder.path, found.path));
     }
     return {};
@@ -235,6 +265,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   if (!address.subfolder.empty()) {
     TRY(wanted.subfolder, parse_relative_path(address.subfolder));
   }
+  TRY_OK(check_not_moved_from_other_disk(current, wanted));
   follow_move(current, wanted);
   TRY_OK(check_place(current, wanted));
   TRY(AccessKey key, choose_key(current, address, arguments.create));
