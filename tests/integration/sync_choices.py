@@ -198,6 +198,21 @@ def rules_taken_away(scene):
     check_equal([path for path, data in disk.contents().items() if data == b"private"], ["there/secret/b"], "what was uploaded")
 
 
+def deleted_folder_with_ignored_files(scene):
+    files = {".gabionignore": b"*.o\n", "project/": None, "project/src/": None, "project/src/a.c": b"a"}
+    scene.disk.fill(files)
+    laptop = added(scene)
+    laptop.write({"project/src/a.o": b"built"})
+    laptop.sync()
+    scene.disk.delete("project/")
+    laptop.sync()
+    check_equal(list(scene.disk.contents()), [".gabionignore"], "the disk")
+    check_equal(laptop.tree()["project/src/a.o"], b"built", "the ignored file")
+    laptop.write({"project/src/a.c": b"a"})
+    laptop.sync()
+    check_same_tree(scene.disk.contents(), files, "the disk after a new file")
+
+
 def old_copy_after_a_rename(scene):
     laptop = added(scene)
     laptop.write({"renamed/a": b"newer", "renamed/b": b"newer", "c": b"newer", "d": b"newer"})
@@ -244,7 +259,7 @@ def small_changes_of_large_files(scene):
 
 
 CASES = [subfolder, download_only, reader, upload_only, renamed_exclusion, one_approval, spent_approval, rules_taken_away,
-         old_copy_after_a_rename, moved_folder_of_another_disk, small_changes_of_large_files]
+         deleted_folder_with_ignored_files, old_copy_after_a_rename, moved_folder_of_another_disk, small_changes_of_large_files]
 
 
 def body(directory):

@@ -13,6 +13,7 @@ std::string_view describe_inaction(const Tree& tree, const Item& item) {
     if (state == Location::State::invalid) return "The name of a folder above it cannot be used on this computer.";
   }
   if (!item.local) return "It is only on the server.";
+  if (!item.synced && item.kind == Kind::folder) return "It has only ignored files, or waits for its folder to be synced.";
   return item.synced ? "It is in sync." : "It waits for its folder to be synced.";
 }
 

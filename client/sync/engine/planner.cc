@@ -113,12 +113,31 @@ class Planner {
     return {Type::rest, item};
   }
 
+  // What will be left in a local folder when the server's deletions and moves are carried out.
+  enum class Contents { nothing, ignored, wanted };
+  Contents contents_of(const Item& folder) const {
+    Contents all = Contents::nothing;
+    tree_.store().for_children(Side::local, folder.key, [&](const ItemPtr& child) {
+      const Skip skip = child->local->skip;
+      const bool is_deleted = child->synced && !child->remote;
+      if (skip == Skip::clutter || (child->synced && child->remote && remote_moved(*child))) return true;
+      Contents one = child->kind == Kind::folder && !child->remote ? contents_of(*child) : Contents::nothing;
+      if (skip == Skip::ignored || skip == Skip::withheld) one = Contents::ignored;
+      if (one == Contents::nothing && !is_deleted) one = Contents::wanted;
+      all = std::max(all, one);
+      return all != Contents::wanted;
+    });
+    return all;
+  }
+
   Op only_local(const ItemPtr& item, const Location& here) const {
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
     if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::remote, item->local->place);
     if (occupant) return free_remote_name(item, occupant);
+    // Otherwise a deleted folder would come back.
+    if (item->kind == Kind::folder && contents_of(*item) == Contents::ignored) return {Type::idle, item};
     if (flow_ == Flow::download)
       return {Type::unsyncable, item, nullptr, "It is not on the server, and this folder only downloads."};
     return {lacks_rules(*item) ? Type::wait : Type::create, item};
