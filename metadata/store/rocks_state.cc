@@ -328,7 +328,8 @@ void RocksStateStorage::remove_others(std::size_t drive, const std::string& keep
 Room RocksStateStorage::room(std::size_t drive) {
   const auto space = places_[drive].disk->space();
   const std::uint64_t ballast = shared_.memory().options().ballast_bytes();
-  if (!space || space->available_bytes >= ballast + RocksDrives::kRewriteBytesMax) return Room::ample;  // an error shows elsewhere
+  if (!space) return Room::ample;  // an error shows itself elsewhere
+  if (space->available_bytes >= ballast + RocksDrives::kRewriteBytesMax) return Room::ample;
   if (space->available_bytes >= ballast + shared_.rewrite_bytes()) return Room::ample;
   const std::uint64_t need = shared_.unflushed_bytes(drive) + RocksKv::kFlushExtra;
   return space->available_bytes + shared_.ballast(drive)->held() >= need ? Room::reserve : Room::none;

@@ -56,7 +56,7 @@ task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_
   growth.bucket = bucket.id();
   if (objects != 0 && (absorbs || bucket.versioning() == metadata::VERSIONING_NEVER)) growth.key = key;
   limits::Reclaim reclaim;
-  if (is_disk(bucket)) reclaim = [&](limits::Shortage shortage) { return erase_old_versions(backend, call, std::move(shortage)); };
+  if (is_disk(bucket)) reclaim = [&](limits::Shortage lack) { return erase_old_versions(backend, call, std::move(lack)); };
   co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth), std::move(reclaim)));
 }
 

@@ -8,7 +8,7 @@ BASE = ["common", "common/crypto", "common/disk"]
 NET = BASE + ["common/net", "common/pki"]
 CURL = NET + ["common/curl"]
 RPC = NET + ["common/rpc"]
-METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h",
+METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/same_bytes.h",
             "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
@@ -104,7 +104,7 @@ LAYERS = {
     "maintenance/import/minio": BASE,
     "gateway/files": DIALECT,
     "gateway/links": DIALECT + ["gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
-    "gateway/disk": DIALECT + ["gateway/files", "gateway/iam_api", "gateway/links"],
+    "gateway/disk": DIALECT + ["gateway/files", "gateway/iam_api", "gateway/links", "gateway/usage/books.h"],
     "gateway/webdav": DIALECT + ["gateway/files"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing"],
