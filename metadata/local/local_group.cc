@@ -44,6 +44,8 @@ Purpose purpose_of(const Command& command) {
     case Command::kChangeRecords:    // whoever is shut out must be so on full drives too
     case Command::kSetClusterState:  // replacing a drive must be possible on full ones
       return Purpose::frees_space;
+    case Command::kSetDocument:
+      return command.set_document().kind() == DOCUMENT_LIFECYCLE ? Purpose::frees_space : Purpose::takes_space;
     default: return Purpose::takes_space;
   }
 }

@@ -82,6 +82,9 @@ def is_full_of_inline_objects(directory):
                 count += 1
             pause(1)
         wait_status(server, lambda status: "METADATA_DRIVE_FULL" in codes(status), "the full drives are reported")
+        rule = "<Rule><Status>Enabled</Status><Filter/><Expiration><Days>9</Days></Expiration></Rule>"
+        rules = f"<LifecycleConfiguration>{rule}</LifecycleConfiguration>".encode()
+        check_equal(s3.request("PUT", "/data", [("lifecycle", "")], body=rules).status, 200, "setting a lifecycle rule")
         check(s3.delete_many("data", [str(i) for i in range(0, count, 7)][:1000]).ok, "cannot delete objects")
         for i in range(min(count // 14, 500)):
             wait_until(lambda i=i: s3.put("data", f"again{i}", small).ok, 60, "a write succeeds", 0.5)

@@ -58,6 +58,7 @@ struct Engine::Parts {
     if (!marker) return marker.error();
     std::string identity = fmt::format("{} {}", marker->inode, marker->birth_ns);
     if (identity == root) return {};
+    scanner.remember_withheld();
     // A copy of the folder may be older than the merge base. What it lacks was not deleted, and what differs was not edited.
     if (!planted(Bug::sync_trust_copied_folder)) {
       tree.edit_all([](Item& item) {

@@ -27,7 +27,8 @@ std::string_view describe(Skip skip) {
     case Skip::special: return "It is a socket, a pipe or a device.";
     case Skip::bad_name: return "Its name is not valid UTF-8 of at most 255 bytes.";
     case Skip::other_device: return "It is on another file system.";
-    case Skip::withheld: return "It was ignored until a change on the server. To upload it, run: gabion-sync include PATH";
+    case Skip::withheld:
+      return "It was ignored until its rule or its folder changed. To upload it, run: gabion-sync include PATH";
     case Skip::none: break;
   }
   return "It is neither a file nor a folder.";

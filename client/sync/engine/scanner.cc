@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/sync/names.h"
+#include "common/encoding.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -102,8 +103,7 @@ void Scanner::withhold_below(Key folder) {
   if (ignored.empty()) return;
   for (const ItemPtr& item : ignored) mark(item->local->place.parent);
   mark(folder);
-  withholds_ = has_withheld_ = true;
-  tree_.store().set("withholds", "1");
+  begin_withholding();
 }
 
 void Scanner::release_below(Key key) {
@@ -113,16 +113,40 @@ void Scanner::release_below(Key key) {
   }
 }
 
-// By its name, so that saving the file does not release it.
-std::set<std::string> Scanner::withheld_names(Key folder) const {
+void Scanner::remember_withheld() {
+  std::string paths = tree_.store().setting("withheld");
+  for (const ItemPtr& item : skipped_below(kRoot, Skip::withheld)) paths += " " + hex_encode(as_bytes(tree_.shown_path(*item)));
+  if (paths.empty()) return;
+  tree_.store().set("withheld", paths);
+  begin_withholding();
+}
+
+void Scanner::begin_withholding() {
+  withholds_ = has_withheld_ = true;
+  tree_.store().set("withholds", "1");
+}
+
+// An entry is known by its name and by its identity, so that neither saving nor renaming the file releases it.
+void Scanner::withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const {
+  if (!has_withheld_) return;
   std::set<std::string> names;
-  if (!has_withheld_) return names;
+  std::map<std::uint64_t, Identity> identities;
   tree_.store().for_children(Side::local, folder, [&](const ItemPtr& child) {
-    const Skip skip = child->local->skip;
-    if (skip == Skip::withheld || (withholds_ && skip == Skip::ignored)) names.insert(child->local->place.name);
+    const Local& local = *child->local;
+    if (local.skip == Skip::withheld || (withholds_ && local.skip == Skip::ignored)) names.insert(local.place.name);
+    if (local.skip == Skip::withheld && local.stamp.identity.inode != 0)
+      identities[local.stamp.identity.inode] = local.stamp.identity;
     return true;
   });
-  return names;
+  const std::string remembered = withholds_ ? tree_.store().setting("withheld") + " " : "";
+  for (Entry& entry : entries) {
+    if (entry.kind == Kind::other) continue;
+    const auto known = identities.find(entry.stamp.identity.inode);
+    const bool is_known = names.contains(entry.name) || (known != identities.end() && known->second == entry.stamp.identity);
+    const bool is_remembered = remembered.size() > 1 && remembered.find(" " + hex_encode(as_bytes(join_path(path, entry.name))) +
+                                                                        " ") != std::string::npos;
+    if (is_known || is_remembered) entry = {entry.name, Kind::other, Skip::withheld, false, {entry.stamp.identity, 0, 0, {}}};
+  }
 }
 
 TimePoint Scanner::next_round() const {
@@ -217,6 +241,7 @@ std::size_t Scanner::read(Key key) {
   std::ranges::sort(*entries, {}, &Entry::name);
   if (key != kRoot) read_rules(key, seen->path, *entries);
   classify(folder, seen->path, *entries);
+  withhold(key, seen->path, *entries);
   reconcile(key, *entries);
   return entries->size();
 }
@@ -257,7 +282,6 @@ void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vect
   const std::vector<ScopedFilter> filters = tree_.filters_in(item);
   std::string path = join_path(folder, "");
   const std::size_t prefix = path.size();
-  const std::set<std::string> withheld = withheld_names(item->key);
   for (Entry& entry : entries) {
     path.resize(prefix);
     path.append(entry.name);
@@ -268,8 +292,6 @@ void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vect
       entry.skip = Skip::ignored;
     } else if (!is_valid_name(entry.name)) {
       entry.skip = Skip::bad_name;
-    } else if (entry.kind != Kind::other && withheld.contains(entry.name)) {
-      entry.skip = Skip::withheld;
     }
     if (entry.skip != Skip::none) entry.kind = Kind::other;
     if (entry.kind != Kind::file && entry.skip != Skip::clutter) entry.stamp = {entry.stamp.identity, 0, 0, {}};
@@ -409,6 +431,7 @@ Result<> Scanner::end_round() {
       std::ranges::none_of(tree_.folder_rules(), is_unsettled)) {
     withholds_ = false;
     tree_.store().set("withholds", "0");
+    tree_.store().set("withheld", "");
   }
   if (std::exchange(has_new_rules_, false)) mark_everything();
   return {};

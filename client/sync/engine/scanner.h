@@ -33,6 +33,8 @@ class Scanner {
   // Before a change that comes from the server and may uncover what is ignored below the folder.
   void withhold_below(Key folder);
   void release_below(Key key);
+  // By their paths, before the local side of the tree is dropped.
+  void remember_withheld();
 
   // Continues the round, or begins one if it is due. Fails if the root has gone away.
   Result<> scan();
@@ -48,7 +50,8 @@ class Scanner {
  private:
   bool is_looking() const { return !missing_.empty() || !placed_files_.empty() || !placed_folders_.empty(); }
   std::vector<ItemPtr> skipped_below(Key key, Skip skip) const;
-  std::set<std::string> withheld_names(Key folder) const;
+  void begin_withholding();
+  void withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const;
   void begin_round();
   // Returns the number of entries.
   std::size_t read(Key key);

@@ -180,7 +180,9 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
     // A node that is down explains its drives.
     if (!drive.up && node_up(view, drive.node)) {
       out.push_back({Health::warn, "DRIVE_DOWN", fmt::format("{} ({}) is down", drive.name, drive.path),
-                     fmt::format("replace it: gabion admin drive replace {} --with PATH", drive.name)});
+                     fmt::format("if it was full or not mounted, mend that and restart the node; "
+                                 "otherwise replace it: gabion admin drive replace {} --with PATH",
+                                 drive.name)});
     }
     if (drive.up && drive.capacity != 0 && drive.used >= drive.capacity / 100 * kNearlyFullPercent) {
       out.push_back({Health::warn, "DRIVE_NEARLY_FULL",

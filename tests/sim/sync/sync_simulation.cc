@@ -70,11 +70,9 @@ class World {
     const Nodes old_folder = clients_.front().folder.nodes;
     for (int phase = 0; phase < kPhases; ++phase) {
       choose_faults();
-      const std::size_t kind = environment_.below(100);
-      if (theme_ == kSubfolderTheme) {
-        change_all_sides();
-        settle();
-      } else if (theme_ == kOneWayTheme && kind < 10) {
+      const std::size_t drawn = environment_.below(100);
+      const std::size_t kind = theme_ == kSubfolderTheme ? 99 : drawn;  // the other phases assume a whole disk
+      if (theme_ == kOneWayTheme && kind < 10) {
         meet_other_disk();
       } else if (theme_ == kOneWayTheme && kind < 70) {
         sync_one_way(kind % 3 == 0 ? Flow::download : kind % 3 == 1 ? Flow::upload : Flow::both);

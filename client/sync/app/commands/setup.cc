@@ -200,7 +200,9 @@ Result<std::set<std::string>> release_withheld(const Profile& profile, const Arg
   std::set<std::string> released;
   for (const std::string& typed : arguments.paths) {
     TRY(const FolderPath found, find_path(settings, typed));
-    const Response response = ask(profile, {Request::Command::release, settings.folders[found.folder].id, found.path});
+    FolderSettings folder = settings.folders[found.folder];
+    if (remove_exclusion(folder, found.path)) continue;  // the user means that, and its ignore files may come back
+    const Response response = ask(profile, {Request::Command::release, folder.id, found.path});
     if (response && response->contains("released") && response->at("released") == true) released.insert(typed);
   }
   return released;
