@@ -38,6 +38,8 @@ def compacts_on_request(directory):
                    "the inline objects count as used", 0.3)
         shutil.rmtree(server.drives[2])
         wait_status(server, lambda status: "DRIVE_DOWN" in codes(status), "the drive is down")
+        check("too few drives are up" in admin(server, "status").stdout, "the status does not say that writes fail")
+        check(not s3.put("data", "refused", BLOB).ok, "a write succeeds with two of three drives")
         check("n1/drive3 is down" in admin(server, "compact", code=PARTIAL).stdout, "the skipped drive is not named")
 
 

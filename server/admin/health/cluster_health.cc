@@ -105,6 +105,13 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
 }
 
+// For the message of a node or drive that is down.
+std::string_view effect_on_writes(const ClusterView& view) {
+  const auto up = std::ranges::count_if(view.drives, [](const DriveView& drive) { return drive.up && !drive.out; });
+  const bool rejects = static_cast<unsigned>(up) < view.data_shards + std::min(view.parity_shards, 1u);
+  return rejects ? ": too few drives are up, so only inline objects can be written" : "";
+}
+
 void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.out) {
@@ -114,7 +121,8 @@ void node_problems(const ClusterView& view, std::vector<Problem>& out) {
                                  to_string(node.id))});
     }
     if (node.out || node.up) continue;
-    out.push_back({Health::warn, "NODE_DOWN", fmt::format("{} is down for {}", to_string(node.id), span_text(node.down_seconds)),
+    out.push_back({Health::warn, "NODE_DOWN",
+                   fmt::format("{} is down for {}{}", to_string(node.id), span_text(node.down_seconds), effect_on_writes(view)),
                    fmt::format("start it; if it is permanently lost: gabion admin node give-up {}", to_string(node.id))});
   }
 }
@@ -179,7 +187,7 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
     }
     // A node that is down explains its drives.
     if (!drive.up && node_up(view, drive.node)) {
-      out.push_back({Health::warn, "DRIVE_DOWN", fmt::format("{} ({}) is down", drive.name, drive.path),
+      out.push_back({Health::warn, "DRIVE_DOWN", fmt::format("{} ({}) is down{}", drive.name, drive.path, effect_on_writes(view)),
                      fmt::format("if it was full or not mounted, mend that and restart the node; "
                                  "otherwise replace it: gabion admin drive replace {} --with PATH",
                                  drive.name)});
