@@ -357,7 +357,8 @@ class World {
 
   void check_times() {
     for (const Node& remote : server_.nodes.all) {
-      if (!written_.contains(remote.token)) continue;
+      // Of two files with one content, the other may have been merged, which leaves each side its time.
+      if (!written_.contains(remote.token) || std::ranges::count(server_.nodes.all, remote.token, &Node::token) > 1) continue;
       for (SimClient& client : clients_) {
         const Node& local = *client.folder.nodes.resolve(server_.nodes.path(remote));
         const std::int64_t behind = remote.stamp.attributes.mtime_ns - local.stamp.attributes.mtime_ns;
