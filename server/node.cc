@@ -18,6 +18,7 @@
 #include "gateway/audit/refusals.h"
 #include "gateway/console/content.h"
 #include "gateway/console/files.h"
+#include "gateway/console/one_address.h"
 #include "gateway/disk/disk_handler.h"
 #include "gateway/http/server.h"
 #include "gateway/iam_api/query_api.h"
@@ -83,6 +84,7 @@ class Front {
 
  private:
   Result<void> start_ports(const Certificates& certificates);
+  Result<void> add_apis();
   Result<void> start_s3(gateway::http::ServerOptions options);
   Result<void> open_console();
   Result<void> add_swift();
@@ -138,6 +140,7 @@ class Front {
   AdminHandler admin_;
   AdminFront console_admin_;  // unlike that of the admin port it knows sessions, and only the console reaches it
   std::unique_ptr<NodeConsole> console_;
+  std::optional<gateway::console::OneAddress> one_address_;
   std::optional<gateway::http::Router> admin_router_;
   std::unique_ptr<RedirectHandler> redirect_;
   std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, web_server_, redirect_server_;
@@ -262,8 +265,9 @@ Result<void> Front::start_ports(const Certificates& certificates) {
   const std::shared_ptr<net::TlsContext>& tls = certificates.tls();
   TRY(const net::ListenAddress s3_address, listen_address(config_.listen));
   TRY(const net::ListenAddress admin_address, listen_address(config_.admin_listen));
-  if (describe_node(config_).gateway()) TRY_OK(start_s3(options_of(HttpPort::s3, s3_address, tls)));
+  if (describe_node(config_).gateway()) TRY_OK(add_apis());
   TRY_OK(open_console());
+  if (router_) TRY_OK(start_s3(options_of(HttpPort::s3, s3_address, tls)));
   admin_router_.emplace(*admin_iam_).add(console_->for_admin_port());
   admin_server_ = std::make_unique<HttpServer>(threads_.executors(), clock_, rng_, *admin_router_,
                                                options_of(HttpPort::admin, admin_address, tls), admin_metrics_);
@@ -280,9 +284,9 @@ Result<void> Front::start_ports(const Certificates& certificates) {
 Result<void> Front::open_console() {
   gateway::console::Console::Options options;
   options.bundle = bundle_;
-  options.s3_location.port = port_;
+  options.s3_location.port = [this] { return port_; };
   options.s3_location.names_bucket = names_bucket();
-  options.s3 = port_ != 0 ? s3_.get() : nullptr;
+  options.s3 = router_ ? s3_.get() : nullptr;
   options.disk = disk_api_ ? &*disk_api_ : nullptr;
   options.iam = iam_.get();
   options.admin = &console_admin_;
@@ -330,12 +334,18 @@ Result<void> Front::add_swift() {
   return {};
 }
 
-Result<void> Front::start_s3(gateway::http::ServerOptions options) {
+Result<void> Front::add_apis() {
   router_.emplace(*iam_);
   add_disks();
   if (config_.swift_api == "on") TRY_OK(add_swift());
   content_.emplace(*router_, sessions_, config_.region, clock_);
-  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, *content_, options, http_metrics_);
+  return {};
+}
+
+Result<void> Front::start_s3(gateway::http::ServerOptions options) {
+  auto& front = one_address_.emplace(console_->for_s3_port(), *content_,
+                                     gateway::console::OneAddress::Options{config_.web_url, bundle_, names_bucket()});
+  s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, front, options, http_metrics_);
   TRY(port_, s3_server_->start());
   reports_->start();
   watcher_.start(threads_.executors().front());

@@ -46,7 +46,11 @@ Result<std::unique_ptr<NodeConsole>> NodeConsole::open(Needs needs) {
   options.region = config.region;
   options.plain_http = config.web_plain_http == "yes";
   options.links = config.disk_links == "on" && options.disk != nullptr;
-  options.s3_location.url = config.web_s3_url;
+  options.s3_location.one_address = config.web_url;
+  options.s3_location.url = config.web_s3_url.empty() ? config.web_url : config.web_s3_url;
+  gateway::console::Console::Options of_s3_port = options;
+  of_s3_port.s3_location.on_s3_port = true;
+  out->s3_.emplace(needs.backend, std::move(of_s3_port));
   if (!config.web_listen.empty()) {
     TRY(options.s3_location.host, s3_host(config, config.web_listen));
     out->web_.emplace(needs.backend, options);

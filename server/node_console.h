@@ -1,5 +1,5 @@
-// NodeConsole assembles the web application of this node, for the admin port and for the public web port. Everything it is given
-// must outlive it.
+// NodeConsole assembles the web application of this node, for the admin port, the public web port and the S3 port. Everything
+// it is given must outlive it.
 #pragma once
 
 #include <memory>
@@ -25,10 +25,11 @@ class NodeConsole {
 
   gateway::http::Route& for_admin_port() { return *admin_; }
   gateway::http::Handler& for_web_port() { return *web_; }
+  gateway::http::Handler& for_s3_port() { return *s3_; }
 
  private:
   std::optional<gateway::console::OpenId> openid_;
-  std::optional<gateway::console::Console> admin_, web_;
+  std::optional<gateway::console::Console> admin_, web_, s3_;
 };
 
 }  // namespace gabion::serve

@@ -29,6 +29,7 @@ std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const 
   doc::NodeSetup at_start;
   at_start.tls = config.speaks_tls();
   at_start.trusts_proxies = !config.trusted_proxies.empty();
+  at_start.web_url = doc::text_if_set(config.web_url.substr(0, config.web_url.find_last_not_of('/') + 1));
   // The descriptors are divided at the start, so a limit that is raised later does not help.
   at_start.open_file_limit = open_file_limit();
   at_start.open_files_needed = open_files_needed(config);

@@ -1,5 +1,5 @@
-// How the content of files moves between a browser and the S3 port, which is another origin than the console: through presigned
-// URLs that name the console's origin. Thread-safe; references must outlive the objects and tasks.
+// How the content of files moves between a browser and the S3 port, which may be another origin than the console: through
+// presigned URLs that name the console's origin. Thread-safe; references must outlive the objects and tasks.
 #pragma once
 
 #include <string>

@@ -18,15 +18,34 @@ Outcome<http::Address> as_browser_writes(const std::string& url) {
   return *address;
 }
 
+// Why the request does not look as if it was made for web.url.
+Failure address_mismatch(const http::RequestHead& head, const http::Address& own, const std::string& url) {
+  if (head.forwarding_ignored_by != nullptr && !own.secure && url.starts_with("https:")) {
+    return {kMisconfigured, fmt::format("The request came through a proxy at {}. Add that address to trusted_proxies.",
+                                        head.peer.substr(0, head.peer.rfind(':')))};
+  }
+  return {kMisconfigured, fmt::format("The request is for {}://{}, but web.url is {}. Open that address, or correct web.url. A "
+                                      "proxy must pass the Host header with its port, and set X-Forwarded-Proto.",
+                                      own.scheme, own.authority, url)};
+}
+
 }  // namespace
 
 Outcome<http::Address> S3Location::find(const http::RequestHead& head) const {
   TRY(const http::Address own, as_browser_writes(fmt::format("{}://{}", head.encrypted ? "https" : "http", head.get("host"))));
   const std::string& name = host.empty() ? own.host : host;
   const std::string bracketed = name.find(':') == std::string::npos ? name : "[" + name + "]";
-  TRY(http::Address out, as_browser_writes(url.empty() ? fmt::format("{}://{}:{}", own.scheme, bracketed, port) : url));
-  if (out.authority == own.authority) {
-    return Failure(kMisconfigured, "The console needs another host name or port than S3, where users can publish pages.");
+  TRY(http::Address out, as_browser_writes(url.empty() ? fmt::format("{}://{}:{}", own.scheme, bracketed, port()) : url));
+  const auto shared = as_browser_writes(one_address);
+  const bool is_shared = shared && shared->secure == own.secure && shared->authority == own.authority;
+  if (!is_shared && (on_s3_port || out.authority == own.authority)) {
+    if (shared) return address_mismatch(head, own, one_address);
+    return Failure(kMisconfigured,
+                   "S3 has the same address, and users can publish pages there. Set web.url to this address, which sandboxes "
+                   "those pages, or give the console another host name or port.");
+  }
+  if (shared && names_bucket(shared->authority)) {
+    return Failure(kMisconfigured, fmt::format("'{}' names a bucket. Set web.url to another host name.", shared->host));
   }
   if (names_bucket(out.authority)) {
     return Failure(kMisconfigured, fmt::format("'{}' names a bucket. Set web.s3_url to the address of the S3 port.", out.host));

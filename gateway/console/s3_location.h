@@ -15,12 +15,15 @@ namespace gabion::gateway::console {
 struct S3Location {
   S3Location() = default;
 
-  // With the authority as a browser sends it in Host. kMisconfigured if that is the console's own or names a bucket.
+  // With the authority as a browser sends it in Host. kMisconfigured, with the setting to change, if the console cannot
+  // work at the address of the request.
   Outcome<http::Address> find(const http::RequestHead& head) const;
 
-  std::string url;   // web.s3_url. If it is empty, the request's scheme applies, with the following
-  std::string host;  // empty: that of the request
-  std::uint16_t port = 0;
+  std::string one_address;  // web.url: the only origin that the console may share with S3
+  bool on_s3_port = false;  // whether OneAddress serves this console
+  std::string url;          // web.s3_url or web.url. If it is empty, the request's scheme applies, with the following
+  std::string host;         // empty: that of the request
+  std::function<std::uint16_t()> port;
   std::function<bool(std::string_view host)> names_bucket;
 };
 

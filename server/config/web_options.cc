@@ -20,6 +20,27 @@ Result<void> check_openid(const Config& config) {
   return {};
 }
 
+Result<void> check_origin(const std::string& setting, const std::string& url) {
+  if (url.empty()) return {};
+  TRY(const auto address, parse_base_url(setting, url));
+  if (address.target.find_first_not_of('/') != std::string::npos) return Error(Errc::invalid, setting + " cannot have a path");
+  return {};
+}
+
+Result<void> check_web_url(const Config& config) {
+  TRY_OK(check_origin("web.url", config.web_url));
+  if (config.web_url.starts_with("http:") && config.speaks_tls() && config.trusted_proxies.empty()) {
+    return Error(Errc::invalid, "web.url must begin with https://, because the server has a certificate");
+  }
+  const bool is_gateway = std::ranges::count(config.cluster_roles, "gateway") != 0;
+  if (is_gateway && config.web_url.starts_with("https:") && !config.speaks_tls() && config.trusted_proxies.empty()) {
+    return Error(Errc::invalid,
+                 "web.url begins with https://: set tls.certificate and tls.key, or the [acme] table, or trusted_proxies if a "
+                 "proxy has the certificate");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> check_web(const Config& config) {
@@ -33,10 +54,8 @@ Result<void> check_web(const Config& config) {
     if (std::ranges::count(config.cluster_roles, "gateway") == 0)
       return Error(Errc::invalid, "web.listen needs the gateway role");
   }
-  if (!config.web_s3_url.empty()) {
-    TRY(const auto address, parse_base_url("web.s3_url", config.web_s3_url));
-    if (address.target.find_first_not_of('/') != std::string::npos) return Error(Errc::invalid, "web.s3_url cannot have a path");
-  }
+  TRY_OK(check_web_url(config));
+  TRY_OK(check_origin("web.s3_url", config.web_s3_url));
   return check_openid(config);
 }
 

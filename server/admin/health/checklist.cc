@@ -125,6 +125,23 @@ std::string check_tls(const ClusterSurvey& survey, doc::Check& check) {
   return "every node serves TLS";
 }
 
+// A gateway without the setting serves users' pages unsandboxed, also if it is reached at the application's address.
+std::string check_web_address(const ClusterSurvey& survey, doc::Check& check) {
+  const auto url_of = [](const SurveyedNode& node) { return node.setup ? node.setup->web_url.value_or("") : std::string(); };
+  const auto first = std::ranges::find_if(survey.nodes, [&](const SurveyedNode& node) { return !url_of(node).empty(); });
+  if (first == survey.nodes.end()) return "no node reports a web.url";
+  const std::string url = url_of(*first);
+  const std::string others = nodes_with_setup(survey, [&](const doc::NodeSetup& setup) { return setup.web_url != url; });
+  if (!others.empty()) {
+    add_warning(check, "WEB_URL_DIFFERS",
+                fmt::format("web.url is {} on {}, but not on {}: a page that is served there can take over users' sessions", url,
+                            to_string(first->id), others),
+                "set the same web.url on every node and restart; if that address never leads to them, pass --ignore web-url");
+  }
+  add_nodes_without_setup(survey, check);
+  return "every node has the web.url " + url;
+}
+
 // Logical volumes, arrays, loop devices and file systems without a block device may lie on any disks.
 bool names_a_disk(std::string_view device) {
   constexpr std::array<std::string_view, 6> kPrefixes = {"sd", "hd", "vd", "xvd", "nvme", "mmcblk"};
@@ -241,6 +258,7 @@ struct ChecklistEntry {
 constexpr std::array kChecklist = {ChecklistEntry{"master-key", check_master_key},
                                    ChecklistEntry{"backup", check_backup},
                                    ChecklistEntry{"tls", check_tls},
+                                   ChecklistEntry{"web-url", check_web_address},
                                    ChecklistEntry{"devices", check_devices},
                                    ChecklistEntry{"redundancy", check_redundancy},
                                    ChecklistEntry{"voters", check_voter_count},

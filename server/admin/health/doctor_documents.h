@@ -17,10 +17,11 @@ struct NodeSetup {
   bool tls = false, trusts_proxies = false;
   std::uint64_t open_file_limit = 0, open_files_needed = 0;
   std::uint64_t time_micros = 0;  // the time that the node uses
+  std::optional<std::string> web_url;
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
-                       open_files_needed, time_micros))
+                       open_files_needed, time_micros, web_url))
 
 // From best to worst.
 enum class CheckState { ok, warn, unchecked };

@@ -23,7 +23,8 @@ void check_headers(const std::string& text) {
   GABION_CHECK(!is_from_console(head), "a request without the console's header is foreign");
   for (const std::string_view value : session_cookies(head)) GABION_CHECK(value.find(';') == value.npos, "a cookie is one");
   S3Location location;
-  location.port = 9000;
+  location.port = [] { return std::uint16_t{9000}; };
+  location.one_address = "http://a";
   location.names_bucket = [](std::string_view /*host*/) { return false; };
   if (const auto address = location.find(head)) {
     GABION_CHECK(policy_source(*address).find_first_of(" ;,'\r\n") == std::string::npos, "a host is one source of a policy");
