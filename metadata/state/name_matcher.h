@@ -1,21 +1,37 @@
-// NameMatcher finds a text in names as people expect of a search: whatever the case, the accents and the Unicode normalization.
-// For one thread.
+// NameMatcher matches names as people expect of a search: whatever the case, the accents and the Unicode normalization. For one
+// thread.
+//
+// A name matches if it contains the whole query, or matches each of its words. A word is a list of patterns, separated by `|`, of
+// which one must occur in the name. `*` stands for any text and `?` for one character. A pattern that ends like `*.pdf` must end
+// the name, and one that ends with `/` matches only folders.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gabion::metadata {
 
 class NameMatcher {
  public:
-  // A text that is not UTF-8, or has nothing but accents, matches no name.
-  explicit NameMatcher(std::string_view text);
+  // A query that is not UTF-8, or has nothing but accents, matches no name.
+  explicit NameMatcher(std::string_view query);
 
+  // The name of a folder ends with a slash.
   bool matches(std::string_view name);
 
  private:
-  std::string wanted_, name_;  // folded
+  struct Pattern {
+    explicit Pattern(std::string_view text);
+    bool matches(std::string_view name, bool is_folder) const;
+
+    std::vector<std::string> pieces;  // between the stars
+    std::string extension;            // the last piece, if it must end the name
+    bool only_folders;
+  };
+
+  std::string query_, name_;  // folded
+  std::vector<std::vector<Pattern>> words_;
 };
 
 }  // namespace gabion::metadata

@@ -251,7 +251,7 @@ class TreeReader {
   Result<void> search() {
     NameMatcher matcher(request_.text());
     return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
-      if (!matcher.matches(tree::without_slash(tree::name_in(key)))) return {};
+      if (!matcher.matches(tree::name_in(key))) return {};
       Version row;
       TRY_OK(parse_row(rows.value(), row));
       return tree::is_live(row) ? describe(key, std::move(row), *page_.add_entries()) : Result<void>();
