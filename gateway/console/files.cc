@@ -22,6 +22,8 @@ std::string_view media_type(std::string_view path) {
   if (path.ends_with(".js")) return "text/javascript; charset=utf-8";
   if (path.ends_with(".css")) return "text/css; charset=utf-8";
   if (path.ends_with(".svg")) return "image/svg+xml";
+  if (path.ends_with(".png")) return "image/png";
+  if (path.ends_with(".webmanifest")) return "application/manifest+json";
   return "text/plain; charset=utf-8";
 }
 
@@ -37,7 +39,7 @@ bool accepts_gzip(const http::RequestHead& head) {
 
 std::string page_policy(std::string_view content_source) {
   return fmt::format(
-      "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; worker-src 'self'; "
+      "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; worker-src 'self'; manifest-src 'self'; "
       "img-src 'self' data: blob: {0}; media-src blob: {0}; connect-src 'self' {0}; frame-src {0}; "
       "form-action 'none'; base-uri 'none'; frame-ancestors 'none'",
       content_source);

@@ -1,6 +1,7 @@
 // Bundles the application into a folder (default: web/dist), and fails if it is above its size limits.
 //
 //   index.html, link.html   the application, and the public page of a share link
+//   app.webmanifest, *.png  what a browser needs to install the application
 //   assets/                 scripts, styles and images, with a hash of the content in each name
 //
 // Every file also has a gzipped copy, NAME.gz.
@@ -58,7 +59,26 @@ function closure(path, found = new Set()) {
 
 const stylesOf = (source) => metafile.outputs[outputOf(source)].cssBundle;
 
-function page(source, assets) {
+// iOS takes no SVG. The pictures are icon.svg without its rounded corners, as phones cut their own.
+const INSTALLED_ICONS = [192, 512].map((side) => ({
+  src: `icon-${side}.png`,
+  sizes: `${side}x${side}`,
+  type: "image/png",
+  purpose: "any maskable",
+}));
+const MANIFEST = {
+  name: "Gabion",
+  start_url: "./",
+  display: "standalone",
+  theme_color: "#0b6e6e",
+  background_color: "#f6f7f8",
+  icons: INSTALLED_ICONS,
+};
+const INSTALLABLE = `<link rel="manifest" href="app.webmanifest">
+<link rel="apple-touch-icon" href="${INSTALLED_ICONS[0].src}">
+`;
+
+function page(source, assets, head = "") {
   const url = (path) => `${assets}/${basename(path)}`;
   const [script, ...imported] = closure(outputOf(source));
   return `<!doctype html>
@@ -68,7 +88,7 @@ function page(source, assets) {
 <meta name="color-scheme" content="light dark">
 <title>Gabion</title>
 <link rel="icon" href="${url(outputOf(ICON))}">
-<link rel="stylesheet" href="${url(stylesOf(source))}">
+${head}<link rel="stylesheet" href="${url(stylesOf(source))}">
 ${imported.map((path) => `<link rel="modulepreload" href="${url(path)}">`).join("\n")}
 <script type="module" src="${url(script)}"></script>
 <body><div id="app"></div><noscript>This page needs JavaScript.</noscript></body>
@@ -79,7 +99,9 @@ ${imported.map((path) => `<link rel="modulepreload" href="${url(path)}">`).join(
 // The style sheet of a page includes those of its lazy chunks, so their own are left out.
 const styles = [stylesOf(APP), stylesOf(LINK)];
 const files = new Map([
-  ["index.html", page(APP, "assets")],
+  ["index.html", page(APP, "assets", INSTALLABLE)],
+  ["app.webmanifest", JSON.stringify(MANIFEST)],
+  ...INSTALLED_ICONS.map(({ src }) => [src, readFileSync(join(web, "src/app", src))]),
   ["link.html", page(LINK, "{{assets}}")],
   ...outputFiles
     .map((file) => [`assets/${basename(file.path)}`, file.contents])
