@@ -20,6 +20,7 @@
 #include "gateway/console/files.h"
 #include "gateway/console/one_address.h"
 #include "gateway/disk/disk_handler.h"
+#include "gateway/favorites/sweeper.h"
 #include "gateway/http/server.h"
 #include "gateway/iam_api/query_api.h"
 #include "gateway/iam_api/second_factor.h"
@@ -132,6 +133,8 @@ class Front {
   std::unique_ptr<NodeSwift> swift_;
   std::optional<NodeLinks> links_;
   std::optional<gateway::usage::Books> approvals_;
+  std::optional<gateway::favorites::Store> favorites_;
+  std::optional<gateway::favorites::Sweeper> favorites_sweeper_;
   std::optional<gateway::disk::DiskHandler> disk_api_;
   std::optional<NodeWebDav> webdav_;
   std::optional<gateway::console::LinkAssets> link_assets_;
@@ -202,6 +205,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
                                       backup_->blocking(), threads.executors()});
   links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, bundle, names_bucket()}, registry);
   storage.administer_disks(*layer_, links_->links());
+  favorites_.emplace(storage.metadata(), storage.data(), clock, rng);
+  favorites_sweeper_.emplace(*favorites_, storage.metadata(), storage.tenancy().directory(), clock);
   storage.add_admin_part(buckets_api_.emplace(
       BucketsApi::Needs{storage.metadata(), storage.tenancy().accounts(), *layer_, storage.blocks().core().deps.placement}));
   storage.add_admin_part(doctor_api_.emplace(DoctorApi::Needs{storage.cluster_control(), storage.ask_other_node(),
@@ -319,7 +324,7 @@ void Front::add_disks() {
     options.level_reached = [this] { return storage_.level() >= metadata::kLevelDisks; };
     options.quota_of = disk_quotas(storage_.tenancy().limiter());
     approvals_.emplace(storage_.metadata(), storage_.data(), "$approvals");
-    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), *approvals_, std::move(options)));
+    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), *approvals_, *favorites_, std::move(options)));
     disk_api_->register_in(registry_);
   }
   if (config_.disk_webdav == "on") {
@@ -350,6 +355,7 @@ Result<void> Front::start_s3(gateway::http::ServerOptions options) {
   reports_->start();
   watcher_.start(threads_.executors().front());
   links_->start(threads_.executors().front());
+  favorites_sweeper_->start(threads_.executors().front());
   return {};
 }
 
@@ -370,6 +376,7 @@ void Front::stop(Duration grace) {
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (web_port_ != 0) block_on(executor, web_server_->stop(grace));
   block_on(executor, links_->stop());
+  block_on(executor, favorites_sweeper_->stop());
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
   block_on(executor, body_memory_.close());

@@ -22,6 +22,19 @@ Outcome<std::optional<std::uint64_t>> link_limit(const Fields& fields, std::stri
   return value ? std::optional(static_cast<std::uint64_t>(*value)) : std::nullopt;
 }
 
+// Of a body that has "expires". Absent: never.
+Outcome<std::optional<WallMicros>> link_expiry(const json::object& body) {
+  if (body.at("expires").is_null()) return std::optional<WallMicros>();
+  TRY(const std::string text, Fields(body).required_text("expires"));
+  const auto time = parse_timestamp(trim(text));
+  if (!time) return invalid(R"("expires" must be a time such as "2030-01-31T12:00:00Z", or null for never.)");
+  return time;
+}
+
+std::string link_origin(const Request& request) {
+  return fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
+}
+
 Outcome<links::NewLink> parse_new_link(const json::object& body) {
   const Fields fields(body);
   TRY_OK(fields.allow_only({"node", "path", "access", "code", "expires", "max_downloads", "max_files", "max_bytes"}));
@@ -35,13 +48,35 @@ Outcome<links::NewLink> parse_new_link(const json::object& body) {
   TRY(out.max_downloads, link_limit(fields, "max_downloads"));
   TRY(out.max_files, link_limit(fields, "max_files"));
   TRY(out.max_bytes, link_limit(fields, "max_bytes"));
-  const json::value* const expires = body.if_contains("expires");
-  out.never_expires = expires != nullptr && expires->is_null();
-  if (expires != nullptr && !out.never_expires) {
-    TRY(const std::string text, fields.required_text("expires"));
-    out.expires = parse_timestamp(trim(text));
-    if (!out.expires) return invalid(R"("expires" must be a time such as "2030-01-31T12:00:00Z", or null for never.)");
+  if (body.contains("expires")) {
+    TRY(out.expires, link_expiry(body));
+    out.never_expires = !out.expires;
   }
+  return out;
+}
+
+Outcome<links::LinkChange> parse_link_change(const json::object& body) {
+  const Fields fields(body);
+  TRY_OK(fields.allow_only({"access", "code", "expires", "max_downloads", "max_files", "max_bytes"}));
+  if (body.empty()) return invalid("Give at least one of access, code, expires, max_downloads, max_files and max_bytes.");
+  links::LinkChange out;
+  if (body.contains("access")) {
+    TRY(const std::string access, fields.required_text("access"));
+    TRY(out.access, links::parse_access(access));
+  }
+  if (body.contains("expires")) {
+    TRY(out.expires.emplace(), link_expiry(body));
+  }
+  if (body.contains("code")) out.code.emplace();
+  if (out.code && !body.at("code").is_null()) {
+    TRY(*out.code, fields.text("code"));
+  }
+  if (body.contains("max_downloads")) out.max_downloads.emplace();
+  if (out.max_downloads && !body.at("max_downloads").is_null()) {
+    TRY(*out.max_downloads, link_limit(fields, "max_downloads"));
+  }
+  TRY(out.max_files, link_limit(fields, "max_files"));
+  TRY(out.max_bytes, link_limit(fields, "max_bytes"));
   return out;
 }
 
@@ -111,7 +146,7 @@ task<Outcome<>> list_links(const Service& service, Request& request) {
 task<Outcome<>> create_link(const Service& service, Request& request) {
   CO_TRY(const json::object sent, co_await request.read_json());
   CO_TRY(links::NewLink wanted, parse_new_link(sent));
-  wanted.origin = fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
+  wanted.origin = link_origin(request);
   request.subject = wanted.node.path;
   CO_TRY(const links::CreatedLink created, co_await service.links.create(request, wanted));
   request.subject = created.link.path.value_or("");
@@ -120,6 +155,27 @@ task<Outcome<>> create_link(const Service& service, Request& request) {
   out["url"] = created.url;
   const json::value body(std::move(out));
   co_return co_await request.respond(body, 201);
+}
+
+task<Outcome<>> get_link(const Service& service, Request& request) {
+  CO_TRY(const std::string id, request.required("id"));
+  const std::string origin = link_origin(request);
+  CO_TRY(const links::CreatedLink shown, co_await service.links.show(request, id, origin));
+  request.subject = shown.link.path.value_or("");
+  request.detail = shown.link.id;
+  json::object out = links::to_json(shown.link);
+  if (!shown.url.empty()) out["url"] = shown.url;
+  co_return co_await request.respond(std::move(out));
+}
+
+task<Outcome<>> put_link(const Service& service, Request& request) {
+  CO_TRY(const std::string id, request.required("id"));
+  CO_TRY(const json::object sent, co_await request.read_json());
+  CO_TRY(const links::LinkChange change, parse_link_change(sent));
+  CO_TRY(const links::Link link, co_await service.links.change(request, id, change));
+  request.subject = link.path.value_or("");
+  request.detail = link.id;
+  co_return co_await request.respond(links::to_json(link));
 }
 
 task<Outcome<>> delete_link(const Service& service, Request& request) {

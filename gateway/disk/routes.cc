@@ -38,6 +38,9 @@ constexpr Route kRoutes[] = {
     {disk, "POST", "operations", "RunOperations", "", run_operations},
     {disk, "POST", "contents", "ReadContents", "", read_contents},
     {disk, "GET", "outline", "GetOutline", "path revision offset", get_outline},
+    {disk, "GET", "favorites", "ListFavorites", "", list_favorites},
+    {disk, "PUT", "favorites", "AddFavorite", "node path", add_favorite},
+    {disk, "DELETE", "favorites", "DeleteFavorite", "node", delete_favorite},
     {disk, "GET", "approvals", "ListApprovals", "", list_approvals},
     {disk, "POST", "approvals", "AddApproval", "", add_approval},
     {disk, "POST", "instant", "UploadInstantly", "", upload_instantly},
@@ -47,6 +50,8 @@ constexpr Route kRoutes[] = {
     {disk, "GET", "links", "ListLinks", "page limit", list_links},
     {disk, "POST", "links", "CreateLink", "", create_link},
     {disk, "DELETE", "links", "DeleteLink", "id", delete_link},
+    {disk, "GET", "link", "GetLink", "id", get_link},
+    {disk, "PUT", "link", "PutLink", "id", put_link},
     {disk, "GET", "link-rules", "GetLinkRules", "", get_link_rules},
     {disk, "PUT", "link-rules", "PutLinkRules", "", put_link_rules},
 };

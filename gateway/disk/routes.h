@@ -12,6 +12,9 @@
 namespace gabion::gateway::iam::api {
 struct Backend;
 }
+namespace gabion::gateway::favorites {
+class Store;
+}
 namespace gabion::gateway::files {
 class RewindBudget;
 }
@@ -37,6 +40,7 @@ struct Service {
   const iam::api::Backend& accounts;
   links::Links& links;
   usage::Books& approvals;
+  favorites::Store& favorites;
   files::RewindBudget& rewinds;
   const QuotaOf& quota_of;
 };
@@ -64,6 +68,8 @@ Route::Handler get_node, list_children, list_nodes, list_changes, search_names, 
 Route::Handler list_trash, purge_trash, purge_history, rewind_disk;
 // operations.cc, contents.cc, instant.cc, delta.cc, outline.cc
 Route::Handler run_operations, read_contents, upload_instantly, upload_delta, get_outline;
+// favorites.cc
+Route::Handler list_favorites, add_favorite, delete_favorite;
 // approvals.cc
 Route::Handler list_approvals, add_approval;
 // disks.cc, members.cc
@@ -73,6 +79,6 @@ Route::Handler get_usage, get_space;
 // devices.cc
 Route::Handler log_in, list_devices, delete_device;
 // links.cc
-Route::Handler list_links, create_link, delete_link, get_link_rules, put_link_rules, download_zip;
+Route::Handler list_links, create_link, get_link, put_link, delete_link, get_link_rules, put_link_rules, download_zip;
 
 }  // namespace gabion::gateway::disk

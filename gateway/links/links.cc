@@ -189,6 +189,74 @@ task<Outcome<std::optional<std::string>>> current_path(const objects::Layer& lay
   co_return found ? std::optional(found->path()) : std::nullopt;
 }
 
+std::string url_of_link(const Settings& settings, const std::string& origin, const std::string& token) {
+  return fmt::format("{}{}{}", settings.url.empty() ? origin : settings.url, kLinkPrefix, token);
+}
+
+task<Outcome<Link>> describe_with_state(const Service& service, const objects::Call& call, const Record& record) {
+  Link link = describe_link(record, service.layer.clock().wall());
+  CO_TRY(link.path, co_await current_path(service.layer, call, record.node()));
+  CO_CHECK(co_await add_state(service, call, record, link));
+  co_return link;
+}
+
+task<Outcome<Record>> read_managed_link(const Service& service, const objects::Call& call, const std::string& id) {
+  const std::string normal = to_lower(trim(id));
+  if (!is_link_id(normal)) co_return bad_link("The id of a link is 32 hexadecimal digits, as the listing of links shows it.");
+  auto record = co_await service.store.read(call.context, normal);
+  if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
+  if (!record || !may_manage(call, service.layer.disks.role(call), *record)) co_return Failure(kNoSuchLink);
+  co_return *std::move(record);
+}
+
+// A link acts with its creator's rights, so neither a manager nor a narrower key of the creator may get or change it.
+task<Outcome<Record>> read_own_link(const Service& service, const objects::Call& call, const std::string& id) {
+  CO_TRY(Record record, co_await read_managed_link(service, call, id));
+  Record fresh;
+  CO_CHECK(co_await set_creator(service, call, fresh));
+  const Creator &caller = fresh.creator(), &creator = record.creator();
+  if (caller.id() != creator.id()) co_return Failure(s3::kAccessDenied, "Only the creator of a link can show or edit it.");
+  if (!caller.access_key().empty() && caller.access_key() != creator.access_key()) {
+    co_return Failure(s3::kAccessDenied,
+                      "A device, or another key with a policy, can show and edit only the links that it made.");
+  }
+  const objects::NodeRef ref = objects::NodeRef::by_id(record.node());
+  CO_TRY(const objects::Entry node, co_await service.layer.trees.find(call, ref));
+  if (!may_share(service.layer, call, node, record.right())) {
+    co_return Failure(s3::kAccessDenied, "The caller may no longer do what the link allows.");
+  }
+  co_return record;
+}
+
+// `secrets` has the verifier of the new code, and a new session key. A failure leaves the link unchanged.
+Outcome<> apply_link_change(const LinkChange& change, const Record& secrets, WallMicros now, Record& link) {
+  const Access before = describe_link(link, now).access;
+  NewLink given;
+  given.access = change.access.value_or(before);
+  if ((given.access == Access::upload) != (before == Access::upload)) {
+    return bad_link("The access of a link can change only between view and download.");
+  }
+  given.expires = change.expires.value_or(std::nullopt);
+  given.max_downloads = change.max_downloads.value_or(std::nullopt);
+  given.max_files = change.max_files;
+  given.max_bytes = change.max_bytes;
+  TRY_OK(check_options(given, now));
+
+  link.set_right(describe_access(given.access).right);
+  if (change.code) link.set_verifier(secrets.verifier());
+  // A new key ends the sessions and transfers of visitors.
+  if (!secrets.verifier().empty() || (before == Access::download && given.access == Access::view)) {
+    link.set_session_key(secrets.session_key());
+  }
+  if (change.expires) link.clear_expires_us();
+  if (given.expires) link.set_expires_us(*given.expires);
+  if (change.max_downloads || given.access == Access::view) link.clear_max_downloads();
+  if (given.max_downloads) link.set_max_downloads(*given.max_downloads);
+  if (given.max_files) link.set_max_files(*given.max_files);
+  if (given.max_bytes) link.set_max_bytes(*given.max_bytes);
+  return {};
+}
+
 }  // namespace
 
 std::string_view name_of(Access access) { return describe_access(access).name; }
@@ -262,6 +330,7 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
 
   const std::string token = new_token(layer.rng());
   record.set_id(id_of_token(token).value_or(""));
+  if (service_.settings.rights_level_reached()) record.set_token(token);
   record.set_session_key(random_bytes(layer.rng(), kSessionKeyBytes));
   const auto stored = co_await service_.store.insert(call.context, record);
   if (!stored) co_return objects::failure(call, stored.error());
@@ -269,7 +338,7 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
   out.link = describe_link(record, now);
   out.link.path = node.path();
   out.link.depends_on_address = trial.used_address();
-  out.url = fmt::format("{}{}{}", service_.settings.url.empty() ? wanted.origin : service_.settings.url, kLinkPrefix, token);
+  out.url = url_of_link(service_.settings, wanted.origin, token);
   co_return out;
 }
 
@@ -294,21 +363,52 @@ task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::Pa
     const auto record = co_await service_.store.read(call.context, entry.id);
     if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
     if (!record || !may_manage(call, role, *record)) continue;
-    Link link = describe_link(*record, service_.layer.clock().wall());
-    CO_TRY(link.path, co_await current_path(service_.layer, call, record->node()));
-    CO_CHECK(co_await add_state(service_, call, *record, link));
+    CO_TRY(Link link, co_await describe_with_state(service_, call, *record));
     out.links.push_back(std::move(link));
   }
   co_return out;
 }
 
+task<Outcome<CreatedLink>> Links::show(const objects::Call& call, const std::string& id, const std::string& origin) const {
+  CO_TRY(const Record record, co_await read_own_link(service_, call, id));
+  CreatedLink out;
+  CO_TRY(out.link, co_await describe_with_state(service_, call, record));
+  if (!record.token().empty()) out.url = url_of_link(service_.settings, origin, record.token());
+  co_return out;
+}
+
+task<Outcome<Link>> Links::change(const objects::Call& call, const std::string& id, const LinkChange& wanted) const {
+  CO_TRY(Record record, co_await read_own_link(service_, call, id));
+  CO_CHECK(check_sharing(service_, call));
+  if (!service_.settings.rights_level_reached()) {
+    co_return Failure(kUpgradeNeeded, "Editing a link needs a finished upgrade: run \"gabion admin upgrade finish\".");
+  }
+  const WallMicros now = service_.layer.clock().wall();
+  Record secrets;
+  secrets.set_session_key(random_bytes(service_.layer.rng(), kSessionKeyBytes));
+  if (wanted.code && *wanted.code) {
+    CO_TRY(*secrets.mutable_verifier(), co_await service_.codes.make_verifier(call, **wanted.code));
+  }
+  CO_CHECK(apply_link_change(wanted, secrets, now, record));
+  TrialVisit trial(call, service_.settings);
+  CO_CHECK(co_await try_new_link(service_, call, trial, record));
+
+  // Again on the newest record, whose counts visitors change meanwhile.
+  Outcome<> applied;
+  const Store::Edit edit = [&](Record& stored) {
+    applied = apply_link_change(wanted, secrets, now, stored);
+    record = stored;
+  };
+  const auto updated = co_await service_.store.update(call.context, record.id(), edit);
+  if (!updated)
+    co_return updated.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(call, updated.error());
+  if (!applied) co_return applied.error();
+  co_return co_await describe_with_state(service_, call, record);
+}
+
 task<Outcome<>> Links::revoke(const objects::Call& call, const std::string& id) const {
-  const std::string normal = to_lower(trim(id));
-  if (!is_link_id(normal)) co_return bad_link("The id of a link is 32 hexadecimal digits, as the listing of links shows it.");
-  const auto record = co_await service_.store.read(call.context, normal);
-  if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
-  if (!record || !may_manage(call, service_.layer.disks.role(call), *record)) co_return Failure(kNoSuchLink);
-  const IndexEntry entry(*record);
+  CO_TRY(const Record record, co_await read_managed_link(service_, call, id));
+  const IndexEntry entry(record);
   const auto erased = co_await service_.store.erase(call.context, entry);
   if (!erased) co_return objects::failure(call, erased.error());
   co_return Outcome<>();

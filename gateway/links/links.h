@@ -55,6 +55,17 @@ struct NewLink {
   std::string origin;                                 // "https://host:port" of the S3 port; used if disk.url is not set
 };
 
+// What is absent stays as it is. An empty inner value removes the code, the expiry or the limit.
+struct LinkChange {
+  LinkChange() = default;
+
+  std::optional<Access> access;  // only between view and download
+  std::optional<std::optional<std::string>> code;
+  std::optional<std::optional<WallMicros>> expires;
+  std::optional<std::optional<std::uint64_t>> max_downloads;
+  std::optional<std::uint64_t> max_files, max_bytes;
+};
+
 // Why a link does not work.
 enum class Cause : std::uint8_t {
   expired,
@@ -79,7 +90,7 @@ struct Death {
   std::string reason;
 };
 
-// What a creator or manager is told of a link. The token and the code are not stored, and so are not here.
+// What a creator or manager is told of a link. It has neither the token nor the code.
 struct Link {
   Link() = default;
 
@@ -133,6 +144,11 @@ class Links {
   task<Outcome<CreatedLink>> create(const objects::Call& call, const NewLink& wanted) const;
   // At most 1,000 links a page. AccessDenied for a caller that has neither a role nor a link on the disk.
   task<Outcome<LinkPage>> list(const objects::Call& call, const objects::PageQuery& query) const;
+  // These two are for the creator alone, while it may do what the link allows. `origin` is as in NewLink. The URL is empty for a
+  // link that was made below feature level 2.
+  task<Outcome<CreatedLink>> show(const objects::Call& call, const std::string& id, const std::string& origin) const;
+  // The changed link must pass the checks of a new one. It keeps its URL and its counts.
+  task<Outcome<Link>> change(const objects::Call& call, const std::string& id, const LinkChange& wanted) const;
   // kNoSuchLink also for a link that the caller may not see.
   task<Outcome<>> revoke(const objects::Call& call, const std::string& id) const;
 

@@ -1,4 +1,4 @@
-// The secrets that visitors present: the token in a link's URL, and the session that they get for its code. Neither is stored.
+// The secrets that visitors present: the token in a link's URL, and the session that they get for its code.
 // Pure functions.
 #pragma once
 

@@ -84,6 +84,8 @@ task<Outcome<>> Visit::read_link() {
   if (id.empty() || !service.settings.level_reached()) co_return Failure(kNoSuchLink);
   auto stored = co_await service.store.read(context, id);
   if (!stored) co_return stored.error().code == Errc::not_found ? Failure(kNoSuchLink) : objects::failure(*this, stored.error());
+  // The creator has changed the code or withdrawn downloads since this visit began.
+  if (!link.id().empty() && link.session_key() != stored->session_key()) co_return Failure(kNoSuchLink);
   link = *std::move(stored);
   co_return Outcome<>();
 }

@@ -2,5 +2,5 @@
 gabion_protobuf(backup_restore_records SOURCES job.proto snapshot.proto IMPORTS metadata/records.proto LINK metadata_records)
 
 gabion_component(backup_restore
-  LINK common backup backup_restore_records gateway_data gateway_iam gateway_links gateway_objects gateway_upkeep gateway_usage
-    loader maintenance metadata_cluster remotes gateway_policy Boost::json)
+  LINK common backup backup_restore_records gateway_data gateway_favorites gateway_iam gateway_links gateway_objects
+    gateway_upkeep gateway_usage loader maintenance metadata_cluster remotes gateway_policy Boost::json)

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "gateway/favorites/store.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/record_names.h"
 #include "gateway/links/store.h"
@@ -141,6 +142,26 @@ task<Result<void>> restore_links(const Services& services, const Snapshot& snaps
       inserted = co_await store.insert(services.soon(), link);
     }
     CO_CHECK(inserted);
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> restore_favorites(const Services& services, const Snapshot& snapshot,
+                                     const std::map<metadata::BucketId, metadata::Bucket>& disks) {
+  namespace favorites = gateway::favorites;
+  favorites::Store store(services.metadata, services.data, services.clock, services.rng);
+  for (const std::string& page : snapshot.favorites()) {
+    favorites::Record saved;
+    if (!saved.ParseFromString(page)) co_return Error(Errc::corrupt, "cannot decode the favorites of the snapshot");
+    const auto disk = disks.find(saved.bucket());
+    if (disk == disks.end()) continue;
+    saved.set_bucket(disk->second.id());
+    favorites::Record empty = saved;
+    empty.clear_nodes();
+    const favorites::Store::Edit fill = [&saved](favorites::Record& record) {
+      if (record.nodes().empty()) record = saved;
+    };
+    CO_CHECK(co_await store.update(services.soon(), std::move(empty), fill));
   }
   co_return Result<void>();
 }

@@ -25,6 +25,9 @@ std::string rename_in_policy(std::string policy, std::string_view from, std::str
 // Restores the share links of the disks, which are given by their ids in the snapshot.
 task<Result<void>> restore_links(const Services& services, const Snapshot& snapshot,
                                  const std::map<metadata::BucketId, metadata::Bucket>& disks);
+// The same for the favorites of users that have none there.
+task<Result<void>> restore_favorites(const Services& services, const Snapshot& snapshot,
+                                     const std::map<metadata::BucketId, metadata::Bucket>& disks);
 
 // For a bucket without versioning.
 task<Result<void>> remove_bucket(const Services& services, const metadata::Bucket& bucket);

@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "gateway/data/keys/known_keys.h"
+#include "gateway/favorites/store.h"
 #include "gateway/iam/accounts.pb.h"
 #include "gateway/iam/record_names.h"
 #include "gateway/iam/secret_box.h"
@@ -29,13 +30,14 @@ class Capture::Reader {
         tenant_(std::move(tenant)),
         bucket_(std::move(bucket)),
         box_(needs_.master),
-        records_(needs_.metadata, needs_.clock, ""),
-        links_(needs_.metadata, needs_.data, std::string(gateway::links::kLinksBucket)) {}
+        records_(needs_.metadata, needs_.clock, "") {}
 
   task<Result<std::string>> snapshot(Context ctx);
   task<Result<std::string>> destructions(Context ctx);
 
  private:
+  using Pages = google::protobuf::RepeatedPtrField<std::string>;
+
   struct Cached {
     std::uint64_t revision = 0;
     std::string content;
@@ -46,19 +48,19 @@ class Capture::Reader {
   bool covers(const metadata::Bucket& bucket) const;
 
   task<Result<void>> add_buckets(Context ctx, Snapshot& out);
-  task<Result<void>> add_links(Context ctx, Snapshot& out);
+  // The pages of a hidden bucket that belong to the disks in the scope. Each is a Record.
+  template <class Record>
+  task<Result<void>> add_pages(Context ctx, std::string name, std::string prefix, Pages& out);
   task<Result<void>> add_remotes(Context ctx, Snapshot& out);
   Result<void> add_accounts(Snapshot& out);
   Result<void> add_keys(Snapshot& out) const;
   void open_documents(Snapshot& out) const;
-  task<Result<void>> read_link(Context ctx, metadata::ListedObject page, Snapshot& out);
 
   const Needs needs_;
   const std::string tenant_, bucket_;
   const gateway::iam::SecretBox box_;
   gateway::upkeep::Claims records_;
-  gateway::usage::Books links_;
-  std::map<std::string, Cached> cache_, previous_;  // documents and links, of this snapshot and of the one before
+  std::map<std::string, Cached> cache_, previous_;  // documents and pages, of this snapshot and of the one before
   std::set<std::string> owners_;                    // the tenants in a scope that is not the cluster
   std::set<metadata::BucketId> buckets_;
   std::map<std::string, std::string> document_keys_;  // by tenant
@@ -75,7 +77,10 @@ task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
   out.set_format(kSnapshotFormat);
   previous_ = std::exchange(cache_, {});
   CO_CHECK(co_await add_buckets(ctx, out));
-  CO_CHECK(co_await add_links(ctx, out));
+  CO_CHECK(co_await add_pages<gateway::links::Record>(ctx, std::string(gateway::links::kLinksBucket),
+                                                      std::string(gateway::links::kLinkPages), *out.mutable_links()));
+  CO_CHECK(co_await add_pages<gateway::favorites::Record>(ctx, std::string(gateway::favorites::kFavoritesBucket), std::string(),
+                                                          *out.mutable_favorites()));
   previous_.clear();
   CO_CHECK(co_await add_remotes(ctx, out));
   CO_TRY(const auto cluster, co_await needs_.metadata.cluster_state(ctx));
@@ -131,34 +136,35 @@ task<Result<void>> Capture::Reader::add_buckets(Context ctx, Snapshot& out) {
   co_return Result<void>();
 }
 
-task<Result<void>> Capture::Reader::add_links(Context ctx, Snapshot& out) {
-  const auto bucket = co_await needs_.metadata.bucket(ctx, std::string(gateway::links::kLinksBucket));
+template <class Record>
+task<Result<void>> Capture::Reader::add_pages(Context ctx, std::string name, std::string prefix, Pages& out) {
+  const auto bucket = co_await needs_.metadata.bucket(ctx, name);
   if (!bucket) co_return bucket.error().code == Errc::not_found ? Result<void>() : bucket.error();
+  gateway::usage::Books books(needs_.metadata, needs_.data, name);
   metadata::ListRequest request;
   request.bucket = bucket->id();
-  request.prefix = gateway::links::kLinkPages;
+  request.prefix = prefix;
   for (bool more = true; more;) {
     CO_TRY(const metadata::ObjectPage page, co_await needs_.metadata.list_objects(ctx, request));
-    for (const metadata::ListedObject& object : page.objects) CO_CHECK(co_await read_link(ctx, object, out));
+    for (const metadata::ListedObject& object : page.objects) {
+      const std::string path = fmt::format("{}/{}", name, object.key);
+      Cached cached = std::move(previous_[path]);
+      if (cached.revision != object.modified) {
+        auto read = co_await books.read(ctx, object.key);
+        if (!read && read.error().code == Errc::not_found) continue;  // removed since the listing
+        if (!read) co_return read.error();
+        cached.revision = object.modified;
+        cached.content = *std::move(read);
+      }
+      Record record;
+      if (!record.ParseFromString(cached.content)) co_return Error(Errc::corrupt, "cannot decode " + path);
+      if (buckets_.contains(record.bucket())) *out.Add() = cached.content;
+      cache_[path] = std::move(cached);
+    }
     request.after = page.last;
     request.broken_off = page.broken_off;
     more = page.truncated;
   }
-  co_return Result<void>();
-}
-
-task<Result<void>> Capture::Reader::read_link(Context ctx, metadata::ListedObject page, Snapshot& out) {
-  Cached cached = std::move(previous_[page.key]);
-  if (cached.revision != page.modified) {
-    auto read = co_await links_.read(ctx, page.key);
-    if (!read) co_return read.error().code == Errc::not_found ? Result<void>() : read.error();
-    cached.revision = page.modified;
-    cached.content = *std::move(read);
-  }
-  gateway::links::Record link;
-  if (!link.ParseFromString(cached.content)) co_return Error(Errc::corrupt, "cannot decode the share link " + page.key);
-  if (buckets_.contains(link.bucket())) out.add_links(cached.content);
-  cache_[page.key] = std::move(cached);
   co_return Result<void>();
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/clock.h"
+#include "gateway/favorites/favorites.pb.h"
 #include "gateway/iam/accounts.pb.h"
 #include "gateway/iam/record_names.h"
 #include "gateway/links/link.pb.h"
@@ -25,6 +26,10 @@ void drop_buckets(Snapshot& snapshot, Predicate is_dropped) {
   drop_items(snapshot.mutable_links(), [&left](const std::string& saved) {
     gateway::links::Record link;
     return link.ParseFromString(saved) && !left.contains(link.bucket());
+  });
+  drop_items(snapshot.mutable_favorites(), [&left](const std::string& saved) {
+    gateway::favorites::Record record;
+    return record.ParseFromString(saved) && !left.contains(record.bucket());
   });
 }
 

@@ -326,6 +326,7 @@ task<Result<void>> Run::link_disks(const Source& source) {
     CO_TRY(auto target, co_await target_of(bucket));
     if (target) disks.emplace(bucket.saved.id(), *std::move(target));
   }
+  CO_CHECK(co_await restore_favorites(services_, source.then, disks));
   co_return co_await restore_links(services_, source.then, disks);
 }
 
