@@ -19,7 +19,8 @@ struct ListingPage {
 };
 
 struct FeedPage {
-  enum class Refusal { none, expired, foreign };
+  // list_again: the cursor is valid, but a listing must tell what has changed since.
+  enum class Refusal { none, expired, foreign, list_again };
   Refusal refusal = Refusal::none;
   std::vector<RemoteNode> changes;
   std::string cursor;

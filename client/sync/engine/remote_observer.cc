@@ -25,7 +25,9 @@ RemoteObserver::RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const
 Result<bool> RemoteObserver::observe() {
   if (!expects_news_ && !feed_.has_news(cursor_)) return true;
   expects_news_ = true;
-  for (int page = 0; page < kPagesPerStep && expects_news_; ++page) TRY_OK(cursor_.empty() ? read_listing() : read_feed());
+  for (int page = 0; page < kPagesPerStep && expects_news_; ++page) {
+    TRY_OK(comparison_ ? read_comparison() : cursor_.empty() ? read_listing() : read_feed());
+  }
   if (expects_news_) return false;
   // This begins the long poll from the new cursor, which must run while the caller waits.
   expects_news_ = feed_.has_news(cursor_);
@@ -50,6 +52,10 @@ Result<> RemoteObserver::read_listing() {
 
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
+  if (page.refusal == FeedPage::Refusal::list_again && !is_listing_) {
+    comparison_.emplace();
+    return {};
+  }
   if (page.refusal != FeedPage::Refusal::none) {
     if (page.refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) {
       is_foreign_ = true;
@@ -80,6 +86,50 @@ Result<> RemoteObserver::read_feed() {
     note_return();
     is_listing_ = false;
   }
+  return {};
+}
+
+// After a failure or a refusal, the old cursor tells what to do next.
+Result<> RemoteObserver::read_comparison() {
+  Comparison comparison = *std::exchange(comparison_, std::nullopt);
+  const auto add = [&](const RemoteNode& node) {
+    const ItemPtr known = tree_.store().with_id(node.id);
+    const bool is_same = !node.deleted && known && known->remote && known->remote->revision == node.revision &&
+                         (node.kind != Kind::file || known->remote->attributes == node.attributes);
+    comparison.nodes[node.id] = is_same ? nullptr : std::make_unique<RemoteNode>(node);
+  };
+  if (comparison.cursor.empty() || !comparison.next_page.empty()) {
+    TRY(const ListingPage page, feed_.list(comparison.next_page));
+    std::ranges::for_each(page.nodes, add);
+    if (comparison.cursor.empty()) comparison.cursor = page.cursor;
+    comparison.next_page = page.next;
+  } else {
+    TRY(const FeedPage page, feed_.changes(comparison.cursor));
+    if (page.refusal != FeedPage::Refusal::none) return {};
+    std::ranges::for_each(page.changes, add);
+    comparison.cursor = page.cursor;
+    if (!page.more) return finish_comparison(comparison);
+  }
+  comparison_ = std::move(comparison);
+  return {};
+}
+
+Result<> RemoteObserver::finish_comparison(const Comparison& comparison) {
+  // An absent node is a deleted one only if the server has not been put back meanwhile.
+  TRY(const FeedPage check, feed_.changes(cursor_));
+  if (check.refusal != FeedPage::Refusal::list_again) return {};
+  std::vector<RemoteNode> gone;
+  tree_.edit_all([&](const Item& item) {
+    if (!item.remote || comparison.nodes.contains(item.id)) return;
+    gone.emplace_back().id = item.id;
+    gone.back().deleted = true;
+  });
+  for (const auto& [id, node] : comparison.nodes) {
+    if (node) apply(*node);
+  }
+  for (const RemoteNode& node : gone) apply(node);
+  cursor_ = comparison.cursor;
+  tree_.store().set("cursor", cursor_);
   return {};
 }
 

@@ -2,6 +2,9 @@
 // confirms the client's own requests, so a lost response and a crash need no recovery of their own.
 #pragma once
 
+#include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -22,8 +25,16 @@ class RemoteObserver {
   bool is_listing() const { return is_listing_; }
 
  private:
+  // A listing that takes the place of the feed after the cursor. It is applied at once, when it is complete.
+  struct Comparison {
+    std::string next_page, cursor;
+    std::map<std::string, std::unique_ptr<RemoteNode>> nodes;  // by id; nullptr: the tree has it as it is
+  };
+
   Result<> read_listing();
   Result<> read_feed();
+  Result<> read_comparison();
+  Result<> finish_comparison(const Comparison& comparison);
   void note_return();
   void forget_server();
   bool is_another_disk();
@@ -44,6 +55,7 @@ class RemoteObserver {
   bool is_foreign_;        // the server has disowned the cursor, and the merge base is not dropped yet
   bool is_another_disk_ = false;
   std::set<Key> earlier_;  // the files of which a foreign disk has an earlier version
+  std::optional<Comparison> comparison_;
   bool expects_news_ = true;
 };
 

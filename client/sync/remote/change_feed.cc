@@ -70,6 +70,7 @@ Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
     FeedPage refused;
     if (document.error().reason == "CursorExpired") refused.refusal = FeedPage::Refusal::expired;
     if (document.error().reason == "ForeignCursor") refused.refusal = FeedPage::Refusal::foreign;
+    if (document.error().reason == "ListAgain") refused.refusal = FeedPage::Refusal::list_again;
     if (refused.refusal == FeedPage::Refusal::none) return feed_error(document.error());
     return refused;
   }
