@@ -26,7 +26,7 @@ Outcome<> find_route(Request& request) {
   name.remove_prefix(slash + 1);
   std::string allowed;
   for (const Route& route : all_routes()) {
-    if (route.name != name || (route.scope == Route::Scope::disk) != is_of_disk) continue;
+    if (route.name != name || (route.scope >= Route::Scope::disk) != is_of_disk) continue;
     if (route.method == request.head.method) request.route = &route;
     allowed.append(allowed.empty() ? "" : ", ").append(route.method);
   }
@@ -98,10 +98,11 @@ task<Outcome<>> DiskHandler::serve(Request& request) const {
   CO_CHECK(co_await identify(request));
   CO_CHECK(check_parameters(request));
   CO_CHECK(request.refuse_s3_protection_headers());
-  if (request.route->scope == disk::Route::Scope::disk) {
+  if (request.route->scope >= disk::Route::Scope::disk) {
     if (!objects::is_addressable_bucket_name(request.disk)) co_return Failure(objects::kNoSuchDisk);
     const auto disk = objects::BucketRef::parse(request.disk);
     CO_CHECK(co_await service_.layer.disks.open(request, disk));
+    if (request.bucket.share && request.route->scope == disk::Route::Scope::whole_disk) co_return Failure(objects::kNotInShares);
   }
   co_return co_await request.route->run(service_, request);
 }

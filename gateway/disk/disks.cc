@@ -4,13 +4,15 @@
 #include "common/text.h"
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
+#include "gateway/links/links.h"
 
 namespace gabion::gateway::disk {
 namespace {
 
-json::object visible_disk_json(std::string_view name, objects::Role role, bool is_home) {
+json::object visible_disk_json(std::string_view name, std::string_view title, objects::Role role, bool is_home) {
   json::object out;
   out["name"] = name;
+  if (!title.empty()) out["title"] = title;
   out["role"] = role_name(role);
   out["home"] = is_home;
   return out;
@@ -35,21 +37,33 @@ task<Outcome<>> list_disks(const Service& service, Request& request) {
   CO_TRY(const auto disks, co_await service.layer.disks.sign_in(request));
   json::object body;
   json::array& items = body["disks"].emplace_array();
-  for (const objects::VisibleDisk& disk : disks) items.push_back(visible_disk_json(disk.name, disk.role, disk.is_home));
+  const iam::TenantPtr tenant = service.links.service().directory.tenant(request.identity->tenant);
+  for (const objects::VisibleDisk& disk : disks) {
+    json::object item = visible_disk_json(disk.name, disk.title, disk.role, disk.is_home);
+    if (disk.share) {
+      const iam::User* const owner = tenant ? tenant->user(disk.record.home_of()) : nullptr;
+      item["shared"] = true;
+      item["kind"] = disk.share->is_file ? "file" : "folder";
+      item["from"] = owner != nullptr ? std::string_view(owner->name()) : objects::name_in_tenant(disk.record.name());
+    }
+    items.push_back(std::move(item));
+  }
   co_return co_await request.respond(std::move(body));
 }
 
 task<Outcome<>> create_disk(const Service& service, Request& request) {
   CO_TRY(const json::object body, co_await request.read_json());
   const Fields fields(body);
-  CO_CHECK(fields.allow_only({"name", "history_days"}));
+  CO_CHECK(fields.allow_only({"name", "title", "history_days"}));
   CO_TRY(const std::string name, fields.required_text("name"));
   objects::NewDisk wanted;
   wanted.name = trim(name);
+  CO_TRY(const auto title, fields.text("title"));
+  wanted.title = title.value_or("");
   CO_TRY(wanted.history_days, history_days_in(fields));
   if (objects::is_valid_bucket_name(wanted.name)) request.disk = wanted.name;
   CO_CHECK(co_await service.layer.disks.create(request, wanted));
-  json::object created = visible_disk_json(wanted.name, objects::ROLE_MANAGER, false);
+  json::object created = visible_disk_json(wanted.name, trim(wanted.title), objects::ROLE_MANAGER, false);
   co_return co_await request.respond(std::move(created), 201);
 }
 
@@ -61,7 +75,8 @@ task<Outcome<>> get_settings(const Service& service, Request& request) {
 task<Outcome<>> put_settings(const Service& service, Request& request) {
   CO_TRY(const json::object body, co_await request.read_json());
   const Fields fields(body);
-  CO_CHECK(fields.allow_only({"history_days", "min_history_days"}));
+  CO_CHECK(fields.allow_only({"title", "history_days", "min_history_days"}));
+  CO_TRY(const auto title, fields.text("title"));
   objects::RetentionChange change;
   CO_TRY(change.history_days, history_days_in(fields));
   if (change.history_days) request.detail = fmt::format("history_days {}", *change.history_days);
@@ -73,7 +88,13 @@ task<Outcome<>> put_settings(const Service& service, Request& request) {
     }
     request.detail += fmt::format("{}min_history_days {}", request.detail.empty() ? "" : ", ", json::serialize(*least));
   }
-  if (request.detail.empty()) co_return invalid("'history_days' or 'min_history_days' is required.");
+  if (title) {
+    const bool is_all = request.detail.empty();
+    request.detail += is_all ? "title" : ", title";
+    CO_CHECK(co_await service.layer.disks.set_title(request, *title));
+    if (is_all) co_return co_await get_settings(service, request);
+  }
+  if (request.detail.empty()) co_return invalid("'title', 'history_days' or 'min_history_days' is required.");
   CO_TRY(const objects::Retention retention, co_await service.layer.disks.change_retention(request, change));
   co_return co_await respond_with_settings(request, retention);
 }

@@ -8,32 +8,28 @@
 namespace gabion::gateway::disk {
 namespace {
 
-task<Outcome<>> respond_with_members(Request& request, json::array members) {
-  json::object body;
-  body["members"] = std::move(members);
-  co_return co_await request.respond(std::move(body));
-}
-
 task<Outcome<>> change_member(const Service& service, Request& request, MemberRef member, objects::Role role) {
   const std::string_view kind = !member.user.empty() ? "user" : !member.group.empty() ? "group" : "id";
   request.detail = fmt::format("{} {:.128}: {}", kind, member.user + member.group + member.id, role_name(role));
+  if (member.of) request.subject = member.of->path;
+  if (member.of && member.of->node) request.detail += ", node " + objects::node_text(*member.of->node);
   const Sharing sharing(service.links.service());
-  CO_TRY(json::array members, co_await sharing.set(request, std::move(member), role));
-  co_return co_await respond_with_members(request, std::move(members));
+  CO_TRY(json::object members, co_await sharing.set(request, std::move(member), role));
+  co_return co_await request.respond(std::move(members));
 }
 
 }  // namespace
 
 task<Outcome<>> list_members(const Service& service, Request& request) {
   const Sharing sharing(service.links.service());
-  CO_TRY(json::array members, co_await sharing.list(request));
-  co_return co_await respond_with_members(request, std::move(members));
+  CO_TRY(json::object members, co_await sharing.list(request));
+  co_return co_await request.respond(std::move(members));
 }
 
 task<Outcome<>> put_member(const Service& service, Request& request) {
   CO_TRY(const json::object body, co_await request.read_json());
   const Fields fields(body);
-  CO_CHECK(fields.allow_only({"user", "group", "role"}));
+  CO_CHECK(fields.allow_only({"user", "group", "role", "node", "path"}));
   CO_TRY(const auto user, fields.text("user"));
   CO_TRY(const auto group, fields.text("group"));
   CO_TRY(const std::string role_text, fields.required_text("role"));
@@ -41,6 +37,9 @@ task<Outcome<>> put_member(const Service& service, Request& request) {
   MemberRef member;
   member.user = user.value_or("");
   member.group = group.value_or("");
+  if (body.contains("node") || body.contains("path")) {
+    CO_TRY(member.of, fields.node_ref());
+  }
   co_return co_await change_member(service, request, std::move(member), role);
 }
 
@@ -49,7 +48,18 @@ task<Outcome<>> delete_member(const Service& service, Request& request) {
   if (const std::string* user = request.parameter("user")) member.user = *user;
   if (const std::string* group = request.parameter("group")) member.group = *group;
   if (const std::string* id = request.parameter("id")) member.id = *id;
+  if (request.parameter("node") != nullptr || request.parameter("path") != nullptr) {
+    CO_TRY(member.of, request.node_ref());
+  }
   co_return co_await change_member(service, request, std::move(member), objects::ROLE_NONE);
+}
+
+task<Outcome<>> find_people(const Service& service, Request& request) {
+  CO_TRY(std::string text, request.required("q"));
+  const Sharing sharing(service.links.service());
+  json::object body;
+  CO_TRY(body["people"], co_await sharing.find_people(request, std::move(text)));
+  co_return co_await request.respond(std::move(body));
 }
 
 }  // namespace gabion::gateway::disk

@@ -47,9 +47,10 @@ struct Service {
 
 struct Route {
   enum class Scope {
-    open,    // /_disk/v1/NAME, without a signature
-    caller,  // /_disk/v1/NAME, signed. The handler admits the call
-    disk,    // /_disk/v1/DISK/NAME, signed, and admitted by Disks::open()
+    open,        // /_disk/v1/NAME, without a signature
+    caller,      // /_disk/v1/NAME, signed. The handler admits the call
+    disk,        // /_disk/v1/DISK/NAME, signed, and admitted by Disks::open()
+    whole_disk,  // the same, but not for a shared folder or file
   };
   using Handler = task<Outcome<>>(const Service& service, Request& request);
 
@@ -64,6 +65,8 @@ std::span<const Route> all_routes();
 
 // reading.cc
 Route::Handler get_node, list_children, list_nodes, list_changes, search_names, list_history;
+// activity.cc
+Route::Handler list_activity;
 // recovery.cc
 Route::Handler list_trash, purge_trash, purge_history, rewind_disk;
 // operations.cc, contents.cc, instant.cc, delta.cc, outline.cc
@@ -73,7 +76,7 @@ Route::Handler list_favorites, add_favorite, delete_favorite;
 // approvals.cc
 Route::Handler list_approvals, add_approval;
 // disks.cc, members.cc
-Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member;
+Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member, find_people;
 // usage.cc
 Route::Handler get_usage, get_space;
 // devices.cc

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,23 +22,31 @@ std::string_view role_name(objects::Role role);
 // Ignores case and surrounding spaces. InvalidArgument.
 objects::Outcome<objects::Role> parse_role(std::string_view text);
 
-// Exactly one is set. A name is looked up in the disk's tenant; `id` also names a member that has been deleted since.
+// Exactly one of the three names is set. A name is looked up in the disk's tenant; `id` also names a member that has been deleted
+// since.
 struct MemberRef {
   MemberRef() = default;
 
   std::string user, group, id;
+  std::optional<objects::NodeRef> of;  // a folder or file; absent: the whole disk
 };
 
-// Each returns all members as {id, kind, name, role}, where a deleted user or group has no name.
+// list() and set() return the document Members of openapi.json.
 class Sharing {
  public:
   explicit Sharing(const links::Service& links) : links_(links) {}
 
-  task<objects::Outcome<boost::json::array>> list(const objects::Call& call) const;
+  task<objects::Outcome<boost::json::object>> list(const objects::Call& call) const;
   // Adds a member or changes its role. ROLE_NONE removes it.
-  task<objects::Outcome<boost::json::array>> set(const objects::Call& call, MemberRef member, objects::Role role) const;
+  task<objects::Outcome<boost::json::object>> set(const objects::Call& call, MemberRef member, objects::Role role) const;
+  // The first users and groups whose names contain the text, as {kind, name}. For managers.
+  task<objects::Outcome<boost::json::array>> find_people(const objects::Call& call, std::string text) const;
 
  private:
+  task<objects::Outcome<objects::Share>> plan_share(const objects::Call& call, const objects::NodeRef& ref,
+                                                    objects::Role role) const;
+  task<objects::Outcome<boost::json::object>> describe(const objects::Call& call, const objects::Members& members,
+                                                       const iam::TenantData& tenant) const;
   task<objects::Outcome<iam::TenantPtr>> tenant_of(const objects::Call& call) const;
 
   const links::Service& links_;

@@ -140,7 +140,8 @@ task<Outcome<metadata::Version>> copy_folder(const Layer& layer, const Call& cal
   const objects::BucketRef into = disk_of(call);
   const std::string path = to.ends_with('/') ? to : to + "/";
   const auto work = [&](const Call& reader) -> task<Outcome<metadata::Version>> {
-    const bool is_inside = reader.bucket.record.id() == call.bucket.record.id() && path.starts_with(folder.path());
+    const bool is_inside = reader.bucket.record.id() == call.bucket.record.id() &&
+                           call.bucket.full_key(path).starts_with(reader.bucket.full_key(folder.path()));
     if (is_inside) co_return Failure(objects::kMoveIntoItself);
     const FolderCopy copy{layer, reader, from, into};
     co_return co_await copy.folder(folder, path, if_parent);

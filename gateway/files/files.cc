@@ -54,9 +54,7 @@ task<Outcome<>> walk_below(const Layer& layer, const Call& call, const Entry& fo
 
 }  // namespace
 
-objects::BucketRef disk_of(const Call& call) {
-  return {call.bucket.record.owner(), std::string(objects::name_in_tenant(call.bucket.record.name()))};
-}
+objects::BucketRef disk_of(const Call& call) { return {call.bucket.record.owner(), std::string(call.bucket.name())}; }
 
 std::string random_id(const Layer& layer) {
   std::string id(objects::kNodeIdBytes, '\0');

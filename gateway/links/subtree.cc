@@ -25,6 +25,7 @@ task<Outcome<>> check_ancestry(const objects::Layer& layer, const objects::Call&
 }  // namespace
 
 std::string name_of(const objects::Call& call, const Entry& entry) {
+  if (entry.path().empty() && call.bucket.share) return call.bucket.share->title;
   return entry.path().empty() ? std::string(objects::name_in_tenant(call.bucket.record.name())) : entry.state().name();
 }
 

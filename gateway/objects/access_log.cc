@@ -175,12 +175,12 @@ void log_access(AccessLog& log, const Call& call, const Summary& summary, const 
   for (const CallState::Item& item : call.state.items) {
     AccessLine one = line;
     one.operation = "BATCH.DELETE.OBJECT";
-    one.key = item.key;
+    one.key = logged_key(call, item.key);
     one.status = item.error.empty() ? 204 : 0;
     one.error = item.error;
     log.add(bucket, times.began, one.text());
   }
-  line.key = summary.key;
+  line.key = logged_key(call, summary.key);
   line.version = summary.version;
   line.error = completion.error;
   line.bytes_sent = completion.bytes_out;

@@ -5,6 +5,7 @@
 #include "common/storage_classes.h"
 #include "gateway/iam/record_names.h"
 #include "gateway/limits/limiter.h"
+#include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/bucket_rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
@@ -165,6 +166,8 @@ task<Outcome<>> Buckets::create(Call& call, const NewBucket& bucket, metadata::B
       !is_valid_utf8(name)) {
     co_return Failure(s3::kInvalidBucketName);
   }
+  const BucketName wanted{tenant, name};
+  CO_CHECK(co_await refuse_name_of_share(backend_, call, wanted));
   const KnownBucket planned = planned_bucket(backend_, tenant, bucket);
   const StatedFact region(call, "s3:locationconstraint", backend_.options.region);
   CO_CHECK(authorize_settings(backend_, call, planned, bucket));

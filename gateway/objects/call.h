@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -36,12 +37,30 @@ using TagSet = google::protobuf::RepeatedPtrField<metadata::Pair>;
 // Policy actions, such as "s3:GetObject". The second may be empty.
 using KeyActions = std::array<std::string_view, 2>;
 
+// Where a shared folder or file is in its disk. Its members must learn nothing of `root`. See disks/shares.h.
+struct SharePlace {
+  SharePlace() = default;
+  std::string name;  // under which it is a disk for them
+  std::string node;
+  std::string title;            // the node's name
+  std::string root, root_node;  // the folder that they see as the root
+  bool is_file = false;         // then `title` is all that they see in it
+  std::uint64_t placement = 0;  // see TreePage
+  WallMicros changed = 0;
+};
+
 // A bucket that was looked up.
 struct KnownBucket : BucketAccess {
   KnownBucket() = default;
   metadata::Bucket record;
   std::string shown;                                // its name as the caller wrote it, for errors
   std::shared_ptr<const iam::Limits> class_quotas;  // see iam::TenantTraits
+  mutable std::shared_ptr<const SharePlace> share;  // nullptr: the caller sees all of it. The layer keeps it up to date
+
+  // Within its tenant, to open it again.
+  std::string_view name() const { return share ? std::string_view(share->name) : name_in_tenant(record.name()); }
+  // The key in the whole bucket of a key that the caller sees.
+  std::string full_key(std::string_view key) const { return share ? share->root + std::string(key) : std::string(key); }
 };
 
 // A service of the cluster that writes on behalf of a bucket's owner. It has no credentials, and may do what the target bucket's
@@ -131,7 +150,8 @@ struct CallState {
   std::vector<Item> items;  // of a deletion of several keys
   std::optional<std::uint64_t> object_size;
   std::optional<CopiedFrom> copied_from;
-  bool needed_acl = false;  // no policy would have allowed the call
+  std::forward_list<std::string> logged_keys;  // see logged_key()
+  bool needed_acl = false;                     // no policy would have allowed the call
 };
 
 class Call {
@@ -192,6 +212,11 @@ class Call {
 // Whether the bucket belongs to the caller's tenant.
 inline bool is_own(const Call& call, const metadata::Bucket& bucket) {
   return call.identity && call.identity->tenant == bucket.owner();
+}
+
+// KnownBucket::full_key() in Call::bucket, valid while the call and `key` live.
+inline std::string_view logged_key(const Call& call, std::string_view key) {
+  return call.bucket.share ? call.state.logged_keys.emplace_front(call.bucket.full_key(key)) : key;
 }
 
 // Whether the caller pays for requests to the bucket, instead of its owner.

@@ -39,7 +39,7 @@ Outcome<> set_lock_change(const Backend& backend, const Call& call, const Change
 task<Outcome<>> check_lock_target(const Backend& backend, const Call& call, const VersionId& version,
                                   metadata::ChangeVersion& command) {
   if (!command.legal_hold() && command.retention().mode() == metadata::LOCK_NONE) co_return Outcome<>();
-  const auto found = co_await read_version(backend, call, command.bucket(), command.key(), version, With::version);
+  const auto found = co_await read_version(backend, call, call.bucket, command.key(), version, With::version);
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
   if (!found && version) co_return Failure(s3::kNoSuchVersion).with("Key", command.key());
   if (!found) {
@@ -125,7 +125,7 @@ task<Outcome<Removed>> check_marker(const Backend& backend, const Call& call, co
   list.bucket = call.bucket.record.id();
   list.prefix = removal.object.key;
   list.limit = 1;
-  CO_TRY(const auto page, answered(call, co_await backend.metadata.list_versions(call.context, std::move(list))));
+  CO_TRY(const auto page, answered(call, co_await read_listing(backend, call, std::move(list))));
   if (page.versions.empty() || page.versions.front().key != removal.object.key) co_return Removed();
   co_return Failure(s3::kPreconditionFailed).with("Condition", "If-Match");
 }

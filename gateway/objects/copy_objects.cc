@@ -89,8 +89,9 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   const auto opened = co_await open_source(backend, call, source, &from);
   // A source with a named or customer-provided key changes to the bucket's default encryption.
   const bool must_change = options.must_change && (!opened || opened->version().encryption().empty());
+  const bool is_in_place = from.record.id() == bucket.id() && from.full_key(source.object.key) == call.bucket.full_key(key);
   // To copy an older version is how it becomes the current one again.
-  if (must_change && from.record.id() == bucket.id() && source.object.key == key && !source.object.version) {
+  if (must_change && is_in_place && !source.object.version) {
     co_return Failure(s3::kInvalidRequest,
                       "This copy request is illegal because it is trying to copy an object to itself without changing the "
                       "object's metadata, storage class, website redirect location or encryption attributes.");
@@ -106,7 +107,6 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   CO_CHECK(check_copied_size(call, range.length));
   if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, key, range.length));
   // The copy of a file onto itself changes only its attributes.
-  const bool is_in_place = from.record.id() == bucket.id() && source.object.key == key;
   const bool absorbs = (is_in_place || options.write.absorbs) && is_disk(bucket) && has_level(backend, metadata::kLevelRights);
   bool takes_no_room = false;
   if (absorbs && from.record.id() == bucket.id() && range.length == object.version().size() && call.state.permit != nullptr &&
@@ -159,7 +159,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   version.set_version_id(result.version().version_id());
   version.set_sequence(result.version().sequence());
   if (result.version().has_entry()) *version.mutable_entry() = result.version().entry();
-  note_copy(call, std::move(from.record), source, range.length);
+  note_copy(call, std::move(from), source, range.length);
   co_return std::optional(std::move(version));
 }
 

@@ -19,11 +19,14 @@ struct Backend;
 
 bool is_disk(const metadata::Bucket& bucket);
 
+std::string share_name(const metadata::Bucket& disk, const Share& share);
+
 struct NewDisk {
   NewDisk() = default;
 
   std::string name;                           // a valid S3 bucket name
   std::optional<std::uint32_t> history_days;  // absent: Options::disk_history_days
+  std::string title;                          // its display name; may be empty
 };
 
 struct Retention {
@@ -46,9 +49,11 @@ struct VisibleDisk {
   VisibleDisk() = default;
 
   metadata::Bucket record;
-  std::string name;       // within its tenant
-  Role role = ROLE_NONE;  // what the caller may do to the disk as a whole, as a member or by policies
-  bool is_home = false;   // the caller's
+  std::string name;                         // within its tenant
+  Role role = ROLE_NONE;                    // what the caller may do to the disk as a whole, as a member or by policies
+  bool is_home = false;                     // the caller's
+  std::string title;                        // its display name; may be empty
+  std::shared_ptr<const SharePlace> share;  // nullptr: it is a whole disk
 };
 
 // Bytes, as the quota with the least room counts them.
@@ -68,7 +73,8 @@ class Disks {
 
   // The disks of the caller's tenant that the caller may list, by name. Admits the call if that has not happened.
   task<Outcome<std::vector<VisibleDisk>>> list(Call& call) const;
-  // The same, after giving a user a home disk if it has none and may have one.
+  // The same with the folders and files that are shared with the caller, after giving a user a home disk if it has none and may
+  // have one.
   task<Outcome<std::vector<VisibleDisk>>> sign_in(Call& call) const;
 
   // A live file with this size and raw SHA-256 checksum that the caller may list and read: in Call::bucket, or else in one of the
@@ -92,6 +98,10 @@ class Disks {
   task<Outcome<Members>> members(const Call& call) const;
   // Applies `edit` to the newest members, again if another change came first.
   task<Outcome<>> change_members(const Call& call, const std::function<Outcome<>(Members&)>& edit) const;
+  // An empty title removes the display name.
+  task<Outcome<>> set_title(const Call& call, std::string title) const;
+  // A share of the node, whose one member has only `joined`. For change_members().
+  task<Outcome<Share>> plan_share(const Call& call, const metadata::NodeState& node) const;
 
   task<Outcome<Retention>> retention(const Call& call) const;
   task<Outcome<Retention>> change_retention(const Call& call, RetentionChange change) const;

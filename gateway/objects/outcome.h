@@ -39,5 +39,10 @@ inline constexpr s3::ErrorCode kRepeated{"Repeated", 409, "An operation with thi
 inline constexpr s3::ErrorCode kNotOnDisks{"NotSupportedOnDisks", 409, "A disk does not support this."};
 inline constexpr s3::ErrorCode kCursorExpired{"CursorExpired", 410, "The changes since this cursor are no longer kept."};
 inline constexpr s3::ErrorCode kForeignCursor{"ForeignCursor", 410, "The cursor is not one of this disk."};
+inline constexpr s3::ErrorCode kListAgain{
+    "ListAgain", 410,
+    "A folder was moved into the shared folder or out of it. List it again; gabion-sync does that from version 0.3.0 on."};
+inline constexpr s3::ErrorCode kShareMoved{"ServiceUnavailable", 503, "The shared folder has just been moved. Please try again."};
+inline constexpr s3::ErrorCode kNotInShares{"AccessDenied", 403, "Only the members of the whole disk can do this."};
 
 }  // namespace gabion::gateway::objects

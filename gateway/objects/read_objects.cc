@@ -18,7 +18,7 @@ task<Outcome<>> find_requested(const Backend& backend, const Call& call, KeyActi
     CO_TRY(undecided, co_await require(backend, call, actions, object.key, version));
   }
   const With with = options.with_content ? With::manifest : With::version;
-  auto found = co_await read_version(backend, call, call.bucket.record.id(), object.key, version, with);
+  auto found = co_await read_version(backend, call, call.bucket, object.key, version, with);
   const auto admitted = admit_to_found(backend, call, call.bucket, undecided, object.key, version, found);
   if (!admitted) {
     if (options.marker && admitted.error().code == &s3::kNoSuchKey && keeps_versions(call.bucket.record)) {
@@ -137,12 +137,12 @@ task<Outcome<metadata::ObjectPage>> Objects::list(const Call& call, metadata::Li
   request.bucket = call.bucket.record.id();
   if (request.reverse && is_disk(call.bucket.record)) co_return not_in_reverse();
   const TimePoint until = backend_.clock.now() + backend_.options.list_patience;
-  auto page = co_await backend_.metadata.list_objects(call.context, request);
+  auto page = co_await read_listing(backend_, call, call.bucket, request);
   while (page && page->broken_off) {
     if (may_break_off && backend_.clock.now() >= until) break;
     (request.reverse ? request.before : request.after) = std::move(page->last);
     request.broken_off = true;
-    page = co_await backend_.metadata.list_objects(call.context, request);
+    page = co_await read_listing(backend_, call, call.bucket, request);
   }
   if (!page) co_return failure(call, page.error());
   hide_writers(call, page->objects);
@@ -158,11 +158,11 @@ task<Outcome<metadata::VersionPage>> Objects::list_versions(const Call& call, me
   // unless there is such a version, the key is listed from its newest.
   const VersionId marker = request.version_marker;
   if (marker && !marker->empty() && (marker->front() & OpaqueIds::kHidden) == 0) {
-    const auto named = co_await read_version(backend_, call, request.bucket, request.key_marker, marker, With::version);
+    const auto named = co_await read_version(backend_, call, call.bucket, request.key_marker, marker, With::version);
     if (!named && named.error().code != Errc::not_found) co_return failure(call, named.error());
     if (!named) request.version_marker = std::string(OpaqueIds::kBytes, '\xff');
   }
-  CO_TRY(auto page, answered(call, co_await backend_.metadata.list_versions(call.context, std::move(request))));
+  CO_TRY(auto page, answered(call, co_await read_listing(backend_, call, std::move(request))));
   hide_writers(call, page.versions);
   co_return page;
 }

@@ -77,6 +77,13 @@ struct ChangePage {
   bool more = false;
 };
 
+struct ActivityPage {
+  ActivityPage() = default;
+
+  std::vector<metadata::JournalEntry> changes;  // newest first, with the paths of their time
+  std::string next;                             // as in EntryPage
+};
+
 struct Move {
   Move() = default;
 
@@ -106,9 +113,11 @@ class Trees {
   task<Outcome<EntryPage>> search(const Call& call, const std::string& text, const PageQuery& query) const;
   // What can be restored. A folder stands for everything that was deleted with it.
   task<Outcome<EntryPage>> trash(const Call& call, const PageQuery& query) const;
+  // The changes of a file, or of a folder and what was below it.
+  task<Outcome<ActivityPage>> activity(const Call& call, const NodeRef& ref, const PageQuery& query) const;
   // The version that has the content of an earlier state; absent if it has expired.
   task<Outcome<std::optional<Entry>>> find_content(const Call& call, const metadata::NodeState& state) const;
-  // kCursorExpired or kForeignCursor. Waits up to `wait` for a change, without its admission slot.
+  // kCursorExpired, kForeignCursor or kListAgain. Waits up to `wait` for a change, without its admission slot.
   task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
   // The cursor of a moment, or without one of the present. kCursorExpired.
   task<Outcome<std::string>> cursor_at(const Call& call, std::optional<WallMicros> moment) const;

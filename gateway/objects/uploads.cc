@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 #include "gateway/aws/checksum.h"
+#include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -128,7 +129,7 @@ task<Outcome<std::optional<metadata::Part>>> copy_part_once(const Backend& backe
   CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), rewritten.writer.get()));
   if (result.outcome() == metadata::SOURCE_GONE) co_return std::optional<metadata::Part>();
   if (result.outcome() != metadata::APPLIED) co_return refusal(call, result, {upload.key(), upload.id()});
-  note_copy(call, std::move(from.record), source, range.length);
+  note_copy(call, std::move(from), source, range.length);
   co_return std::optional(std::move(part));
 }
 
@@ -249,6 +250,7 @@ task<Outcome<metadata::UploadPage>> Uploads::list(const Call& call, metadata::Li
   CO_CHECK(require_of_bucket(backend_, call, "s3:ListBucketMultipartUploads"));
   if (request.limit == 0) co_return metadata::UploadPage();
   request.bucket = call.bucket.record.id();
+  if (call.bucket.share) co_return answered(call, co_await list_in_share(backend_, call, std::move(request)));
   co_return answered(call, co_await backend_.metadata.list_uploads(call.context, std::move(request)));
 }
 

@@ -10,6 +10,8 @@
 namespace gabion::gateway::webdav {
 namespace {
 
+constexpr std::string_view kHiddenLockToken = "urn:uuid:00000000-0000-0000-0000-000000000000";
+
 std::string_view root_of(const Lock& lock) { return lock.root(); }
 
 }  // namespace
@@ -26,8 +28,33 @@ std::optional<LockTable> LockTable::decode(std::string_view page, WallMicros now
 
 std::string LockTable::encode() const {
   LockPage page;
-  page.mutable_locks()->Add(locks_.begin(), locks_.end());
+  std::vector<Lock> all = hidden_;
+  for (const Lock& lock : locks_) {
+    if (lock.token() == kHiddenLockToken) continue;
+    std::string& root = all.emplace_back(lock).mutable_root()->insert(0, folder_);
+    if (root.ends_with('/')) root.pop_back();
+  }
+  std::ranges::stable_sort(all, {}, root_of);
+  page.mutable_locks()->Add(all.begin(), all.end());
   return page.SerializeAsString();
+}
+
+void LockTable::confine(std::string folder, std::string_view file) {
+  folder_ = std::move(folder);
+  for (Lock& lock : std::exchange(locks_, {})) {
+    const std::string as_folder = lock.root().empty() ? std::string() : lock.root() + "/";
+    if (file.empty() ? as_folder.starts_with(folder_) : lock.root() == folder_ + std::string(file)) {
+      lock.mutable_root()->erase(0, folder_.size());
+    } else {
+      hidden_.push_back(lock);
+      if (!lock.deep() || !folder_.starts_with(as_folder)) continue;
+      lock.set_token(std::string(kHiddenLockToken));
+      lock.clear_root();
+      lock.clear_creator();
+      lock.clear_owner();
+    }
+    locks_.push_back(std::move(lock));
+  }
 }
 
 LockTable::Found LockTable::covering(std::string_view path) const {

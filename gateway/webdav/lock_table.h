@@ -23,8 +23,11 @@ class LockTable {
   // Leaves out what has expired. Absent if the page is damaged.
   static std::optional<LockTable> decode(std::string_view page, WallMicros now);
   std::string encode() const;
+  // Shows only the locks in a folder, whose path ends with a slash, by their paths below it. With `file`, only those of that
+  // name. A deep lock above becomes an anonymous one of the root. encode() still gives the locks of the whole disk.
+  void confine(std::string folder, std::string_view file);
 
-  std::size_t size() const { return locks_.size(); }
+  std::size_t size() const { return locks_.size() + hidden_.size(); }
   // Locks of the path itself, and deep ones of the folders above it.
   Found covering(std::string_view path) const;
   // The one of them that has this token, or nullptr.
@@ -42,6 +45,8 @@ class LockTable {
 
  private:
   std::vector<Lock> locks_;  // by root
+  std::vector<Lock> hidden_;
+  std::string folder_;
 };
 
 // The DAV:activelock element.

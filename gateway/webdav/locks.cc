@@ -56,6 +56,7 @@ Outcome<LockTable> Locks::decode(const objects::Call& call, const Result<Page>& 
   if (!page) return objects::failure(call, page.error());
   auto table = page->content ? LockTable::decode(*page->content, clock_.wall()) : LockTable();
   if (!table) return objects::failure(call, Error(Errc::corrupt, "the WebDAV locks of a disk cannot be decoded"));
+  if (const auto& share = call.bucket.share) table->confine(share->root, share->is_file ? share->title : std::string());
   return *std::move(table);
 }
 

@@ -40,12 +40,13 @@ void SetAside::note_move(const Resource& from, const std::string& to, TimePoint 
   const std::scoped_lock lock(mutex_);
   std::erase_if(files_, [now](const auto& each) { return each.second.expires < now; });
   if (files_.size() == kAsideFilesMax) files_.erase(files_.begin());
-  files_[{from.call.bucket.record.id(), from.at.path}] = {from.entry->state().node(), to, now + kAsideRemembered};
+  files_[{from.call.bucket.record.id(), from.call.bucket.full_key(from.at.path)}] = {from.entry->state().node(), to,
+                                                                                     now + kAsideRemembered};
 }
 
 std::optional<SetAside::File> SetAside::take(const Resource& vacant, TimePoint now) {
   const std::scoped_lock lock(mutex_);
-  const auto found = files_.extract({vacant.call.bucket.record.id(), vacant.at.path});
+  const auto found = files_.extract({vacant.call.bucket.record.id(), vacant.call.bucket.full_key(vacant.at.path)});
   if (!found || found.mapped().expires < now) return std::nullopt;
   return found.mapped();
 }

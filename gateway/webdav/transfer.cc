@@ -49,10 +49,18 @@ class Transfer {
       return bad_request("A folder is moved with Depth: infinity, and copied with that or Depth: 0.");
     }
     if (to.path.empty() || (moves_ && from.path.empty())) return Failure(kForbidden, "WebDAV cannot move or replace a disk.");
+    return {};
+  }
+
+  // A shared folder gives the same files a second URL.
+  Outcome<> check_overlap(const objects::KnownBucket& disk, const std::string& path) const {
+    if (disk.record.id() != request_.bucket.record.id()) return {};
+    std::string from = request_.bucket.full_key(source_.at.path);
+    if (from.ends_with('/')) from.pop_back();
+    const std::string to = disk.full_key(path);
     if (to == from) return Failure(kForbidden, "The source and the destination are the same.");
-    if (to.disk != from.disk) return {};
-    if (source_.is_folder() && is_below(to.path, from.path)) return Failure(objects::kMoveIntoItself);
-    if (overwrites_ && is_below(from.path, to.path)) return Failure(kForbidden, "The destination contains the source.");
+    if (source_.is_folder() && is_below(to, from)) return Failure(objects::kMoveIntoItself);
+    if (overwrites_ && is_below(from, to)) return Failure(kForbidden, "The destination contains the source.");
     return {};
   }
 
@@ -72,6 +80,7 @@ class Transfer {
   }
 
   task<Outcome<bool>> place(const objects::Call& call, Location to) {
+    CO_CHECK(check_overlap(call.bucket, to.path));
     CO_TRY(const Resource target, co_await look_up(service_, call, std::move(to)));
     const std::string key = target.key_for(source_.is_folder());
     CO_CHECK(objects::check_path(key));

@@ -164,11 +164,16 @@ task<Result<void>> RoutedMetadata::delete_some(Context ctx, const std::vector<Gr
   const DeleteObjects& objects = whole.delete_objects();
   Command command;
   if (whole.has_origin()) *command.mutable_origin() = whole.origin();
+  if (whole.has_within()) *command.mutable_within() = whole.within();
   for (const int i : places) *command.mutable_delete_objects()->add_objects() = objects.objects(i);
   GroupId asked = kRootGroup;
   auto result = co_await commit_to_owner(ctx, owners, command, asked);
   if (has_moved(result)) co_return Result<void>();
   if (!result) co_return result.error();
+  if (result->outcome() == NODE_MISMATCH) {
+    for (const int place : std::exchange(places, {})) *results.mutable_each(place) = *result;
+    co_return Result<void>();
+  }
   GABION_CHECK(result->each_size() == static_cast<int>(places.size()), "each deletion has a result");
   std::vector<int> again;
   for (std::size_t i = 0; i < places.size(); ++i) {

@@ -2,6 +2,7 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/tree.h"
 #include "metadata/state/version_log.h"
 #include "metadata/state/wire.h"
 
@@ -77,6 +78,10 @@ Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& 
   if (level_needed(command) > tx.totals().level) return apply::refuse(STALE, "level");
   TRY(const bool fenced, apply::brings_fenced_key(tx, command));
   if (fenced) return apply::refuse(STALE, "key");
+  if (command.has_within()) {
+    TRY(const bool is_there, apply::Tree::is_at(tx, command.within()));
+    if (!is_there) return apply::refuse(NODE_MISMATCH, "share");
+  }
   if (command.token().empty()) return dispatch(tx, step, command);
   TRY(const auto earlier, apply::find_remembered(tx, command.token()));
   if (earlier) return apply::refuse(REPEATED);

@@ -30,6 +30,13 @@ Result<bool> Tree::is_live_at(const std::string& key) {
   return row && tree::is_live(*row);
 }
 
+Result<bool> Tree::is_at(Transaction& tx, const NodePlace& place) {
+  TRY(const tree::Walk found, walk(tx, place.bucket(), place.path()));
+  std::string key;
+  TRY(const bool is_live, tx.get(Table::other, keys::node(place.bucket(), place.node()), key));
+  return is_live && key == found.key;
+}
+
 Refusal Tree::check_nodes(const tree::Walk& walk, const std::optional<Version>& current, const Preconditions& conditions) {
   const bool is_live = current && tree::is_live(*current);
   if (conditions.has_if_node() && !(is_live && current->entry().node() == conditions.if_node())) {
@@ -127,6 +134,13 @@ void Tree::unindex(const std::string& key, const Version& row) {
 
 void Tree::write_entry(const JournalEntry& entry) { tx_.write(Table::journal, keys::journal(bucket_, entry.sequence()), entry); }
 
+void Tree::write_change(JournalEntry entry, const tree::Walk& walk, std::size_t depth) {
+  if (entry.has_node() && tx_.totals().level >= kLevelRights) {
+    for (std::size_t i = 0; i < depth; ++i) entry.add_folders(walk.folders[i].row.entry().folder());
+  }
+  write_entry(entry);
+}
+
 // Journals, under the sequence that was taken last, that a folder of the walk began or ceased to be implied.
 void Tree::note_implied(const tree::Walk& walk, std::size_t depth, std::string_view path) {
   const tree::Walk::Folder& folder = walk.folders[depth];
@@ -140,7 +154,7 @@ void Tree::note_implied(const tree::Walk& walk, std::size_t depth, std::string_v
     entry.mutable_before()->set_deleted(false);
     entry.mutable_node()->set_revision(entry.sequence());
   }
-  write_entry(entry);
+  write_change(std::move(entry), walk, depth);
 }
 
 bool Tree::keeps_child_times() const { return tx_.totals().level >= kLevelRights; }
@@ -261,7 +275,7 @@ Result<void> Tree::set_current(tree::Walk& walk, const std::string& path, const 
     entry.mutable_node()->set_deleted(true);
     entry.mutable_node()->set_revision(entry.sequence());
   }
-  write_entry(entry);
+  write_change(std::move(entry), walk, walk.folders.size());
   if (was_live && is_live && !tree::is_folder(path) && !walk.folders.empty() && keeps_child_times()) {
     tree::Walk::Folder& parent = walk.folders.back();
     note_child_change(*parent.row.mutable_entry());

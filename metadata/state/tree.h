@@ -26,6 +26,7 @@ class Tree {
 
   // --- Checks. `current` is the first row at the path, if there is one. ---
 
+  static Result<bool> is_at(Transaction& tx, const NodePlace& place);
   // Preconditions.if_node, .if_sequence and .if_parent.
   static Refusal check_nodes(const tree::Walk& walk, const std::optional<Version>& current, const Preconditions& conditions);
   // Whether something can become live at the path without a live file and a live folder sharing a name.
@@ -61,6 +62,9 @@ class Tree {
   void index(const std::string& key, Version& row);
   void unindex(const std::string& key, const Version& row);
   void write_entry(const JournalEntry& entry);
+  // For a change of a node in the folder of the walk at `depth`.
+  void write_change(JournalEntry entry, const tree::Walk& walk, std::size_t depth);
+  void note_source(const MoveNode& command, const Moving& moving, JournalEntry& entry) const;
   void note_implied(const tree::Walk& walk, std::size_t depth, std::string_view path);
 
   bool keeps_child_times() const;  // DiskEntry.children_changed_us

@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "metadata/level.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/tree.h"
@@ -83,6 +84,13 @@ Result<void> Tree::leave_source(const MoveNode& command, const Version& moved, b
   return count_child(from, command.source(), -1, keeps_rows ? 0 : -1, moved);
 }
 
+void Tree::note_source(const MoveNode& command, const Moving& moving, JournalEntry& entry) const {
+  if (tx_.totals().level < kLevelRights) return;
+  entry.set_former_key(command.source());
+  for (const tree::Walk::Folder& folder : moving.from.folders) entry.add_former_folders(folder.row.entry().folder());
+  entry.set_has_children(moving.source.entry().live() != 0);
+}
+
 Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
   const std::string& from = moving.from.key;
   TRY(History history, read_history(from, moving.source.entry().node()));
@@ -104,7 +112,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
     left.mutable_node()->set_deleted(true);
     left.mutable_node()->set_revision(left.sequence());
   }
-  write_entry(left);
+  write_change(std::move(left), moving.from, moving.from.folders.size());
 
   // What stays behind is deleted: the top row there must be a marker.
   if (history.staying && history.staying->delete_marker()) {
@@ -135,6 +143,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
   if (target != nullptr) set_aside(to, *target);
   JournalEntry arrived = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, moved);
   *arrived.mutable_before() = before;  // unless a file is replaced, which set_current() then describes
+  if (!replaces) note_source(command, moving, arrived);
   TRY_OK(set_current(moving.to, command.key(), target, &moved, std::move(arrived)));
   TRY_OK(leave_source(command, moved, history.staying.has_value()));
   return moved;
@@ -155,6 +164,7 @@ Result<Version> Tree::move_folder(const MoveNode& command, Moving& moving) {
   JournalEntry entry = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, moved);
   entry.set_internal(true);
   *entry.mutable_before() = tree::state_of(moving.from.key, moving.from.parent(), moving.source);
+  note_source(command, moving, entry);
   TRY_OK(set_current(moving.to, command.key(), replaced, &moved, std::move(entry)));
   TRY_OK(leave_source(command, moved, false));
   return moved;

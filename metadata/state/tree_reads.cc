@@ -6,29 +6,20 @@
 #include <unordered_map>
 
 #include "common/bytes.h"
-#include "metadata/state/journal_bounds.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/listing.h"
 #include "metadata/state/name_matcher.h"
-#include "metadata/state/transaction.h"
+#include "metadata/state/tree_feed.h"
 #include "metadata/state/tree_rows.h"
 #include "metadata/state/wire.h"
 
 namespace gabion::metadata::reads {
 namespace {
 
-constexpr std::uint32_t kTreePageMax = 10'000;
-constexpr std::size_t kTreePageBytesMax = 8 * MiB;
-constexpr std::size_t kRowsScannedMax = 200'000;  // by one read: well under 100 ms
 constexpr std::size_t kFoldersCachedMax = 10'000;
+constexpr std::size_t kRowsPerSkippedFolder = 10;  // that could be scanned in the same time
 
 Error no_such_node() { return {Errc::not_found, "no such file or folder"}; }
-Error damaged_tree() { return {Errc::corrupt, "the tree of a disk is damaged"}; }
-
-template <class Message>
-Result<void> parse_row(std::string_view value, Message& out) {
-  return out.ParseFromArray(value.data(), static_cast<int>(value.size())) ? Result<void>() : damaged_tree();
-}
 
 bool has_delete_marker(std::string_view value) {
   WireReader reader(value);
@@ -49,6 +40,7 @@ class TreeReader {
         get_([this, mode](Table table, std::string_view key) { return store_->get(table, key, mode); }) {}
 
   Result<TreePage> run() {
+    if (!request_.within().empty()) TRY_OK(enter_top());
     TRY_OK(dispatch());
     return std::move(page_);
   }
@@ -56,12 +48,17 @@ class TreeReader {
   struct Folder {
     std::string node, path, deletion;
     bool is_live = true;
+    bool is_visible = true;       // see TreeRequest.within
+    std::uint64_t placement = 0;  // see TreePage
   };
 
   // not_found if it is gone. Valid until the next call.
   Result<const Folder*> folder(std::uint64_t number) {
     if (folders_.size() > kFoldersCachedMax) folders_.clear();
-    folders_.try_emplace(tree::kRootFolder);
+    if (folders_.empty()) {
+      folders_[tree::kRootFolder].is_visible = false;
+      folders_[root_] = Folder();
+    }
     std::vector<std::string> unknown;  // stored keys, from the folder upwards
     for (; !folders_.contains(number); number = tree::folder_in(unknown.back())) {
       TRY(Row key, get_(Table::other, keys::folder(disk_, number)));
@@ -75,15 +72,41 @@ class TreeReader {
       if (!row) return damaged_tree();
       const DiskEntry& entry = row->entry();
       found = &(folders_[entry.folder()] = {entry.node(), found->path + std::string(tree::name_in(*key)), entry.deletion(),
-                                            tree::is_live(*row)});
+                                            tree::is_live(*row), found->is_visible, std::max(found->placement, row->sequence())});
     }
     return found;
   }
 
  private:
+  // From here on, paths and parents are those of the confined view.
+  Result<void> enter_top() {
+    TRY(const Row key, get_(Table::other, keys::node(disk_, request_.within())));
+    if (!key) return no_such_node();
+    TRY_OK(describe_node(*key, top_));
+    root_path_ = top_.path();
+    root_ = top_.version().entry().folder();
+    if (!top_.state().is_folder()) {
+      only_key_ = *key;
+      root_ = tree::folder_in(*key);
+      root_path_.resize(root_path_.size() - top_.state().name().size());
+    }
+    folders_.clear();
+    return {};
+  }
+
+  Result<bool> is_visible(std::string_view key) {
+    if (request_.within().empty()) return true;
+    if (!only_key_.empty()) return key == only_key_;
+    TRY(const Folder* const parent, folder(tree::folder_in(key)));
+    return parent->is_visible;
+  }
+
+  // An earlier file of the same name is not shared.
+  bool is_of_other_file(const Version& row) const { return !only_key_.empty() && row.entry().node() != request_.within(); }
+
   Result<void> dispatch() {
     switch (request_.read()) {
-      case TREE_FIND: return find_subject(false);
+      case TREE_FIND: return find();
       case TREE_CHILDREN: return children(false);
       case TREE_DELETED: return children(true);
       case TREE_HISTORY: return history();
@@ -92,18 +115,19 @@ class TreeReader {
       case TREE_TRASH: return trash();
       case TREE_DIGEST: return digests();
       case TREE_CONTENT: return content();
-      case TREE_CHANGES: return changes();
-      case TREE_MOMENT: return moment();
+      case TREE_CHANGES:
+      case TREE_MOMENT:
+      case TREE_ACTIVITY: return feed();
       case TREE_RESULT: return result();
       default: return Error(Errc::invalid, "unknown kind of tree read");
     }
   }
 
-  bool is_full() const {
-    return static_cast<std::uint32_t>(page_.entries_size() + page_.changes_size()) >= limit_ || bytes_ >= kTreePageBytesMax;
-  }
+  bool is_full() const { return static_cast<std::uint32_t>(page_.entries_size()) >= limit_ || bytes_ >= kTreePageBytesMax; }
 
   Result<void> describe(std::string_view key, Version row, TreeEntry& out) {
+    TRY(const bool is_shown, is_visible(key));
+    if (!is_shown) return no_such_node();
     TRY(const Folder* const parent, folder(tree::folder_in(key)));
     *out.mutable_state() = tree::state_of(key, parent->node, row);
     out.set_path(parent->path + std::string(tree::name_in(key)));
@@ -120,7 +144,7 @@ class TreeReader {
 
   // A live file or folder comes before a deleted one, and the kind that the path names before the other.
   Result<void> find_by_path(bool may_be_deleted) {
-    TRY(const tree::Walk walk, tree::walk(get_, disk_, request_.path()));
+    TRY(const tree::Walk walk, tree::walk(get_, disk_, root_path_ + request_.path()));
     if (walk.key.empty()) return no_such_node();
     std::string key = walk.key;
     TRY(auto row, tree::get_version(get_, keys::object_row(disk_, key)));
@@ -143,6 +167,14 @@ class TreeReader {
     return describe_node(*key, *page_.mutable_subject());
   }
 
+  Result<void> find() {
+    TRY_OK(find_subject(false));
+    const NodeState& state = page_.subject().state();
+    TRY(const Folder* const parent, folder(state.folder()));
+    page_.set_placement(std::max(parent->placement, state.is_folder() ? state.revision() : 0));
+    return {};
+  }
+
   std::string subject_key() const {
     const NodeState& state = page_.subject().state();
     return tree::stored_key(state.folder(), state.name() + (state.is_folder() ? "/" : ""));
@@ -152,11 +184,14 @@ class TreeReader {
   // iterator within the key's rows.
   template <class Visit>
   Result<void> scan(const std::string& prefix, const std::string& after, Visit visit) {
-    const auto rows = store_->iterate(Table::objects, keys::successor(keys::rows_from(disk_, prefix)));
-    rows->seek(after.empty() ? keys::rows_from(disk_, prefix) : keys::row_after_object(disk_, after));
-    std::string row;  // the first of the last key
+    const bool is_single = !only_key_.empty();
+    const auto rows = store_->iterate(
+        Table::objects, is_single ? keys::row_after_object(disk_, only_key_) : keys::successor(keys::rows_from(disk_, prefix)));
+    if (is_single && !after.empty()) return {};
+    rows->seek(after.empty() ? keys::rows_from(disk_, is_single ? only_key_ : prefix) : keys::row_after_object(disk_, after));
+    std::string row;  // the first of the last key, or else before all of a folder
     for (std::size_t seen = 0; rows->valid(); ++seen) {
-      if (is_full() || seen == kRowsScannedMax) {
+      if (is_full() || seen >= kRowsScannedMax) {
         const std::string_view last = keys::key_of_row(row).key;
         page_.mutable_next()->set_number(tree::folder_in(last));
         page_.mutable_next()->set_text(std::string(tree::name_in(last)));
@@ -165,6 +200,13 @@ class TreeReader {
       row = rows->key();
       const std::string_view key = keys::key_of_row(row).key;
       if (key.size() <= tree::kFolderDigits) return damaged_tree();
+      TRY(const bool is_shown, is_visible(key));
+      if (!is_shown) {
+        row = keys::object_row(disk_, tree::stored_key(tree::folder_in(key) + 1, {}));
+        rows->seek(row);
+        seen += kRowsPerSkippedFolder;
+        continue;
+      }
       TRY_OK(visit(key, *rows));
       skip_prefix(*rows, row);
     }
@@ -194,7 +236,8 @@ class TreeReader {
   Result<void> children(bool with_deleted) {
     TRY_OK(find_subject(with_deleted));
     if (!page_.subject().state().is_folder()) return with_deleted ? complete_deleted_file() : Result<void>();
-    const std::string prefix = tree::stored_key(page_.subject().version().entry().folder(), {});
+    const std::string prefix =
+        tree::stored_key(page_.subject().path().empty() ? root_ : page_.subject().version().entry().folder(), {});
     return scan(prefix, request_.has_after() ? prefix + request_.after().text() : std::string(),
                 [&](std::string_view key, KvIterator& rows) -> Result<void> {
                   if (!with_deleted && !tree::is_folder(key) && has_delete_marker(rows.value())) return {};
@@ -226,6 +269,7 @@ class TreeReader {
     for (; rows->valid() && !is_full(); rows->next()) {
       Version row;
       TRY_OK(parse_row(rows->value(), row));
+      if (is_of_other_file(row)) continue;
       TRY_OK(describe(key, std::move(row), *page_.add_entries()));
     }
     if (rows->valid()) page_.mutable_next()->set_number(page_.entries().rbegin()->state().revision());
@@ -233,19 +277,40 @@ class TreeReader {
   }
 
   Result<void> nodes() {
-    TRY_OK(describe_feed());
+    TRY_OK(feed());
+    return request_.within().empty() ? nodes_by_id() : nodes_by_folder();
+  }
+
+  static void keep_only_state(TreeEntry& entry) {
+    entry.clear_path();
+    const WallMicros stored = entry.version().modified_us();
+    entry.clear_version();
+    entry.mutable_version()->set_modified_us(stored);
+  }
+
+  Result<void> nodes_by_id() {
     const std::string prefix = keys::node(disk_, {});
     const auto rows = store_->iterate(Table::other, keys::successor(prefix));
     for (rows->seek(prefix + request_.after().text() + '\0'); rows->valid() && !is_full(); rows->next()) {
       TreeEntry& entry = *page_.add_entries();
       TRY_OK(describe_node(rows->value(), entry));
-      entry.clear_path();
-      const WallMicros stored = entry.version().modified_us();
-      entry.clear_version();
-      entry.mutable_version()->set_modified_us(stored);
+      keep_only_state(entry);
     }
     if (rows->valid()) page_.mutable_next()->set_text(page_.entries().rbegin()->state().node());
     return rows->status();
+  }
+
+  // A move between two pages can hide only the moved node itself, which the feed then has.
+  Result<void> nodes_by_folder() {
+    return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
+      Version row;
+      TRY_OK(parse_row(rows.value(), row));
+      if (!tree::is_live(row)) return {};
+      TreeEntry& entry = *page_.add_entries();
+      TRY_OK(describe(key, std::move(row), entry));
+      keep_only_state(entry);
+      return {};
+    });
   }
 
   Result<void> search() {
@@ -300,7 +365,8 @@ class TreeReader {
       if (rows->key().size() != prefix.size() + tree::kNodeSize) break;  // the text is no whole digest
       TRY(const Row key, get_(Table::other, keys::node(disk_, rows->key().substr(prefix.size()))));
       if (!key) return damaged_tree();
-      TRY_OK(describe_node(*key, *page_.add_entries()));
+      TRY(const bool is_shown, is_visible(*key));
+      if (is_shown) TRY_OK(describe_node(*key, *page_.add_entries()));
     }
     return rows->status();
   }
@@ -319,89 +385,13 @@ class TreeReader {
     if (!row) {
       TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
     }
-    if (!row || row->delete_marker() || row->entry().content() != state.content()) return {};
+    if (!row || row->delete_marker() || row->entry().content() != state.content() || is_of_other_file(*row)) return {};
     return describe(key, *std::move(row), *page_.add_entries());
   }
 
-  Result<JournalBounds> describe_feed() {
-    TRY(const JournalBounds bounds, journal_bounds(*store_, disk_));
-    TRY(const Row stored, get_(Table::other, keys::totals()));
-    TRY(const Totals totals, decode_totals(stored.value_or("")));
-    page_.set_head(bounds.head);
-    page_.set_trimmed(bounds.trimmed);
-    // Once the end of the log may have been lost, this is another history, as that of a restored cluster is.
-    TRY(const Row skipped, get_(Table::other, keys::skipped()));
-    page_.set_cluster(std::string(totals.cluster.raw()) + skipped.value_or(""));
-    return bounds;
-  }
-
-  std::unique_ptr<KvIterator> journal_rows() const {
-    return store_->iterate(Table::journal, keys::successor(keys::rows_from(disk_, {})));
-  }
-
-  // The `text` of a position in the feed is the time of its entry. A server that is restored from a snapshot gives the same
-  // sequences to other entries, but not the same times.
-  static TreePosition feed_position(std::uint64_t sequence, WallMicros time) {
-    TreePosition position;
-    position.set_number(sequence);
-    append_be64(*position.mutable_text(), time);
-    return position;
-  }
-
-  Result<bool> has_position(const JournalBounds& bounds, const TreePosition& position) const {
-    if (position.number() == bounds.trimmed) return feed_position(bounds.trimmed, bounds.trimmed_at).text() == position.text();
-    TRY(const Row row, get_(Table::journal, keys::journal(disk_, position.number())));
-    if (!row) return false;
-    JournalEntry entry;
-    TRY_OK(parse_row(*row, entry));
-    return feed_position(entry.sequence(), entry.time_us()).text() == position.text();
-  }
-
-  Result<void> changes() {
-    TRY(const JournalBounds bounds, describe_feed());
-    TreePosition& next = *page_.mutable_next();
-    next = request_.after();
-    if (next.number() < page_.trimmed()) return {};
-    if (!next.text().empty()) {
-      TRY(const bool is_known, has_position(bounds, next));
-      if (!is_known) return Error(Errc::conflict, "the journal has no such entry");
-    }
-    if (next.number() >= page_.head()) return {};
-    const auto rows = journal_rows();
-    rows->seek(keys::journal(disk_, next.number() + 1));
-    for (std::size_t seen = 0; rows->valid() && !is_full() && seen < kRowsScannedMax; rows->next(), ++seen) {
-      JournalEntry entry;
-      TRY_OK(parse_row(rows->value(), entry));
-      next = feed_position(entry.sequence(), entry.time_us());
-      if (!entry.has_node()) continue;
-      bytes_ += rows->value().size();
-      *page_.add_changes() = std::move(entry);
-    }
-    return rows->status();
-  }
-
-  // A binary search: the times of the entries ascend, as far as the clocks of the nodes agree.
-  Result<void> moment() {
-    TRY(const JournalBounds bounds, describe_feed());
-    if (request_.time_us() < bounds.trimmed_at) return Error(Errc::not_found, "the journal does not reach back that far");
-    const auto rows = journal_rows();
-    std::uint64_t low = bounds.trimmed;  // an entry that is not later
-    WallMicros low_time = bounds.trimmed_at;
-    for (std::uint64_t high = bounds.head; low < high;) {
-      const std::uint64_t middle = high - (high - low) / 2;
-      rows->seek(keys::journal(disk_, middle));
-      TRY_OK(rows->status());
-      JournalEntry entry;
-      if (rows->valid()) TRY_OK(parse_row(rows->value(), entry));
-      if (rows->valid() && entry.sequence() <= high && entry.time_us() <= request_.time_us()) {
-        low = entry.sequence();
-        low_time = entry.time_us();
-      } else {
-        high = middle - 1;
-      }
-    }
-    *page_.mutable_next() = feed_position(low, low_time);
-    return {};
+  Result<void> feed() {
+    if (request_.read() == TREE_ACTIVITY) TRY_OK(find_subject(false));
+    return read_feed(*store_, request_, top_, page_);
   }
 
   Result<void> result() {
@@ -416,6 +406,10 @@ class TreeReader {
   const std::uint32_t limit_;
   const tree::GetRow get_;
   std::unordered_map<std::uint64_t, Folder> folders_;
+  TreeEntry top_;  // of TreeRequest.within, as in the whole disk
+  std::uint64_t root_ = tree::kRootFolder;
+  std::string root_path_;
+  std::string only_key_;  // stored, if `top_` is a file
   TreePage page_;
   std::size_t bytes_ = 0;
 };
@@ -428,7 +422,7 @@ Result<TreePage> tree(const State& state, const TreeRequest& request, ReadMode m
     return Error(Errc::moved, fmt::format("group {} does not have this disk", state.range.group));
   }
   if (request.path().find('\0') != std::string::npos) return no_such_node();
-  const bool is_by_name = request.read() != TREE_NODES && request.read() != TREE_CHANGES;
+  const bool is_by_name = (request.read() != TREE_NODES || !request.within().empty()) && request.read() != TREE_CHANGES;
   if (is_by_name && request.after().text().find('\0') != std::string::npos) {
     return Error(Errc::invalid, "the position of a page is not a name");
   }

@@ -154,7 +154,7 @@ void Tree::set_mtime(const std::string& path, StoredVersion& stored, std::int64_
   stored.version.mutable_entry()->set_mtime_ns(mtime_ns);
   stored.version.mutable_entry()->clear_children_changed_us();
   *entry.mutable_node() = tree::state_of(stored.walk.key, stored.walk.parent(), stored.version);
-  write_entry(entry);
+  write_change(std::move(entry), stored.walk, stored.walk.folders.size());
 }
 
 Result<std::string> Tree::name_aside(const tree::Walk& walk, const std::string& path, const Version& folder) {

@@ -50,11 +50,13 @@ CLI::App* DiskNouns::of_disk(CLI::App* parent, const char* name, const char* hel
 
 void DiskNouns::disks() {
   command(disk_, "ls", "List a tenant's disks with their sizes", disk_list);
-  of_disk(disk_, "create", "Create a disk with no members", disk_create)
+  CLI::App* create = of_disk(disk_, "create", "Create a disk with no members", disk_create);
+  create
       ->add_option("--history-days", given_->history_days,
                    "days to keep deleted and overwritten files; default: disk.history_days")
       ->transform(typed_days());
-  CLI::App* set = of_disk(disk_, "set", "Change how long a disk keeps its trash and history", disk_set);
+  CLI::App* set = of_disk(disk_, "set", "Change a disk's display name, or how long it keeps its trash and history", disk_set);
+  for (CLI::App* each : {create, set}) each->add_option("--title", given_->title, "display name, in any language");
   set->add_option("--history-days", given_->history_days, "days to keep deleted and overwritten files")->transform(typed_days());
   auto* least = set->add_option("--min-history-days", given_->min_history_days,
                                 "days before overwritten versions are thinned, or erased to make room in a quota")
@@ -65,13 +67,16 @@ void DiskNouns::disks() {
 
 void DiskNouns::share() {
   MemberWish& member = given_->member;
-  CLI::App* share = of_disk(disk_, "share", "List a disk's members, or add, change or remove one", disk_share);
+  CLI::App* share =
+      of_disk(disk_, "share", "List the members of a disk and its folders, or add, change or remove one", disk_share);
   auto* user = share->add_option("--user", member.user, "user to add, change or remove");
   auto* group = share->add_option("--group", member.group, "group to add, change or remove")->excludes(user);
   auto* role = share->add_option("--role", member.role, "reader, editor or manager")
                    ->transform(typed_word({"reader", "editor", "manager"}));
   auto* remove = share->add_flag("--remove", member.remove, "remove the member")->excludes(role);
   share->add_option("--id", member.id, "ID of a deleted user or group to remove")->excludes(user, group)->needs(remove);
+  auto* path = share->add_option("--path", given_->path, "share only this folder or file, with a reader or editor");
+  share->add_option("--node", member.node, "ID of a deleted folder or file, in place of --path")->excludes(path)->needs(remove);
 }
 
 void DiskNouns::trash() {

@@ -12,6 +12,7 @@ namespace gabion::admin {
 struct MemberWish {
   std::string user, group, id;  // at most one of them
   std::string role;
+  std::optional<std::string> node;
   bool remove = false;
 };
 
@@ -33,7 +34,7 @@ struct DiskWish {
   std::string disk;
   std::optional<std::int64_t> history_days, min_history_days;
   bool keep_all_versions = false;
-  std::optional<std::string> path;
+  std::optional<std::string> path, title;
   std::string id;       // of a link, device or deletion
   std::string user;     // whose devices; empty: everyone's
   std::string confirm;  // the disk's name once more; empty: it is asked for

@@ -39,6 +39,36 @@ int show_disk_items(Session& session, const Answer& answer, const std::vector<st
   });
 }
 
+// The last two columns are there only if the disk has shared folders or files.
+Table member_table(const DiskItem& body) {
+  std::vector<std::string> columns = {"MEMBER", "KIND", "ROLE", "ID", "SHARED AS", "PATH"};
+  if (!body.contains("shares")) columns.resize(4);
+  Table table(columns);
+  const auto add = [&](const auto& members, const std::string& name, const std::string& path) {
+    for (const auto& each : members) {
+      if (!each.is_object()) continue;
+      const DiskItem& item = each.get_object();
+      std::vector row{item.contains("name") ? text_of(item, "name") : "(deleted)",
+                      text_of(item, "kind"),
+                      text_of(item, "role"),
+                      text_of(item, "id"),
+                      name,
+                      path};
+      row.resize(columns.size());
+      table.add(std::move(row));
+    }
+  };
+  add(list_of(body, "items"), "-", "/");
+  for (const auto& each : list_of(body, "shares")) {
+    if (!each.is_object()) continue;
+    const DiskItem& share = each.get_object();
+    add(list_of(share, "members"), text_of(share, "name"),
+        share.contains("path") ? "/" + escaped_text(text_of(share, "path"))
+                               : fmt::format("(deleted; node {})", text_of(share, "node")));
+  }
+  return table;
+}
+
 // "3" or "3/10".
 std::string count_of_limit(const DiskItem& link, std::string_view count, std::string_view limit) {
   const std::string used = std::to_string(number_of(link, count));
@@ -86,28 +116,32 @@ Result<boost::json::object> new_link_body(const DiskWish& wish, WallMicros now) 
 
 int disk_list(Session& session, const DiskWish& wish) {
   const Answer answer = session.client.get(disks_path(wish, "disks"));
-  return show_disk_items(
-      session, answer, {"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY", "STORED", "MINIMUM"}, [&](const DiskItem& disk) {
-        const bool is_orphan = disk.contains("homeOfId") && !disk.contains("homeOf");
-        return std::vector{text_of(disk, "name"),
-                           session.size_of(disk, "bytes"),
-                           std::to_string(number_of(disk, "objects")),
-                           is_orphan ? "(deleted user)" : or_dash(text_of(disk, "homeOf")),
-                           disk.contains("historyDays") ? fmt::format("{}d", number_of(disk, "historyDays")) : "-",
-                           disk.contains("storedBytes") ? session.size_of(disk, "storedBytes") : "-",
-                           disk.contains("minHistoryDays") ? fmt::format("{}d", number_of(disk, "minHistoryDays")) : "-"};
-      });
+  return show_disk_items(session, answer, {"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY", "STORED", "MINIMUM", "TITLE"},
+                         [&](const DiskItem& disk) {
+                           const bool is_orphan = disk.contains("homeOfId") && !disk.contains("homeOf");
+                           return std::vector{
+                               text_of(disk, "name"),
+                               session.size_of(disk, "bytes"),
+                               std::to_string(number_of(disk, "objects")),
+                               is_orphan ? "(deleted user)" : or_dash(text_of(disk, "homeOf")),
+                               disk.contains("historyDays") ? fmt::format("{}d", number_of(disk, "historyDays")) : "-",
+                               disk.contains("storedBytes") ? session.size_of(disk, "storedBytes") : "-",
+                               disk.contains("minHistoryDays") ? fmt::format("{}d", number_of(disk, "minHistoryDays")) : "-",
+                               or_dash(escaped_text(text_of(disk, "title")))};
+                         });
 }
 
 int disk_create(Session& session, const DiskWish& wish) {
   boost::json::object body;
   body["name"] = wish.disk;
+  if (wish.title) body["title"] = *wish.title;
   if (wish.history_days) body["historyDays"] = *wish.history_days;
   return show_disk_answer(session, session.client.post(disks_path(wish, "disks"), body), lines_of);
 }
 
 int disk_set(Session& session, const DiskWish& wish) {
   boost::json::object body;
+  if (wish.title) body["title"] = *wish.title;
   if (wish.history_days) body["historyDays"] = *wish.history_days;
   if (wish.min_history_days) body["minHistoryDays"] = *wish.min_history_days;
   if (wish.keep_all_versions) body["keepAllVersions"] = true;
@@ -121,13 +155,16 @@ int disk_share(Session& session, const DiskWish& wish) {
   if (!member.group.empty()) body["group"] = member.group;
   if (!member.id.empty()) body["id"] = member.id;
   const bool changes = member.remove || !member.role.empty();
-  if (body.empty() == changes) return session.fail(Exit::usage, "give --user or --group together with --role or --remove");
+  if (body.empty() == changes || (wish.path && !changes))
+    return session.fail(Exit::usage, "give --user or --group together with --role or --remove");
   if (!member.role.empty()) body["role"] = member.role;
+  if (wish.path) body["path"] = *wish.path;
+  if (member.node) body["node"] = *member.node;
   const std::string path = disk_path(wish, member.remove ? "members/remove" : "members");
   const Answer answer = changes ? session.client.post(path, body) : session.client.get(path);
-  return show_disk_items(session, answer, {"MEMBER", "KIND", "ROLE", "ID"}, [](const DiskItem& item) {
-    return std::vector{item.contains("name") ? text_of(item, "name") : "(deleted)", text_of(item, "kind"), text_of(item, "role"),
-                       text_of(item, "id")};
+  return show_disk_answer(session, answer, [&](const DiskItem& members) {
+    const Table table = member_table(members);
+    return session.terminal.out_is_terminal ? table.aligned() : table.tab_separated();
   });
 }
 

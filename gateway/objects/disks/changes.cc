@@ -20,7 +20,7 @@ task<Outcome<>> authorize_node(const Backend& backend, const Call& call, std::st
 task<Outcome<>> authorize_replacing(const Backend& backend, const Call& call, const std::string& folder) {
   const Outcome<> allowed = authorize_setting_aside(backend, call, folder);
   if (allowed) co_return allowed;
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_HISTORY);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_HISTORY);
   request.set_path(folder);
   const auto found = co_await backend.metadata.tree(call.context, std::move(request));
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
@@ -69,7 +69,7 @@ task<Outcome<metadata::Version>> commit_move(const Backend& backend, const Call&
 
 // Makes the move conditional on what the dialect has checked.
 task<Outcome<>> pin_rename(const Backend& backend, const Call& call, const RenameOptions& options, Move& move) {
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_FIND);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_FIND);
   request.set_path(move.from);
   const auto found = co_await backend.metadata.tree(call.context, std::move(request));
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());

@@ -7,7 +7,9 @@
 #include "gateway/iam/record_names.h"
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/disks/retention.h"
+#include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
+#include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/limits.h"
@@ -20,7 +22,8 @@ namespace {
 Role role_in(const Backend& backend, const Call& call, const KnownBucket& disk) {
   const StatedFact prefix(call, "s3:prefix", std::nullopt);
   if (!authorize(backend, call, disk, "s3:ListBucket", {})) return ROLE_NONE;
-  if (!authorize(backend, call, disk, "s3:PutObject", "x")) return ROLE_READER;
+  if (!authorize(backend, call, disk, "s3:PutObject", disk.share && disk.share->is_file ? disk.share->title : "x"))
+    return ROLE_READER;
   return authorize(backend, call, disk, "s3:PutBucketAcl", {}) ? ROLE_MANAGER : ROLE_EDITOR;
 }
 
@@ -28,6 +31,18 @@ struct TenantDisks {
   std::vector<KnownBucket> visible;
   bool has_home = false;  // also one that the caller may not list
 };
+
+task<Outcome<>> add_shares(const Backend& backend, const Call& call, const KnownBucket& disk, std::size_t most,
+                           TenantDisks& out) {
+  for (const Share& share : disk.members->shares()) {
+    if (out.visible.size() >= most || share_membership(share, *call.identity).role == ROLE_NONE) continue;
+    KnownBucket view = disk;
+    CO_TRY(view.share,
+           answered(call, co_await locate_share(backend, call, disk.record, share_name(disk.record, share), share.node())));
+    if (view.share && role_in(backend, call, view) != ROLE_NONE) out.visible.push_back(std::move(view));
+  }
+  co_return Outcome<>();
+}
 
 // At most `most` disks, from at most `pages` pages of the tenant's buckets.
 task<Outcome<TenantDisks>> find_disks(const Backend& backend, const Call& call, std::size_t most, std::size_t pages) {
@@ -46,7 +61,8 @@ task<Outcome<TenantDisks>> find_disks(const Backend& backend, const Call& call, 
       KnownBucket disk;
       disk.record = std::move(record);
       CO_CHECK(co_await read_settings(backend, call, disk, traits));
-      if (out.visible.size() < most && role_in(backend, call, disk) != ROLE_NONE) out.visible.push_back(std::move(disk));
+      if (out.visible.size() < most && role_in(backend, call, disk) != ROLE_NONE) out.visible.push_back(disk);
+      if (disk.members && !call.scope) CO_CHECK(co_await add_shares(backend, call, disk, most, out));
     }
   }
   co_return out;
@@ -63,16 +79,18 @@ std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call
   for (const KnownBucket& disk : disks.visible) {
     VisibleDisk& visible = out.emplace_back();
     visible.record = disk.record;
-    visible.name = name_in_tenant(disk.record.name());
+    visible.name = disk.name();
+    visible.share = disk.share;
+    if (disk.members) visible.title = disk.share ? disk.share->title : disk.members->title();
     visible.role = role_in(backend, call, disk);
-    visible.is_home = disk.record.home_of() == call.identity->id;
+    visible.is_home = !disk.share && disk.record.home_of() == call.identity->id;
   }
   return out;
 }
 
 // `manager`: the id of the disk's first member, or empty.
 metadata::Command creation(const Backend& backend, const Call& call, const std::string& name, std::uint32_t history_days,
-                           const std::string& manager) {
+                           const std::string& manager, const std::string& title = {}) {
   const iam::Identity& who = *call.identity;
   metadata::Command command;
   metadata::CreateBucket& create = *command.mutable_create_bucket();
@@ -87,6 +105,7 @@ metadata::Command creation(const Backend& backend, const Call& call, const std::
   if (has_level(backend, metadata::kLevelRights)) rules.set_min_history_days(kMinHistoryDays);
   lifecycle.set_content(rules.SerializeAsString());
   Members members;
+  members.set_title(title);
   if (has_level(backend, metadata::kLevelRights)) members.mutable_link_rules()->set_least_role(ROLE_EDITOR);
   if (!manager.empty()) {
     Member& first = *members.add_members();
@@ -138,7 +157,7 @@ task<Outcome<bool>> create_home(const Backend& backend, const Call& call) {
 task<Outcome<std::optional<Entry>>> find_readable(const Backend& backend, const Call& call, const KnownBucket& disk,
                                                   const std::string& digest, std::uint64_t size) {
   constexpr std::uint32_t kCandidatesMax = 100;
-  metadata::TreeRequest request = tree_request(disk.record, metadata::TREE_DIGEST);
+  metadata::TreeRequest request = tree_request(disk, metadata::TREE_DIGEST);
   request.set_text(digest);
   request.set_limit(kCandidatesMax);
   CO_TRY(auto page, answered(call, co_await backend.metadata.tree(call.context, std::move(request))));
@@ -169,15 +188,18 @@ task<Outcome<>> Disks::open(Call& call, const BucketRef& disk) const {
 }
 
 task<Outcome<std::vector<VisibleDisk>>> Disks::list(Call& call) const {
-  CO_TRY(const TenantDisks disks, co_await admit_and_find(backend_, call));
+  CO_TRY(TenantDisks disks, co_await admit_and_find(backend_, call));
+  std::erase_if(disks.visible, [](const KnownBucket& disk) { return disk.share != nullptr; });
   co_return describe_disks(backend_, call, disks);
 }
 
 task<Outcome<std::vector<VisibleDisk>>> Disks::sign_in(Call& call) const {
-  CO_TRY(const TenantDisks disks, co_await admit_and_find(backend_, call));
+  CO_TRY(TenantDisks disks, co_await admit_and_find(backend_, call));
   if (!disks.has_home && backend_.options.home_disks && !writer_of(call).empty() && !call.scope) {
     CO_TRY(const bool created, co_await create_home(backend_, call));
-    if (created) co_return co_await list(call);
+    if (created) {
+      CO_TRY(disks, co_await admit_and_find(backend_, call));
+    }
   }
   co_return describe_disks(backend_, call, disks);
 }
@@ -187,15 +209,15 @@ task<Outcome<std::optional<Disks::FoundFile>>> Disks::find_digest(const Call& ca
   std::optional<FoundFile> out;
   if (role(call) != ROLE_NONE) {
     CO_TRY(auto entry, co_await find_readable(backend_, call, call.bucket, digest, size));
-    if (entry) out = FoundFile{std::string(name_in_tenant(call.bucket.record.name())), *std::move(entry)};
+    if (entry) out = FoundFile{std::string(call.bucket.name()), *std::move(entry)};
   }
   if (out || !is_own(call, call.bucket.record)) co_return out;
   constexpr std::size_t kPagesSearchedMax = 2;  // a miss, the usual answer, must stay cheap among very many home disks
   CO_TRY(const TenantDisks disks, co_await find_disks(backend_, call, kDisksSearchedMax, kPagesSearchedMax));
   for (const KnownBucket& disk : disks.visible) {
-    if (out || disk.record.id() == call.bucket.record.id()) continue;
+    if (out || disk.name() == call.bucket.name()) continue;
     CO_TRY(auto entry, co_await find_readable(backend_, call, disk, digest, size));
-    if (entry) out = FoundFile{std::string(name_in_tenant(disk.record.name())), *std::move(entry)};
+    if (entry) out = FoundFile{std::string(disk.name()), *std::move(entry)};
   }
   co_return out;
 }
@@ -210,7 +232,10 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   }
   const std::uint32_t days = disk.history_days.value_or(backend_.options.disk_history_days);
   CO_CHECK(check_history_days(days));
-  metadata::Command command = creation(backend_, call, disk.name, days, writer_of(call));
+  CO_TRY(const std::string title, checked_title(backend_, disk.title));
+  const BucketName name{call.identity->tenant, disk.name};
+  CO_CHECK(co_await refuse_name_of_share(backend_, call, name));
+  metadata::Command command = creation(backend_, call, disk.name, days, writer_of(call), title);
   metadata::CreateBucket& create = *command.mutable_create_bucket();
   create.set_maker(writer_of(call));
   if (call.state.permit) call.state.permit->add_quotas(create);

@@ -22,6 +22,32 @@ std::string cursor_text(const Call& call, const metadata::TreePage& page, const 
   return text + "." + hex_encode(as_bytes(tag.substr(0, kTagBytes)));
 }
 
+constexpr std::size_t kCursorNonceBytes = 12;
+
+// Its own inverse.
+std::string mask_cursor(const Call& call, std::string bytes) {
+  std::string stream = bytes.substr(0, kCursorNonceBytes);
+  const std::string key = revision_text(call.version_ids, call.bucket.record.id());
+  while (stream.size() < bytes.size()) stream += hmac_sha256(key, stream);
+  for (std::size_t i = kCursorNonceBytes; i < bytes.size(); ++i) bytes[i] = static_cast<char>(bytes[i] ^ stream[i]);
+  return bytes;
+}
+
+// A share's cursor moves with changes in the rest of the disk. So that they do not show, it looks different each time.
+std::string shown_cursor(const Backend& backend, const Call& call, const metadata::TreePage& page) {
+  std::string cursor = cursor_text(call, page, page.next());
+  if (!call.bucket.share) return cursor;
+  cursor.insert(0, kCursorNonceBytes, '\0');
+  backend.rng.fill(std::as_writable_bytes(std::span(cursor).first(kCursorNonceBytes)));
+  return hex_encode(as_bytes(mask_cursor(call, std::move(cursor))));
+}
+
+std::string plain_cursor(const Call& call, const std::string& shown) {
+  constexpr std::size_t kShownBytesMax = 512;
+  if (!call.bucket.share) return shown;
+  return mask_cursor(call, hex_decode(shown.substr(0, kShownBytesMax)).value_or("")).erase(0, kCursorNonceBytes);
+}
+
 std::optional<metadata::TreePosition> parse_cursor(const Call& call, std::string_view cursor) {
   const std::vector<std::string_view> fields = split(cursor, '.');
   if (fields.size() != 3) return std::nullopt;
@@ -34,10 +60,11 @@ std::optional<metadata::TreePosition> parse_cursor(const Call& call, std::string
   return position;
 }
 
-task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& cursor, std::size_t limit) {
+task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& shown, std::size_t limit) {
+  const std::string cursor = plain_cursor(call, shown);
   const auto after = parse_cursor(call, cursor);
   if (!after) co_return Failure(kForeignCursor);
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_CHANGES);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CHANGES);
   *request.mutable_after() = *after;
   request.set_limit(static_cast<std::uint32_t>(std::min(limit, kEntriesPerPageMax)));
   auto read = co_await backend.metadata.tree(call.context, std::move(request));
@@ -46,8 +73,9 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
   CO_TRY(auto page, answered(call, std::move(read)));
   if (!equal_in_constant_time(cursor, cursor_text(call, page, *after))) co_return Failure(kForeignCursor);
   if (after->number() < page.trimmed()) co_return Failure(kCursorExpired);
+  if (page.list_again()) co_return Failure(kListAgain);
   ChangePage out;
-  out.cursor = cursor_text(call, page, page.next());
+  out.cursor = shown_cursor(backend, call, page);
   out.more = page.next().number() < page.head();
   out.changes.reserve(static_cast<std::size_t>(page.changes_size()));
   for (metadata::JournalEntry& entry : *page.mutable_changes()) out.changes.push_back(std::move(entry));
@@ -79,14 +107,14 @@ task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cu
 
 task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<WallMicros> moment) const {
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_MOMENT);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);
   request.set_time_us(moment.value_or(UINT64_MAX));
   const auto page = co_await backend_.metadata.tree(call.context, std::move(request));
   if (!page && page.error().code == Errc::not_found) {
     co_return Failure(kCursorExpired, "The changes since this moment are no longer kept.");
   }
   if (!page) co_return failure(call, page.error());
-  co_return cursor_text(call, *page, page->next());
+  co_return shown_cursor(backend_, call, *page);
 }
 
 }  // namespace gabion::gateway::objects

@@ -23,6 +23,7 @@ void apply_quota(Space& space, std::uint64_t quota, std::uint64_t used) {
 
 task<Outcome<std::optional<Space>>> Disks::space(const Call& call) const {
   const metadata::BucketId disk = call.bucket.record.id();
+  if (call.bucket.share) co_return std::optional<Space>();
   Space out;
   if (disk != 0) {
     if (!is_own(call, call.bucket.record) || role(call) == ROLE_NONE) co_return std::optional<Space>();
@@ -41,7 +42,8 @@ task<Outcome<std::optional<Space>>> Disks::space(const Call& call) const {
 
 task<Outcome<WallMicros>> Trees::last_change(const Call& call) const {
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_MOMENT);
+  if (call.bucket.share) co_return call.bucket.share->changed;
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);
   request.set_time_us(UINT64_MAX);
   CO_TRY(const auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
   const std::string& time = page.next().text();

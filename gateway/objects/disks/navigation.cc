@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "common/encoding.h"
+#include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -27,19 +29,27 @@ Outcome<> set_page(const Call& call, const PageQuery& query, metadata::TreeReque
   return {};
 }
 
+std::string next_page_token(const Call& call, const metadata::TreePage& page) {
+  if (!page.has_next()) return {};
+  return revision_text(call.version_ids, page.next().number()) + "." + hex_encode(as_bytes(page.next().text()));
+}
+
 void add_page(const Call& call, metadata::TreePage& page, EntryPage& out) {
   out.subject.Swap(page.mutable_subject());
   out.entries.reserve(out.entries.size() + static_cast<std::size_t>(page.entries_size()));
   for (Entry& entry : *page.mutable_entries()) out.entries.push_back(std::move(entry));
-  out.next.clear();
-  if (!page.has_next()) return;
-  out.next = revision_text(call.version_ids, page.next().number()) + "." + hex_encode(as_bytes(page.next().text()));
+  out.next = next_page_token(call, page);
 }
 
 bool may_list(const Backend& backend, const Call& call, std::string_view action, const std::string& path) {
   const StatedFact prefix(call, "s3:prefix", path);
   const StatedFact delimiter(call, "s3:delimiter", "/");
   return require_of_bucket(backend, call, action).has_value();
+}
+
+bool may_list_folder_of(const Backend& backend, const Call& call, std::string_view action, std::string_view path) {
+  const std::string folder(folder_of(path));
+  return folder.empty() || may_list(backend, call, action, folder);
 }
 
 // A refusal names no path, and is the same whether or not the node exists.
@@ -66,7 +76,7 @@ task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& 
 
 task<Outcome<EntryPage>> page_of_node(const Backend& backend, const Call& call, const NodeRef& ref, const PageQuery& query,
                                       metadata::TreeRead read, std::string_view action) {
-  metadata::TreeRequest request = tree_request(call.bucket.record, read);
+  metadata::TreeRequest request = tree_request(call.bucket, read);
   CO_CHECK(set_page(call, query, request));
   CO_TRY(auto page, co_await read_node(backend, call, ref, std::move(request), action));
   EntryPage out;
@@ -91,17 +101,14 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
   }
   CO_CHECK(co_await renew_rights(backend, call));
   CO_CHECK(require_whole_disk(backend, call, action));
-  std::erase_if(out.entries, [&](const Entry& entry) {
-    const std::string folder(folder_of(entry.path()));
-    return !folder.empty() && !may_list(backend, call, action, folder);
-  });
+  std::erase_if(out.entries, [&](const Entry& entry) { return !may_list_folder_of(backend, call, action, entry.path()); });
   co_return out;
 }
 
 }  // namespace
 
 task<Outcome<Entry>> Trees::find(const Call& call, const NodeRef& ref) const {
-  CO_TRY(auto page, co_await read_node(backend_, call, ref, tree_request(call.bucket.record, metadata::TREE_FIND), kList));
+  CO_TRY(auto page, co_await read_node(backend_, call, ref, tree_request(call.bucket, metadata::TREE_FIND), kList));
   co_return std::move(*page.mutable_subject());
 }
 
@@ -119,7 +126,7 @@ task<Outcome<EntryPage>> Trees::history(const Call& call, const NodeRef& file, c
 
 task<Outcome<EntryPage>> Trees::nodes(const Call& call, const PageQuery& query) const {
   CO_CHECK(require_whole_disk(backend_, call, kList));
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_NODES);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_NODES);
   CO_CHECK(set_page(call, query, request));
   EntryPage out;
   // Before the nodes, so that no change falls between the two.
@@ -130,18 +137,35 @@ task<Outcome<EntryPage>> Trees::nodes(const Call& call, const PageQuery& query) 
 }
 
 task<Outcome<EntryPage>> Trees::search(const Call& call, const std::string& text, const PageQuery& query) const {
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_SEARCH);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_SEARCH);
   request.set_text(text);
   return scan_disk(backend_, call, std::move(request), query, kList);
 }
 
 task<Outcome<EntryPage>> Trees::trash(const Call& call, const PageQuery& query) const {
-  return scan_disk(backend_, call, tree_request(call.bucket.record, metadata::TREE_TRASH), query, kListVersions);
+  return scan_disk(backend_, call, tree_request(call.bucket, metadata::TREE_TRASH), query, kListVersions);
+}
+
+task<Outcome<ActivityPage>> Trees::activity(const Call& call, const NodeRef& ref, const PageQuery& query) const {
+  CO_CHECK(require_whole_disk(backend_, call, kListVersions));
+  if (!has_level(backend_, metadata::kLevelRights)) co_return needs_upgrade("A folder's activity");
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_ACTIVITY);
+  CO_CHECK(set_page(call, query, request));
+  // Earlier changes name files that were moved away before the folder was shared.
+  if (call.bucket.share) request.set_since(share_membership(call.bucket, *call.identity).joined);
+  CO_TRY(auto page, co_await read_node(backend_, call, ref, std::move(request), kListVersions));
+  ActivityPage out;
+  out.next = next_page_token(call, page);
+  for (metadata::JournalEntry& change : *page.mutable_changes()) {
+    const auto is_listable = [&](const std::string& path) { return may_list_folder_of(backend_, call, kListVersions, path); };
+    if (is_listable(change.key()) && is_listable(change.former_key())) out.changes.push_back(std::move(change));
+  }
+  co_return out;
 }
 
 task<Outcome<std::optional<Entry>>> Trees::find_content(const Call& call, const metadata::NodeState& state) const {
   CO_CHECK(require_whole_disk(backend_, call, kListVersions));
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_CONTENT);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CONTENT);
   *request.mutable_state() = state;
   CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
   std::optional<Entry> out;

@@ -35,6 +35,10 @@ constexpr RoleAction kRoleActions[] = {
     {"s3:PutLifecycleConfiguration", ROLE_MANAGER},
 };
 
+bool applies_to(const Member& member, const iam::Identity& who) {
+  return Role_IsValid(member.role()) && (member.id() == who.id || std::ranges::count(who.groups, member.id()) != 0);
+}
+
 }  // namespace
 
 std::shared_ptr<const Members> decode_members(std::string_view text) {
@@ -49,13 +53,26 @@ std::shared_ptr<const Members> decode_members(std::string_view text) {
 Role member_role(const KnownBucket& disk, const iam::Identity& who) {
   if (who.tenant != disk.record.owner() || who.id.empty()) return ROLE_NONE;
   if (who.id == disk.record.home_of()) return ROLE_MANAGER;
-  Role role = ROLE_NONE;
-  if (!disk.members) return role;
+  if (!disk.members) return ROLE_NONE;
+  Role role = share_membership(disk, who).role;
   for (const Member& member : disk.members->members()) {
-    const bool applies = member.id() == who.id || std::ranges::find(who.groups, member.id()) != who.groups.end();
-    if (applies && Role_IsValid(member.role())) role = std::max(role, member.role());
+    if (applies_to(member, who)) role = std::max(role, member.role());
   }
   return role;
+}
+
+ShareMembership share_membership(const Share& share, const iam::Identity& who) {
+  ShareMembership out;
+  for (const Member& member : share.members()) {
+    if (applies_to(member, who)) out = {std::max(out.role, member.role()), std::min(out.joined, member.joined())};
+  }
+  return out;
+}
+
+ShareMembership share_membership(const KnownBucket& disk, const iam::Identity& who) {
+  if (!disk.share || !disk.members) return {};
+  const auto share = std::ranges::find(disk.members->shares(), disk.share->node, &Share::node);
+  return share == disk.members->shares().end() ? ShareMembership() : share_membership(*share, who);
 }
 
 bool is_granted_by(Role role, std::string_view action) {

@@ -60,7 +60,7 @@ void add_token(const Call& call, metadata::Command& command) {
 task<Outcome<std::optional<metadata::Version>>> find_token(const Backend& backend, const Call& call, std::string_view token) {
   std::optional<metadata::Version> out;
   if (token.empty()) co_return out;
-  metadata::TreeRequest request = tree_request(call.bucket.record, metadata::TREE_RESULT);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_RESULT);
   request.set_text(stored_token(call, token));
   const auto page = co_await backend.metadata.tree(call.context, std::move(request));
   if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
@@ -76,6 +76,7 @@ Failure disk_refusal(const metadata::CommandResult& result) {
     }
     case metadata::NODE_MISMATCH:
       if (result.detail() == "revision") return kStaleRevision;
+      if (result.detail() == "share") return kShareMoved;
       if (result.detail() == "parent") return kParentMoved;
       return result.detail() == "taken" ? kNodeIdTaken : kNodeMoved;
     case metadata::FOLDER_NOT_EMPTY: return kFolderNotEmpty;
@@ -85,9 +86,10 @@ Failure disk_refusal(const metadata::CommandResult& result) {
   }
 }
 
-metadata::TreeRequest tree_request(const metadata::Bucket& disk, metadata::TreeRead read) {
+metadata::TreeRequest tree_request(const KnownBucket& disk, metadata::TreeRead read) {
   metadata::TreeRequest request;
-  request.set_bucket(disk.id());
+  request.set_bucket(disk.record.id());
+  if (disk.share) request.set_within(disk.share->node);
   request.set_read(read);
   return request;
 }

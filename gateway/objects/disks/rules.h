@@ -34,7 +34,10 @@ Failure disk_refusal(const metadata::CommandResult& result);
 task<Outcome<metadata::Version>> rename_on_disk(const Backend& backend, const Call& call, const std::string& from,
                                                 const std::string& to, const RenameOptions& options);
 
-metadata::TreeRequest tree_request(const metadata::Bucket& disk, metadata::TreeRead read);
+// Without surrounding spaces. InvalidArgument for what cannot be the display name of a disk.
+Outcome<std::string> checked_title(const Backend& backend, std::string_view title);
+
+metadata::TreeRequest tree_request(const KnownBucket& disk, metadata::TreeRead read);
 // Whether the caller may list the whole disk. `action` is s3:ListBucket or s3:ListBucketVersions.
 Outcome<> require_whole_disk(const Backend& backend, const Call& call, std::string_view action);
 

@@ -5,8 +5,11 @@
 #include <map>
 #include <vector>
 
+#include "common/encoding.h"
+#include "common/text.h"
 #include "gateway/objects/disks/retention.h"
 #include "gateway/objects/disks/roles.h"
+#include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
@@ -16,7 +19,7 @@ namespace gabion::gateway::objects {
 namespace {
 
 constexpr int kEditAttempts = 32;  // while other callers change the same document
-constexpr int kMembersMax = 1000;
+constexpr std::size_t kMembersMax = 1000;
 constexpr std::uint32_t kHistoryDaysMax = 36'500;
 constexpr std::uint32_t kAbandonedUploadDays = 30;
 constexpr std::string_view kHistoryRule = "disk-history";
@@ -36,13 +39,22 @@ Retention retention_of(const upkeep::Rules& rules) {
   return out;
 }
 
+// By the node, which is empty for the whole disk, and the member.
+std::map<std::pair<std::string_view, std::string_view>, Role> all_roles(const Members& members) {
+  std::map<std::pair<std::string_view, std::string_view>, Role> out;
+  for (const Member& member : members.members()) out[{{}, member.id()}] = member.role();
+  for (const Share& share : members.shares()) {
+    for (const Member& member : share.members()) out[{share.node(), member.id()}] = member.role();
+  }
+  return out;
+}
+
 // What the highest role that was given or raised may do to files.
 std::vector<std::string_view> granted_actions(const Members& before, const Members& after) {
-  std::map<std::string_view, Role> earlier;
-  for (const Member& member : before.members()) earlier[member.id()] = member.role();
+  auto earlier = all_roles(before);
   Role raised = ROLE_NONE;
-  for (const Member& member : after.members()) {
-    if (member.role() > earlier[member.id()]) raised = std::max(raised, member.role());
+  for (const auto& [holder, role] : all_roles(after)) {
+    if (role > earlier[holder]) raised = std::max(raised, role);
   }
   std::vector<std::string_view> actions = {"s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject",
                                            "s3:DeleteObjectVersion"};
@@ -86,6 +98,16 @@ Outcome<> check_history_days(std::uint32_t days) {
   return Failure(s3::kInvalidArgument, fmt::format("History is kept for 1 to {} days.", kHistoryDaysMax));
 }
 
+Outcome<std::string> checked_title(const Backend& backend, std::string_view title) {
+  title = trim(title);
+  const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+  if (title.size() > kNameBytesMax || !is_valid_utf8(title) || std::ranges::any_of(title, is_control)) {
+    return Failure(s3::kInvalidArgument, "A display name is one line of at most 255 bytes of UTF-8.");
+  }
+  if (!title.empty() && !has_level(backend, metadata::kLevelRights)) return needs_upgrade("A display name");
+  return std::string(title);
+}
+
 upkeep::Rules with_history_days(upkeep::Rules rules, std::uint32_t days) {
   auto& all = *rules.mutable_rules();
   if (std::ranges::none_of(all, expires_all_history)) {
@@ -117,10 +139,19 @@ task<Outcome<>> Disks::change_members(const Call& call, const std::function<Outc
     const Members before = members;
     TRY_OK(edit(members));
     TRY_OK(authorize_granting(backend_, call, granted_actions(before, members)));
-    if (members.members_size() <= kMembersMax) return {};
-    return Failure(s3::kInvalidRequest, fmt::format("A disk has at most {} members. Share it with a group.", kMembersMax));
+    if (all_roles(members).size() <= kMembersMax) return {};
+    return Failure(s3::kInvalidRequest,
+                   fmt::format("A disk has at most {} members, with those of its folders. Share with groups.", kMembersMax));
   };
   co_return co_await edit_setting<Members>(backend_, call, metadata::DOCUMENT_MEMBERS, bounded);
+}
+
+task<Outcome<>> Disks::set_title(const Call& call, std::string title) const {
+  const std::function<Outcome<>(Members&)> edit = [&](Members& members) -> Outcome<> {
+    TRY(*members.mutable_title(), checked_title(backend_, title));
+    return {};
+  };
+  co_return co_await change_members(call, edit);
 }
 
 task<Outcome<Retention>> Disks::retention(const Call& call) const {

@@ -198,10 +198,32 @@ policy::Decision decide_on_disk(const Backend& backend, const Call& call, const 
                                                                                                  : policy::Decision::allowed;
 }
 
-policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
-  if (!asked.bucket || !metadata::is_disk(asked.bucket->record.id())) return decide_as_asked(backend, call, asked);
+policy::Decision decide_in_whole_disk(const Backend& backend, const Call& call, const Asked& asked) {
   const policy::Decision decision = decide_with_plain_action(backend, call, asked);
   return decision == policy::Decision::allowed ? decide_on_disk(backend, call, asked) : decision;
+}
+
+// Policies see the name and the paths of the whole disk. Nothing about the disk itself is done through a share.
+policy::Decision decide_in_share(const Backend& backend, const Call& call, Asked asked) {
+  const SharePlace& share = *asked.bucket->share;
+  const std::size_t slash = asked.resource.find('/');
+  const std::string key = slash == std::string::npos ? std::string() : asked.resource.substr(slash + 1);
+  asked.resource = arn(name_in_tenant(asked.bucket->record.name()), {});
+  if (slash == std::string::npos && asked.action != "s3:PutObject") {
+    if (!is_granted_by(ROLE_EDITOR, asked.action)) return policy::Decision::no_identity_policy;
+    const policy::Values prefix = CallFacts(call, backend.clock.wall(), asked.owner, backend.options.region).find("s3:prefix");
+    const StatedFact stated(call, "s3:prefix", share.root + (prefix.empty() ? std::string() : prefix.front()));
+    return decide_in_whole_disk(backend, call, asked);
+  }
+  const bool writes_file = key == share.title && asked.action != "s3:DeleteObject";
+  if (share.is_file && !writes_file && !is_granted_by(ROLE_READER, asked.action)) return policy::Decision::no_identity_policy;
+  asked.resource.append("/").append(share.root).append(share.is_file ? share.title : key);
+  return decide_in_whole_disk(backend, call, asked);
+}
+
+policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
+  if (!asked.bucket || !metadata::is_disk(asked.bucket->record.id())) return decide_as_asked(backend, call, asked);
+  return asked.bucket->share ? decide_in_share(backend, call, asked) : decide_in_whole_disk(backend, call, asked);
 }
 
 // A caller of the same tenant is told what is missing; others learn nothing.
@@ -219,7 +241,7 @@ Outcome<> authorize(const Backend& backend, const Call& call, const Asked& asked
 }
 
 Asked about(const KnownBucket& bucket, std::string_view action, std::string_view key) {
-  return {action, arn(parse_bucket_name(bucket.record.name(), {}).bucket, key), bucket.record.owner(), &bucket};
+  return {action, arn(bucket.name(), key), bucket.record.owner(), &bucket};
 }
 
 void forget_tags(const Call& call) {
@@ -358,7 +380,7 @@ task<Outcome<KeyActions>> admit_to_key(const Backend& backend, const Call& call,
   forget_tags(call);
   auto allowed = authorize_all(backend, call, bucket, actions, key);
   if (call.state.asked_existing_tags) {
-    const auto found = co_await read_version(backend, call, bucket.record.id(), key, version, With::version);
+    const auto found = co_await read_version(backend, call, bucket, key, version, With::version);
     if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
     call.state.existing_tags = found ? found->version.tags() : TagSet();
     allowed = authorize_all(backend, call, bucket, actions, key);
@@ -401,7 +423,7 @@ task<Outcome<KeyActions>> screen_stranger(const Backend& backend, const Call& ca
   if (so_far ? so_far->front().empty() : so_far.error().code != &s3::kAccessDenied) co_return so_far;
   forget_tags(call);
   if (so_far && authorize(backend, call, bucket, actions.front(), key)) co_return so_far;
-  const auto found = co_await read_version(backend, call, bucket.record.id(), key, version, With::version);
+  const auto found = co_await read_version(backend, call, bucket, key, version, With::version);
   if (!so_far) co_return so_far;
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
   const bool is_there = found && (version || !found->version.delete_marker());

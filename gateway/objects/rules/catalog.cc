@@ -3,9 +3,11 @@
 #include "common/log.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
+#include "gateway/objects/disks/shares.h"
 #include "gateway/objects/versions.h"
 #include "gateway/policy/account_number.h"
 #include "gateway/policy/policy.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -59,6 +61,12 @@ void set_access(KnownBucket& bucket, const BucketAccess& access, const iam::Tena
   bucket.class_quotas = owner.class_quotas;
 }
 
+Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::Command& command) {
+  if (!call.token.empty()) add_token(call, command);
+  if (call.identity && has_level(backend, metadata::kLevelRights)) command.mutable_origin()->set_author(call.identity->id);
+  return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();
+}
+
 }  // namespace
 
 // Settings that cannot be read grant nothing.
@@ -82,6 +90,10 @@ task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const Buck
   const std::string_view tenant = who ? std::string_view(who->tenant) : iam::kDefaultTenant;
   const BucketName name{ref.tenant.empty() ? tenant : std::string_view(ref.tenant), ref.name};
   if (!is_in_scope(call, name.tenant, name.bucket)) co_return Failure(s3::kAccessDenied);
+  if (!disk_of_share(name.bucket).empty() && who && (!ref.expected_owner || policy::is_account_of(*ref.expected_owner, tenant))) {
+    CO_TRY(const bool is_share, co_await find_share(backend, call, name, out));
+    if (is_share) co_return Outcome<>();
+  }
   std::string shown = ref.tenant.empty() ? ref.name : ref.tenant + ":" + ref.name;
   auto found = co_await backend.metadata.bucket(call.context, bucket_record(backend.credentials, name));
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
@@ -104,6 +116,7 @@ task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const Buck
   set_access(out, *access, owner);
   out.record = std::move(*found);
   out.shown = std::move(shown);
+  out.share = nullptr;
   co_return Outcome<>();
 }
 
@@ -116,10 +129,23 @@ Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& buc
       .with("ArgumentValue", *text);
 }
 
-task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, metadata::BucketId bucket,
+task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, const KnownBucket& bucket,
                                             std::string_view key, const VersionId& version, With with) {
-  if (version) return backend.metadata.version(call.context, bucket, std::string(key), *version, with);
-  return backend.metadata.object(call.context, bucket, std::string(key), with);
+  if (bucket.share) return read_in_share(backend, call, bucket, std::string(key), version, with);
+  if (version) return backend.metadata.version(call.context, bucket.record.id(), std::string(key), *version, with);
+  return backend.metadata.object(call.context, bucket.record.id(), std::string(key), with);
+}
+
+task<Result<metadata::ObjectPage>> read_listing(const Backend& backend, const Call& call, const KnownBucket& bucket,
+                                                metadata::ListRequest request) {
+  if (bucket.share) return list_in_share(backend, call, bucket, std::move(request));
+  return backend.metadata.list_objects(call.context, std::move(request));
+}
+
+task<Result<metadata::VersionPage>> read_listing(const Backend& backend, const Call& call,
+                                                 metadata::ListVersionsRequest request) {
+  if (call.bucket.share) return list_in_share(backend, call, std::move(request));
+  return backend.metadata.list_versions(call.context, std::move(request));
 }
 
 task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key) {
@@ -127,7 +153,7 @@ task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend
   list.bucket = call.bucket.record.id();
   list.prefix = key;
   list.limit = 1;
-  const auto page = co_await backend.metadata.list_versions(call.context, std::move(list));
+  const auto page = co_await read_listing(backend, call, std::move(list));
   if (!page || page->versions.empty()) co_return std::nullopt;
   const metadata::ListedVersion& newest = page->versions.front();
   if (newest.key != key || !newest.delete_marker) co_return std::nullopt;
@@ -150,13 +176,14 @@ Outcome<> admit_to_found(const Backend& backend, const Call& call, const KnownBu
 
 task<Outcome<metadata::Object>> look_up(const Backend& backend, const Call& call, const KnownBucket& bucket, KeyActions undecided,
                                         std::string_view key, const VersionId& version, With with) {
-  auto found = co_await read_version(backend, call, bucket.record.id(), key, version, with);
+  auto found = co_await read_version(backend, call, bucket, key, version, with);
   CO_CHECK(admit_to_found(backend, call, bucket, undecided, key, version, found));
   co_return *std::move(found);
 }
 
 task<Outcome<std::optional<metadata::Version>>> current_version(const Backend& backend, const Call& call, std::string_view key) {
-  auto found = co_await backend.metadata.object(call.context, call.bucket.record.id(), std::string(key), With::version);
+  const VersionId current;
+  auto found = co_await read_version(backend, call, call.bucket, key, current, With::version);
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());
   std::optional<metadata::Version> out;
   if (found && !found->version.delete_marker()) out = std::move(found->version);
@@ -179,8 +206,9 @@ void set_origin(const Call& call, metadata::Cause cause, metadata::Command& comm
 
 task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call& call, metadata::Command command,
                                               Subject subject, data::Writer* writer) {
-  if (!call.token.empty()) add_token(call, command);
+  if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(backend, call, command));
   auto result = co_await backend.metadata.commit(call.context, std::move(command));
+  if (result && call.bucket.share) confine_result(*call.bucket.share, *result);
   if (writer && data::may_have_committed(result)) writer->release();
   if (!result) co_return failure(call, result.error());
   if (result->outcome() != metadata::APPLIED) co_return refusal(call, *result, subject);
@@ -189,8 +217,9 @@ task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call
 
 task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const Call& call, metadata::Command command,
                                                   data::Writer* writer) {
-  if (!call.token.empty()) add_token(call, command);
+  if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(backend, call, command));
   auto result = co_await backend.metadata.commit(call.context, std::move(command));
+  if (result && call.bucket.share) confine_result(*call.bucket.share, *result);
   if (writer && data::may_have_committed(result)) writer->release();
   co_return answered(call, std::move(result));
 }

@@ -26,8 +26,12 @@ std::shared_ptr<const Container> decode_container(std::string_view text);
 Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& bucket, const std::optional<std::string>& text);
 
 // Reads a version as it is, which may be a delete marker.
-task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, metadata::BucketId bucket,
+task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, const KnownBucket& bucket,
                                             std::string_view key, const VersionId& version, With with);
+// Pages of a listing, without any authorization. The versions are those of Call::bucket.
+task<Result<metadata::ObjectPage>> read_listing(const Backend& backend, const Call& call, const KnownBucket& bucket,
+                                                metadata::ListRequest request);
+task<Result<metadata::VersionPage>> read_listing(const Backend& backend, const Call& call, metadata::ListVersionsRequest request);
 // Of a key that is not there: whether it was deleted, which costs another read.
 task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key);
 // Authorizes what read_version() has found, with the `undecided` actions of admit_to_key(). NoSuchKey or NoSuchVersion, but

@@ -12,6 +12,9 @@ namespace {
 
 Outcome<> kept(const Call& call, const Result<void>& result) {
   if (result) return {};
+  if (result.error().code == Errc::too_large && call.bucket.share) {
+    return Failure(kQuotaExceeded, "There is not enough room in your quota, or in that of the shared folder's disk or tenant.");
+  }
   if (result.error().code == Errc::too_large) return Failure(kQuotaExceeded, result.error().message);
   if (result.error().code == Errc::exhausted) return Failure(s3::kSlowDown);  // the client's doing: no fault to log
   return failure(call, result.error());
@@ -54,7 +57,7 @@ task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_
   growth.amount = {bytes, objects};
   const metadata::Bucket& bucket = call.bucket.record;
   growth.bucket = bucket.id();
-  if (objects != 0 && (absorbs || bucket.versioning() == metadata::VERSIONING_NEVER)) growth.key = key;
+  if (objects != 0 && (absorbs || bucket.versioning() == metadata::VERSIONING_NEVER)) growth.key = call.bucket.full_key(key);
   limits::Reclaim reclaim;
   if (is_disk(bucket)) reclaim = [&](limits::Shortage lack) { return erase_old_versions(backend, call, std::move(lack)); };
   co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth), std::move(reclaim)));

@@ -34,7 +34,7 @@ struct Located {
 task<Outcome<KeyActions>> admit_elsewhere(const Backend& backend, const Call& call, const BucketRef& ref, KeyActions actions,
                                           std::string_view key, const VersionId& version, KnownBucket& bucket) {
   Outcome<KeyActions> allowed;
-  if (bucket.record.id() == 0 || bucket.record.owner() != ref.tenant || name_in_tenant(bucket.record.name()) != ref.name) {
+  if (bucket.record.id() == 0 || bucket.record.owner() != ref.tenant || bucket.name() != ref.name) {
     bucket = KnownBucket();
     const auto found = co_await find_bucket(backend, call, ref, bucket);
     if (!found) allowed = found.error();
@@ -147,7 +147,7 @@ task<Outcome<>> list_segments(const Backend& backend, const Call& call, OpenObje
   request.limit = kSegmentsPerPage;
   std::size_t name_bytes = 0;
   while (true) {
-    CO_TRY(auto page, answered(call, co_await backend.metadata.list_objects(call.context, request)));
+    CO_TRY(auto page, answered(call, co_await read_listing(backend, call, bucket, request)));
     for (metadata::ListedObject& listed : page.objects) {
       name_bytes += name.size() + listed.key.size();
       object.segments.push_back(segment_of(name, listed));

@@ -3,15 +3,11 @@
 #include <memory>
 #include <utility>
 
+#include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/catalog.h"
 
 namespace gabion::gateway::objects {
 namespace {
-
-void supersede(const Call& call, std::shared_ptr<const void> old) {
-  call.state.superseded.push_back(std::move(old));
-  call.state.granted_action = {};
-}
 
 task<Outcome<>> renew_caller(const Backend& backend, const Call& call) {
   if (!backend.credentials.current()) {
@@ -57,10 +53,16 @@ task<Outcome<>> renew_bucket_access(const Backend& backend, const Call& call) {
 
 }  // namespace
 
+void supersede(const Call& call, std::shared_ptr<const void> old) {
+  call.state.superseded.push_back(std::move(old));
+  call.state.granted_action = {};
+}
+
 task<Outcome<>> renew_rights(const Backend& backend, const Call& call) {
   if (!are_rights_old(backend, call)) co_return Outcome<>();
   if (call.state.authenticated != nullptr || call.state.find_caller) CO_CHECK(co_await renew_caller(backend, call));
   if (call.bucket.record.id() != 0) CO_CHECK(co_await renew_bucket_access(backend, call));
+  if (call.bucket.share) CO_CHECK(answered(call, co_await relocate_share(backend, call, call.bucket)));
   call.state.rights_read = backend.clock.now();
   co_return Outcome<>();
 }

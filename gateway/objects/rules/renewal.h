@@ -21,6 +21,9 @@ inline bool are_rights_old(const Backend& backend, const Call& call) {
 // or an upload that takes longer than a session could never succeed.
 task<Outcome<>> renew_rights(const Backend& backend, const Call& call);
 
+// Notes a change of something that rights depend on, and keeps its old value alive.
+void supersede(const Call& call, std::shared_ptr<const void> old);
+
 // Whether a renewal has found a change. Work that was authorized before it must be authorized again before its commit.
 inline bool have_rights_changed(const Call& call) { return !call.state.superseded.empty(); }
 

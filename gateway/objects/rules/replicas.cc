@@ -24,10 +24,10 @@ task<Outcome<metadata::Version>> newest_version(const Backend& backend, const Ca
     request.bucket = bucket;
     request.prefix = key;
     request.limit = 1;
-    CO_TRY(const auto page, answered(call, co_await backend.metadata.list_versions(call.context, std::move(request))));
+    CO_TRY(const auto page, answered(call, co_await read_listing(backend, call, std::move(request))));
     if (!page.versions.empty() && page.versions.front().key == key) id = page.versions.front().version_id;
   }
-  auto found = co_await read_version(backend, call, bucket, key, id, With::version);
+  auto found = co_await read_version(backend, call, call.bucket, key, id, With::version);
   if (found) co_return std::move(found->version);
   if (found.error().code != Errc::not_found) co_return failure(call, found.error());
   co_return metadata::Version();

@@ -46,11 +46,11 @@ task<Outcome<>> confirm_copy(const Backend& backend, const Call& call, const Sou
   co_return Outcome<>();
 }
 
-void note_copy(const Call& call, metadata::Bucket from, const Source& source, std::uint64_t size) {
+void note_copy(const Call& call, KnownBucket from, const Source& source, std::uint64_t size) {
   call.state.object_size = size;
   CopiedFrom& copied = call.state.copied_from.emplace();
-  copied.bucket = std::move(from);
-  copied.key = source.object.key;
+  copied.bucket = std::move(from.record);
+  copied.key = from.full_key(source.object.key);
   copied.version = source.object.version.value_or("");
   copied.size = size;
 }

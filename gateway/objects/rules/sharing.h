@@ -21,6 +21,6 @@ task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& cal
 // Before the commit of a copy that took long: whether the caller may still read the source and write the key.
 task<Outcome<>> confirm_copy(const Backend& backend, const Call& call, const Source& source, const std::string& key);
 // For the access logs, once the copy is made.
-void note_copy(const Call& call, metadata::Bucket from, const Source& source, std::uint64_t size);
+void note_copy(const Call& call, KnownBucket from, const Source& source, std::uint64_t size);
 
 }  // namespace gabion::gateway::objects

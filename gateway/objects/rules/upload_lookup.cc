@@ -29,7 +29,9 @@ bool is_upload_id(std::string_view text) {
 task<Outcome<metadata::PartPage>> find_part_page(const Backend& backend, const Call& call, const UploadRef& upload,
                                                  std::uint32_t after, std::size_t limit) {
   if (!is_upload_id(upload.id)) co_return no_such_upload(upload.id);
-  auto page = co_await backend.metadata.list_parts(call.context, call.bucket.record.id(), upload.key, upload.id, after, limit);
+  const std::string key = call.bucket.full_key(upload.key);
+  auto page = co_await backend.metadata.list_parts(call.context, call.bucket.record.id(), key, upload.id, after, limit);
+  if (page) page->upload.set_key(upload.key);
   if (!page && page.error().code == Errc::not_found) co_return no_such_upload(upload.id);
   co_return answered(call, std::move(page));
 }

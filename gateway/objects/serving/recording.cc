@@ -21,9 +21,9 @@ audit::Event event_of(const Call& call, const Summary& summary) {
   }
   if (call.service) event.principal = call.service->name;
   event.operation = summary.operation.empty() ? transport.method : summary.operation;
-  event.bucket = summary.bucket;
+  event.bucket = call.bucket.share ? name_in_tenant(call.bucket.record.name()) : summary.bucket;
   if (const std::string& owner = call.bucket.record.owner(); owner != event.tenant) event.owner = owner;
-  event.key = summary.key;
+  event.key = logged_key(call, summary.key);
   event.version = summary.version;
   event.detail = summary.detail;
   if (summary.bucket.empty() && summary.operation.empty()) event.path = summary.path;
@@ -36,7 +36,7 @@ void for_each_event(const Call& call, const Summary& summary, const Completion& 
   audit::Event event = event_of(call, summary);
   for (const CallState::Item& item : call.state.items) {
     audit::Event of_item = event;
-    of_item.key = item.key;
+    of_item.key = logged_key(call, item.key);
     of_item.error = item.error;
     of_item.user_agent = {};
     sink(of_item);

@@ -9,7 +9,7 @@ namespace gabion::gateway::s3 {
 
 task<S3Result<>> head_bucket(const Service& service, Request& request) {
   // On request only, because it costs a read of the metadata. Listing the bucket would tell the caller the same.
-  if (request.head.get("x-gabion-usage") == "true") {
+  if (request.head.get("x-gabion-usage") == "true" && !request.bucket.share) {
     const std::vector<metadata::Bucket> bucket(1, request.bucket.record);
     CO_TRY(const auto sizes, co_await service.buckets.sizes(request, bucket));
     request.exchange.set_header("x-gabion-bytes", std::to_string(sizes.front().bytes));

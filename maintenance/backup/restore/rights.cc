@@ -154,16 +154,26 @@ void keep_common_swift_grants(metadata::Bucket& bucket, const Container& later) 
   set_content(bucket, metadata::DOCUMENT_SWIFT, container.SerializeAsString());
 }
 
-void keep_common_members(metadata::Bucket& bucket, const metadata::Bucket& later) {
-  const auto earlier = parsed_content<Members>(bucket, metadata::DOCUMENT_MEMBERS);
-  const auto last = parsed_content<Members>(later, metadata::DOCUMENT_MEMBERS);
-  Members kept = last;
-  kept.clear_members();
-  for (Member member : last.members()) {
-    const auto was = std::ranges::find_if(earlier.members(), [&](const Member& each) { return each.id() == member.id(); });
+// Of a disk or a share.
+template <class Shared>
+void keep_common_roles(Shared& last, const Shared& earlier) {
+  for (Member& member : std::exchange(*last.mutable_members(), {})) {
+    const auto was = std::ranges::find(earlier.members(), member.id(), &Member::id);
     if (was == earlier.members().end()) continue;
     member.set_role(std::min(member.role(), was->role()));
-    *kept.add_members() = std::move(member);
+    *last.add_members() = std::move(member);
+  }
+}
+
+void keep_common_members(metadata::Bucket& bucket, const metadata::Bucket& later) {
+  const auto earlier = parsed_content<Members>(bucket, metadata::DOCUMENT_MEMBERS);
+  auto kept = parsed_content<Members>(later, metadata::DOCUMENT_MEMBERS);
+  keep_common_roles(kept, earlier);
+  for (gateway::objects::Share& share : std::exchange(*kept.mutable_shares(), {})) {
+    const auto was = std::ranges::find(earlier.shares(), share.node(), &gateway::objects::Share::node);
+    if (was == earlier.shares().end()) continue;
+    keep_common_roles(share, *was);
+    if (!share.members().empty()) *kept.add_shares() = std::move(share);
   }
   set_content(bucket, metadata::DOCUMENT_MEMBERS, kept.SerializeAsString());
 }
@@ -224,6 +234,7 @@ void close_as_copy(metadata::Bucket& bucket, std::string_view name) {
   keep_common_swift_grants(bucket, Container());
   auto members = parsed_content<Members>(bucket, metadata::DOCUMENT_MEMBERS);
   members.clear_members();
+  members.clear_shares();
   set_content(bucket, metadata::DOCUMENT_MEMBERS, members.SerializeAsString());
 }
 
@@ -260,6 +271,8 @@ std::string describe_grants(const metadata::Bucket& bucket, const Snapshot& snap
   grants.reserve(kMembersNamed);
   for (int i = 0; i < std::min(count, kMembersNamed); ++i) grants.push_back(describe_member(members.members(i), tenant));
   if (count > kMembersNamed) grants.push_back(fmt::format("{} more members", count - kMembersNamed));
+  if (members.shares_size() != 0)
+    grants.push_back(fmt::format("the members of {} shared folders or files", members.shares_size()));
   if (!bucket.home_of().empty()) grants.emplace_back("the user whose home it is");
   const std::string text = content_of(bucket, metadata::DOCUMENT_POLICY);
   if (!std::ranges::all_of(statements_of(text), is_denial)) {

@@ -20,14 +20,16 @@ BOOST_DESCRIBE_STRUCT(Disk, (), (name, tenant, history_days, min_history_days))
 struct DiskRequest {
   std::string name;
   std::optional<std::uint64_t> history_days;
+  std::optional<std::string> title;
 };
-BOOST_DESCRIBE_STRUCT(DiskRequest, (), (name, history_days))
+BOOST_DESCRIBE_STRUCT(DiskRequest, (), (name, history_days, title))
 
 struct DiskChange {
   std::optional<std::uint64_t> history_days, min_history_days;
   std::optional<bool> keep_all_versions;  // removes the minimum
+  std::optional<std::string> title;       // an empty one removes it
 };
-BOOST_DESCRIBE_STRUCT(DiskChange, (), (history_days, min_history_days, keep_all_versions))
+BOOST_DESCRIBE_STRUCT(DiskChange, (), (history_days, min_history_days, keep_all_versions, title))
 
 struct ListedDisk {
   std::string name;
@@ -37,9 +39,10 @@ struct ListedDisk {
   Time created;
   std::optional<std::uint64_t> stored_bytes;  // with trash, history and unfinished uploads
   std::optional<std::uint64_t> min_history_days;
+  std::optional<std::string> title;
 };
 BOOST_DESCRIBE_STRUCT(ListedDisk, (),
-                      (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes, min_history_days))
+                      (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes, min_history_days, title))
 
 struct DiskList {
   std::vector<ListedDisk> items;
@@ -58,23 +61,32 @@ struct Member {
 };
 BOOST_DESCRIBE_STRUCT(Member, (), (id, kind, name, role))
 
+// A folder or file with members of its own.
+struct Share {
+  std::string name, node;
+  std::optional<std::string> path;  // absent while it is deleted
+  std::vector<Member> members;
+};
+BOOST_DESCRIBE_STRUCT(Share, (), (name, node, path, members))
+
 struct MemberList {
   std::vector<Member> items;
+  std::optional<std::vector<Share>> shares;
 };
-BOOST_DESCRIBE_STRUCT(MemberList, (), (items))
+BOOST_DESCRIBE_STRUCT(MemberList, (), (items, shares))
 
-// Exactly one of them.
+// Exactly one of `user`, `group` and `id`. With `path` or `node`, of that folder or file.
 struct MemberName {
-  std::optional<std::string> user, group, id;
+  std::optional<std::string> user, group, id, path, node;
 };
-BOOST_DESCRIBE_STRUCT(MemberName, (), (user, group, id))
+BOOST_DESCRIBE_STRUCT(MemberName, (), (user, group, id, path, node))
 
 // Either `user` or `group`.
 struct MemberRequest {
-  std::optional<std::string> user, group;
+  std::optional<std::string> user, group, path;
   DiskRole role{};
 };
-BOOST_DESCRIBE_STRUCT(MemberRequest, (), (user, group, role))
+BOOST_DESCRIBE_STRUCT(MemberRequest, (), (user, group, role, path))
 
 BOOST_DEFINE_ENUM_CLASS(EntryType, file, folder)
 

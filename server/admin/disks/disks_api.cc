@@ -103,6 +103,7 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
       const std::string& home_of = records[i].home_of();
       doc::ListedDisk& item = out.items.emplace_back();
       item.name = batch[i].name;
+      item.title = doc::text_if_set(batch[i].title);
       item.bytes = sizes[i].bytes;
       item.objects = sizes[i].objects;
       if (stock) item.stored_bytes = stored[records[i].id()];
@@ -120,6 +121,7 @@ task<Result<object>> create_tenant_disk(DisksRequest& request) {
   objects::NewDisk wanted;
   CO_TRY(const std::string name, text_in(request.body, "name"));
   wanted.name = trim(name);
+  CO_TRY(wanted.title, text_in(request.body, "title"));
   CO_TRY(wanted.history_days, read_history_days(request.body));
   CO_CHECK(for_admin(co_await request.layer.disks.create(request.call, wanted)));
   CO_TRY(objects::Retention retention, co_await listed_retention(request, wanted.name));
@@ -128,6 +130,13 @@ task<Result<object>> create_tenant_disk(DisksRequest& request) {
 }
 
 task<Result<object>> change_disk(DisksRequest& request) {
+  if (request.body.contains("title")) {
+    if (request.body.size() > 1) CO_CHECK(read_retention_change(request.body));
+    CO_TRY(std::string title, text_in(request.body, "title"));
+    CO_CHECK(for_admin(co_await request.layer.disks.set_title(request.call, std::move(title))));
+    CO_TRY(const objects::Retention retention, co_await listed_retention(request, request.names[1]));
+    if (request.body.size() == 1) co_return disk_json(request.names[1], *request.tenant, retention);
+  }
   CO_TRY(const objects::RetentionChange change, read_retention_change(request.body));
   CO_TRY(const objects::Retention retention, for_admin(co_await request.layer.disks.change_retention(request.call, change)));
   co_return disk_json(request.names[1], *request.tenant, retention);
@@ -135,9 +144,10 @@ task<Result<object>> change_disk(DisksRequest& request) {
 
 // --- Members ---
 
-object member_list(boost::json::array members) {
+object member_list(object members) {
   object out = doc::write(doc::MemberList());  // the disk API writes the items
-  out["items"] = std::move(members);
+  out["items"] = std::move(members["members"]);
+  if (members.contains("shares")) out["shares"] = std::move(members["shares"]);
   return out;
 }
 
@@ -152,6 +162,15 @@ task<Result<object>> change_disk_member(DisksRequest& request, objects::Role rol
   CO_TRY(member.user, text_in(request.body, "user"));
   CO_TRY(member.group, text_in(request.body, "group"));
   CO_TRY(member.id, text_in(request.body, "id"));
+  if (request.body.contains("path")) {
+    CO_TRY(member.of.emplace().path, read_disk_path(request.body));
+  }
+  if (request.body.contains("node")) {
+    CO_TRY(const std::string text, text_in(request.body, "node"));
+    const auto node = objects::parse_node(trim(text));
+    if (!node || member.of) co_return Error(Errc::invalid, R"("node" must be 32 hexadecimal digits, and excludes "path")");
+    member.of = objects::NodeRef::by_id(*node);
+  }
   const gateway::disk::Sharing sharing = request.sharing();
   CO_TRY(auto members, for_admin(co_await sharing.set(request.call, std::move(member), role)));
   co_return member_list(std::move(members));
@@ -278,7 +297,7 @@ constexpr std::array kDisksRoutes = {
     DisksRoute{http_post<doc::Disk, doc::DiskRequest>("tenants/{tenant}/disks", "CreateDisk", "Create a disk."),
                create_tenant_disk, DisksRoute::About::disks},
     DisksRoute{http_post<doc::Disk, doc::DiskChange>("tenants/{tenant}/disks/{disk}/change", "ChangeDisk",
-                                                     "Set the retention of trash and history."),
+                                                     "Set the display name, or the retention of trash and history."),
                change_disk},
     DisksRoute{http_get<doc::MemberList>("tenants/{tenant}/disks/{disk}/members", "ListMembers", "A disk's members."),
                list_disk_members},

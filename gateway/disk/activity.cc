@@ -1,0 +1,54 @@
+// The route that tells who changed what in a folder.
+#include "common/text.h"
+#include "gateway/disk/rendering.h"
+#include "gateway/disk/routes.h"
+#include "gateway/iam/directory.h"
+#include "gateway/links/links.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+// Empty if only attributes changed.
+std::string_view action_of(const metadata::JournalEntry& change) {
+  const metadata::NodeState &now = change.node(), &before = change.before();
+  if (now.deleted()) return "deleted";
+  if (!change.has_before()) return change.kind() == metadata::JOURNAL_DELETE ? "restored" : "created";
+  if (now.parent() != before.parent()) return "moved";
+  if (now.name() != before.name()) return "renamed";
+  return now.content() != before.content() ? "changed" : "";
+}
+
+std::string author_name(const iam::TenantView& tenant, const std::string& id) {
+  if (id == tenant.data().tenant.id()) return "root";
+  const iam::User* const user = tenant.user(id);
+  return user != nullptr ? user->name() : std::string();
+}
+
+}  // namespace
+
+task<Outcome<>> list_activity(const Service& service, Request& request) {
+  CO_TRY(const auto ref, request.node_ref());
+  CO_TRY(const auto query, request.page_query());
+  request.subject = ref.path;
+  CO_TRY(const objects::ActivityPage page, co_await service.layer.trees.activity(request, ref, query));
+  const iam::TenantPtr tenant = service.links.service().directory.tenant(request.identity->tenant);
+  json::object body;
+  json::array& events = body["events"].emplace_array();
+  for (const metadata::JournalEntry& change : page.changes) {
+    const std::string_view action = action_of(change);
+    if (action.empty()) continue;
+    json::object event;
+    event["time"] = iso_date(change.time_us());
+    event["action"] = action;
+    event["node"] = node_json(request.version_ids, change.node());
+    event["path"] = change.key();
+    if (!change.former_key().empty()) event["former_path"] = change.former_key();
+    const std::string author = tenant ? author_name(*tenant, change.origin().author()) : std::string();
+    if (!author.empty()) event["author"] = author;
+    events.push_back(std::move(event));
+  }
+  if (!page.next.empty()) body["next"] = page.next;
+  co_return co_await request.respond(std::move(body));
+}
+
+}  // namespace gabion::gateway::disk
