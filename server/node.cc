@@ -211,7 +211,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       BucketsApi::Needs{storage.metadata(), storage.tenancy().accounts(), *layer_, storage.blocks().core().deps.placement}));
   storage.add_admin_part(doctor_api_.emplace(DoctorApi::Needs{storage.cluster_control(), storage.ask_other_node(),
                                                               backup_->backups(), clock,
-                                                              node_setup_reporter(config, storage.secrets())}));
+                                                              node_setup_reporter(config, storage.secrets(),
+                                                                                  links_->previews())}));
   const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
   s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
   gateway::s3::AuthConfig auth;
@@ -373,6 +374,7 @@ void Front::stop(Duration grace) {
   serving_ = false;
   const Executor executor = threads_.executors().front();
   block_on(executor, watcher_.stop());
+  links_->previews().stop();
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (web_port_ != 0) block_on(executor, web_server_->stop(grace));
   block_on(executor, links_->stop());

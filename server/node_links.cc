@@ -1,5 +1,6 @@
 #include "server/node_links.h"
 
+#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "gateway/links/store.h"
 #include "gateway/links/sweeper.h"
 #include "gateway/links/zip_download.h"
+#include "gateway/previews/previews.h"
 #include "gateway/usage/books.h"
 #include "server/config/threads.h"
 #include "server/storage.h"
@@ -29,17 +31,34 @@ gateway::links::Settings link_settings(const Config& config, const Storage& stor
   return out;
 }
 
+gateway::previews::Previews::Options preview_options(const Config& config) {
+  gateway::previews::Previews::Options out{config.disk_previews == "on", config.disk_preview_cache_bytes, config.drives};
+  std::vector<std::string>& paths = out.private_paths;
+  paths.insert(paths.end(), config.tls_keys.begin(), config.tls_keys.end());
+  paths.insert(paths.end(), {config.vault_token_file, config.vault_secret_id_file, config.audit_directory});
+  for (const char* const variable : {"GABION_MASTER_KEY_FILE", "GABION_ROOT_SECRET_KEY_FILE"}) {
+    if (const char* const file = std::getenv(variable)) paths.emplace_back(file);
+  }
+  std::erase(paths, "");
+  return out;
+}
+
 }  // namespace
 
 struct NodeLinks::Parts {
-  explicit Parts(Needs needs)
+  Parts(Needs needs, MetricsRegistry& registry)
       : books(needs.storage.metadata(), needs.storage.data(), std::string(gateway::links::kLinksBucket)),
         store(books, needs.clock, needs.rng),
         passwords(codes_thread.executor(), needs.clock, needs.rng),
         codes(passwords, store, needs.clock),
-        service{needs.layer, needs.storage.tenancy().directory(),
-                store,       codes,
-                zips,        link_settings(needs.config, needs.storage, needs.bundle)},
+        previews(needs.layer, preview_options(needs.config), registry),
+        service{needs.layer,
+                needs.storage.tenancy().directory(),
+                store,
+                codes,
+                zips,
+                previews,
+                link_settings(needs.config, needs.storage, needs.bundle)},
         links(service),
         handler(service, std::move(needs.names_bucket)),
         sweeper(store, needs.storage.metadata(), needs.clock) {}
@@ -50,19 +69,22 @@ struct NodeLinks::Parts {
   gateway::iam::Passwords passwords;
   gateway::links::Codes codes;
   gateway::links::ZipBudget zips;
+  gateway::previews::Previews previews;
   const gateway::links::Service service;
   gateway::links::Links links;
   gateway::links::Handler handler;
   gateway::links::Sweeper sweeper;
 };
 
-NodeLinks::NodeLinks(Needs needs, MetricsRegistry& registry) : parts_(std::make_unique<Parts>(std::move(needs))) {
+NodeLinks::NodeLinks(Needs needs, MetricsRegistry& registry) : parts_(std::make_unique<Parts>(std::move(needs), registry)) {
   parts_->handler.register_in(registry);
 }
 
 NodeLinks::~NodeLinks() = default;
 
 gateway::links::Links& NodeLinks::links() { return parts_->links; }
+
+gateway::previews::Previews& NodeLinks::previews() { return parts_->previews; }
 
 void NodeLinks::add_routes(gateway::http::Router& router) { router.add(parts_->handler); }
 

@@ -11,6 +11,7 @@
 #include "gateway/http/router.h"
 #include "gateway/links/links.h"
 #include "gateway/objects/layer.h"
+#include "gateway/previews/previews.h"
 #include "server/config/config.h"
 
 namespace gabion::serve {
@@ -32,6 +33,7 @@ class NodeLinks {
   ~NodeLinks();
 
   gateway::links::Links& links();
+  gateway::previews::Previews& previews();  // the disk API uses them too
   // Also if disk.links is off: as an S3 request, a link would have its token written to the audit log.
   void add_routes(gateway::http::Router& router);
 

@@ -25,7 +25,8 @@ std::size_t open_files_needed(const Config& config) {
 
 }  // namespace
 
-std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets) {
+std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets,
+                                                    const gateway::previews::Previews& previews) {
   doc::NodeSetup at_start;
   at_start.tls = config.speaks_tls();
   at_start.trusts_proxies = !config.trusted_proxies.empty();
@@ -38,8 +39,9 @@ std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const 
     at_start.master_key_machine = doc::text_if_set(location.machine);
     at_start.master_key_device = doc::text_if_set(location.device);
   }
-  return [at_start, &secrets] {
+  return [at_start, &secrets, &previews] {
     doc::NodeSetup setup = at_start;
+    setup.previews_problem = previews.problem();
     for (const SecretKey& key : secrets.master_key.all()) {
       if (secrets.place->custody(fingerprint(key)).on_drives) setup.master_key_on_drives = true;
     }

@@ -3,13 +3,15 @@
 
 #include <functional>
 
+#include "gateway/previews/previews.h"
 #include "server/admin/health/doctor_documents.h"
 #include "server/config/config.h"
 #include "server/keys/secrets.h"
 
 namespace gabion::serve {
 
-// Blocks. The returned function does not, and is thread-safe. `secrets` outlives it.
-std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets);
+// Blocks. The returned function does not, and is thread-safe. `secrets` and `previews` outlive it.
+std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets,
+                                                    const gateway::previews::Previews& previews);
 
 }  // namespace gabion::serve

@@ -103,7 +103,7 @@ task<void> Console::serve_file(http::Exchange& exchange) const {
 
 task<void> Console::serve_api(http::Exchange& exchange) {
   Visit visit(exchange);
-  InertExchange::protect(exchange, "no-store");
+  InertExchange::protect(exchange, is_thumbnail(exchange.head()) ? "private" : "no-store");
   Outcome<json::object> result = co_await answer(visit);
   if (exchange.responded()) co_return;
   const s3::ErrorCode* const failure = result ? nullptr : result.error().code;

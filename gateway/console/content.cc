@@ -59,15 +59,16 @@ std::string presentation(const json::object& request, std::string_view key, bool
 Outcome<http::RequestHead> content_request(const json::object& request, std::string_view origin) {
   const std::string action = text_in(request, "action"), bucket = text_in(request, "bucket"), key = text_in(request, "key");
   const bool is_read = action == "download" || action == "preview";
-  if (!is_read && action != "upload" && action != "zip") return bad_url_request("'action' is download, preview, upload or zip.");
+  const bool is_of_disk = action == "zip" || action == "pdf";
+  if (!is_read && !is_of_disk && action != "upload") return bad_url_request("'action' is download, preview, upload, zip or pdf.");
   if (bucket.empty() || bucket.front() == '.' || bucket.find('/') != std::string::npos)
     return bad_url_request("'bucket' must name a bucket.");
-  if (key.empty() && action != "zip") return bad_url_request("'key' is required.");
+  if (key.empty() && !is_of_disk) return bad_url_request("'key' is required.");
   TRY(const std::string query, given_query(request));
   http::RequestHead head;
   head.method = action == "upload" ? "PUT" : "GET";
   head.target =
-      action == "zip" ? fmt::format("/_disk/v1/{}/zip", percent_encode(bucket, Slash::encode)) : object_path(bucket, key);
+      is_of_disk ? fmt::format("/_disk/v1/{}/{}", percent_encode(bucket, Slash::encode), action) : object_path(bucket, key);
   head.target += fmt::format("?{}={}{}", kOriginParameter, percent_encode(origin, Slash::encode), query);
   if (is_read) head.target += presentation(request, key, action == "preview");
   return head;

@@ -30,6 +30,10 @@ class SignedExchange final : public InertExchange {
   const http::RequestHead& head() const override { return head_; }
   task<Result<ByteView>> read_body() override { co_return std::exchange(unread_, ByteView()); }
   task<Result<void>> reserve_memory(http::BodyMemoryUse /*use*/, std::size_t /*bytes*/) override { co_return Result<void>(); }
+  void set_header(std::string_view name, std::string_view value) override {
+    if (name == "Cache-Control" && is_thumbnail(inner_.head())) return inner_.set_header(name, value);
+    InertExchange::set_header(name, value);
+  }
 
  private:
   const http::RequestHead head_;
@@ -60,6 +64,10 @@ task<Outcome<>> relay(http::Exchange& exchange, Relay to, std::string body) {
   SignedExchange signed_exchange(exchange, std::move(head), std::move(body));
   co_await to.api.handle(signed_exchange);
   co_return Outcome<>();
+}
+
+bool is_thumbnail(const http::RequestHead& head) {
+  return head.path().starts_with("/console/api/disk/") && head.path().ends_with("/thumbnail");
 }
 
 bool reads_content(std::string_view method, std::string_view target) {

@@ -23,4 +23,7 @@ task<Outcome<>> relay(http::Exchange& exchange, Relay to, std::string body);
 // Whether the S3 request is GetObject. Content is served only by the S3 port, which is another origin.
 bool reads_content(std::string_view method, std::string_view target);
 
+// Whether a request to the console is for a thumbnail. The disk API then adds for how long the browser may keep it.
+bool is_thumbnail(const http::RequestHead& head);
+
 }  // namespace gabion::gateway::console

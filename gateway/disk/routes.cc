@@ -48,6 +48,8 @@ constexpr Route kRoutes[] = {
     {disk, "POST", "instant", "UploadInstantly", "", upload_instantly},
     {disk, "PUT", "delta", "UploadDelta", "base base_revision size digest path if_revision mtime_ns mode upload part",
      upload_delta},
+    {disk, "GET", "thumbnail", "GetThumbnail", "node path revision size page v", get_preview},
+    {disk, "GET", "pdf", "GetPdf", "node path revision", get_preview},
     {disk, "GET", "zip", "DownloadZip", "node path", download_zip},
     {whole_disk, "GET", "links", "ListLinks", "page limit", list_links},
     {whole_disk, "POST", "links", "CreateLink", "", create_link},

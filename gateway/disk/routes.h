@@ -73,6 +73,8 @@ Route::Handler list_trash, purge_trash, purge_history, rewind_disk;
 Route::Handler run_operations, read_contents, upload_instantly, upload_delta, get_outline;
 // favorites.cc
 Route::Handler list_favorites, add_favorite, delete_favorite;
+// previews.cc
+Route::Handler get_preview;
 // approvals.cc
 Route::Handler list_approvals, add_approval;
 // disks.cc, members.cc

@@ -10,6 +10,7 @@
 #include "gateway/links/routes.h"
 #include "gateway/links/subtree.h"
 #include "gateway/links/tokens.h"
+#include "gateway/objects/versions.h"
 
 namespace gabion::gateway::links {
 namespace {
@@ -24,6 +25,7 @@ struct SharedItem {
   bool is_folder = false;
   std::uint64_t size = 0;
   std::int64_t mtime_ns = 0;
+  std::string etag;
 };
 
 struct SharedPage {
@@ -39,6 +41,7 @@ SharedItem shared_item(const Visit& visit, const objects::Entry& entry) {
   out.is_folder = is_folder(entry);
   out.size = entry.state().size();
   out.mtime_ns = entry.state().mtime_ns();
+  if (!out.is_folder) out.etag = objects::etag_text(entry.version());
   return out;
 }
 
@@ -81,6 +84,7 @@ boost::json::object item_json(const SharedItem& item) {
   out["mtime_ns"] = item.mtime_ns;
   if (item.is_folder) return out;
   out["size"] = item.size;
+  out["etag"] = item.etag;
   if (const std::string_view type = preview_type(item.name); !type.empty()) out["preview_type"] = type;
   return out;
 }

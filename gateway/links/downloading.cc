@@ -1,4 +1,4 @@
-// The content of a file, and a folder as a zip. A download is counted before its first byte is sent.
+// The content or a preview of a file, and a folder as a zip. A download is counted before its first byte is sent.
 #include <fmt/format.h>
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/names.h"
+#include "gateway/links/preview_reply.h"
 #include "gateway/links/routes.h"
 #include "gateway/links/sender.h"
 #include "gateway/links/subtree.h"
@@ -113,6 +114,25 @@ task<Outcome<>> get_content(Visit& visit) {
     CO_TRY(piece, co_await reader->next());
   }
   co_return Outcome<>();
+}
+
+task<Outcome<>> get_preview(Visit& visit) {
+  const objects::Layer& layer = visit.service.layer;
+  CO_TRY(const previews::Rendition wanted, wanted_rendition(visit.target));
+  CO_TRY(const objects::Entry file, co_await find_below(layer, visit, visit.top, visit.parameter("path")));
+  visit.subject = file.path();
+  if (is_folder(file)) co_return Failure(kBadVisit, "The path is that of a folder.");
+  // A thumbnail shows enough of a file to defeat a download limit, so under a limit it is the file's download.
+  const auto is_download = [&] { return wanted.side == 0 || visit.link.has_max_downloads(); };
+  if (is_download() && visit.session.empty()) visit.begin_session();
+  const std::string key = download_key(visit, file);
+  CO_CHECK(check_download(visit, key));
+  const metadata::NodeState& state = file.state();
+  CO_TRY(const objects::OpenObject object, co_await open_in_place(layer, visit, state.node(), state.revision(), file.path()));
+  CO_TRY(previews::Preview preview, co_await visit.service.previews.get(visit, object, state.name(), wanted));
+  CO_CHECK(co_await recheck_file(visit, file));
+  if (is_download()) CO_CHECK(co_await charge_download(visit, key));
+  co_return co_await send_preview(visit.exchange, visit.target, state.name(), std::move(preview));
 }
 
 task<Outcome<>> get_zip(Visit& visit) {

@@ -26,6 +26,8 @@ constexpr Route kVisitorRoutes[] = {
     {"POST", "unlock", "Unlock", RequestKind::read, Needs::nothing, unlock},
     {"GET", "list", "ListFolder", RequestKind::write, Needs::reading, list_folder},
     {"GET", "content", "GetContent", RequestKind::read, Needs::reading, get_content},
+    {"GET", "thumbnail", "GetThumbnail", RequestKind::read, Needs::reading, get_preview},
+    {"GET", "pdf", "GetPdf", RequestKind::read, Needs::reading, get_preview},
     {"GET", "zip", "DownloadZip", RequestKind::read, Needs::download, get_zip},
     {"PUT", "upload", "Upload", RequestKind::write, Needs::upload, upload_file},
 };

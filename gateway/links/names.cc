@@ -22,7 +22,7 @@ constexpr PreviewType kPreviewTypes[] = {
     {"png", "image/png"},   {"webp", "image/webp"},     {"m4v", "video/mp4"},  {"mp4", "video/mp4"},   {"webm", "video/webm"},
     {"flac", "audio/flac"}, {"m4a", "audio/mp4"},       {"mp3", "audio/mpeg"}, {"ogg", "audio/ogg"},   {"opus", "audio/ogg"},
     {"wav", "audio/wav"},   {"csv", kPlainText},        {"json", kPlainText},  {"log", kPlainText},    {"md", kPlainText},
-    {"txt", kPlainText},    {"pdf", "application/pdf"},
+    {"txt", kPlainText},    {"pdf", "application/pdf"}, {"tsv", kPlainText},   {"mov", "video/mp4"},
 };
 
 // The length of the control or directional formatting character that the text begins with, or 0.

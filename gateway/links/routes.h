@@ -25,7 +25,7 @@ Route::Handler show_page, get_info, list_folder;
 // unlocking.cc
 Route::Handler unlock;
 // downloading.cc
-Route::Handler get_content, get_zip;
+Route::Handler get_content, get_preview, get_zip;
 // uploading.cc
 Route::Handler upload_file;
 

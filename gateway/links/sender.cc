@@ -7,7 +7,7 @@
 namespace gabion::gateway::links {
 
 void set_private_headers(http::Exchange& exchange) {
-  exchange.set_header("Cache-Control", "private, no-store");
+  exchange.set_header("Cache-Control", exchange.head().path().ends_with("/thumbnail") ? "private" : "private, no-store");
   exchange.set_header("Referrer-Policy", "no-referrer");
   exchange.set_header("X-Content-Type-Options", "nosniff");
   exchange.set_header("X-Robots-Tag", "noindex, nofollow, noarchive");

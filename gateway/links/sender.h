@@ -17,6 +17,7 @@ inline constexpr Duration kRecheckPatience = std::chrono::seconds(30);
 inline constexpr s3::ErrorCode kClientGone{"ClientDisconnected", 499, "The client closed the connection."};
 
 // For every response: it is not cached, indexed or sniffed, and its URL is not passed on.
+// send_preview() adds for how long a browser may keep a thumbnail.
 void set_private_headers(http::Exchange& exchange);
 // For users' content, which must never run in the server's origin. `preview`: the type to show it with; empty for a download.
 void set_content_headers(http::Exchange& exchange, std::string_view name, std::string_view preview);

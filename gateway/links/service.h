@@ -9,6 +9,9 @@
 namespace gabion::gateway::iam {
 class Directory;
 }
+namespace gabion::gateway::previews {
+class Previews;
+}
 
 namespace gabion::gateway::links {
 
@@ -32,6 +35,7 @@ struct Service {
   Store& store;
   Codes& codes;
   ZipBudget& zips;
+  previews::Previews& previews;
   const Settings settings;
 };
 

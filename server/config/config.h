@@ -112,6 +112,8 @@ struct Config {
   std::string disk_api = "on", disk_webdav = "on", disk_links = "on", disk_homes = "on";
   std::string disk_url;  // empty: the scheme and host of each request
   std::uint64_t disk_history_days = 30;
+  std::string disk_previews = "on";
+  std::uint64_t disk_preview_cache_bytes = 128 << 20;
   std::string web_url;     // empty: the S3 port does not serve the web application
   std::string web_listen;  // empty: the web application is only on the admin port
   std::string web_s3_url;  // empty: the scheme and host of each request, with the S3 port

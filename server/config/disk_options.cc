@@ -26,8 +26,9 @@ Result<void> check_disk_url(const Config& config) {
 }  // namespace
 
 Result<void> check_disks(const Config& config) {
-  for (const auto& [name, value] : {std::pair("api", &config.disk_api), std::pair("webdav", &config.disk_webdav),
-                                    std::pair("links", &config.disk_links), std::pair("homes", &config.disk_homes)}) {
+  for (const auto& [name, value] :
+       {std::pair("api", &config.disk_api), std::pair("webdav", &config.disk_webdav), std::pair("links", &config.disk_links),
+        std::pair("homes", &config.disk_homes), std::pair("previews", &config.disk_previews)}) {
     if (*value != "on" && *value != "off") return Error(Errc::invalid, fmt::format("disk.{} must be on or off", name));
   }
   return config.disk_url.empty() ? Result<void>() : check_disk_url(config);

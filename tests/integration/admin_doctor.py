@@ -15,7 +15,7 @@ from shifted import shifted_environment
 from tls import make_certificate
 
 USAGE, UNCHECKED, UNAVAILABLE, WARNINGS = 2, 8, 9, 11
-CHECKS = ["master-key", "backup", "tls", "web-url", "devices", "redundancy", "voters", "clocks", "open-files", "health"]
+CHECKS = ["master-key", "backup", "tls", "web-url", "devices", "redundancy", "voters", "clocks", "open-files", "previews", "health"]
 SECONDS = 90
 
 

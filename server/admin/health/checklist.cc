@@ -233,6 +233,17 @@ std::string check_open_files(const ClusterSurvey& survey, doc::Check& check) {
   return "the open file limit of every node is sufficient";
 }
 
+std::string check_previews(const ClusterSurvey& survey, doc::Check& check) {
+  for (const SurveyedNode& node : survey.nodes) {
+    if (!node.setup || !node.setup->previews_problem) continue;
+    add_warning(check, "NO_PREVIEWS",
+                fmt::format("{} makes no thumbnails: {}", to_string(node.id), *node.setup->previews_problem),
+                "correct that, or set disk.previews to off; then restart the node");
+  }
+  add_nodes_without_setup(survey, check);
+  return "every node with disk.previews has libvips and a sandbox for it";
+}
+
 std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
   for (const NodeView& node : survey.view.nodes) {
     if (!node.silent) continue;
@@ -264,6 +275,7 @@ constexpr std::array kChecklist = {ChecklistEntry{"master-key", check_master_key
                                    ChecklistEntry{"voters", check_voter_count},
                                    ChecklistEntry{"clocks", check_clocks},
                                    ChecklistEntry{"open-files", check_open_files},
+                                   ChecklistEntry{"previews", check_previews},
                                    ChecklistEntry{"health", check_health}};
 
 }  // namespace

@@ -39,6 +39,7 @@ Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
   TRY(setup.open_files_needed, unsigned_in(body, "openFilesNeeded", 0));
   TRY(setup.time_micros, unsigned_in(body, "timeMicros", 0));
   setup.web_url = doc::text_if_set(text_or_none(body, "webUrl"));
+  setup.previews_problem = doc::text_if_set(text_or_none(body, "previewsProblem"));
   return setup;
 }
 

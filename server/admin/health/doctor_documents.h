@@ -18,10 +18,11 @@ struct NodeSetup {
   std::uint64_t open_file_limit = 0, open_files_needed = 0;
   std::uint64_t time_micros = 0;  // the time that the node uses
   std::optional<std::string> web_url;
+  std::optional<std::string> previews_problem;  // why it makes no thumbnails, although disk.previews is on
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
-                       open_files_needed, time_micros, web_url))
+                       open_files_needed, time_micros, web_url, previews_problem))
 
 // From best to worst.
 enum class CheckState { ok, warn, unchecked };
