@@ -194,6 +194,54 @@ async function members() {
   assert.equal(await button(page, "New disk").count(), 0);
 }
 
+async function sharedFolder() {
+  await home.put({ "Work/Trip 旅行/route.txt": "route", "Work/Trip 旅行/Old/map.txt": "map", "Work/salary.txt": "salary" });
+  const page = await open(bob, "/shared");
+  await see(page, "Nothing is shared with you");
+  const owner = await open(alice, "/files?path=Work/");
+  await act(owner, "Trip 旅行", "Share with people");
+  await dialog(owner).getByLabel("Name").fill("bo");
+  await dialog(owner).locator("datalist option[value=bob]").waitFor({ state: "attached" });
+  await dialog(owner).getByLabel("Name").fill("Bob");
+  await button(owner, "Add member").click();
+  await owner.getByLabel("Role of bob").waitFor();
+  await inspect(owner, "share-people");
+
+  await page.reload();
+  await see(page, "From alice · Editor");
+  await inspect(page, "share-with-me");
+  await page.getByRole("link", { name: "Trip 旅行" }).click();
+  await act(page, "route.txt", "Delete");
+  await eventually(async () => (await home.names("Work/Trip 旅行")).length, 1);
+  await inspect(page, "share-folder");
+  const { id } = await home.call("GET", `node?path=${encodeURIComponent("Work/Trip 旅行/Old")}`);
+  await home.call("POST", "operations", { operations: [{ op: "move", node: id, if_revision: "*", path: "Work/Old" }] });
+  await button(page, "Actions for Old").waitFor({ state: "detached" });
+
+  await owner.keyboard.press("Escape");
+  await choose(owner, "Actions for this folder", "Members");
+  await see(dialog(owner), "Work/Trip 旅行/");
+  await inspect(owner, "share-all-members");
+  await button(owner, "Remove bob").click();
+  await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
+  await page.getByRole("link", { name: "Shared with me" }).first().click();
+  await see(page, "Nothing is shared with you");
+}
+
+async function displayName() {
+  const page = await open(alice, "/disks");
+  await button(page, "New disk").click();
+  await dialog(page).getByLabel("Name").fill("家庭相册");
+  await submit(page, "Create");
+  await page.getByRole("heading", { name: "家庭相册" }).waitFor();
+  await choose(page, "Actions for this folder", "Rename disk");
+  await dialog(page).getByLabel("Name").fill("Größe <b>");
+  await submit(page, "Rename");
+  await page.getByRole("heading", { name: "Größe <b>" }).waitFor();
+  await page.reload();
+  await page.getByRole("heading", { name: "Größe <b>" }).waitFor();
+}
+
 /** Over plain HTTP in a LAN, where browsers send no Sec-Fetch headers. */
 async function pageInBucket() {
   const page = await open(null, "/");
@@ -291,4 +339,4 @@ async function space() {
   assert.equal(await disk.text("plan.txt"), "second");
 }
 
-await run(linkWithCode, linksToFiles, uploadLink, members, pageInBucket, linkRules, space);
+await run(linkWithCode, linksToFiles, uploadLink, members, sharedFolder, displayName, pageInBucket, linkRules, space);

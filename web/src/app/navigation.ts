@@ -23,6 +23,7 @@ import {
   Trash2,
   User,
   Users,
+  UsersRound,
 } from "lucide";
 import type { ComponentType } from "preact";
 import type { Server, Session } from "../api/session";
@@ -37,6 +38,7 @@ const loadBackup = () => import("../backup/index");
 /** By the first segment of a route. Each is a chunk that loads when it is first shown. */
 export const AREAS = new Map<string, AreaLoader>([
   ["files", loadFiles],
+  ["shared", loadFiles],
   ["disks", loadFiles],
   ["buckets", loadFiles],
   ["trash", loadFiles],
@@ -71,6 +73,7 @@ export function sectionsFor(server: Server, session: Session): Section[] {
   return [
     section(t("files"), [
       disks && ["files", t("myFiles"), Folder],
+      disks && ["shared", t("shared"), UsersRound],
       disks && ["disks", t("disks"), HardDrive],
       buckets && ["buckets", t("bucketFiles"), FolderSearch],
       disks && server.links && ["links", t("links"), Link],

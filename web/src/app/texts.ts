@@ -22,6 +22,7 @@ export const t = defineTexts({
 
   files: ["Files", "文件"],
   myFiles: ["My files", "我的文件"],
+  shared: ["Shared with me", "与我共享"],
   disks: ["Shared disks", "共享网盘"],
   bucketFiles: ["Bucket browser", "浏览存储桶"],
   links: ["Links", "分享链接"],

@@ -11,7 +11,7 @@ import { askForName } from "./name_dialog";
 import { openPreview } from "./preview_address";
 import { describe, report } from "./report";
 import { Rewind } from "./rewind";
-import { type Item, parentPath, type Store } from "./store";
+import { type Item, mayArrange, parentPath, type Store } from "./store";
 import { t } from "./texts";
 import { Versions } from "./versions";
 
@@ -70,9 +70,19 @@ export class Actions {
     });
   }
 
+  private shareWithPeople(item: Item): Action | undefined {
+    const { disk } = this;
+    if (!disk?.managed || !item.path) return undefined;
+    const run = async () => {
+      const { PeopleDialog } = await import("../sharing/people");
+      void openDialog((close) => <PeopleDialog {...{ disk, item }} onClose={close} />);
+    };
+    return { label: t("sharePeople"), icon: Users, run };
+  }
+
   private share(item: Item): Action | undefined {
     const { disk } = this;
-    if (!disk || !server.value?.links) return undefined;
+    if (!disk || disk.share || !server.value?.links) return undefined;
     const run = async () => {
       const { ShareDialog } = await import("../sharing/share_dialog");
       void openDialog((close) => <ShareDialog {...{ disk, item }} onClose={close} />);
@@ -82,7 +92,7 @@ export class Actions {
 
   private rewind(folder: Item): Action | undefined {
     const store = this.disk;
-    if (!store?.writable) return undefined;
+    if (!store?.writable || store.share) return undefined;
     const run = () => void openDialog((close) => <Rewind {...{ store, folder }} onClose={close} />);
     return { label: t("rewind"), icon: RewindIcon, run };
   }
@@ -90,7 +100,7 @@ export class Actions {
   /** `found` is whether the items are the results of a search. */
   forItems(items: Item[], found: boolean): (Action | false | undefined)[] {
     const { store } = this;
-    const { writable } = store;
+    const writable = mayArrange(store);
     const one = items.length === 1 ? items[0] : undefined;
     const file = one?.folder ? undefined : one;
     const versions = () => void openDialog((close) => <Versions store={store} file={file!} onClose={close} />).then(this.changed);
@@ -99,6 +109,7 @@ export class Actions {
       found &&
         one && { label: t("showInFolder"), icon: FolderOpen, run: () => navigate(store.href({ path: parentPath(one.path) })) },
       { label: t(file ? "download" : "downloadZip"), icon: Download, prominent: true, run: () => download(store, items) },
+      one && this.shareWithPeople(one),
       one && this.share(one),
       writable && one && { label: t("rename"), icon: Pencil, key: "F2", separated: true, run: () => this.rename(one) },
       writable && { label: t("move"), icon: FolderInput, prominent: true, run: () => this.transfer("move", items) },
@@ -121,12 +132,25 @@ export class Actions {
     const { disk, store } = this;
     return [
       { label: t("downloadZip"), icon: Download, run: () => download(store, [{ ...folder, name: folder.name || store.name }]) },
+      this.shareWithPeople(folder),
       this.share(folder),
       this.rewind(folder),
       disk?.managed && { label: t("members"), icon: Users, separated: true, run: () => openMembers(disk) },
+      disk?.managed && !disk.mine && { label: t("renameDisk"), icon: Pencil, run: () => renameDisk(disk) },
       disk && { label: t("trash"), icon: Trash2, run: () => navigate(href(["trash"], { disk: disk.name })) },
     ];
   }
+}
+
+function renameDisk(disk: DiskStore) {
+  const item = { name: disk.title, folder: true };
+  void askForName({
+    title: t("renameDisk"),
+    submit: t("rename"),
+    hint: t("renameDiskHint"),
+    item,
+    action: (name) => disk.setTitle(name),
+  });
 }
 
 async function openMembers(disk: DiskStore) {

@@ -11,7 +11,7 @@ import { contentOf } from "./download";
 import { FileList } from "./list";
 import { useListing } from "./listing";
 import { search } from "./search";
-import { ancestorsOf, baseName, type Item, parentPath, type Store } from "./store";
+import { ancestorsOf, baseName, type Item, mayArrange, parentPath, type Store } from "./store";
 import { t } from "./texts";
 
 const TYPING_MS = 300;
@@ -72,13 +72,14 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
 
   const path = folder?.path ?? (text ? "" : where.path);
   const titleOf = (of: string) => (of ? baseName(of) || "/" : store.title);
-  const receive = folder && store.writable && ((picked: Picked[]) => startUploads(store, folder.path, items, picked));
+  const receive = folder && mayArrange(store) && ((picked: Picked[]) => startUploads(store, folder.path, items, picked));
   const folderAt = (element: Element) => {
     const id = element.closest<HTMLElement>("[data-folder]")?.dataset.folder;
     const into = id === undefined ? undefined : items.find((one) => one.id === id);
     return into && { name: into.name, onDrop: (picked: Picked[]) => uploadInto(store, into, picked) };
   };
-  const top = store.kind === "bucket" ? { label: t("buckets"), href: "#/buckets" } : { label: t("disks"), href: "#/disks" };
+  const ofDisk = store.share ? { label: t("sharedWithMe"), href: "#/shared" } : { label: t("disks"), href: "#/disks" };
+  const top = store.kind === "bucket" ? { label: t("buckets"), href: "#/buckets" } : ofDisk;
   const breadcrumb = [
     ...(disks.some((one) => one === store && one.mine) ? [] : [top]),
     ...ancestorsOf(path).map((above) => ({ label: titleOf(above), href: store.href({ path: above }) })),

@@ -1,3 +1,4 @@
+import { signal as observable } from "@preact/signals";
 import { disk as callDisk } from "../api/disk";
 import { ApiError, type JsonOptions, type Query } from "../api/http";
 import type * as Disk from "../generated/disk";
@@ -38,24 +39,34 @@ export class DiskStore implements Store {
   readonly writable: boolean;
   readonly managed: boolean;
   readonly role: Disk.Role;
+  /** Present if it is a folder or file of another disk. */
+  readonly share?: { from: string; folder: boolean };
+  private readonly displayName = observable("");
 
   /** `mine` is whether it is shown as "My files". */
   constructor(
-    { name, role }: Disk.Disk,
+    { name, role, title, shared, from, kind }: Disk.Disk,
     readonly mine: boolean,
   ) {
     this.name = name;
     this.role = role;
+    this.displayName.value = title ?? name;
+    if (shared) this.share = { from: from ?? "", folder: kind === "folder" };
     this.writable = role !== "reader";
     this.managed = role === "manager";
   }
 
   get title() {
-    return this.mine ? t("myFiles") : this.name;
+    return this.mine ? t("myFiles") : this.displayName.value;
+  }
+
+  async setTitle(title: string) {
+    await this.call("PUT", "settings", { body: { title } });
+    this.displayName.value = title;
   }
 
   href({ path, id }: Where) {
-    return href(this.mine ? ["files"] : ["disks", this.name], id && path ? { folder: id } : { path });
+    return href(this.mine ? ["files"] : [this.share ? "shared" : "disks", this.name], id && path ? { folder: id } : { path });
   }
 
   call<T>(method: string, route: string, options?: JsonOptions): Promise<T> {
@@ -240,6 +251,6 @@ export async function listDisks(root: boolean, signal?: AbortSignal): Promise<Di
   return stores.sort((a, b) => Number(b.mine) - Number(a.mine));
 }
 
-export async function createDisk(name: string): Promise<Disk.Disk> {
-  return callDisk<Disk.Disk>("POST", "disks", { body: { name } }).catch(rethrow);
+export async function createDisk(name: string, title?: string): Promise<Disk.Disk> {
+  return callDisk<Disk.Disk>("POST", "disks", { body: { name, title } }).catch(rethrow);
 }

@@ -1,8 +1,8 @@
 // The pages that lead to a folder: the disks, the buckets, and the root user's first upload.
-import { CloudUpload, Cylinder, HardDrive, Plus } from "lucide";
+import { CloudUpload, Cylinder, File, Folder, HardDrive, Plus, UsersRound } from "lucide";
 import type { ComponentChildren } from "preact";
 import { session } from "../api/session";
-import { Button, Card, common, Empty, href, Icon, type IconNode, Loaded, navigate, Page, useLoad } from "../kit";
+import { Button, Card, common, Empty, href, Icon, type IconNode, Loaded, Name, navigate, Page, useLoad } from "../kit";
 import { DropZone, type Picked } from "../upload/picking";
 import { startUploads, UploadMenu } from "../upload/start";
 import { listBuckets } from "./bucket_store";
@@ -13,7 +13,7 @@ import { t } from "./texts";
 
 interface PlacesProps<S> {
   stores: S[];
-  icon: IconNode;
+  icon: (store: S) => IconNode;
   detail?: (store: S) => string;
   empty: ComponentChildren;
 }
@@ -24,10 +24,13 @@ function Places<S extends Store>({ stores, icon, detail, empty }: PlacesProps<S>
     <div class="places">
       {stores.map((store) => (
         <a key={store.name} class="card" href={store.href({ path: "" })}>
-          <Icon of={icon} />
+          <Icon of={icon(store)} />
           <span class="grow">
-            <strong>{store.name}</strong>
+            <strong>
+              <Name>{store.title}</Name>
+            </strong>
             {detail && <span class="muted small">{detail(store)}</span>}
+            {store.name !== store.title && <code class="muted small">{store.name}</code>}
           </span>
         </a>
       ))}
@@ -35,9 +38,40 @@ function Places<S extends Store>({ stores, icon, detail, empty }: PlacesProps<S>
   );
 }
 
+/** The name for addresses. A title that it cannot spell gets a random ending. */
+function diskNameFor(title: string): string {
+  const plain = title.toLowerCase();
+  if (/^[a-z0-9][a-z0-9 .-]{1,61}[a-z0-9]$/.test(plain)) return plain.replace(/[ .-]{2,}| /g, "-");
+  const words = plain
+    .normalize("NFKD")
+    .replace(/\p{M}/gu, "")
+    .slice(0, 30)
+    .match(/[a-z0-9]+/g) ?? ["disk"];
+  return [...words, crypto.getRandomValues(new Uint32Array(1))[0]!.toString(36)].join("-");
+}
+
+export function SharedWithMe({ disks }: { disks: DiskStore[] }) {
+  const empty = (
+    <Empty icon={UsersRound} title={t("nothingShared")}>
+      {t("nothingSharedHint")}
+    </Empty>
+  );
+  return (
+    <Page title={t("sharedWithMe")}>
+      <Places
+        stores={disks.filter(({ share }) => share)}
+        icon={({ share }) => (share?.folder ? Folder : File)}
+        detail={({ role, share }) => t("sharedFrom", { role: t(role), name: share!.from })}
+        empty={empty}
+      />
+    </Page>
+  );
+}
+
 export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Promise<void> }) {
-  const action = async (name: string) => {
-    const created = await createDisk(name.toLowerCase());
+  const action = async (title: string) => {
+    const name = diskNameFor(title);
+    const created = await createDisk(name, name === title ? undefined : title);
     await reload();
     navigate(href(["disks", created.name]));
   };
@@ -55,7 +89,12 @@ export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Pro
   );
   return (
     <Page title={t("disks")} subtitle={t("disksHint")} actions={button}>
-      <Places stores={disks.filter(({ mine }) => !mine)} icon={HardDrive} detail={({ role }) => t(role)} empty={empty} />
+      <Places
+        stores={disks.filter(({ mine, share }) => !mine && !share)}
+        icon={() => HardDrive}
+        detail={({ role }) => t(role)}
+        empty={empty}
+      />
     </Page>
   );
 }
@@ -71,7 +110,11 @@ export function Buckets({ disks }: { disks: DiskStore[] }) {
     <Page title={t("buckets")} actions={<Button href="#/tenant/buckets">{t("manageBuckets")}</Button>}>
       <Loaded of={buckets}>
         {(all) => (
-          <Places stores={all.filter((one) => !disks.some(({ name }) => name === one.name))} icon={Cylinder} empty={empty} />
+          <Places
+            stores={all.filter((one) => !disks.some(({ name }) => name === one.name))}
+            icon={() => Cylinder}
+            empty={empty}
+          />
         )}
       </Loaded>
     </Page>

@@ -60,6 +60,7 @@ export interface Store {
   /** Hints for the page. The server decides each request. */
   readonly writable: boolean;
   readonly managed: boolean;
+  readonly share?: { folder: boolean };
 
   href(where: Where): string;
   list(where: Where, signal: AbortSignal): AsyncGenerator<Batch>;
@@ -75,6 +76,9 @@ export interface Store {
   remove(items: Item[]): Promise<Failed[]>;
   revert(file: Item, version: Version): Promise<void>;
 }
+
+/** The editor of a single shared file can only overwrite it. */
+export const mayArrange = (store: Store) => store.writable && store.share?.folder !== false;
 
 export const baseName = (path: string) => path.replace(/\/$/, "").split("/").at(-1) ?? "";
 

@@ -110,7 +110,7 @@ function LinksOf({ disk, changes }: { disk: DiskStore; changes: number }) {
 }
 
 export default function Links() {
-  const disks = useLoad((signal) => listDisks(!!session.value?.root, signal), []);
+  const disks = useLoad(async (signal) => (await listDisks(!!session.value?.root, signal)).filter(({ share }) => !share), []);
   const disk = chosenDisk(disks.data ?? []);
   const [changes, setChanges] = useState(0);
   const editRules = async (of: DiskStore) => {

@@ -1,15 +1,9 @@
-import { User, Users, X } from "lucide";
 import { useState } from "preact/hooks";
 import type { DiskStore } from "../files/disk_store";
-import { t as filesText } from "../files/texts";
 import type * as Disk from "../generated/disk";
-import { attempt, Button, common, Dialog, Form, Icon, Loaded, Name, Select, Table, TextField, toast, useLoad } from "../kit";
+import { common, Dialog, Form, Loaded, Name, TextField, toast, useLoad } from "../kit";
+import { AddMember, MemberTable } from "./people";
 import { t } from "./texts";
-
-type Member = Disk.Members["members"][number];
-
-const ROLES = ["reader", "editor", "manager"] as const;
-const roleOptions = () => ROLES.map((role) => [role, filesText(role)] as const);
 
 function Retention({ disk, settings }: { disk: DiskStore; settings: Disk.Settings }) {
   const [text, setText] = useState(String(settings.history_days ?? ""));
@@ -48,65 +42,23 @@ function Retention({ disk, settings }: { disk: DiskStore; settings: Disk.Setting
 export function Members({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
   const members = useLoad((signal) => disk.call<Disk.Members>("GET", "members", { signal }), []);
   const settings = useLoad(() => disk.settings(), []);
-  const [kind, setKind] = useState<Member["kind"]>("user");
-  const [name, setName] = useState("");
-  const [role, setRole] = useState<Disk.Role>("editor");
-
-  const put = (body: object) => disk.call("PUT", "members", { body }).finally(members.reload);
-  const remove = ({ id }: Member) => disk.call("DELETE", "members", { query: { id } }).finally(members.reload);
-  const add = async () => {
-    await put({ [kind]: name.trim(), role });
-    setName("");
-  };
-  const nameOf = (member: Member) => member.name ?? t("deletedItem");
-  const who = (member: Member) => (
-    <span class="row" title={t(member.kind)}>
-      <Icon of={member.kind === "user" ? User : Users} class="muted" />
-      <span class="unseen">{t(member.kind)}</span>
-      <Name>{nameOf(member)}</Name>
-    </span>
-  );
-  const roleChoice = (member: Member) => (
-    <Select
-      label={t("roleOf", { name: nameOf(member) })}
-      hideLabel
-      disabled={!member.name}
-      value={member.role}
-      options={roleOptions()}
-      onChange={(chosen) => void attempt(() => put({ [member.kind]: member.name, role: chosen }))}
-    />
-  );
-  const removal = (member: Member) => (
-    <Button kind="quiet" icon={X} label={t("removeMember", { name: nameOf(member) })} onClick={() => remove(member)} />
-  );
+  const props = { disk, changed: members.reload };
   return (
     <Dialog title={t("membersTitle", { name: disk.title })} size="wide" onClose={onClose}>
-      <Form submit={t("addMember")} onSubmit={add}>
-        <div class="columns narrow">
-          <TextField required label={common("name")} value={name} onChange={setName} />
-          <Select
-            label={t("kind")}
-            value={kind}
-            options={(["user", "group"] as const).map((one) => [one, t(one)])}
-            onChange={setKind}
-          />
-          <Select label={t("role")} value={role} options={roleOptions()} onChange={setRole} />
-        </div>
-        <p class="muted small">{t("rolesHint")}</p>
-      </Form>
+      <AddMember {...props} />
       <Loaded of={members}>
         {(body) => (
-          <Table
-            label={t("members")}
-            rows={body.members}
-            rowKey={({ id }) => id}
-            empty={<p class="muted">{t("noMembers")}</p>}
-            columns={[
-              { title: t("members"), cell: who },
-              { title: t("role"), cell: roleChoice },
-              { title: common("actions"), kind: "actions", cell: removal },
-            ]}
-          />
+          <>
+            <MemberTable {...props} members={body.members} />
+            {body.shares?.map(({ node, path, members: ofShare }) => (
+              <section key={node}>
+                <h3>
+                  <Name>{path ?? t("deletedItem")}</Name>
+                </h3>
+                <MemberTable {...props} node={node} members={ofShare} />
+              </section>
+            ))}
+          </>
         )}
       </Loaded>
       <hr />

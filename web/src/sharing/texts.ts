@@ -99,6 +99,16 @@ export const t = defineTexts({
   roleOf: ["Role of {name}", "{name} 的角色"],
   removeMember: ["Remove {name}", "移除 {name}"],
   addMember: ["Add member", "添加成员"],
+  personName: ["Name of a user or group", "用户或用户组的名称"],
+  nobodyNamed: ["No user or group is named “{name}”.", "没有名为“{name}”的用户或用户组。"],
+  shareRolesHint: [
+    "Members see only this item, with its earlier versions and trash. Editors can also change it.",
+    "成员只能看到此项目及其历史版本和回收站。编辑者还可以修改。",
+  ],
+  alsoMembers: [
+    "These have access through the disk or a folder above: {names}",
+    "以下成员通过网盘或上级文件夹拥有访问权限：{names}",
+  ],
   rolesHint: [
     "Readers view and download. Editors also change files. Managers also change the members and empty the trash.",
     "查看者可以查看和下载；编辑者还可以修改文件；管理者还可以管理成员和清空回收站。",
