@@ -1,6 +1,7 @@
 """The same random operations on disks and on a reference tree, through S3, Swift, WebDAV and the disk API, while a cluster of
 three nodes is killed, changes leaders and splits between the disks. A disk accepts and refuses what the reference does; every
-prefix of its feed is a valid tree; replaying the feed gives the listing; and all protocols list and read the same.
+prefix of its feed is a valid tree; replaying the feed gives the listing; and all protocols list and read the same. One of the
+disks is a shared folder, which its member uses while the owner moves it around.
 
 GABION_DISK_SECONDS and GABION_DISK_SEED ask for more. A seed fixes the operations up to the first one that a fault interrupts.
 """
@@ -25,7 +26,7 @@ from disk_replica import Replica
 from outcome import Failed, check, check_equal, run_test, say, wait_until
 from ranges import wait_settled
 from rounds import how_many
-from s3 import S3, NotSent, Unknown
+from s3 import S3, Credentials, NotSent, Unknown
 from server import pause
 
 DISKS = ("first", "second", "third")
@@ -38,10 +39,10 @@ STEPS_BETWEEN_COMPARISONS = 20
 class Gateways(S3):
     """Sends each request to a random node. Reads are repeated until they are answered, others only if nothing was sent."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, credentials=None):
         self.clients = [cluster.s3(name, timeout=40) for name in cluster.nodes]
         self.last = None  # response
-        super().__init__(self.clients[0].host, self.clients[0].port, cluster.credentials())
+        super().__init__(self.clients[0].host, self.clients[0].port, credentials or cluster.credentials())
 
     def send(self, method, target, headers, body=b""):
         def attempt():
@@ -73,19 +74,28 @@ class Model:
     """One disk, its reference tree and its only writer."""
 
     def __init__(self, cluster, name, seed):
-        self.rng, self.s3 = random.Random(f"{seed}/{name}"), Gateways(cluster)
-        self.disk, self.dav = DiskApi(self.s3).create(name), Dav(self.s3, name)
-        key = self.s3.credentials
+        self.name, self.rng, self.s3 = name, random.Random(f"{seed}/{name}"), Gateways(cluster)
+        self.disk, key = self.create(cluster, name), cluster.credentials()
+        self.dav = Dav(self.s3, self.disk.name)
         headers = {"host": self.s3.host, "x-auth-user": key.access_key, "x-auth-key": key.secret_key}
         login = self.s3.send("GET", "/auth/v1.0", headers)
-        self.container = f"{urllib.parse.urlsplit(login.headers['x-storage-url']).path}/{name}"
+        self.account = urllib.parse.urlsplit(login.headers["x-storage-url"]).path
         self.token = login.headers["x-auth-token"]
         self.tree, self.replica = Tree(), Replica(self.disk)
         self.trash = {}  # the nodes of each deleted path, until another operation comes near it
         self.steps, self.outcomes, self.recent = 0, Counter(), deque(maxlen=12)
 
+    def create(self, cluster, name):
+        return DiskApi(self.s3).create(name)
+
+    def swift_name(self, path):
+        return f"{self.disk.name}/{path}"
+
+    def swift_listing(self):
+        return self.swift("GET").body.decode().splitlines()
+
     def swift(self, method, path="", headers=None, body=b""):
-        target = self.container + (f"/{urllib.parse.quote(path)}" if path else "")
+        target = f"{self.account}/{urllib.parse.quote(self.swift_name(path) if path else self.name)}"
         common = {"host": self.s3.host, "x-auth-token": self.token, "content-length": str(len(body))}
         return self.s3.send(method, target, {**common, **(headers or {})}, body)
 
@@ -164,7 +174,7 @@ class Model:
         objects = [(path, sizes[path] or 0) for path in sorted(nodes, key=str.encode) if nodes[path].explicit]
         listings = {
             "S3": (list(self.s3.list(name, page=self.rng.choice((5, 1000))).items()), objects),
-            "Swift": (self.swift("GET").body.decode().splitlines(), [path for path, _ in objects]),
+            "Swift": (self.swift_listing(), [path for path, _ in objects]),
             "WebDAV": (self.dav.walk(), sizes),
             "the disk API": ({path: entry.get("size") for path, entry in self.disk.walk().items()}, sizes),
         }
@@ -178,6 +188,35 @@ class Model:
         trashed = [entry["path"] for entry in self.disk.trash()]
         for path in self.trash:  # a folder that ended with its last file stands for it
             check(any(is_within(path, each) for each in trashed), f"the trash lacks {path}: {trashed}")
+
+
+class ShareModel(Model):
+    """Swift has no shares, so its operations are the owner's, on the folder's path in the whole disk."""
+
+    def create(self, cluster, name):
+        self.whole, self.top = super().create(cluster, name), "above/shared/"
+        self.node = self.whole.mkdir(self.top)["node"]
+        cluster.admin("user", "create", "member")
+        key = json.loads(cluster.admin("--json", "key", "create", "member").stdout)
+        (share,) = self.whole.must("PUT", "members", {"user": "member", "role": "editor", "node": self.node})["shares"]
+        self.s3 = Gateways(cluster, Credentials(key["accessKey"], key["secretKey"]))
+        for client in self.s3.clients:
+            node = S3(client.host, client.port, self.s3.credentials)
+            wait_until(lambda: node.request("HEAD", f"/{share['name']}").ok, PATIENCE, "every node knows the share")
+        return DiskApi(self.s3).disk(share["name"])
+
+    def swift_name(self, path):
+        return f"{self.name}/{self.top}{path}"
+
+    def swift_listing(self):
+        return [key.removeprefix(self.top) for key in super().swift_listing() if key.startswith(self.top) and key != self.top]
+
+    def compare(self):
+        former, self.top = self.top, f"{self.rng.choice(('', 'above/', 'above/deeper/'))}shared-{self.rng.getrandbits(40)}/"
+        move = {"op": "move", "node": self.node, "if_revision": "*", "path": self.top, "token": self.top}
+        wait_until(lambda: "error" not in until_answered(lambda: self.whole.run(move))[0], PATIENCE, "the move of the share")
+        until_answered(lambda: self.whole.s3.put(self.name, former + "not shared", b""))
+        super().compare()
 
 
 class Faults:
@@ -220,7 +259,7 @@ class Faults:
 def body(directory):
     seed, end = how_many("GABION_DISK_SEED", 16), time.monotonic() + how_many("GABION_DISK_SECONDS", 0)
     with Cluster(directory / "cluster", nodes=3, drives_per_node=1) as cluster, ThreadPoolExecutor(len(DISKS)) as pool:
-        models, stop = [Model(cluster, name, seed) for name in DISKS], threading.Event()
+        models, stop = [kind(cluster, name, seed) for kind, name in zip((Model, Model, ShareModel), DISKS)], threading.Event()
         inside = cluster.admin("range", "split", "--bucket", DISKS[0], "--key", "a", "--yes", code=None)
         check(inside.returncode != 0 and "disk" in inside.stderr, f"a split within a disk: {inside.stdout}{inside.stderr}")
 

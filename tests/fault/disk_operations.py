@@ -27,7 +27,7 @@ class Step:
 
 
 class Operations:
-    """`model` has the attributes rng, tree, trash, disk, dav and swift."""
+    """`model` has the attributes rng, tree, trash, disk, dav, swift and swift_name."""
 
     def __init__(self, model):
         self.model, self.rng, self.disk, self.s3 = model, model.rng, model.disk, model.disk.s3
@@ -111,7 +111,7 @@ class Operations:
         source, target = self.source_and_target(folder=False)
         if not source:
             return None
-        headers = {"destination": urllib.parse.quote(f"{self.disk.name}/{target}")}
+        headers = {"destination": urllib.parse.quote(self.model.swift_name(target))}
         return self.write_step(target, self.content_of(source), lambda: self.model.swift("COPY", source, headers))
 
     def swift_delete(self):

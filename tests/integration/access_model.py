@@ -2,8 +2,9 @@
 same files and changes the user's rights. After each step, access_invariants.py compares what happened with what the model in
 access_rights.py lets the user do directly.
 
-Each seed is one round with a new tenant. GABION_ACCESS_SEEDS chooses them, as in "7" or "3,100-199", and GABION_ACCESS_STEPS the
-length of a round. With GABION_ACCESS_KEEP_GOING=1 a violation does not end the run.
+Each seed is one round with a new tenant, and every fourth has another with shared folders. GABION_ACCESS_SEEDS chooses them, as
+in "7" or "3,100-199", and GABION_ACCESS_STEPS the length of a round.
+With GABION_ACCESS_KEEP_GOING=1 a violation does not end the run.
 """
 
 import os
@@ -14,6 +15,7 @@ from collections import Counter
 import access_steps_disk
 import access_steps_owner
 import access_steps_s3
+import access_steps_share
 import access_steps_swift
 from access_invariants import Judge
 from access_rights import USER, Rights
@@ -32,6 +34,7 @@ ROUNDS_PER_SERVER = 20  # each backup visits all tenants
 PASSES_MAX = 60
 STEPS = [each for module in (access_steps_s3, access_steps_disk, access_steps_owner, access_steps_swift)
          for each in vars(module).values() if isinstance(each, Step)]
+SHARE_STEPS = [each for each in vars(access_steps_share).values() if isinstance(each, Step)]
 ALWAYS = ("read", "write", "rights")
 TOPICS = sorted({step.topic for step in STEPS} - set(ALWAYS))
 OWNER_SHARE = 0.3  # of the steps that both take
@@ -120,6 +123,17 @@ def random_steps(played):
             played.attempt(step, step.actors[-1] if rng.random() < OWNER_SHARE else step.actors[0])
 
 
+def share_steps(played):
+    """The user has only the folders that are shared with it, while the owner rearranges the disks and adds Denies."""
+    owners = [step for step in STEPS if OWNER in step.actors and step.topic in ("dav", "folders", "disk")]
+    steps = [*SHARE_STEPS * 2, *owners, access_steps_owner.add_deny]
+    played.attempt(access_steps_share.share_folder, OWNER)
+    while played.count < 2 * LENGTH:
+        access_steps_share.follow_grants(played.world)
+        (step,) = played.rng.choices(steps, [step.weight for step in steps])
+        played.attempt(step, step.actors[-1])
+
+
 def missing_steps(played):
     """Gives the user every right, and repeats the topics of the steps that have not succeeded yet. A server that refuses a
     feature altogether keeps every invariant, and fails here."""
@@ -147,6 +161,8 @@ def main(directory):
             for seed in seeds[first : first + ROUNDS_PER_SERVER]:
                 say(f"seed {seed}")
                 Round(near, far, seed, results).play(random_steps)
+                if seeds.index(seed) % 4 == 0:
+                    Round(near, far, f"{seed}-shares", results).play(share_steps)
             if seed == seeds[-1] and results.missing():
                 say(f"with every right: {' '.join(step.name for step in results.missing())}")
                 Round(near, far, "last", results).play(missing_steps)
@@ -154,6 +170,7 @@ def main(directory):
         shutil.rmtree(far.directory)
     say(f"successes: {', '.join(f'{name} {count}' for name, count in sorted(results.successes.items()))}")
     check(results.successes["replication"], "nothing was replicated")
+    check(sum(results.successes[step.name] for step in SHARE_STEPS if USER in step.actors) > 10, "the shares were hardly used")
     for (invariant, name), found in sorted(results.violations.items()):
         say(f"'{invariant}' is broken by {name} with the seeds {found}")
     check(not results.violations, f"there are violations; the steps of each seed are in {directory}")

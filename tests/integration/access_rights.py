@@ -57,6 +57,7 @@ class Rights:
     identity: tuple = ()  # statements
     of_buckets: dict = field(default_factory=dict)  # the statements that name the user, by bucket
     roles: dict = field(default_factory=dict)  # by disk
+    folders: dict = field(default_factory=dict)  # a place and a role, by the name of the share
 
     def __post_init__(self):
         self.effects = functools.cache(self.effects)
@@ -65,6 +66,8 @@ class Rights:
         statements = [*self.identity, *self.of_buckets.get(bucket, ())] + [FULL_ACCESS] * self.has_full_access
         if bucket in self.roles:
             statements.append({"Effect": "Allow", "Action": ROLES[self.roles[bucket]], "Resource": ["*"]})
+        for folder, role in self.folders.values():
+            statements.append({"Effect": "Allow", "Action": ROLES[role], "Resource": [f"{ARN}{folder.bucket}/{folder.key}*"]})
         resource = ARN + (bucket if key is None else f"{bucket}/{key}")
         context = {**CONTEXT, TAG_KEY: "secret" if is_tagged else None}
         return {statement["Effect"] for statement in statements if applies(statement, action, resource, context)}
@@ -100,4 +103,4 @@ class Rights:
     def describe(self):
         lines = ["AmazonS3FullAccess"] * self.has_full_access + [f"identity policy: {each}" for each in self.identity]
         lines += [f"policy of {bucket}: {each}" for bucket, statements in self.of_buckets.items() for each in statements]
-        return [*lines, f"roles: {self.roles}"]
+        return [*lines, f"roles: {self.roles}", f"shared folders: {self.folders}"]

@@ -67,6 +67,7 @@ class World:
         # What the user has made or learned, and keeps through changes of its rights.
         self.url_keys, self.links, self.computers, self.polls = {}, [], {}, {}
         self.owners_url_keys = set()
+        self.grants, self.share_names = {}, []  # the names also of those that have ended
         self.is_backed_up = self.has_archive = False
         self.acls = set()  # the containers that have one; "" is the account
 

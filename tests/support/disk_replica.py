@@ -50,6 +50,6 @@ class Replica:
         for node in changes:
             self.apply(node)
         listed = disk.pages("nodes", "nodes", limit=limit)
-        check_equal([node["id"] for node in listed], sorted(self.nodes), f"the ids of {disk.name} against its feed")
+        check_equal(sorted(node["id"] for node in listed), sorted(self.nodes), f"the ids of {disk.name} against its feed")
         for node in listed:
             check(node == self.nodes[node["id"]], f"{disk.name} lists {node}, but its feed has {self.nodes[node['id']]}")

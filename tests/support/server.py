@@ -201,7 +201,7 @@ class Server:
             self.stop()
         else:
             self.kill()
-            sys.stderr.write(f"--- end of the server's log ---\n{self.log_tail(60)}\n")
+            sys.stderr.write(f"{kind.__name__}: {value}\n--- end of the server's log ---\n{self.log_tail(60)}\n")
 
     # Looking at it.
 

@@ -110,7 +110,12 @@ class SimServer final : public Replica {
     if (position / kEpoch != epoch_) page.refusal = FeedPage::Refusal::foreign;
     if (position / kEpoch == epoch_ && position % kEpoch < trimmed_) page.refusal = FeedPage::Refusal::expired;
     if (page.refusal != FeedPage::Refusal::none) return page;
-    const std::size_t end = std::min(feed_.size(), position % kEpoch + 1 + environment_.below(12));
+    std::size_t end = std::min(feed_.size(), position % kEpoch + 1 + environment_.below(12));
+    if (is_share) {
+      const std::size_t crossing = position % kEpoch / kChangesPerCrossing * kChangesPerCrossing + kChangesPerCrossing - 1;
+      if (crossing == position % kEpoch && crossing < end) page.refusal = FeedPage::Refusal::list_again;
+      end = std::min(end, crossing);
+    }
     page.changes.assign(feed_.begin() + static_cast<std::ptrdiff_t>(position % kEpoch),
                         feed_.begin() + static_cast<std::ptrdiff_t>(end));
     page.cursor = std::to_string(epoch_ * kEpoch + end);
@@ -130,12 +135,14 @@ class SimServer final : public Replica {
     ++epoch_;
   }
 
-  int deletions = 0;  // by clients
+  bool is_share = false;  // then some changes can only be learned from a listing
+  int deletions = 0;      // by clients
   int transfers = 0;
   std::vector<std::string> approvals;  // all computers are one person's
 
  private:
   static constexpr std::size_t kEpoch = 100000;
+  static constexpr std::size_t kChangesPerCrossing = 7;
 
   Node* with_id(const std::string& id) {
     const auto found = std::ranges::find(nodes.all, id, &Node::id);

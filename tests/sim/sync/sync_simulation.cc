@@ -41,6 +41,7 @@ class World {
  public:
   World(std::uint64_t seed, bool trace)
       : environment_(seed), server_(environment_), mix_(kMixes.at(environment_.below(kMixes.size()))), theme_(seed % kThemes) {
+    server_.is_share = seed % 11 == 10;
     if (theme_ == kBackupTheme) mix_ = kBackupMix;
     if (theme_ == kSubfolderTheme) {
       server_.create(kTop, "a", Kind::folder, 0);
