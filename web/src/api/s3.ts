@@ -56,7 +56,7 @@ export type Presign = {
       name?: string;
     }
   | { action: "upload"; key: string }
-  | { action: "zip" }
+  | { action: "zip" | "pdf" }
 );
 
 const PRESIGN_BATCH = 200;

@@ -1,3 +1,4 @@
+import { encodeQuery, sessionKey } from "../api/http";
 import { presignOne } from "../api/s3";
 import { messageOf, toastError } from "../kit";
 import { type Content, startDownload, succeeded } from "../preview/content";
@@ -24,12 +25,30 @@ async function reportRefusal(url: string) {
 
 const start = (url: string) => startDownload(url, () => void reportRefusal(url));
 
-export function contentOf({ name: bucket }: Store): Required<Omit<Content, "shows" | "counted">> {
+function previewsOf(disk: string): Pick<Content, "rendition" | "pdfUrl"> {
+  const fileOf = ({ id, path, version }: Item) => (version ? { path, revision: version } : { node: id });
+  return {
+    async rendition(item, wanted, signal) {
+      // A disk that was put back to an earlier state uses its revisions again.
+      const query = encodeQuery({ ...fileOf(item), ...wanted, v: `${item.revision}-${item.size}-${item.modified}` });
+      const headers = { "X-Gabion-Console": sessionKey() };
+      return (await succeeded(await fetch(`/console/api/disk/${encodeURIComponent(disk)}/thumbnail?${query}`, { headers, signal }))).blob();
+    },
+    async pdfUrl(item, signal) {
+      const url = await presignOne({ action: "pdf", bucket: disk, query: fileOf(item), seconds: PREVIEW_SECONDS }, signal);
+      await (await fetchContent(url, {}, signal)).body?.cancel();
+      return url;
+    },
+  };
+}
+
+export function contentOf({ name: bucket, kind }: Store): Content & Required<Pick<Content, "download">> {
   const address = (action: "download" | "preview", item: Item, signal?: AbortSignal) => {
     const seconds = action === "preview" ? PREVIEW_SECONDS : undefined;
     return presignOne({ action, bucket, key: item.path, query: { versionId: item.version }, seconds }, signal);
   };
   return {
+    ...(kind === "disk" && previewsOf(bucket)),
     url: (item, signal) => address("preview", item, signal),
     fetch: async (item, headers, signal) => fetchContent(await address("download", item, signal), headers, signal),
     download: async (item) => start(await address("download", item)),

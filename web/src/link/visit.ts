@@ -15,6 +15,7 @@ interface Shared {
   kind: "file" | "folder";
   mtime_ns?: number;
   size?: number;
+  etag?: string;
 }
 
 export interface Info extends Shared {
@@ -41,6 +42,7 @@ const base = location.pathname.split("/", 3).join("/");
 interface Unlocked {
   session: string;
   expires: string;
+  byCode: boolean;
 }
 
 // Pages in buckets can have the same origin, and could read cookies and web storage. They cannot read the state of this page's
@@ -64,14 +66,15 @@ function address(route: string, query?: Query): string {
   return `${base}/${route}${search && "?"}${search}`;
 }
 
+const checked = async (response: Response) => (response.ok ? response : rethrow(errorIn(response.status, await response.text())));
+
 async function call(url: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}) {
-  const response = await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader() } });
-  return response.ok ? response : rethrow(errorIn(response.status, await response.text()));
+  return checked(await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader() } }));
 }
 
 export async function unlock(code?: string): Promise<void> {
   const response = await call(address("unlock"), { method: "POST", body: JSON.stringify({ code }) });
-  unlocked = (await response.json()) as Unlocked;
+  unlocked = { ...((await response.json()) as Unlocked), byCode: code !== undefined };
   ({ session } = unlocked);
   saveSession();
 }
@@ -89,9 +92,9 @@ export async function loadInfo(): Promise<Info | "locked" | "dead"> {
   }
 }
 
-export function itemOf({ name, path, kind, mtime_ns = 0, size = 0 }: Shared): Item {
+export function itemOf({ name, path, kind, mtime_ns = 0, size = 0, etag = "" }: Shared): Item {
   const modified = Math.round(mtime_ns / 1e6);
-  return { id: path, parent: parentPath(path), name, path, folder: kind === "folder", size, modified, revision: `${mtime_ns}` };
+  return { id: path, parent: parentPath(path), name, path, folder: kind === "folder", size, modified, revision: etag };
 }
 
 export async function* list(path: string, signal: AbortSignal): AsyncGenerator<Batch> {
@@ -116,6 +119,19 @@ export function contentOf({ access, downloads_left }: Info, downloaded: () => vo
   return {
     url: (item) => Promise.resolve(inline(item)),
     fetch: (item, headers, signal) => call(inline(item), { headers, signal }),
+    async rendition({ path, revision }, wanted, signal) {
+      const url = address("thumbnail", { path: path || undefined, ...wanted, v: revision });
+      // Without the session, the browser's cache also serves the next visit.
+      const response = await (unlocked?.byCode || downloads_left !== undefined
+        ? call(url, { signal })
+        : fetch(url, { signal }).then(checked));
+      return response.blob();
+    },
+    async pdfUrl({ path }, signal) {
+      const url = address("pdf", { path: path || undefined, session });
+      await (await call(url, { signal })).body?.cancel();
+      return url;
+    },
     shows: (item) => kindOf(item) !== "other",
     counted: downloads_left === undefined ? undefined : counted,
     download: access === "download" ? download : undefined,

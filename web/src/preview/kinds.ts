@@ -1,14 +1,14 @@
 import { File, FileArchive, FileText, Film, Folder, Image, Music } from "lucide";
 import type { Item } from "../files/store";
 
-// The pictures, media and PDF are those that the server lets a browser show.
 const EXTENSIONS = {
-  image: "avif bmp gif jpeg jpg png webp",
-  video: "m4v mp4 webm",
+  image: "avif bmp gif heic heif jpeg jpg png tif tiff webp",
+  video: "avi m4v mkv mov mp4 webm",
   audio: "flac m4a mp3 ogg opus wav",
   pdf: "pdf",
+  office: "doc docx odp ods odt ppt pptx rtf xls xlsx",
   markdown: "md",
-  text: "txt log csv json",
+  text: "txt log csv tsv json",
   archive: "7z bz2 gz rar tar tgz xz zip zst",
 };
 
@@ -18,8 +18,13 @@ const KINDS = new Map(
   Object.entries(EXTENSIONS).flatMap(([kind, extensions]) => extensions.split(" ").map((one) => [one, kind as Kind] as const)),
 );
 
+export const extensionOf = ({ name }: Pick<Item, "name">) => /\.([^.]+)$/.exec(name)?.[1]?.toLowerCase() ?? "";
+
+/** Of a picture or video: whether the server sends the file itself only as a download. */
+export const needsConversion = (item: Item) => ["avi", "heic", "heif", "mkv", "tif", "tiff"].includes(extensionOf(item));
+
 export function kindOf({ name, folder }: Pick<Item, "name" | "folder">): Kind {
-  return folder ? "folder" : (KINDS.get(/\.([^.]+)$/.exec(name)?.[1]?.toLowerCase() ?? "") ?? "other");
+  return folder ? "folder" : (KINDS.get(extensionOf({ name })) ?? "other");
 }
 
 export const KIND_ICONS = {
@@ -28,6 +33,7 @@ export const KIND_ICONS = {
   video: Film,
   audio: Music,
   pdf: FileText,
+  office: FileText,
   markdown: FileText,
   text: FileText,
   archive: FileArchive,

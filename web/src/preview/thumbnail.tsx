@@ -1,44 +1,33 @@
-// The server has no image decoder, so the browser scales pictures down. The results are kept only in memory.
+import { Play } from "lucide";
+import { hasCode } from "../files/errors";
 import type { Item } from "../files/store";
 import { Icon, useLoad } from "../kit";
 import { limiter, sleep } from "../kit/concurrency";
 import type { Content } from "./content";
-import { KIND_ICONS, kindOf } from "./kinds";
+import { extensionOf, KIND_ICONS, kindOf, needsConversion } from "./kinds";
+import { fetchRendition, TILE_SIDE } from "./renditions";
+import { scaleDown } from "./scale_down";
 
 const PICTURE_BYTES_MAX = 25 << 20;
-const PIXELS_MAX = 64e6;
-const SIDE = 360;
 const KEPT_MAX = 1000;
 
-const inTurn = limiter(2);
+const inTurn = limiter(3);
 const kept = new Map<string, string>();
 
-/** Reads only the header. A small file can describe a picture that would take gigabytes to decode. */
-async function pixelsOf(picture: Blob): Promise<number> {
-  const image = Object.assign(new Image(), { src: URL.createObjectURL(picture) });
-  await new Promise((resolve) => (image.onload = image.onerror = resolve));
-  URL.revokeObjectURL(image.src);
-  return image.naturalWidth * image.naturalHeight;
-}
-
-async function scaleDown(picture: Blob): Promise<Blob> {
-  if ((await pixelsOf(picture)) > PIXELS_MAX) throw new RangeError("The picture has too many pixels for a thumbnail.");
-  const bitmap = await createImageBitmap(picture);
-  const side = Math.min(bitmap.width, bitmap.height);
-  const canvas = new OffscreenCanvas(Math.min(side, SIDE), Math.min(side, SIDE));
-  const context = canvas.getContext("2d")!;
-  context.imageSmoothingQuality = "high";
-  context.drawImage(bitmap, (bitmap.width - side) / 2, (bitmap.height - side) / 2, side, side, 0, 0, canvas.width, canvas.height);
-  bitmap.close();
-  return canvas.convertToBlob({ type: "image/webp" });
+async function loadTile(item: Item, content: Content, signal: AbortSignal): Promise<Blob> {
+  signal.throwIfAborted();
+  try {
+    return await fetchRendition(item, content, { size: TILE_SIDE }, signal);
+  } catch (error) {
+    const lacksDecoder = hasCode(error, "PreviewsUnavailable") || extensionOf(item) === "bmp";
+    if (!lacksDecoder || kindOf(item) !== "image" || needsConversion(item) || item.size > PICTURE_BYTES_MAX) throw error;
+    return scaleDown(await (await content.fetch(item, {}, signal)).blob());
+  }
 }
 
 async function makeThumbnail(key: string, item: Item, content: Content, signal: AbortSignal): Promise<string> {
   await sleep(100, signal); // tiles that only scroll by are not fetched
-  const thumbnail = await inTurn(async () => {
-    signal.throwIfAborted();
-    return scaleDown(await (await content.fetch(item, {}, signal)).blob());
-  });
+  const thumbnail = await inTurn(() => loadTile(item, content, signal));
   const url = URL.createObjectURL(thumbnail);
   kept.set(key, url);
   for (const [oldKey, oldUrl] of kept) {
@@ -54,11 +43,16 @@ export function KindIcon({ item }: { item: Pick<Item, "name" | "folder"> }) {
   return <Icon of={KIND_ICONS[kind]} class={`kind-${kind}`} />;
 }
 
-/** A picture's thumbnail. Until it is ready, and for everything else, the icon. */
+/** The thumbnail of a picture, video or PDF. Until it is ready, and for everything else, the icon. */
 export function Thumbnail({ item, content }: { item: Item; content?: Content }) {
   const key = `${item.id} ${item.revision}`;
-  const wanted = content && !content.counted && kindOf(item) === "image" && item.size <= PICTURE_BYTES_MAX;
+  const wanted = content && !content.counted && item.size > 0 && ["image", "video", "pdf"].includes(kindOf(item));
   const { data } = useLoad(async (signal) => wanted && (kept.get(key) ?? makeThumbnail(key, item, content, signal)), [key]);
   const url = data || (wanted && kept.get(key));
-  return <span class="thumbnail">{url ? <img src={url} alt="" draggable={false} /> : <KindIcon item={item} />}</span>;
+  return (
+    <span class="thumbnail">
+      {url ? <img src={url} alt="" draggable={false} /> : <KindIcon item={item} />}
+      {url && kindOf(item) === "video" && <Icon of={Play} class="thumbnail-play" />}
+    </span>
+  );
 }

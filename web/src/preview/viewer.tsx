@@ -1,69 +1,19 @@
 import { ChevronLeft, ChevronRight, Download } from "lucide";
+import type { FunctionComponent } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Item } from "../files/store";
-import { Button, Dialog, Empty, formatBytes, Failure, Loaded, Loading, Notice, Select, useLoad } from "../kit";
-import type { Content } from "./content";
-import { KIND_ICONS, kindOf } from "./kinds";
+import { Button, Dialog, Empty, formatBytes, Loaded, Notice, Select, useLoad } from "../kit";
+import type { Shown } from "./content";
+import { type Kind, KIND_ICONS, kindOf } from "./kinds";
 import { CsvTable } from "./csv";
+import { PagedDocument } from "./document";
+import { isShownScaled, Picture, Sound, Video } from "./media";
+import { NoPreview } from "./no_preview";
+import { fetchRendition, SCREEN_SIDE } from "./renditions";
+import { useSwipe } from "./swipe";
 import { decode, type Encoding, ENCODINGS, guessEncoding, readStart, TEXT_BYTES_MAX } from "./text";
 import { t } from "./texts";
 import "./viewer.css";
-
-interface Props {
-  item: Item;
-  content: Content;
-}
-
-function NoPreview({ item, content: { download } }: Props) {
-  const button = download && (
-    <Button kind="primary" icon={Download} onClick={() => download(item)}>
-      {t("download")}
-    </Button>
-  );
-  return (
-    <Empty
-      icon={KIND_ICONS[kindOf(item)]}
-      title={t(item.size === 0 ? "emptyFile" : "noPreview")}
-      action={item.size > 0 && button}
-    >
-      {download && item.size > 0 && t("downloadInstead")}
-    </Empty>
-  );
-}
-
-function Media({ item, content }: Props) {
-  const url = useLoad((signal) => content.url(item, signal), []);
-  const [state, setState] = useState<"shown" | "framed" | "broken">("shown");
-  // An element does not report why it failed, and a frame not even that it did. A request for one byte finds out.
-  const probe = useLoad(async (signal) => state !== "shown" && content.fetch(item, { Range: "bytes=0-0" }, signal), [state]);
-  const [zoomed, setZoomed] = useState(false);
-  const kind = kindOf(item);
-  const onError = () => setState("broken");
-  const retry = () => {
-    url.reload();
-    setState("shown");
-  };
-  if (probe.error) return <Failure error={probe.error} retry={retry} />;
-  if (state === "broken" && !probe.data) return <Loading />;
-  if (state === "broken" || (kind === "pdf" && navigator.pdfViewerEnabled === false)) return <NoPreview {...{ item, content }} />;
-  return (
-    <Loaded of={url}>
-      {(src) =>
-        kind === "image" ? (
-          <button type="button" class="picture" aria-label={t("zoom")} aria-pressed={zoomed} onClick={() => setZoomed(!zoomed)}>
-            <img src={src} alt={item.name} onError={onError} />
-          </button>
-        ) : kind === "video" ? (
-          <video src={src} controls playsInline preload="metadata" onError={onError} />
-        ) : kind === "audio" ? (
-          <audio src={src} controls preload="metadata" onError={onError} />
-        ) : (
-          <iframe src={src} title={item.name} onLoad={() => setState("framed")} />
-        )
-      }
-    </Loaded>
-  );
-}
 
 /** In blocks, so that the browser lays out only those in view. */
 function Lines({ text }: { text: string }) {
@@ -94,10 +44,10 @@ function Sheet({ item, bytes, guess, Formatted }: { item: Item; bytes: Uint8Arra
   );
 }
 
-function Text({ item, content }: Props) {
+function Text({ item, content }: Shown) {
   const loaded = useLoad(async (signal) => {
     const bytes = await readStart(item, content, signal);
-    const plain = /\.csv$/i.test(item.name) ? CsvTable : Lines;
+    const plain = /\.[ct]sv$/i.test(item.name) ? CsvTable : Lines;
     const Formatted = kindOf(item) === "markdown" ? (await import("./markdown")).default : plain;
     return { bytes, guess: guessEncoding(bytes, item.size > TEXT_BYTES_MAX), Formatted };
   }, []);
@@ -108,7 +58,15 @@ function Text({ item, content }: Props) {
   );
 }
 
-function Body({ item, content }: Props) {
+const VIEWS: Partial<Record<Kind, FunctionComponent<Shown>>> = {
+  image: Picture,
+  video: Video,
+  audio: Sound,
+  pdf: PagedDocument,
+  office: PagedDocument,
+};
+
+function Body({ item, content }: Shown) {
   const [accepted, setAccepted] = useState(!content.counted);
   const kind = kindOf(item);
   if (item.size === 0 || kind === "archive" || content.shows?.(item) === false) return <NoPreview {...{ item, content }} />;
@@ -121,19 +79,21 @@ function Body({ item, content }: Props) {
       <Empty icon={KIND_ICONS[kind]} title={t("previewCounts")} action={<Button onClick={accept}>{t("showPreview")}</Button>} />
     );
   }
-  return ["image", "video", "audio", "pdf"].includes(kind) ? <Media {...{ item, content }} /> : <Text {...{ item, content }} />;
+  const View = VIEWS[kind] ?? Text;
+  return <View {...{ item, content }} />;
 }
 
 /** Shows a file. One of an unknown kind, such as HTML or SVG, is shown as text if it is text. */
-export function Preview({ item, content }: Props) {
+export function Preview({ item, content, onSwipe }: Shown & { onSwipe?: (by: number) => void }) {
+  const swipe = useSwipe(onSwipe);
   return (
-    <div class="preview" role="group" aria-label={item.name} tabIndex={0}>
+    <div class="preview" role="group" aria-label={item.name} tabIndex={0} {...swipe}>
       <Body key={`${item.id} ${item.revision}`} {...{ item, content }} />
     </div>
   );
 }
 
-interface ViewerProps extends Props {
+interface ViewerProps extends Shown {
   title?: string;
   /** The files to step through, including `item`. */
   files?: Item[];
@@ -144,7 +104,13 @@ interface ViewerProps extends Props {
 /** A preview that fills the window. */
 export function Viewer({ item, title = item.name, files = [item], content, onStep, onClose }: ViewerProps) {
   const { download } = content;
-  const step = (by: number) => onStep?.(files[(files.indexOf(item) + by + files.length) % files.length]!);
+  const index = files.indexOf(item);
+  const neighbor = (by: number) => files[(index + by + files.length) % files.length]!;
+  const step = (by: number) => onStep?.(neighbor(by));
+  // The next picture goes into the browser's cache.
+  const next = neighbor(1);
+  const preloads = next !== item && !content.counted && isShownScaled(next);
+  useLoad(async (signal) => preloads && fetchRendition(next, content, { size: SCREEN_SIDE }, signal), [next.id]);
   useLayoutEffect(() => {
     const onKeyDown = ({ key, target, altKey, metaKey }: KeyboardEvent) => {
       // With Alt or Command, an arrow is the browser's Back or Forward.
@@ -158,13 +124,14 @@ export function Viewer({ item, title = item.name, files = [item], content, onSte
     <>
       <span class="muted nowrap optional">{formatBytes(item.size)}</span>
       {files.length > 1 && <Button kind="quiet" icon={ChevronLeft} label={t("previous")} onClick={() => step(-1)} />}
+      {files.length > 1 && <span class="preview-position nowrap">{`${index + 1} / ${files.length}`}</span>}
       {files.length > 1 && <Button kind="quiet" icon={ChevronRight} label={t("next")} onClick={() => step(1)} />}
       {download && <Button kind="quiet" icon={Download} label={t("download")} onClick={() => download(item)} />}
     </>
   );
   return (
     <Dialog size="full" {...{ title, actions, onClose }}>
-      <Preview {...{ item, content }} />
+      <Preview {...{ item, content }} onSwipe={step} />
     </Dialog>
   );
 }
