@@ -73,6 +73,7 @@ struct Previews::Parts {
   Outcome<> check_available(Kind kind) const;
   task<Outcome<Descriptor>> read_input(const Job& job) const;
   task<Slots::Lease> wait_for_slot(const Job& job);
+  void record(const Job& job, const Result<Preview>& result);
   task<Outcome<Preview>> make(const Job& job);
   task<Outcome<Preview>> find_or_make(const Job& job);
 
@@ -82,6 +83,9 @@ struct Previews::Parts {
   Cache cache;
   Slots thumbnails{layer.clock(), kThumbnailsAtOnce}, documents{layer.clock(), kDocumentsAtOnce};
   Counter made, failed, cached;
+  Gauge waiting;
+  std::mutex mutex;
+  std::map<Kind, std::string> failed_starts;  // why the last decoder of a kind could not be started
   asio::thread_pool threads{kThumbnailsAtOnce + kDocumentsAtOnce};
 };
 
@@ -120,7 +124,18 @@ task<Outcome<Descriptor>> Previews::Parts::read_input(const Job& job) const {
 
 task<Slots::Lease> Previews::Parts::wait_for_slot(const Job& job) {
   const objects::Standby standby(job.call);
-  co_return co_await (job.type.kind == Kind::office ? documents : thumbnails).acquire(job.call.context.tenant);
+  waiting.add(1);
+  Slots::Lease slot = co_await (job.type.kind == Kind::office ? documents : thumbnails).acquire(job.call.context.tenant);
+  waiting.add(-1);
+  co_return slot;
+}
+
+void Previews::Parts::record(const Job& job, const Result<Preview>& result) {
+  (result ? made : failed).add();
+  if (result || is_fault_of_file(result.error())) cache.put(job.key(), result, layer.clock().now());
+  const std::lock_guard lock(mutex);
+  if (result) failed_starts.erase(job.type.kind);
+  if (!result && result.error().code == Errc::denied) failed_starts[job.type.kind] = result.error().message;
 }
 
 task<Outcome<Preview>> Previews::Parts::make(const Job& job) {
@@ -129,8 +144,7 @@ task<Outcome<Preview>> Previews::Parts::make(const Job& job) {
   const objects::Standby standby(job.call);
   const auto run = [&] { return with_etag(decode(sandbox, job.type, job.wanted, input)); };
   const Result<Preview> result = co_await offload(threads.get_executor(), run);
-  (result ? made : failed).add();
-  if (result || is_fault_of_file(result.error())) cache.put(job.key(), result, layer.clock().now());
+  record(job, result);
   co_return for_client(result);
 }
 
@@ -156,6 +170,7 @@ Previews::Previews(const objects::Layer& layer, const Options& options, MetricsR
   registry.add("gabion_previews_total", kHelp, R"(result="made")", parts_->made);
   registry.add("gabion_previews_total", kHelp, R"(result="failed")", parts_->failed);
   registry.add("gabion_previews_total", kHelp, R"(result="cached")", parts_->cached);
+  registry.add("gabion_previews_waiting", "Requests that wait for a decoder.", "", parts_->waiting);
   Scratch::remove_abandoned();
   if (const auto cause = problem()) LOG(warn, "previews", "this node makes no thumbnails", field("cause", *cause));
 }
@@ -163,6 +178,8 @@ Previews::Previews(const objects::Layer& layer, const Options& options, MetricsR
 Previews::~Previews() = default;
 
 std::optional<std::string> Previews::problem() const {
+  const std::lock_guard lock(parts_->mutex);
+  if (!parts_->failed_starts.empty()) return parts_->failed_starts.begin()->second;
   Result<void> usable = parts_->sandbox.check();
   if (usable) usable = check_installed(Kind::picture);
   return usable || !parts_->enabled ? std::nullopt : std::optional(usable.error().message);

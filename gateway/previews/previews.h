@@ -29,7 +29,7 @@ class Previews {
   Previews(const objects::Layer& layer, const Options& options, MetricsRegistry& registry);
   ~Previews();
 
-  // Why pictures get no thumbnails although previews are enabled, with the remedy.
+  // Why previews fail although they are enabled. A missing optional program is no problem.
   std::optional<std::string> problem() const;
   // It may wait for a long time, so the caller checks its rights again afterwards.
   task<objects::Outcome<Preview>> get(const objects::Call& call, const objects::OpenObject& file, std::string name,

@@ -73,11 +73,11 @@ void confine_and_execute(const Launch& launch) {
   for (int number = 1; number < NSIG; ++number) std::signal(number, SIG_DFL);
   const sigset_t none{};
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::setpriority(PRIO_PROCESS, 0, std::max(kSandboxNiceness, ::getpriority(PRIO_PROCESS, 0)));
   drop_capabilities();
   require_step(::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == launch.parent, "PR_SET_PDEATHSIG");
   require_step(::syscall(SYS_landlock_restrict_self, launch.file_rules, 0) == 0, "landlock_restrict_self");
   require_step(::syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) == 0, "close_range");
+  ::setpriority(PRIO_PROCESS, 0, std::max(kSandboxNiceness, ::getpriority(PRIO_PROCESS, 0)));
   for (const auto& [resource, limit] : launch.limits) require_step(::setrlimit(resource, &limit) == 0, "setrlimit");
   require_step(::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &launch.filter) == 0, "PR_SET_SECCOMP");
   require_step(::execve(launch.arguments[0], launch.arguments.data(), launch.variables.data()) == 0, "execve");

@@ -40,7 +40,7 @@ void Scratch::remove_abandoned() {
   for (std::filesystem::directory_iterator at(temporary_folder(), failed), end; !failed && at != end; at.increment(failed)) {
     // An empty one may be about to be locked by its creator.
     if (!at->path().filename().string().starts_with(kScratchPrefix) || std::filesystem::is_empty(*at, ignored)) continue;
-    const Result<Scratch> removed_if_unused = lock(at->path());
+    lock(at->path());  // destroying the result removes the folder
   }
 }
 

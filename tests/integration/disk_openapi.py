@@ -14,6 +14,7 @@ from disk_schema import DESCRIPTION, CheckedApi, body_schema, described, exercis
 from disk_tenant import Tenant, run_cases, succeeds
 from jsonschema import Draft202012Validator
 from outcome import check, check_equal, run_test
+from pictures import png
 from s3 import Credentials, xml_text
 from server import Server
 from totp import one_time_code
@@ -247,6 +248,12 @@ def space_and_sync(_tenant, disk):
     check_equal(disk.must("GET", "approvals"), {"approvals": ["AAAAAAAA"]}, "the approvals")
 
 
+def thumbnails(_tenant, disk):
+    file = disk.put("a.png", png())
+    succeeds(disk.call("GET", "thumbnail", path="a.png"))
+    succeeds(disk.call("GET", "thumbnail", node=file["node"], revision=file["revision"], size=1600, page=1, v="1"))
+
+
 def links(_tenant, disk):
     disk.fill({"inbox/": None, "file": b"x"})
     tomorrow = (datetime.now(timezone.utc) + timedelta(days=1)).isoformat()
@@ -266,12 +273,14 @@ def links(_tenant, disk):
 
 
 CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links]
+CASES += [thumbnails]
 
 
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_cases(Tenant(server, "acme"), CASES)
-    check_equal(sorted(described() - exercised), [], "what is described but was never used")
+    unused = {each for each in described() - exercised if each[0] != "GetPdf"}  # it needs LibreOffice: see previews_more.py
+    check_equal(sorted(unused), [], "what is described but was never used")
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import { client, eventually, given, inspect, open, run } from "./harness.mjs";
 
 const { alice, root } = given;
 const family = diskOf(alice, "family");
-const FOLDER = "/files/family?path=Holiday";
+const FOLDER = "/disks/family?path=Holiday";
 const linkTo = async (path, options) => (await family.call("POST", "links", { path, access: "download", ...options })).url;
 const showsWidth = (scope, width) => eventually(() => widthOf(scope.locator("img")), width);
 
@@ -23,7 +23,8 @@ const fromNetwork = (page) =>
 
 async function swipe(page, from, to) {
   const devtools = await page.context().newCDPSession(page);
-  const touch = (type, ...points) => devtools.send("Input.dispatchTouchEvent", { type, touchPoints: points.map(([x, y]) => ({ x, y })) });
+  const touch = (type, ...points) =>
+    devtools.send("Input.dispatchTouchEvent", { type, touchPoints: points.map(([x, y]) => ({ x, y })) });
   await touch("touchStart", from);
   await touch("touchMove", to);
   await touch("touchEnd");
@@ -91,7 +92,7 @@ async function limitedLink() {
 
 async function secondVisit() {
   await family.put({ "Cached/a.heic": await family.read("Holiday/2 sunset.heic") });
-  const pages = [await open(alice, "/files/family?path=Cached"), await open(null, await linkTo("Cached"))];
+  const pages = [await open(alice, "/disks/family?path=Cached"), await open(null, await linkTo("Cached"))];
   for (const page of pages) {
     await button(page, "Show as a grid").click();
     await showsWidth(entry(page, "a.heic"), 360);

@@ -237,7 +237,7 @@ std::string check_previews(const ClusterSurvey& survey, doc::Check& check) {
   for (const SurveyedNode& node : survey.nodes) {
     if (!node.setup || !node.setup->previews_problem) continue;
     add_warning(check, "NO_PREVIEWS",
-                fmt::format("{} makes no thumbnails: {}", to_string(node.id), *node.setup->previews_problem),
+                fmt::format("{} cannot make previews: {}", to_string(node.id), *node.setup->previews_problem),
                 "correct that, or set disk.previews to off; then restart the node");
   }
   add_nodes_without_setup(survey, check);

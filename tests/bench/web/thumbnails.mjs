@@ -12,7 +12,7 @@ async function report(page, visit) {
 }
 
 await run(async function grid() {
-  const page = await open(given.root, "/files/photos");
+  const page = await open(given.root, "/disks/photos");
   await page.setViewportSize({ width: 1920, height: 1600 });
   await button(page, "Show as a grid").click();
   await report(page, "first");

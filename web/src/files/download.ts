@@ -32,7 +32,9 @@ function previewsOf(disk: string): Pick<Content, "rendition" | "pdfUrl"> {
       // A disk that was put back to an earlier state uses its revisions again.
       const query = encodeQuery({ ...fileOf(item), ...wanted, v: `${item.revision}-${item.size}-${item.modified}` });
       const headers = { "X-Gabion-Console": sessionKey() };
-      return (await succeeded(await fetch(`/console/api/disk/${encodeURIComponent(disk)}/thumbnail?${query}`, { headers, signal }))).blob();
+      return (
+        await succeeded(await fetch(`/console/api/disk/${encodeURIComponent(disk)}/thumbnail?${query}`, { headers, signal }))
+      ).blob();
     },
     async pdfUrl(item, signal) {
       const url = await presignOne({ action: "pdf", bucket: disk, query: fileOf(item), seconds: PREVIEW_SECONDS }, signal);
